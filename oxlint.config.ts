@@ -10,6 +10,7 @@ const MAY_IMPORT = {
   clock: [],
   codec: [],
   errors: [],
+  grpc: [],
   paxos: ["codec"],
   state: ["codec", "errors"],
   scenario: ["codec", "paxos"],

@@ -1,0 +1,58 @@
+import type { Socket } from "node:net";
+
+/** The status codes of gRPC. */
+export const Code = {
+  ok: 0,
+  canceled: 1,
+  unknown: 2,
+  invalidArgument: 3,
+  deadlineExceeded: 4,
+  notFound: 5,
+  alreadyExists: 6,
+  permissionDenied: 7,
+  resourceExhausted: 8,
+  failedPrecondition: 9,
+  aborted: 10,
+  outOfRange: 11,
+  unimplemented: 12,
+  internal: 13,
+  unavailable: 14,
+  dataLoss: 15,
+  unauthenticated: 16,
+} as const;
+
+export type Code = (typeof Code)[keyof typeof Code];
+
+/** The server's side of one call. After the call has ended or was cancelled, its methods do nothing. */
+export interface Call {
+  /** The method, such as `/etcdserverpb.KV/Range`. */
+  readonly path: string;
+  /** The client's connection. With TLS, it is a `TLSSocket`. */
+  readonly socket: Socket;
+  /** True while too much is unsent. The listener's `drained` follows. */
+  readonly congested: boolean;
+  /** The value of a request header. `name` is in lower case. */
+  metadata(name: string): string | undefined;
+  /** Sends one message, which consists of these parts. The caller must not change them afterwards. */
+  send(...parts: Uint8Array[]): void;
+  /** Ends the call after all messages that were sent. */
+  end(code: Code, message?: string): void;
+  /** Delivers no more messages until `resume`. Flow control then slows the client down. */
+  pause(): void;
+  resume(): void;
+}
+
+/** Receives what the client does in one call. Its methods must not throw. */
+export interface CallListener {
+  /** `bytes` stay unchanged, but they can be a view into a larger buffer. Copy what you keep for long. */
+  message(bytes: Buffer): void;
+  /** The client sends no more messages. It still reads. */
+  halfClosed(): void;
+  /** The call is no longer congested. */
+  drained(): void;
+  /** The call is over, for any reason. This comes exactly once, and last. */
+  closed(): void;
+}
+
+/** Starts to serve a call. It may end the call before it returns. */
+export type CallHandler = (call: Call) => CallListener;
