@@ -7,6 +7,7 @@ import { defineConfig, type OxlintOverride } from "oxlint";
  * here, and its name in the rows of those that use it.
  */
 const MAY_IMPORT = {
+  certificates: [],
   clock: [],
   codec: [],
   errors: [],
@@ -38,7 +39,7 @@ const MAY_IMPORT = {
     "backup",
   ],
   "dev-cluster": ["errors", "paxos", "storage", "bootstrap", "client", "api", "auth", "node", "page"],
-  controller: ["clock", "errors", "paxos", "storage", "auth", "bootstrap", "client"],
+  controller: ["certificates", "clock", "errors", "paxos", "storage", "auth", "bootstrap", "client"],
   cli: [
     "clock",
     "errors",
