@@ -25,10 +25,10 @@ export interface DevNode {
 export const MAX_NODES = 9;
 export const DEFAULT_NODES = 5;
 
-/** The manager's small files. The settings are deleted last, because without them nothing else is. */
+/** The manager's small files. The settings are deleted last, because without them `--fresh` deletes nothing. */
 const SETTINGS_FILE = "dev.json";
 const MANAGER_FILES = ["cluster.json", "peers.json", "bootstrap.json", SETTINGS_FILE];
-/** The folder of the key in that of a local cluster. It stays for the next cluster, also with `--fresh`. */
+/** The subfolder that holds the key. The next cluster reuses it, even with `--fresh`. */
 export const KEY_FOLDER = "key";
 const NODE_NAME = /^n[1-9]\d{0,5}$/;
 /** The data folder or a log of a node. */
@@ -106,8 +106,8 @@ export class DevFolder {
 
   /**
    * The settings of the cluster in the folder or, if there is none, of a new one with `nodes` nodes (default 5). Throws
-   * `SYNOD_ERR_NODES_DIFFER` if the existing cluster has another number of nodes, and `SYNOD_ERR_BAD_REQUEST` if a new
-   * cluster would overwrite files that no cluster made.
+   * `SYNOD_ERR_NODES_DIFFER` if the existing cluster has a different number of nodes, and `SYNOD_ERR_BAD_REQUEST` if a
+   * new cluster would overwrite files that no cluster made.
    */
   settings(nodes: number | undefined): DevSettings {
     const kept = this.#keptSettings();
@@ -132,7 +132,7 @@ export class DevFolder {
     writeJson(join(this.path, SETTINGS_FILE), settings);
   }
 
-  /** The files and folders that these new nodes would write to, although they exist. */
+  /** The existing files and folders that these new nodes would overwrite. */
   #taken(names: readonly string[]): string[] {
     const present = readdirSync(this.path);
     return names.flatMap((name) => [

@@ -15,7 +15,7 @@ export class DevFollower {
   readonly #onStatus: () => void;
   readonly #order: EventOrder;
   readonly #closing = new AbortController();
-  /** By name: the latest status, and the boot that it is of. */
+  /** By name: the latest status, and the boot that reported it. */
   readonly #statuses = new Map<string, { readonly boot: string; readonly status: Status | null }>();
   /** By name: the boot whose event stream is open. A restarted node needs a new stream. */
   readonly #followed = new Map<string, string>();
@@ -38,7 +38,7 @@ export class DevFollower {
   nodes(): ViewNode[] {
     const statusOf = (node: LocalNode): Status | null => {
       const latest = this.#statuses.get(node.name);
-      // A node that starts again is no longer what it was.
+      // A restart makes the node's last status stale.
       return node.state === "running" && latest?.boot === bootOf(node) ? latest.status : null;
     };
     return this.#cluster.list().map((node) => ({ ...node, status: statusOf(node) }));
@@ -94,7 +94,7 @@ export class DevFollower {
   }
 }
 
-/** Another process, or another address, is another boot. */
+/** A new process or a new address counts as a new boot. */
 function bootOf({ pid, url }: LocalNode): string {
   return `${pid} ${url}`;
 }

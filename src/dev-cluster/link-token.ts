@@ -5,9 +5,9 @@ import { SynodError } from "../errors/synod-error.ts";
 const BYTES = 24;
 
 /**
- * Lets in only those who have the token of the printed link, because every user of this machine can reach its ports.
+ * Requires the token from the printed link, because every user of this machine can reach its ports.
  *
- * A browser that opens the link gets the token as a cookie, and is sent on to the same page without the token in its
+ * A browser that opens the link gets the token as a cookie, and is redirected to the same page without the token in its
  * address. So the token is neither in the history nor in a link that somebody copies, and no script can read it.
  */
 export class LinkToken {
@@ -18,10 +18,10 @@ export class LinkToken {
     return `${url}/?token=${this.#token}`;
   }
 
-  /** Throws `SYNOD_ERR_UNAUTHORIZED` if the request has no token. Answers it itself if it comes from the link. */
+  /** Throws `SYNOD_ERR_UNAUTHORIZED` if the request has no token. Redirects a request that comes from the link. */
   check(request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined {
     const { headers, method, socket, url } = request;
-    // Cookies do not know ports, and several clusters can run on this machine.
+    // Cookies are shared across ports, and several clusters can run on this machine.
     const cookie = `synod-${socket.localPort}=`;
     const kept = headers.cookie?.split("; ").find((one) => one.startsWith(cookie));
     if (this.#isToken(kept?.slice(cookie.length)) || this.#isToken(headers.authorization?.replace(/^Bearer /, "")))

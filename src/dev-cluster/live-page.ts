@@ -17,19 +17,19 @@ const WRITE_TIMEOUT_MS = 5_000;
 const MAX_EVENTS = 60;
 
 export interface LivePageOptions {
-  /** What can be done to a node in its present state: `POST /nodes/NAME/ACTION`. */
+  /** The actions available in the node's current state: `POST /nodes/NAME/ACTION`. */
   actionsOf(node: LocalNode): readonly string[];
 }
 
 type Listener = (type: "nodes" | "events", data: unknown) => void;
 
-/** Follows the nodes while somebody looks. */
+/** Follows the nodes while a page is open. */
 export class LivePage {
   readonly #cluster: LiveNodes;
   readonly #options: LivePageOptions;
   readonly #listeners = new Set<Listener>();
   #follower: DevFollower | null = null;
-  /** The latest events, for those who come later. */
+  /** The latest events, for pages that open later. */
   #events: readonly LiveEvent[] = [];
   #client: SynodClient | null = null;
 
@@ -51,7 +51,7 @@ export class LivePage {
       reply.hijack();
       reply.raw.writeHead(200, { "content-type": "text/event-stream", "cache-control": "no-store" });
       const send: Listener = (type, data) => {
-        // A window that reads nothing gets nothing more. It reconnects when it wakes up.
+        // Disconnect a window that has stopped reading. It reconnects when it wakes up.
         if (reply.raw.writableNeedDrain) reply.raw.destroy();
         else reply.raw.write(`event: ${type}\ndata: ${JSON.stringify(data)}\n\n`);
       };
@@ -61,7 +61,7 @@ export class LivePage {
     app.post("/live/writes", async () => {
       this.#client ??= new SynodClient({
         endpoints: this.#cluster.list().map(({ url }) => url),
-        // So a write that was under way when the leader died can be sent again.
+        // This makes it safe to retry a write that was in flight when the leader died.
         session: true,
       });
       await this.#client.put(KEY, String(Date.now()), { timeoutMs: WRITE_TIMEOUT_MS });
@@ -91,7 +91,7 @@ export class LivePage {
     if (this.#listeners.size > 0) return;
     this.#follower?.close();
     this.#follower = null;
-    // The next follower hears from the nodes what has happened.
+    // The next follower fetches past events from the nodes.
     this.#events = [];
   }
 

@@ -8,7 +8,7 @@ import { LivePage, type LivePageOptions } from "./live-page.ts";
 import type { LiveNodes } from "./local-node.ts";
 
 export interface LiveServerOptions extends LivePageOptions {
-  /** Adds what the page can do to the nodes. */
+  /** Adds the routes through which the page controls the nodes. */
   addRoutes(app: FastifyInstance): void;
 }
 
@@ -19,8 +19,8 @@ export interface LiveServer {
 }
 
 /**
- * Serves the page with the live nodes on a free port of the loopback interface, for those who have the link. No other
- * web page can use it.
+ * Serves the page with the live nodes on a free port of the loopback interface. Requests need the link's token. No
+ * other web page can use it.
  */
 export async function serveLive(nodes: LiveNodes, options: LiveServerOptions): Promise<LiveServer> {
   const app = Fastify({ forceCloseConnections: true });

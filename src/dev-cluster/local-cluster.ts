@@ -310,7 +310,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
     return awaitLeader(this, timeoutMs);
   }
 
-  /** Opens the manager's page, and has the token that its requests need. Null before the manager listens. */
+  /** The link to the manager's page, with the token that its requests need. Null before the manager listens. */
   get managerLink(): string | null {
     return this.#managerLink;
   }

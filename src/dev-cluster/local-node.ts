@@ -14,7 +14,7 @@ export interface Leader {
   readonly url: string;
 }
 
-/** Nodes that somebody can watch. */
+/** The nodes that the page shows. */
 export interface LiveNodes extends LocalNodes {
   list(): readonly LocalNode[];
 }

@@ -2,13 +2,13 @@ import { readdirSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { isMemberFile, isMemberFolder } from "../storage/folder/folder-layout.ts";
 
-/** Whether `folder` has data of a member, or exists but is no folder. */
+/** Whether `folder` holds a member's data, or exists but is not a folder. */
 export function hasMemberFiles(folder: string): boolean {
   const found = statSync(folder, { throwIfNoEntry: false });
   return found !== undefined && (!found.isDirectory() || listMemberFiles(folder).files.length > 0);
 }
 
-/** Deletes a member's data, and the folders that are empty then. Files that the member did not write stay. */
+/** Deletes a member's data, and any folders that this leaves empty. Files that the member did not write stay. */
 export function deleteMemberFiles(folder: string): void {
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return;
   const { files, folders } = listMemberFiles(folder);

@@ -5,7 +5,7 @@ import type { MemberEntry, Members } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { LocalNode } from "./local-node.ts";
 
-/** How long to retry errors that may pass, such as during an election, in milliseconds. */
+/** How long to retry transient errors, such as during an election, in milliseconds. */
 const RETRY_MS = 20_000;
 /** Time limit for a new node to catch up, in milliseconds. */
 const CATCH_UP_MS = 120_000;

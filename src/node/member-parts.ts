@@ -38,15 +38,15 @@ export interface MemberObserver {
   /** The member ended a watch with this error code. */
   watchEnded?(code: string): void;
   dropped(reason: string): void;
-  /** A peer sent a message that no member sends. It was ignored, and the link closed. */
+  /** A peer sent a message that violates the protocol. It was ignored, and the link closed. */
   brokeRules(peer: MemberId, fault: string): void;
   /** The member's disk became full, or has free space again. */
   diskSpace(full: boolean): void;
-  /** The state of some member has reached its quota of memory, or all have room again. Only the leader reports it. */
+  /** The state of some member has reached its memory quota, or all have room again. Only the leader reports it. */
   memorySpace?(full: boolean): void;
   /** The member stopped voting and serving. */
   fenced(fence: Fence): void;
-  /** Something failed that an operator may want to know about. The member goes on. */
+  /** Something failed that an operator may want to know about. The member keeps running. */
   warning(message: string, error: unknown): void;
 }
 

@@ -194,7 +194,7 @@ export class Member {
 
   /**
    * Why watches are not served at the moment; null when they are. A member that is cut off must not look like one whose
-   * keys are quiet (rule 24, watches without gaps).
+   * keys are not changing (rule 24, watches without gaps).
    */
   #watchRefusal(): SynodError | null {
     const refusal = this.#refusal();
@@ -344,7 +344,7 @@ export class Member {
         return this.#memberRequests.answered(from, message.id, message.answer);
       case "snapshotChunk": {
         const { promised, slot: fromSlot } = message.handle;
-        // A snapshot brings a promise, as chosen entries do.
+        // Like chosen entries, a snapshot implies a promise.
         const brought = { type: "chosenEntries", promised, fromSlot, chosenThrough: fromSlot, values: [] } as const;
         const fault = this.#core.faultIn(from, brought);
         return fault === null ? this.#snapshots.take(from, message) : this.#refusePeer(from, fault);
@@ -483,7 +483,7 @@ export class Member {
   /**
    * Tells the followers of chosen changes. They apply a change, and tell their watchers, only when they hear that it is
    * chosen. Usually the next accept says so. If there is none within a millisecond, a heartbeat does. While there are
-   * leases, somebody probably waits for a lock, so an idle leader does not wait for the next accept.
+   * leases, somebody is probably waiting for a lock, so an idle leader does not wait for the next accept.
    */
   #announceSoon(): void {
     const { unannounced, unchosenBytes } = this.#core;
@@ -616,8 +616,8 @@ export class Member {
   // Snapshots.
 
   /**
-   * Replaces the state by a snapshot that is on disk. The old state goes first, because there may be no memory for both
-   * (rule 15a, full memory). Until the new one is there, this member votes but serves nothing. If its process ends in
+   * Replaces the state with a snapshot that is on disk. The old state goes first, because both may not fit in memory
+   * (rule 15a, full memory). Until the new one is loaded, this member votes but serves nothing. If its process ends in
    * between, the next one starts from the snapshot.
    */
   async #replaceState(handle: SnapshotHandle): Promise<void> {
@@ -674,7 +674,7 @@ export class Member {
   #freeze(): ReturnType<MemberSnapshotsPort["freeze"]> {
     const { slot, paused, canSnapshot, state } = this.#applier;
     if (paused || this.#agreement.undecided || !canSnapshot || slot <= this.#core.status().snapshotSlot) return null;
-    // After a restart, the log on disk comes first. A snapshot of its middle would not make it much shorter.
+    // After a restart, replay the log on disk first. A snapshot taken halfway would barely shorten it.
     if (slot < this.#parts.storage.recovered.chosenThrough) return null;
     return { handle: { ...this.#applier.handle(), promised: this.#core.ballot }, snapshot: state.snapshot() };
   }

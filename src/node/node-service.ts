@@ -181,7 +181,7 @@ export class NodeService implements Service {
       if (error !== null) done(this.#explain(error));
       else this.#answers.answer(() => member.state, query, done);
     };
-    // A member that lags may not have a revision yet that others have.
+    // A lagging member may not have reached this revision yet.
     const mayLag = query.type === "range" && query.revision > member.state.revision;
     if (consistency === "local" && !mayLag) return finish(member.refusal);
     member.read(finish);

@@ -8,7 +8,7 @@ import type { RecoveredState } from "./records.ts";
 /**
  * The acceptor: it promises and accepts (Paxos Made Simple, section 2.2, for all slots at once as in section 3).
  *
- * It answers every proposer of its cluster, also one that its own configuration does not know yet. Whether an answer
+ * It answers every proposer of its cluster, even one that its own configuration does not know yet. Whether an answer
  * counts is for the proposer to decide (rule 18, leaver still helps).
  */
 export class Acceptor {
@@ -129,7 +129,8 @@ export class Acceptor {
     }
     for (let slot = Math.max(start, this.#through + 1); slot <= end; slot++) {
       const value = values[slot - firstSlot] as ValueBytes;
-      // Another value was chosen here at a higher ballot that this member has not promised. The sender is out of date.
+      // A different value was chosen here at a higher ballot that this member has not promised. The sender is out of
+      // date.
       if (log.conflictsWith(slot, value)) return this.reject(from, ballot);
       this.acceptAt(slot as Slot, value);
     }
@@ -172,7 +173,7 @@ export class Acceptor {
   }
 
   /**
-   * Sends one acknowledgement for all accepts since the last call. It leaves when they are durable (rule 5, durable
+   * Sends one acknowledgement for all accepts since the last call. It goes out once they are durable (rule 5, durable
    * first).
    */
   flushAck(): void {

@@ -15,7 +15,7 @@ export class ChosenStall {
   readonly #learner: Learner;
   /** The highest slot known to be chosen at the last update. */
   #chosenThrough = 0 as Slot;
-  /** Since when an accepted slot has been waiting without any progress; null: none is waiting. */
+  /** When an accepted slot began to wait without any progress; null if none is waiting. */
   #waitingSinceMs: number | null = null;
 
   constructor(context: Context, acceptor: Acceptor, learner: Learner) {

@@ -25,7 +25,7 @@ export type ChangeRefusal = "unknownMember" | "removedMember" | "nameTaken" | "t
 
 export type ChangedConfiguration =
   | { readonly configuration: Configuration }
-  /** The configuration already has this change: the request was sent again. */
+  /** The configuration already has this change: the request is a retry. */
   | { readonly unchanged: true }
   | { readonly refusal: ChangeRefusal };
 

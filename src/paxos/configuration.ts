@@ -16,8 +16,8 @@ export interface Configuration {
   readonly voters: readonly MemberInfo[];
   readonly learners: readonly MemberInfo[];
   /**
-   * Members that were removed, the latest last; at most `MAX_REMOVED`. With this list the cluster can answer a removed
-   * member that returns, and a request to remove it that is sent again.
+   * Members that were removed, oldest first; at most `MAX_REMOVED`. With this list the cluster can answer a removed
+   * member that returns, and a retried request to remove it.
    */
   readonly removed: readonly MemberId[];
 }

@@ -225,7 +225,7 @@ export class PaxosCore {
     return this.#leader !== null;
   }
 
-  /** The first chosen slot that this leader has announced to nobody yet; null if there is none. */
+  /** The first chosen slot that this leader has not announced yet; null if there is none. */
   get unannounced(): Slot | null {
     return this.#leader?.unannounced ?? null;
   }
@@ -396,8 +396,8 @@ export class PaxosCore {
 
   #startPreVote(): void {
     const { configuration, self } = this.#context;
-    // With a stalled disk the new ballot would not become durable. The prepare would leave much later, and only
-    // disturb.
+    // With a stalled disk the new ballot would not become durable. The prepare would go out much later, and only
+    // disrupt the cluster.
     if (this.#fenced || this.#diskStall.isStalled()) return this.#election.lost("soon");
     if (!isVoter(configuration, self)) {
       this.#learner.contactVoters(this.#acceptor.promised);
@@ -470,7 +470,7 @@ export class PaxosCore {
     this.#outbox.emit({ type: "leaderChanged", leader, ballot });
   }
 
-  /** A higher ballot is at work: ends this member's own leadership or campaign at a lower one. */
+  /** A higher ballot has appeared: ends this member's own leadership or campaign at a lower one. */
   #yieldTo(ballot: Ballot): void {
     this.#election.noteRound(ballot.round);
     if (this.#leader !== null && compareBallots(ballot, this.#leader.ballot) > 0)
@@ -556,7 +556,7 @@ export class PaxosCore {
   /**
    * The sender has promised a higher ballot, so this member must campaign again above it. That holds for a leader too:
    * otherwise the sender would refuse everything from it for good (rule 7, pre-vote). Its followers grant the pre-vote.
-   * If another member leads by now, the followers of that one refuse.
+   * If another member leads by now, that member's followers refuse.
    */
   #receiveReject(ballot: Ballot, promised: Ballot): void {
     this.#election.noteRound(promised.round);
@@ -635,8 +635,9 @@ export class PaxosCore {
   }
 
   /**
-   * If another value is chosen than the leader proposed, a higher ballot has overtaken it. It must step down before it
-   * learns the value: its next "chosen ≤ c" would be false at its own ballot (rule 3a, when chosen).
+   * If the chosen value differs from the one that the leader proposed, a higher ballot has overtaken the leader. It
+   * must step down before it learns the value: its next "chosen ≤ c" would be false at its own ballot (rule 3a, when
+   * chosen).
    */
   #receiveChosen(from: MemberId, message: ChosenEntries): void {
     const { fromSlot, values } = message;
@@ -674,8 +675,8 @@ export class PaxosCore {
   }
 
   /**
-   * A later configuration was chosen than the one that this leader is about to use. It needs promises from the voters
-   * of that one.
+   * The chosen configuration is newer than the one that this leader is about to use. It needs promises from the newer
+   * one's voters.
    */
   #campaignAgain(): void {
     this.#stepDown("higherBallot", "soon");

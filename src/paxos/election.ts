@@ -27,7 +27,7 @@ export class Election {
   #heardAtMs: number | null;
   /** The link to the leader closed after its last message. */
   #leaderLinkClosed = false;
-  /** The candidate that this member supports, and until when it supports no other. */
+  /** The candidate that this member supports, and when that exclusive support ends. */
   #candidate: { readonly memberId: MemberId; readonly untilMs: number } | null = null;
   /** When to ask for pre-votes. Null: not decided yet. */
   #deadlineMs: number | null = null;
@@ -42,7 +42,7 @@ export class Election {
   readonly #full = new Set<MemberId>();
 
   /**
-   * `restarted`: this member took part in the cluster before. A leader is probably at work, so wait for its heartbeat.
+   * `restarted`: this member took part in the cluster before. There is probably a leader, so wait for its heartbeat.
    */
   constructor(context: Context, restarted: boolean) {
     this.#context = context;

@@ -28,7 +28,7 @@ export function isMemberId(text: string): text is MemberId {
  * that is 1.
  *
  * The id carries the version because every member, bootstrap record and controller has the id. Releases that know only
- * version 1 take an id with a version for malformed, so none of them can become a member of such a cluster (rule 25a,
+ * version 1 reject an id with a version as malformed, so none of them can become a member of such a cluster (rule 25a,
  * rolling updates).
  */
 export function isClusterId(text: string): boolean {

@@ -171,7 +171,10 @@ export type PaxosEvent =
   | { readonly type: "transferStarted"; readonly ballot: Ballot; readonly to: MemberId }
   | { readonly type: "transferFailed"; readonly ballot: Ballot; readonly to: MemberId };
 
-/** The work that the core hands to its caller. The order is free, except that a message waits for its `afterRecord`. */
+/**
+ * The work that the core hands to its caller. It can be done in any order, except that a message waits for its
+ * `afterRecord`.
+ */
 export interface Effects {
   /** Records to append, in this order. The first one has number `firstRecord`. */
   readonly records: readonly LogRecord[];
@@ -196,7 +199,7 @@ export interface Timings {
   readonly tickMs: number;
   /** How often a leader sends heartbeats. */
   readonly heartbeatMs: number;
-  /** A follower campaigns after one to two of these without contact to a leader; the exact time is random. */
+  /** A follower campaigns after one to two of these without contact with a leader; the exact time is random. */
   readonly electionTimeoutMs: number;
   /** A leader steps down when its disk has not responded for this long (rule 9, stalled disk). */
   readonly diskStallMs: number;

@@ -202,7 +202,7 @@ export class Leader {
     return this.#reconfiguration.excluded;
   }
 
-  /** Another leader had a later configuration chosen. This one must campaign again. */
+  /** Another leader got a later configuration chosen. This one must campaign again. */
   get overtaken(): boolean {
     return this.#reconfiguration.overtaken;
   }
@@ -341,7 +341,7 @@ export class Leader {
     const progress = this.#peers.get(from);
     if (progress === undefined || !ballotsEqual(message.ballot, this.ballot)) return;
     progress.hear(this.#context.nowMs);
-    // The member reports the same gap for each accept after it. Send again only once; if that is lost, the timeout
+    // The member reports the same gap for each accept after it. Retransmit only once; if that is lost, the timeout
     // repairs it.
     const resendFrom = this.#resendFrom(message.expected);
     if (progress.next <= resendFrom || progress.rewoundTo === resendFrom) return;
@@ -352,7 +352,7 @@ export class Leader {
    * Whether `value`, which is chosen in `slot`, differs from what this leader proposed there. Then a higher ballot has
    * overtaken this one, and this leader must announce nothing more (rule 3a, when chosen).
    *
-   * Above a configuration that this leader does not use yet, values of an earlier leader can be chosen. They are no
+   * Above a configuration that this leader does not use yet, values of an earlier leader can be chosen. That is not a
    * conflict.
    */
   conflictsWith(slot: number, value: ValueBytes): boolean {
@@ -512,8 +512,8 @@ export class Leader {
   }
 
   /**
-   * Sends a heartbeat if it is time, or if there is something newly chosen to announce. Sends unacknowledged entries
-   * again.
+   * Sends a heartbeat if it is time, or if there is something newly chosen to announce. Retransmits unacknowledged
+   * entries.
    */
   tick(): void {
     const { nowMs, timings, log } = this.#context;
@@ -525,7 +525,7 @@ export class Leader {
     }
   }
 
-  /** When to send unacknowledged entries again. The timeout doubles with each attempt. */
+  /** When to retransmit unacknowledged entries. The timeout doubles with each attempt. */
   #resendAtMs({ hasInflight, progressAtMs, rewinds }: Progress): number {
     const timeoutMs = (this.#context.timings.electionTimeoutMs / 2) * 2 ** Math.min(rewinds, MAX_REWIND_DOUBLINGS);
     return hasInflight ? progressAtMs + timeoutMs : Infinity;

@@ -10,7 +10,7 @@ import { decodeControlValue } from "./value.ts";
 
 /** The longest time between two `chosen` records while slots are being chosen. They only shorten recovery. */
 const CHOSEN_RECORD_MS = 500;
-/** The longest time between two notices of a removed member. */
+/** The longest time between two notices from a removed member. */
 const MAX_NOTICE_DELAY_MS = 60_000;
 
 export interface LearnerStart {
@@ -39,7 +39,7 @@ export class Learner {
   #reportedBy: MemberId | null = null;
   /** The earliest time of the next request. */
   #waitUntilMs = 0;
-  /** `log.chosenThrough` at the last look, to detect progress. */
+  /** `log.chosenThrough` at the last check, to detect progress. */
   #progressThrough: Slot = 0 as Slot;
   /** The highest slot in a `chosen` record, and when that was written. */
   #recordedThrough: Slot;
@@ -124,7 +124,7 @@ export class Learner {
     this.#context.outbox.emit({ type: "configurationChanged", slot, configuration });
   }
 
-  /** `from` reports that every slot up to `through` is chosen. Fetch from there what is missing here. */
+  /** `from` reports that every slot up to `through` is chosen. Fetch the missing entries from it. */
   noteChosen(from: MemberId, through: Slot): void {
     const { log, nowMs } = this.#context;
     if (through <= log.chosenThrough) return;
@@ -220,20 +220,23 @@ export class Learner {
   }
 
   /**
-   * Stores a value as chosen. It becomes durable with the next records; nothing waits for it, because it is no vote.
+   * Stores a value as chosen. It becomes durable with the next records; nothing waits for it, because it is not a vote.
    */
   learn(slot: Slot, value: ValueBytes): void {
     if (this.#context.log.learn(slot, value)) this.#context.outbox.record({ type: "learned", slot, value });
   }
 
-  /** A peer can offer only a snapshot. Fetch it, unless this member is as far already (rule 20, verified snapshot). */
+  /**
+   * A peer can offer only a snapshot. Fetch it, unless this member has already reached that slot (rule 20, verified
+   * snapshot).
+   */
   requestSnapshot(from: MemberId, snapshotSlot: Slot): void {
     if (snapshotSlot > this.#context.log.chosenThrough) this.#context.outbox.fetchSnapshot(from, snapshotSlot);
   }
 
   /**
-   * Replaces everything up to the snapshot's slot by the snapshot. Returns false, without any effect, if this member is
-   * as far already.
+   * Replaces everything up to the snapshot's slot with the snapshot. Returns false, without any effect, if this member
+   * has already reached that slot.
    */
   install(handle: SnapshotHandle): boolean {
     const { log } = this.#context;

@@ -17,7 +17,7 @@ const MAX_FIRST_ROUND = 2 ** 48;
 /** No cluster reaches this slot. Below it, small sums are exact. */
 const MAX_SLOT = 2 ** 50;
 
-/** The receiver's knowledge that decides whether a message can be right. */
+/** The part of the receiver's state that is needed to validate a message. */
 export interface Receiver {
   readonly self: MemberId;
   /** The highest round that it has promised. */
@@ -29,8 +29,9 @@ export interface Receiver {
 }
 
 /**
- * The rule that this message breaks; null if there is none (rule 27a, sound messages). No member sends such a message:
- * it comes from a stranger, or from a bug. The core relies on this check, and must not receive a message with a fault.
+ * The rule that this message breaks; null if there is none (rule 27a, sound messages). No correct member sends such a
+ * message: it comes from an outsider, or from a bug. The core relies on this check, and must not receive an invalid
+ * message.
  */
 export function faultIn(from: MemberId, message: Message, receiver: Receiver): string | null {
   if (from === receiver.self) return "it comes from this member itself";

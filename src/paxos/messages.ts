@@ -27,8 +27,8 @@ export interface PreVoteReply {
   /** The highest promise of the sender. The candidate will choose a round above it. */
   readonly promised: Ballot;
   /**
-   * Up to where the sender knows the log to be chosen. A member that is behind catches up, and may discover that it was
-   * removed (rule 18, leaver still helps).
+   * The end of the sender's chosen prefix. A member that is behind catches up, and may discover that it was removed
+   * (rule 18, leaver still helps).
    */
   readonly chosenThrough: Slot;
 }

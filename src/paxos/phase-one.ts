@@ -10,7 +10,7 @@ import { encodeValue } from "./value.ts";
 export interface PhaseOneOptions {
   readonly ballot: Ballot;
   /**
-   * The record with this member's own promise. No prepare leaves before it is durable, and the own promise counts only
+   * The record with this member's own promise. No prepare is sent before it is durable, and that promise counts only
    * from then on (rule 5a, one boot, one ballot). 0: it is durable already.
    */
   readonly ownRecord: number;
@@ -70,7 +70,7 @@ export class PhaseOne {
     }
   }
 
-  /** Asks voters again whose promise is not complete. The prepare or its reply may have been lost. */
+  /** Resends the prepare to voters whose promise is incomplete. The prepare or its reply may have been lost. */
   askAgain(): void {
     for (const [peer, fromSlot] of this.#asked) if (!this.#promisedBy.has(peer)) this.#prepare(peer, fromSlot);
   }
@@ -83,7 +83,7 @@ export class PhaseOne {
     else outbox.sendWhenDurable(peer, message);
   }
 
-  /** Records up to number `record` are durable. This can make the own promise count. */
+  /** Records up to number `record` are durable. This can make this member's own promise count. */
   ownDurable(record: number): void {
     if (record >= this.#options.ownRecord) this.#promisedBy.add(this.#context.self);
   }
@@ -119,7 +119,7 @@ export class PhaseOne {
     else this.snapshotInstalled();
   }
 
-  /** Asks those members again that had deleted requested slots. */
+  /** Resends the prepare to members that had deleted requested slots. */
   snapshotInstalled(): void {
     this.#progressAtMs = this.#context.nowMs;
     for (const peer of this.#waitingForSnapshot) this.#prepare(peer, (this.#context.log.chosenThrough + 1) as Slot);

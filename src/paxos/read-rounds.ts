@@ -3,7 +3,7 @@ import type { MemberId, Slot } from "./ids.ts";
 import type { Leader } from "./leader.ts";
 import type { ReadIndexReply } from "./messages.ts";
 
-/** A waiting read: one of this member, or the request of a follower. */
+/** A waiting read: a local one, or a follower's request. */
 type Waiting = { readonly readId: number } | { readonly follower: MemberId; readonly nonce: number };
 
 /**
@@ -51,7 +51,7 @@ export class ReadRounds {
     else outbox.send(read.follower, { type: "readIndexReply", ballot: this.#leader.ballot, nonce: read.nonce, slot });
   }
 
-  /** The leadership ended. Reads of this member fail and can be repeated; followers notice by themselves. */
+  /** The leadership ended. Local reads fail and can be retried; followers notice by themselves. */
   abandon(): void {
     for (const read of [...(this.#round?.reads ?? []), ...this.#waiting]) {
       if ("readId" in read) this.#context.outbox.answerRead({ readId: read.readId, ok: false });
@@ -106,7 +106,7 @@ export class ForwardedReads {
     this.#asked = null;
   }
 
-  /** The leader is lost or another one took over. All reads fail and can be repeated. */
+  /** The leader is lost or another one took over. All reads fail and can be retried. */
   abandon(): void {
     for (const readId of [...(this.#asked?.reads ?? []), ...this.#waiting]) {
       this.#context.outbox.answerRead({ readId, ok: false });

@@ -15,7 +15,7 @@ const MAX_LEARNER_LAG_SLOTS = 1_000;
 /** The maximum number of requests that wait for a change to complete. */
 const MAX_WAITING = 16;
 
-/** The leader's state, as far as it decides about a change. */
+/** The part of the leader's state that decides whether a change is allowed. */
 export interface LeaderView {
   readonly ready: boolean;
   /** Proposals are held back because leadership is being transferred. */
@@ -95,13 +95,13 @@ export class Reconfiguration {
     this.#stage?.phaseOne.askAgain();
   }
 
-  /** The configuration in force has no vote for this leader. Another member must take over. */
+  /** This leader is not a voter in the current configuration. Another member must take over. */
   get excluded(): boolean {
     const chosen = this.#stage === null || this.#context.log.chosenThrough >= this.#stage.slot;
     return chosen && !isVoter(this.#context.configuration, this.#context.self);
   }
 
-  /** Another leader had a later configuration chosen. This one has promises from the wrong voters. */
+  /** Another leader got a later configuration chosen. This one has promises from the wrong voters. */
   get overtaken(): boolean {
     return this.#stage !== null && this.#learner.configurationSlot > this.#stage.slot;
   }

@@ -23,7 +23,7 @@ export class Transfer {
     context.outbox.emit({ type: "transferStarted", ballot: leader.ballot, to: target });
   }
 
-  /** When the transfer has failed. */
+  /** The time at which the transfer counts as failed. */
   get deadlineMs(): number {
     return this.#deadlineMs;
   }

@@ -66,8 +66,8 @@ export function decodeValue(bytes: ValueBytes): Value {
 }
 
 /**
- * Like `decodeControlValue`, but throws `DecodeError` for malformed commands, too. Makes no views of them, which would
- * cost more than all the rest.
+ * Like `decodeControlValue`, but throws `DecodeError` for malformed commands, too. It creates no views of them, because
+ * that would dominate the cost.
  */
 export function checkValue(bytes: ValueBytes): ReturnType<typeof decodeControlValue> {
   if (bytes[0] !== COMMANDS) return decodeControlValue(bytes);

@@ -3,7 +3,7 @@ import { ballotName, valueName } from "./names.ts";
 import type { Stage } from "./stage.ts";
 import type { Words } from "./words.ts";
 
-/** Returns null if the condition holds, or else a description of what is the case instead. */
+/** Returns null if the condition holds, or else a description of the actual state. */
 export type Condition = (stage: Stage) => string | null;
 
 type Reader = (words: Words) => Condition;

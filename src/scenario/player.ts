@@ -13,7 +13,7 @@ export interface Playback {
 
 const MAX_REPETITIONS = 100_000;
 
-/** `run stop=17` ends after 17 messages. So a scenario can go on differently from the middle of a command. */
+/** `run stop=17` ends after 17 messages. So a scenario can branch off in the middle of a command. */
 const STOP = /^stop=(\d{1,6})$/;
 const STOPPABLE: readonly string[] = ["deliver", "drop", "elect", "enrol", "repeat", "run", "write"];
 

@@ -10,7 +10,7 @@ export class Stage {
   elections = 0;
   /** Links that alternately close and open while time passes. */
   flapping: readonly { readonly a: number; readonly b: number; readonly everyMs: number }[] = [];
-  /** Hears of everything that happens, besides the trace. */
+  /** Receives every event, in addition to the trace. */
   listener: ((note: Note) => void) | null = null;
   #cluster: SimulatedCluster | null = null;
 

@@ -2,8 +2,8 @@ import { DecodeError } from "../codec/byte-reader.ts";
 import { SynodError } from "../errors/synod-error.ts";
 
 /**
- * The error for stored bytes that are wrong in a way that no crash explains. The member that meets it must fence itself
- * (rule 14, corrupt disk).
+ * The error for stored bytes that are wrong in a way that no crash explains. The member that encounters it must fence
+ * itself (rule 14, corrupt disk).
  */
 export function corrupt(file: string, offset: number, why: string): SynodError {
   return new SynodError("SYNOD_ERR_CORRUPT", `${file} at byte ${offset}: ${why}`, { file, offset, why });

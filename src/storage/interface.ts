@@ -42,8 +42,8 @@ export interface MemberFolder {
   readonly stateVersion: number;
 
   /**
-   * Raises `stateVersion`; resolves when that is durable. Must come before the folder has anything of that version: an
-   * older release would read it wrongly, and lose acknowledged writes (rule 25a, rolling updates). Does nothing if the
+   * Raises `stateVersion`; resolves when that is durable. Must come before the folder holds any data in that version:
+   * an older release would misread it, and lose acknowledged writes (rule 25a, rolling updates). Does nothing if the
    * folder has this version or a later one.
    */
   admitState(version: number): Promise<void>;
@@ -83,8 +83,8 @@ export interface SnapshotReader {
   /** Bytes of state in the snapshot. */
   readonly size: number;
   /**
-   * Up to `length` bytes of state from `offset` on. May use the memory of `into` for them, which has room for `length`
-   * bytes. Throws `SYNOD_ERR_CORRUPT` when a checksum does not match.
+   * Up to `length` bytes of state from `offset` on. May read them into `into`, which must have room for `length` bytes.
+   * Throws `SYNOD_ERR_CORRUPT` when a checksum does not match.
    */
   read(offset: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
   close(): Promise<void>;
@@ -159,8 +159,8 @@ export interface FileHandle {
   /** Writes all of `bytes`, which must not change until this resolves. */
   write(bytes: Uint8Array, position: number): Promise<void>;
   /**
-   * Returns fewer than `length` bytes only at the end of the file. May use the memory of `into` for them, which has
-   * room for `length` bytes.
+   * Returns fewer than `length` bytes only at the end of the file. May read them into `into`, which must have room for
+   * `length` bytes.
    */
   read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
   size(): Promise<number>;

@@ -4,7 +4,7 @@ import { peerUrl } from "./address.ts";
 import type { Cancel, Timers } from "../clock/clock.ts";
 import type { TransportLimits } from "./limits.ts";
 
-/** How sockets report that the other side does not speak TLS; the second one if they were about to write. */
+/** The socket errors that mean that the other side does not speak TLS. The second one occurs during a write. */
 const NOT_TLS: ReadonlySet<string | undefined> = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "EPROTO"]);
 
 export interface DialerOptions {
@@ -46,7 +46,7 @@ export class Dialer {
     return this.#address;
   }
 
-  /** The peer has a new address, so the last one says nothing any more. */
+  /** The peer has a new address, so the last one is stale. */
   forgetAddress(): void {
     this.#address = null;
   }
@@ -107,7 +107,7 @@ export class Dialer {
     let isOld = false;
     ws.once("error", ({ code }: NodeJS.ErrnoException) => (isOld = encrypted && NOT_TLS.has(code)));
     ws.once("close", () => {
-      // The peer runs a release that knows only plain links.
+      // The peer runs a release that supports only unencrypted links.
       if (isOld && attempt === this.#attempt) this.#open(attempt, address, false);
       else this.#failed(attempt);
     });

@@ -121,8 +121,8 @@ export interface ExistingLinks {
  * with the smaller id. So the smaller one refuses the inbound link while its own is being made or is up. The larger one
  * drops its own attempt before any message was sent on it.
  *
- * In all other cases the peer has lost the link that we still believe in, or it would not have dialled. So the new link
- * wins.
+ * In all other cases the peer has lost the link that we still consider up, or it would not have dialled. So the new
+ * link wins.
  */
 export function inboundWins({ weAreSmaller, boot, up, greeting }: ExistingLinks): boolean {
   if (!weAreSmaller) return true;

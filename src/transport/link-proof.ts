@@ -18,13 +18,13 @@ export type ProofStep = { readonly send: Uint8Array | null; readonly proven: boo
 
 const MAGIC = 0x504e5953; // "SYNP" as bytes
 const NONCE_BYTES = 32;
-/** The end of the nonces of all members that can encrypt links. */
+/** The nonce suffix that marks a member as able to encrypt links. */
 const ENCRYPTS = Buffer.from("with TLS");
 const PROOF_BYTES = 32;
 const MAX_FRAME_BYTES = 1_024;
 const MAX_FINGERPRINTS = 8;
 
-/** At most 120 bytes each, or the peer gets only their beginning. */
+/** At most 120 bytes each, or they reach the peer truncated. */
 export const FOREIGN_PROOF =
   "the proof is not for this connection: somebody between the members may decrypt their traffic";
 export const DOWNGRADED = "both members can encrypt their link, but something between them prevents it";
@@ -51,11 +51,11 @@ function drawNonce(): Uint8Array {
  * No key ever leaves its process. Each proof states which side made it and covers fresh nonces, so it can be neither
  * replayed nor reflected.
  *
- * On an encrypted connection, a proof also covers the channel. Somebody who decrypts the traffic between two members
+ * On an encrypted connection, a proof also covers the channel. An attacker who decrypts the traffic between two members
  * has a channel with each of them, so the proof of one is wrong for the other.
  *
- * Members of older releases cannot encrypt. Somebody between two newer members could pretend to each that the other is
- * old. But the nonces say otherwise, and nobody without the key can change them, because the proofs cover them.
+ * Members of older releases cannot encrypt. An attacker between two newer members could pretend to each that the other
+ * is old. But the nonces say otherwise, and nobody without the key can change them, because the proofs cover them.
  */
 export class LinkProof {
   readonly #keys: LinkKeys;

@@ -53,7 +53,7 @@ export interface TransportOptions {
    */
   readonly keys?: LinkKeys | null;
   /**
-   * Whether to refuse a peer that comes back with fewer records than it claimed before. A stranger could claim any
+   * Whether to refuse a peer that comes back with fewer records than it claimed before. An attacker could claim any
    * number, and the real peer would be refused from then on. Default: true.
    */
   readonly believesRecords?: boolean;

@@ -4,7 +4,7 @@ import { WebSocket, WebSocketServer } from "ws";
 import type { TransportLimits } from "./limits.ts";
 import type { NameLookup } from "./name-lookup.ts";
 
-/** Peers prove themselves with the cluster's key (`link-proof.ts`), and not with a certificate. */
+/** Peers authenticate with the cluster's key (`link-proof.ts`), and not with a certificate. */
 const ANY_CERTIFICATE = { rejectUnauthorized: false, minVersion: "TLSv1.3" } as const;
 
 /** Creates every WebSocket of a transport, with the same options, and tracks which are still open. */

@@ -13,7 +13,7 @@ export interface ApplierPort {
   nowMs(): number;
   /** This member's proposal `proposalId` was applied with these results. */
   applied(proposalId: number, results: readonly Result[]): void;
-  /** The next command forgets history, perhaps all of it. */
+  /** The next command compacts history, perhaps all of it. */
   compacting?(): void;
   /** `slot` was applied, and the state now has this checksum. */
   checkpoint(slot: Slot, checksum: number): void;
@@ -46,7 +46,7 @@ export class Applier {
   /** The entry at the head of the queue, if it was only partly applied when time ran out. */
   #partial: { readonly commands: readonly Uint8Array[]; readonly results: Result[] } | null = null;
   #paused = false;
-  /** Whether the state was given up, and a snapshot is being restored. */
+  /** Whether the state was discarded, and a snapshot is being restored. */
   #replacing = false;
   #freeing = false;
 
@@ -188,7 +188,7 @@ export class Applier {
     return this.#paused;
   }
 
-  /** Whether the state was given up, so that nothing can be read. */
+  /** Whether the state was discarded, so that nothing can be read. */
   get replacing(): boolean {
     return this.#replacing;
   }

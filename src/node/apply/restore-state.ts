@@ -46,7 +46,7 @@ async function restore(reader: SnapshotReader, limits: StateLimits): Promise<Sta
       offset = end;
     }
   } finally {
-    // The caller closes the file, which a read still needs.
+    // The caller closes the file next, so wait for the pending read.
     await next.catch(() => {});
   }
   return decodeOrCorrupt(name, reader.size, () => {

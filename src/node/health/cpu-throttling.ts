@@ -11,12 +11,12 @@ const SAMPLES = 6;
 export interface CpuPeriods {
   /** Periods of the CPU limit, of usually 100 ms, in which the process ran. */
   readonly all: number;
-  /** Those in which it had used up its limit before the end, so that the kernel stopped it until the next one. */
+  /** Periods in which it used up its quota, so the kernel throttled it. */
   readonly stopped: number;
 }
 
 /**
- * How often the kernel stops this process because of a CPU limit. A member that is stopped again and again answers too
+ * How often the kernel throttles this process because of a CPU limit. A member that is often throttled responds too
  * late to lead, although its CPU seems idle on average.
  */
 export class CpuThrottling {
@@ -34,8 +34,8 @@ export class CpuThrottling {
   }
 
   /**
-   * The share of the last minute's periods in which the process was stopped, from 0 to 1. It is 0 in the first minute,
-   * because the start needs much CPU, and without a limit.
+   * The share of the last minute's periods in which the process was throttled, from 0 to 1. It is 0 without a limit,
+   * and during the first minute, because startup is CPU-heavy.
    */
   get share(): number {
     const [first, last] = [this.#samples[0], this.#samples[SAMPLES]];

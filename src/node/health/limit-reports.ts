@@ -1,7 +1,7 @@
 import type { Logger } from "pino";
 import type { ClientLimit, MemberMetrics } from "../../metrics/metrics.ts";
 
-/** During a flood, one line in this time says enough. */
+/** During a flood, log at most one line per interval. */
 const QUIET_MS = 10_000;
 
 const MESSAGES: Readonly<Record<ClientLimit, string>> = {
@@ -25,7 +25,7 @@ export class LimitReports {
     this.#nowMs = nowMs;
   }
 
-  /** From now on, `metrics` has the counts. The member's folder is opened before it has metrics. */
+  /** Starts reporting the counts to `metrics`. The member's folder is opened before it has metrics. */
   attach(metrics: MemberMetrics): void {
     this.#metrics = metrics;
   }

@@ -3,11 +3,11 @@
  * more for a moment when it sends a snapshot or replaces links.
  */
 const OWN_FILES = 128;
-/** Even with very few files, some clients are served. The member's own needs then wait more often. */
+/** Serve some clients even under a very low file limit, although the member then waits for files more often. */
 const MIN_CONNECTIONS = 16;
 const MAX_CONNECTIONS = 10_000;
 
-/** How many connections a process may accept that may have `files` open files. */
+/** How many connections a process may accept, given a limit of `files` open files. */
 export function connectionLimit(files: number): number {
   return Math.max(MIN_CONNECTIONS, Math.min(MAX_CONNECTIONS, files - OWN_FILES));
 }

@@ -42,7 +42,7 @@ export class SpaceGuard {
   readonly #backOff = new TransferBackOff(HAND_OVER_MS);
   #handedOverAtMs = -HAND_OVER_MS;
   #freedSpaceAtMs = -FREE_SPACE_MS;
-  /** The last decision that the core was told. */
+  /** The last decision passed to the core. */
   #refusesGrowth = false;
 
   constructor(self: MemberId, port: SpaceGuardPort) {

@@ -28,10 +28,10 @@ export interface StateRaisePort {
  *
  * 1. The leader waits until it has a link to every other member, learners included, and all of them understand the
  *    version.
- * 2. It asks each member to close its data folder to older releases. From here on, no member can go back.
+ * 2. It asks each member to lock older releases out of its data folder. From here on, no member can roll back.
  * 3. When all have done so, it proposes the raise. The state changes at that entry of the log, on every member alike.
  *
- * A member that joins later is asked to close its folder, too.
+ * A member that joins later is asked to do the same.
  */
 export class StateRaise {
   readonly #newest: number;
@@ -80,7 +80,7 @@ export class StateRaise {
     });
   }
 
-  /** The leader asks this member to close its folder to releases that do not know `version`. */
+  /** The leader asks this member to lock out releases that do not support `version`. */
   asked(from: MemberId, version: number): void {
     if (version > this.#newest) return;
     void this.#admit(version, () => this.#port.send(from, { type: "stateAdmitted", version }));
@@ -100,7 +100,7 @@ export class StateRaise {
     }
   }
 
-  /** A peer has closed its folder to releases that do not know `version`. */
+  /** A peer has locked out releases that do not support `version`. */
   answered(from: MemberId, version: number): void {
     this.#admitted.set(from, version);
     this.#proposeIfReady();
@@ -111,7 +111,7 @@ export class StateRaise {
     this.#admitted.delete(peer);
   }
 
-  /** The refusal of a command that the state does not know yet. It names the members to wait for. */
+  /** The error for a command that the state version does not support yet. It names the members to wait for. */
   refusal(): SynodError {
     if (this.#newest === this.#port.stateVersion() && this.#newest < NEWEST_STATE_VERSION)
       return new SynodError(

@@ -3,13 +3,13 @@ import { collectGarbage } from "./process-memory.ts";
 const CHECK_MS = 250;
 /** Above this share of the memory that the process may use, garbage is collected at once. */
 const PRESSURE = 0.85;
-/** At most this often, because a collection blocks the process for some 20 ms. */
+/** At most this often, because a collection blocks the process for about 20 ms. */
 const PAUSE_MS = 2_000;
 
 /**
  * Keeps garbage from getting the process killed. Most of what a member drops lies outside of the JavaScript heap, where
- * V8 lets tens of megabytes gather before it looks, whatever limit the container has. Returns a function that stops
- * it.
+ * V8 lets tens of megabytes pile up before it collects, regardless of the container's limit. Returns a function that
+ * stops it.
  */
 export function collectUnderPressure(processBytes: number): () => void {
   let notBeforeMs = 0;

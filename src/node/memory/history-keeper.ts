@@ -26,19 +26,19 @@ export interface HistoryLimits {
 }
 
 /**
- * Ten minutes. Watchers reconnect within seconds. The API server of Kubernetes compacts every five minutes what is
- * older than five minutes, and fails requests that it did not expect to be compacted.
+ * Ten minutes. Watchers reconnect within seconds. Every five minutes, the Kubernetes API server compacts history older
+ * than five minutes. Its requests fail if history is compacted sooner.
  */
 export const DEFAULT_KEEP_HISTORY_MS = 10 * 60 * 1_000;
 
-/** How many times the keeper notes the revision while history gets as old as it may. */
+/** How many times the keeper samples the revision per retention period. */
 const NOTES = 10;
 
 /**
- * Decides when history is compacted (rule 15a, full memory): what is too old, the older half when there is too much of
- * it, and all of it when a member is close to its quota. Only the leader proposes a compaction. All members note which
- * revision was current when, so a new leader goes on where the last one stopped. After a restart, history counts as
- * new.
+ * Decides when history is compacted (rule 15a, full memory). It drops expired history, the older half when there is too
+ * much of it, and all of it when a member is close to its quota. Only the leader proposes a compaction. All members
+ * note which revision was current when, so a new leader continues where the last one stopped. After a restart, history
+ * counts as new.
  */
 export class HistoryKeeper {
   readonly #port: HistoryKeeperPort;
@@ -79,7 +79,7 @@ export class HistoryKeeper {
     return expired ? oldest.revision : 0;
   }
 
-  /** The revision before which history takes too much memory; 0 if it has enough. */
+  /** The revision to compact to so that history fits its memory budget; 0 if it already fits. */
   #surplus({ revision, compactRevision, bytes }: HistoryView): number {
     if (bytes.history === 0 || this.#port.isFreeing()) return 0;
     if (this.#port.isTight()) return revision;

@@ -35,7 +35,7 @@ export class MemoryGuard {
   readonly #port: MemoryGuardPort;
   /** The quotas of the other members, in bytes. */
   readonly #quotas = new Map<MemberId, number>();
-  /** What `changed` was told last. */
+  /** The last value passed to `changed`. */
   #wasFull = false;
 
   constructor(quotaBytes: number, port: MemoryGuardPort) {

@@ -6,8 +6,8 @@ const PROCESS_BYTES = 128 * MIB;
 const MIN_REST_BYTES = 32 * MIB;
 
 /**
- * The shares of what is left. The log can grow beyond its share while a snapshot is being written, and garbage needs
- * room, too. So a 24th is left as a reserve.
+ * Shares of the remaining memory. The log can grow beyond its share while a snapshot is being written, and garbage
+ * needs room, too. So 1/24 is left as a reserve.
  */
 const STATE_SHARE = 10 / 16;
 const LOG_SHARE = 1 / 8;
@@ -17,14 +17,14 @@ const CLIENTS_SHARE = 1 / 16;
 /** The share of the quota that history may take. */
 const HISTORY_SHARE = 1 / 4;
 
-/** The keys' memory has less than 16 GiB of addresses. */
+/** The store can address less than 16 GiB of memory. */
 const MAX_STATE_BYTES = 12 * 1024 * MIB;
 const MAX_LOG_BYTES = 512 * MIB;
 const MAX_WRITES_BYTES = 64 * MIB;
 /** Room for a few of the largest requests. */
 const MIN_WRITES_BYTES = 8 * MIB;
 const MAX_CLIENTS_BYTES = 256 * MIB;
-/** Half of it has room for the largest answer. */
+/** The largest response fits in half of this. */
 const MIN_CLIENTS_BYTES = 8 * MIB;
 
 /** How a member divides the memory that its process may use. All in bytes. */
@@ -37,14 +37,14 @@ export interface MemoryPlan {
   readonly historyBytes: number;
   /**
    * A snapshot is taken once the log has grown by this much, because the log since the last one is in memory. Writes
-   * wait while it is half as much again.
+   * wait once it reaches 1.5 times this size.
    */
   readonly logBytes: number;
   /** Log entries that are kept while a peer receives the snapshot before them. */
   readonly wantedLogBytes: number;
   /** Client writes that wait for their answer. */
   readonly writesBytes: number;
-  /** Answers that clients have not read, and requests that have not arrived completely. */
+  /** Unread responses and partly received requests. */
   readonly clientsBytes: number;
 }
 

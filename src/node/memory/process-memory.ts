@@ -22,12 +22,12 @@ export function allowedBytes(constrained: number, total: number): number {
 let collect: (() => void) | null = null;
 
 /**
- * Collects garbage now, which blocks the process for some 50 ms. V8 would wait until the memory outside of its heap has
- * grown a lot, and so keep a state that was given up until the next one is complete.
+ * Collects garbage now, which blocks the process for about 50 ms. V8 would wait until the memory outside of its heap
+ * has grown a lot, and so keep a discarded state until the next one is complete.
  */
 export function collectGarbage(): void {
   if (collect === null) {
-    // Node.js offers this function only with a flag, which new contexts follow.
+    // Node.js exposes this function only behind a flag, which takes effect in new contexts.
     setFlagsFromString("--expose-gc");
     collect = runInNewContext("gc") as () => void;
   }

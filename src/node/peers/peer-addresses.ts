@@ -9,7 +9,7 @@ import type { MemberId } from "../../paxos/ids.ts";
 export class PeerAddresses {
   readonly #peersFile: string | undefined;
   readonly #relocate: (address: string) => string;
-  /** The addresses that this process was told, and the address in the configuration that each one replaces. */
+  /** Address overrides, and the address in the configuration that each one replaces. */
   readonly #moved = new Map<MemberId, { readonly from: string; readonly to: string }>();
 
   /**

@@ -18,7 +18,7 @@ export interface PeerCodec {
 
 /**
  * The codec of a member that acts like a release which knows only the versions up to `held`. That keeps the state from
- * being raised, so that all members can go back to that release. It has no effect on a member whose folder already
+ * being raised, so that all members can roll back to that release. It has no effect on a member whose folder already
  * admits `current`. Undefined: nothing is held.
  */
 export function codecUpTo(held: number | undefined, current: number): PeerCodec {

@@ -44,7 +44,7 @@ export type PeerMessage =
    * 15, full disk).
    */
   | { readonly type: "disk"; readonly records: number; readonly full: boolean }
-  /** The leader asks a member to close its folder to releases that do not know this version of the state. */
+  /** The leader asks a member to lock out releases that do not support this state version. */
   | { readonly type: "admitState"; readonly version: number }
   /** The member has done that (rule 25a, rolling updates). */
   | { readonly type: "stateAdmitted"; readonly version: number }

@@ -6,7 +6,7 @@ const POD_ADDRESS = /^([^.]+)\.([^.]+)\.([^.]+\.svc\..+)(:\d+)$/;
 /**
  * Corrects the addresses of pods in the configuration, after all members have moved to another namespace or Kubernetes
  * cluster: their volumes were moved, or restored from a backup. The members of a cluster share a headless Service, so
- * its pods are wherever this member is. This way it never talks to members that still run at the former place.
+ * its pods are wherever this member is. This way it never talks to members that still run in the old location.
  */
 export class Relocation {
   /** Where this process runs, as NAMESPACE.svc.DOMAIN; null outside of Kubernetes. */

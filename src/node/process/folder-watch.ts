@@ -2,12 +2,13 @@ import { join, LOCK_FILE } from "../../storage/folder/folder-layout.ts";
 import type { FileSystem } from "../../storage/interface.ts";
 import type { NodeClock } from "../clock.ts";
 
-/** How often a member looks for its data folder. */
+/** How often a member checks that its data folder exists. */
 const LOOK_MS = 1_000;
 
 /**
  * Calls `lost` if the data folder of a running member is deleted, moved or unmounted. The disk does not report that:
- * the log's file is still open, so writes succeed, and are lost when the process ends. Returns a function that stops.
+ * the log's file is still open, so writes succeed, and are lost when the process ends. Returns a function that stops
+ * the checks.
  */
 export function watchFolder(
   fileSystem: Pick<FileSystem, "list">,
@@ -15,7 +16,7 @@ export function watchFolder(
   clock: Pick<NodeClock, "every">,
   lost: (error: Error) => void,
 ): () => void {
-  // A look can take longer than a second, for example while no more files can be opened.
+  // A check can take longer than a second, for example while no more files can be opened.
   let looking = false;
   const look = async (): Promise<void> => {
     if (looking) return;

@@ -26,8 +26,8 @@ export function fetchByName(names: NameLookup): Fetch {
  * Connects `member` to its peers. The caller starts the transport.
  *
  * With keys, every peer has proved that it belongs to the cluster, even if this member does not know it yet (rule 18,
- * leaver still helps). Without keys, anybody can claim that. Then only known members are heard, and nobody is believed
- * who says that this member's folder is a copy.
+ * leaver still helps). Without keys, anybody can claim that. So the member then accepts only known peers, and ignores
+ * claims that its folder is a copy.
  */
 export function createTransport(parts: {
   readonly storage: Storage;
@@ -48,7 +48,7 @@ export function createTransport(parts: {
       memberName: storage.identity.name,
       boot,
       version: codec.newest,
-      // Keeps out older releases once the state may have, or soon has, a version that they do not know.
+      // Locks out older releases as soon as the state may be raised to a version that they do not support.
       oldestVersion: Math.max(codec.oldest, storage.stateVersion),
       lastRecord: storage.stats().records,
     }),

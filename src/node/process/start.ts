@@ -55,7 +55,7 @@ export interface NodeOptions {
   readonly peersFile?: string;
   /** A folder with the cluster's keys, laid out like a mounted Secret. Without it, peers and callers need no key. */
   readonly keyFolder?: string;
-  /** Host names by which clients may call this member, beside those that it knows itself. `*` allows every name. */
+  /** Host names by which clients may call this member, in addition to the built-in ones. `*` allows every name. */
   readonly allowHost?: readonly string[];
   readonly logLevel?: string;
   /** How long to wait for the data folder while another process holds it, in seconds. Default 0. */
@@ -64,7 +64,7 @@ export interface NodeOptions {
   readonly signal?: AbortSignal;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
-  /** Keeps the cluster's state at this version, so that its members can go back to an earlier release. */
+  /** Keeps the cluster's state at this version, so that its members can roll back to an earlier release. */
   readonly holdStateVersion?: number;
   /** The memory that the process may use, in MiB. Default: what its container allows, or all of the machine's. */
   readonly memoryMib?: number;
@@ -87,7 +87,7 @@ export interface RunningNode {
 
 /**
  * Starts one member: opens its folder, listens, and joins its cluster if it was bootstrapped. Throws `SynodError`. A
- * member with a fenced folder starts too: it refuses all requests, but its status tells the reason.
+ * member with a fenced folder starts too: it refuses all requests, but its status gives the reason.
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const output = new LogOutput();

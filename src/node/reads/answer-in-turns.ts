@@ -3,7 +3,7 @@ import type { Query, QueryResult } from "../../state/queries.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Steps } from "../../state/steps.ts";
 
-/** The longest time that one read takes of a turn of the event loop, and that all reads together take (rule 26). */
+/** Time budget per turn of the event loop, for one read and for all reads together (rule 26). */
 const BUDGET_MS = 2;
 const TURN_BUDGET_MS = 8;
 
@@ -48,7 +48,7 @@ function continueAnswer(steps: Steps<QueryResult>, done: Done): void {
   else done(outcome);
 }
 
-/** Returns null if the time is up before the answer is there. */
+/** Returns null if time runs out before the result is complete. */
 function run(steps: Steps<QueryResult>): QueryResult | SynodError | null {
   try {
     let step = steps.next();

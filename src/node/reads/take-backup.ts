@@ -4,7 +4,7 @@ import { type BackupFacts, backupBytes } from "../../backup/backup-format.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import type { Member } from "../member.ts";
 
-/** A backup waits for a command that is only partly applied. How often to look, and for how long. */
+/** A backup waits for a command that is only partly applied. How often to poll, and for how long. */
 const APPLYING_PAUSE_MS = 10;
 const APPLYING_WAIT_MS = 10_000;
 
@@ -32,7 +32,7 @@ export async function takeBackup(
 
 /**
  * A backup keeps its state in memory. It fails if that fills the memory of the members, or if a snapshot replaces the
- * state, because there may be no memory for two.
+ * state, because two states may not fit in memory.
  */
 function* whileAffordable(
   bytes: Iterable<Uint8Array>,

@@ -26,7 +26,7 @@ export interface MemberSnapshotsPort extends Pick<SnapshotTakerPort, "freeze" | 
   needs(slot: Slot): boolean;
   /** Peers are reading a snapshot of this slot, so the log above it must be kept; null when none is. */
   wanted(above: Slot | null): void;
-  /** Whether clients wait for this member. */
+  /** Whether clients are waiting for this member. */
   busy(): boolean;
   /** Frees the memory of objects that are no longer in use. */
   collectGarbage(): void;

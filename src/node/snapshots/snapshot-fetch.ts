@@ -9,13 +9,15 @@ const RETRY_MS = 1_000;
 const MAX_RETRIES = 15;
 /** How many repeats may stay unanswered before another peer's snapshot is preferred. */
 const PATIENT_RETRIES = 5;
-/** Received parts become garbage, which V8 would keep up to 64 MiB. That is too much beside the old state. */
+/**
+ * Received parts become garbage, and V8 would let up to 64 MiB of it pile up. That is too much on top of the old state.
+ */
 const MAX_GARBAGE_BYTES = 16 * 1024 * 1024;
 
 export interface SnapshotFetchPort {
   nowMs(): number;
   send(to: MemberId, message: PeerMessage): void;
-  /** Whether the state still is behind a snapshot of this slot, or wrong. */
+  /** Whether the state is still behind a snapshot of this slot, or wrong. */
   needs(slot: Slot): boolean;
   /** Writes the snapshot to disk. Resolves once it is synced and verified. */
   write(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void>;
@@ -30,8 +32,7 @@ type Chunk = Extract<PeerMessage, { type: "snapshotChunk" }>;
 
 /**
  * Fetches one snapshot from one peer. Requests it in parts, and writes each part to disk as it arrives. The state is
- * restored from there, after the old state was given up, because there is not always memory for both (rule 15a, full
- * memory).
+ * restored from there, after the old state is discarded, because both may not fit in memory (rule 15a, full memory).
  */
 export class SnapshotFetch {
   readonly from: MemberId;
@@ -44,7 +45,7 @@ export class SnapshotFetch {
   #requestedAtMs = 0;
   #retries = 0;
   #ended = false;
-  /** Whether the log has brought what the snapshot would. */
+  /** Whether the member has caught up from the log, so it no longer needs the snapshot. */
   #needless = false;
   /** Whether the storage has begun to read the parts. */
   #consumed = false;
@@ -144,8 +145,8 @@ export class SnapshotFetch {
   }
 
   /**
-   * Repeats an unanswered request, or abandons the fetch after too many of them. Also abandons it once the log was
-   * faster: as long as the snapshot is being written, this member can take none of its own.
+   * Repeats an unanswered request, or abandons the fetch after too many of them. Also abandons it if the member catches
+   * up from the log first: as long as the snapshot is being written, this member cannot take its own.
    */
   tick(): void {
     if (this.#handle !== null && !this.#ended && !this.#complete && !this.#port.needs(this.#handle.slot)) {

@@ -17,7 +17,7 @@ export interface SnapshotServerPort {
   requestSnapshot(): void;
   /** The lowest slot of the snapshots that peers are reading, or null. The log above it must be kept for them. */
   wanted(above: Slot | null): void;
-  /** Whether clients wait for this member. */
+  /** Whether clients are waiting for this member. */
   busy(): boolean;
   after(ms: number, task: () => void): void;
   failed(error: unknown): void;

@@ -58,7 +58,7 @@ export class SnapshotTaker {
   get busy(): boolean {
     if (this.#running !== null || this.#requested) return true;
     const { everyBytes, maxLogBytes } = this.#pace;
-    // The log since the last snapshot is in memory, and a restart applies it again, which takes longer than to read a
+    // The log since the last snapshot is in memory, and a restart applies it again, which takes longer than reading a
     // snapshot. On the other hand, snapshots should not write more than twice as much as the log does. With little
     // memory, half the size of a snapshot would be too late.
     const worthwhile = Math.max(everyBytes, this.#port.snapshotBytes() / 2);

@@ -3,19 +3,19 @@ import { compareKeys, isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../.
 interface Node<T> {
   readonly value: T;
   readonly start: Uint8Array;
-  /** The first key behind the range; null if the range has no end. */
+  /** The first key after the range; null if the range has no end. */
   readonly end: Uint8Array | null;
-  /** The last `end` of this node and all nodes below it. */
+  /** The highest `end` of this node and all nodes below it. */
   lastEnd: Uint8Array | null;
-  /** No node has a higher priority than the one above it. */
+  /** No node has a higher priority than its parent. */
   readonly priority: number;
   left: Node<T> | null;
   right: Node<T> | null;
 }
 
 /**
- * Finds the ranges that contain a key without trying all. It is a treap: a search tree by `start` that random
- * priorities keep flat. Every node knows where the ranges below it end.
+ * Finds the ranges that contain a key without checking each one. It is a treap: a search tree by `start` that random
+ * priorities keep balanced. Every node knows where the ranges below it end.
  */
 export class RangeIndex<T extends KeyRange> {
   readonly #random: () => number;
@@ -33,7 +33,7 @@ export class RangeIndex<T extends KeyRange> {
     this.#root = join(join(before, { ...node, left: null, right: null }), after);
   }
 
-  /** Removes this very object. */
+  /** Removes the range by object identity. */
   delete(range: T): void {
     this.#root = without(this.#root, range);
   }
@@ -71,7 +71,7 @@ function split<T>(node: Node<T> | null, start: Uint8Array): [Node<T> | null, Nod
   return [before, updated(node)];
 }
 
-/** Joins two trees. No range of `left` starts behind one of `right`. */
+/** Joins two trees. No range of `left` starts after one of `right`. */
 function join<T>(left: Node<T> | null, right: Node<T> | null): Node<T> | null {
   if (left === null) return right;
   if (right === null) return left;

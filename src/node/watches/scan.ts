@@ -156,7 +156,7 @@ export class Scan {
     const { start, end, only } = watcher.query;
     const name = `${only ?? ""}/${start.length}/${byteStringOf(start)}${byteStringOf(end)}`;
     const existing = this.#groups.get(name);
-    // The newcomer has heard of these changes already.
+    // The new watcher has already received these changes.
     if (existing !== undefined && existing.changes.length > 0) this.#send(existing);
     const group = this.#groups.get(name) ?? this.#addGroup({ name, start, end, only });
     group.watchers.add(watcher);

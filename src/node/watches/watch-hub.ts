@@ -20,12 +20,12 @@ const MAX_WATCHES = 100_000;
 /** How long one turn of the event loop passes changes on (rule 26, bounded work). */
 const LIVE_BUDGET_MS = 3;
 const HISTORY_BUDGET_MS = 1;
-/** How long one scan of the history goes on while watchers wait that are further behind. */
+/** How long one scan of the history may run while watchers further behind are waiting. */
 const SCAN_SHARE_MS = 50;
 /**
- * How often quiet watchers are told of progress. Each needs a message of its own, which costs far more than the change
- * itself. So about 100 of them are told per second. Each one hears at least once a second, as long as that takes less
- * than a tenth of the member's time.
+ * How often idle watchers get a progress notification. Each needs its own message, which costs far more than the change
+ * itself, so about 100 are notified per second. Each watcher is still notified at least once a second, as long as that
+ * takes less than a tenth of the member's time.
  */
 const PROGRESS_MS_PER_WATCHER = 10;
 const MAX_PROGRESS_MS = 1_000;
@@ -97,12 +97,12 @@ export class WatchHub {
     if (!this.#live.run(source, head, () => this.#port.nowMs() >= untilMs)) this.#schedule();
   }
 
-  /** Tells quiet watchers how far they have come. Call it about every 50 ms. */
+  /** Sends progress notifications to idle watchers. Call it about every 50 ms. */
   tick(): void {
     const nowMs = this.#port.nowMs();
     this.#ages.note(this.#port.source().revision, nowMs);
     if (nowMs < this.#progressAtMs) return;
-    // This also admits those who have just caught up.
+    // This also admits watchers that have just caught up.
     this.changed();
     if (this.#live.position.skip > 0) return;
     this.#progressAtMs = nowMs + progressIntervalMs(this.#watchers.size);
@@ -118,7 +118,7 @@ export class WatchHub {
     return { revision: this.#port.source().revision + 1, skip: 0 };
   }
 
-  /** The next revision that the slowest watcher will hear of. */
+  /** The next revision that the slowest watcher will receive. */
   #slowestRevision(): number {
     let slowest = this.#head().revision;
     for (const { position, group, scan } of this.#watchers) {
@@ -132,7 +132,7 @@ export class WatchHub {
     return new Scan(position, () => this.#port.random());
   }
 
-  /** Continues a watcher that left its scan because its reader could take no more. */
+  /** Resumes a watcher that left its scan because of backpressure from its reader. */
   #resume(watcher: Watcher): void {
     const isPaused = watcher.scan === null && !this.#behind.has(watcher) && this.#watchers.has(watcher);
     if (isPaused) this.#place(watcher);

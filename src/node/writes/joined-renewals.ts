@@ -35,7 +35,7 @@ function joined(renewals: readonly Uint8Array[]): Uint8Array {
   return command;
 }
 
-/** The results of a proposal with one for each write, also for those that share a command. */
+/** Expands the results of a proposal to one per write, including writes that share a command. */
 export function separateResults(results: readonly Result[]): readonly Result[] {
   const last = results.at(-1);
   return last?.type === "leasesRenewed" ? [...results.slice(0, -1), ...last.results] : results;

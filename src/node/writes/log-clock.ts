@@ -15,8 +15,8 @@ export interface LogTimeState {
 }
 
 /**
- * The longest time between two ticks that counts. After a longer one, the process was paused or the machine asleep, and
- * nobody could renew a lease. A busy machine must not stop log time either, so this much always counts.
+ * The most that log time advances between two ticks. A longer gap means that the process was paused or the machine
+ * asleep, and nobody could renew a lease. A busy machine must not stop log time either, so this much always counts.
  */
 export const MAX_STEP_MS = 250;
 

@@ -32,7 +32,7 @@ export interface WriteLimits {
   readonly timeoutMs: number;
   /** How often log time advances while there are writes. */
   readonly logTimeMs: number;
-  /** How often log time advances while there are leases, also without writes. */
+  /** How often log time advances while there are leases, even without writes. */
   readonly leaseTimeMs: number;
 }
 
@@ -56,7 +56,7 @@ const REFUSAL_MS = 10;
 const PEER_HEADSTART_MS = 500;
 /** An upper bound for the size of a command that advances log time. */
 const LOG_TIME_BYTES = 32;
-/** An upper bound for the bytes that a proposal adds to each command, also when it holds only one. */
+/** An upper bound for the bytes that a proposal adds to each command, even when it holds only one. */
 const PROPOSAL_OVERHEAD_BYTES = 64;
 
 /**
@@ -70,7 +70,7 @@ const NOT_SERVED: ReadonlySet<ErrorCode> = new Set([
   "SYNOD_ERR_DIVERGED",
 ]);
 
-/** Says more than the error's own meaning, which also covers disks. */
+/** More specific than the error's default message, which also covers disks. */
 const NO_MEMORY =
   "The state is as large as the memory of the members allows. Nothing was changed. Delete keys, or give the members more memory.";
 
@@ -103,7 +103,7 @@ export interface WritePort {
   nowMs(): number;
   /** The current log time, with this leader's ballot. Only valid while this member leads. */
   logTime(): LogTime;
-  /** Whether there are leases, which end by log time. */
+  /** Whether there are leases, which expire by log time. */
   hasLeases(): boolean;
   leads(): boolean;
   /** How many bytes of commands can be proposed now. Only valid while this member leads (rule 26, bounded work). */
@@ -114,7 +114,7 @@ export interface WritePort {
   stateVersion(): number;
   /** The newest state version that a linked peer understands. */
   understoodBy(peer: MemberId): number;
-  /** The refusal of a command that is too new for the state (rule 25a, rolling updates). */
+  /** The error for a command that is too new for the state (rule 25a, rolling updates). */
   tooNew(): SynodError;
   /** The leader, if it is known and linked. */
   linkedLeader(): MemberId | null;
@@ -127,7 +127,7 @@ export interface WritePort {
   full(): boolean;
   /** Whether commands that grow the state are refused: a member has no memory for them (rule 15a, full memory). */
   memoryFull(): boolean;
-  /** Whether commands that grow the state must wait until a snapshot has freed memory of the log. */
+  /** Whether commands that grow the state must wait until a snapshot has freed the log's memory. */
   logFull(): boolean;
   propose(proposalId: number, commands: readonly Uint8Array[], grows: boolean): void;
   /** Returns false if the batch was not sent. */
@@ -272,7 +272,7 @@ export class WriteRouter {
     for (const write of refused) this.#answer(write, new SynodError("SYNOD_ERR_NO_SPACE", NO_MEMORY));
   }
 
-  /** Removes the writes that grow the state from those that wait. */
+  /** Removes the writes that grow the state from the queue. */
   #takeGrowing(): Write[] {
     const growing: Write[] = [];
     const others: Write[] = [];
@@ -318,7 +318,7 @@ export class WriteRouter {
     return this.#port.leads() && this.#port.hasLeases();
   }
 
-  /** Advances log time while there are leases and no writes, which would do it (rule 25, leases). */
+  /** Advances log time while there are leases but no writes to carry it (rule 25, leases). */
   keepTime(): void {
     if (!this.keepsTime || this.#batches.has(this.#timeBatch)) return;
     if (this.#port.roomBytes() < LOG_TIME_BYTES + PROPOSAL_OVERHEAD_BYTES) return;
@@ -407,7 +407,7 @@ export class WriteRouter {
     write.done(isUncertain ? new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") : outcome);
   }
 
-  /** Puts a batch back that was certainly not executed. Writes that a peer forwarded are refused in the next turn. */
+  /** Requeues a batch that was definitely not executed. Writes that a peer forwarded are refused in the next turn. */
   #requeue(id: number): void {
     for (const write of this.#close(id)?.writes ?? []) this.#wait(write);
   }

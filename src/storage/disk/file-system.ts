@@ -9,7 +9,7 @@ import type { DurableWriter, FileHandle, FileSystem } from "../interface.ts";
 
 const OPEN_FLAGS = { create: "wx+", read: "r", write: "r+" } as const;
 
-/** The real file system, through Node. While no file can be opened for lack of descriptors, it waits. */
+/** The real file system, through Node. When the process runs out of file descriptors, it waits. */
 export class NodeFileSystem implements FileSystem {
   readonly #waiting: (error: Error) => void;
 

@@ -5,7 +5,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { SynodError } from "../../errors/synod-error.ts";
 
 const SQLITE_BUSY = 5;
-/** SQLITE_IOERR_LOCK and SQLITE_IOERR_RDLOCK: the file system does not know locks at all. */
+/** SQLITE_IOERR_LOCK and SQLITE_IOERR_RDLOCK: the file system does not support locks at all. */
 const LOCK_FAILURES: readonly unknown[] = [3850, 2314];
 
 /** Locks a file. Returns the function that unlocks it, or null if the file system refuses the lock. */
@@ -29,8 +29,8 @@ export function lockFolder(path: string, tryLock: TryLock = lockFile): () => voi
 }
 
 /**
- * Some file systems refuse every lock in the same way as one that is taken. So try to lock a file that nobody else can
- * know. If the disk is too full for that, assume that locks work: only then could an earlier process be there.
+ * Some file systems report every lock as taken. So try to lock a file that nobody else knows about. If the disk is too
+ * full for that, assume that locks work: only then could an earlier process be there.
  */
 function hasLocks(path: string, tryLock: TryLock): boolean {
   const probe = `${path}-${randomBytes(8).toString("hex")}.tmp`;

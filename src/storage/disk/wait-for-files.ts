@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 
 const RETRY_MS = 100;
-/** EMFILE: this process has too many open files. ENFILE: the machine has. */
+/** EMFILE: this process has too many open files. ENFILE: the whole system does. */
 const SHORTAGES: ReadonlySet<string | undefined> = new Set(["EMFILE", "ENFILE"]);
 
 /**

@@ -6,7 +6,7 @@ import { isZero, SECTOR_BYTES } from "./sector.ts";
 
 const ZERO_STEP_BYTES = 1024 * 1024;
 const ZEROS = new Uint8Array(ZERO_STEP_BYTES);
-/** How often to try an allocation again while the disk is full. */
+/** How often to retry an allocation while the disk is full. */
 const RETRY_MS = 1_000;
 
 /** A preallocated log file: filled with zeros, with its contents, size and name durable. */

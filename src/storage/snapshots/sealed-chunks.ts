@@ -1,7 +1,7 @@
 import { ByteWriter } from "../../codec/byte-writer.ts";
 import { CHUNK_BYTES, chunkChecksum, SEALED_CHUNK_BYTES } from "./snapshot-format.ts";
 
-/** So many chunks are written at once, because each write has to wake another thread. */
+/** This many chunks are written at once, because each write has to wake another thread. */
 const CHUNKS_PER_WRITE = 4;
 
 /** Cuts the state of a snapshot into chunks, each with its checksum, and collects them for one write. */

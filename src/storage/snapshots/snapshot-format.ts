@@ -15,7 +15,7 @@ const MAX_HEADER_BYTES = 64 * 1024;
 export const CHUNK_BYTES = 64 * 1024;
 /** The same, with its checksum. */
 export const SEALED_CHUNK_BYTES = CHUNK_BYTES + CHECKSUM_BYTES;
-/** So many chunks are read at once, because each read has to wait for another thread. */
+/** This many chunks are read at once, because each read has to wait for another thread. */
 export const CHUNKS_PER_READ = 16;
 
 /** The beginning of a snapshot file. */
@@ -84,8 +84,8 @@ function chunkOffset(headerBytes: number, index: number): number {
 }
 
 /**
- * Reads and checks the chunks from `index` to before `end`, but at most `CHUNKS_PER_READ` of them. May use `memory` for
- * that. Throws `SYNOD_ERR_CORRUPT`.
+ * Reads and checks the chunks from `index` up to `end` (exclusive), but at most `CHUNKS_PER_READ` of them. May use
+ * `memory` for that. Throws `SYNOD_ERR_CORRUPT`.
  */
 export async function readChunks(
   path: string,

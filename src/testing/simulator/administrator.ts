@@ -29,7 +29,7 @@ const OUTCOME_UNKNOWN: ReadonlySet<string> = new Set([
   "SYNOD_ERR_LEFT",
   "SYNOD_ERR_BUSY",
 ]);
-/** Errors that pass: the learner has to catch up first, or another change has to finish. */
+/** Transient errors: the learner has to catch up first, or another change has to finish. */
 const RETRY_LATER: ReadonlySet<string> = new Set([
   "SYNOD_ERR_LEARNER_LAGS",
   "SYNOD_ERR_CHANGE_PENDING",

@@ -160,7 +160,7 @@ export class Clients {
     machine.whenAwake(boot, () => {
       try {
         const watch = member.watch(request, reader);
-        // A client can only ask a process that runs.
+        // A client can only reach a running process.
         begun({ ...watch, resume: () => machine.whenAwake(boot, () => watch.resume()) });
       } catch (error) {
         if (!(error instanceof SynodError)) throw error;
@@ -183,7 +183,7 @@ export class Clients {
     return this.#world.nowMs < this.#pausedUntilMs;
   }
 
-  /** Runs `task` after `ms`, or at the end of the client pause if one is on then. */
+  /** Runs `task` after `ms`, or at the end of the client pause if one is in effect then. */
   #whenActive(ms: number, task: () => void): void {
     this.#world.after(ms, () => {
       if (this.paused) this.#whenActive(this.#pausedUntilMs - this.#world.nowMs, task);

@@ -37,7 +37,7 @@ function flipInLastBatch(disk: SimulatedDisk, random: SeededRandom): boolean {
   return true;
 }
 
-/** Picks an offset in a file. Mostly one with data, because log files consist largely of zeros. */
+/** Picks an offset in a file. Usually one with data, because log files consist largely of zeros. */
 function drawUsed(bytes: Uint8Array, random: SeededRandom): number {
   const at = random.below(bytes.length);
   if (random.chance(0.2)) return at;

@@ -4,7 +4,7 @@ const INITIAL_PLACES = 256;
 
 /**
  * Events ordered by time, and by insertion within one moment. It is a binary heap, with a separate queue for events at
- * the current moment, because half of all events are. Times, orders and tasks are in parallel arrays: an object per
+ * the current moment, which make up half of all events. Times, orders and tasks are in parallel arrays: an object per
  * event would cost more than the rest of the queue.
  */
 export class EventQueue {

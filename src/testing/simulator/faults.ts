@@ -92,7 +92,7 @@ export class Faults {
     return this.#parts.plan.syncMs * (0.5 + this.#random.next()) * (this.#slow.has(machine) ? SLOW : 1);
   }
 
-  /** How long any other disk call takes. Mostly 0, which keeps runs short. */
+  /** How long any other disk call takes. Usually 0, which keeps runs short. */
   callMs(): number {
     return this.#healed || !this.#random.chance(0.05) ? 0 : this.#parts.plan.syncMs * 2 * this.#random.next();
   }

@@ -10,7 +10,7 @@ export interface MachineDiskPort {
   readonly pause: Pause;
   /** How long a sync takes now, in milliseconds. Infinity while the disk hangs. */
   syncMs(): number;
-  /** How long any other disk call takes. Mostly 0. */
+  /** How long any other disk call takes. Usually 0. */
   callMs(): number;
 }
 

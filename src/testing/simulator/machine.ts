@@ -40,7 +40,7 @@ export interface MachineOptions {
   readonly snapshotPartBytes?: number;
   /** How long a sync takes now, in milliseconds. Infinity while the disk hangs. */
   readonly syncMs: (machine: number) => number;
-  /** How long any other disk call takes. Mostly 0. */
+  /** How long any other disk call takes. Usually 0. */
   readonly callMs: (machine: number) => number;
   /** The message codec of a process that starts on this machine now. */
   readonly codec: (machine: number) => PeerCodec;
@@ -75,7 +75,7 @@ const MEMBER_IDS = Array.from({ length: MAX_SCENARIO_MEMBERS + 1 }, (_, number) 
 );
 
 /**
- * A machine with a disk, a clock and mostly one running process. The process is the real member on the real storage.
+ * A machine with a disk, a clock and usually one running process. The process is the real member on the real storage.
  * Killing the process keeps the page cache; losing power does not.
  */
 export class Machine {

@@ -5,7 +5,7 @@ import type { World } from "./world.ts";
 
 /** How messages travel in one run. */
 export interface NetworkFaults {
-  /** Minimum latency of a message, and the most that chance adds to it. */
+  /** Minimum latency of a message, and the maximum jitter on top. */
   readonly latencyMs: number;
   readonly jitterMs: number;
   /** Probabilities per message. */

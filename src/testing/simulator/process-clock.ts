@@ -49,7 +49,7 @@ export class ProcessClock implements NodeClock {
 
   /**
    * The first timer with the period of a tick is the member's. Ticks never settle a promise that somebody awaits. Other
-   * timers can, also those that happen to have the same period.
+   * timers can, even those that happen to have the same period.
    */
   every(periodMs: number, task: () => void): () => void {
     const isTick = periodMs === DEFAULT_TIMINGS.tickMs && this.#ticks === null;

@@ -13,7 +13,7 @@ import { memberIdOf } from "../../scenario/names.ts";
 import { UnchosenBound } from "./unchosen-bound.ts";
 import { OutOfBounds, StatesDiffer } from "./violations.ts";
 
-/** Without an entry for this long, no leader serves. Slow disks and links delay entries, too. */
+/** A gap this long between entries means that no leader is serving. Slow disks and links delay entries, too. */
 const SILENT_MS = 1_500;
 
 /** The checker's record of one machine. */
@@ -224,13 +224,13 @@ export class SafetyChecker {
     return this.#checker.decided(slot);
   }
 
-  /** When a member first had this slot applied, in simulated milliseconds. Infinity if none had. */
+  /** When a member first applied this slot, in simulated milliseconds. Infinity if none did. */
   appliedAtMs(slot: number): number {
     return this.#applied.find((each) => each.slot >= slot)?.atMs ?? Infinity;
   }
 
   /**
-   * How long certainly no leader served between two times, in simulated milliseconds. Only valid while there are
+   * A lower bound on how long no leader served between two times, in simulated milliseconds. Only valid while there are
    * leases: then a leader that serves adds an entry to the log several times per second.
    */
   silentMs(fromMs: number, toMs: number): number {

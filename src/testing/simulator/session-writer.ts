@@ -17,7 +17,7 @@ export interface SessionWriterPort {
 }
 
 const REOPEN_MS = 200;
-/** Concurrent writes. They take different members, so sequence numbers arrive in any order. */
+/** Concurrent writes. They go to different members, so sequence numbers arrive in any order. */
 const MAX_OPEN = 4;
 /** Maximum number of writes per session. */
 const MAX_WRITES = 40;

@@ -29,7 +29,7 @@ export interface SimulationOptions {
   readonly overrides?: PlanOverrides;
   /**
    * Two releases, given by their message codecs. Machines are updated from one to the other during the fault phase.
-   * Some go back in between.
+   * Some roll back in between.
    */
   readonly update?: { readonly from: PeerCodec; readonly to: PeerCodec };
   /**
@@ -160,8 +160,8 @@ class Simulation {
   }
 
   /**
-   * Restarts one machine after another with the later release, evenly spread over the fault phase. Every other one goes
-   * back to the earlier release for a while, and in the end all try to, one after another.
+   * Restarts one machine after another with the later release, evenly spread over the fault phase. Every other one
+   * rolls back to the earlier release for a while, and in the end all try to, one after another.
    */
   #updateOneByOne(): void {
     const stepMs = this.#plan.faultPhaseMs / (2 * this.#machines.length + 2);
@@ -329,14 +329,14 @@ class Simulation {
       );
   }
 
-  /** The machines of all members, also of those that are gone for good. */
+  /** The machines of all members, including those that are gone for good. */
   get #members(): Machine[] {
     return allMembers(this.#checker.configuration).map(({ id }) => this.#machines[memberNumber(id) - 1] as Machine);
   }
 
   /**
-   * Whether the leader has raised the state as far as possible (rule 25a, rolling updates). Nobody knows what a member
-   * understands that is gone for good.
+   * Whether the leader has raised the state as far as possible (rule 25a, rolling updates). The leader cannot know
+   * which versions a permanently lost member supports.
    */
   #hasRaisedState(): boolean {
     const members = this.#members;
@@ -408,8 +408,8 @@ function hashText(text: string, seed: number): number {
 }
 
 /**
- * The state of three quarters of the clusters starts with the newest version. The others raise it, like clusters of the
- * release before, and those that are updated.
+ * Three quarters of the clusters start at the newest state version. The rest raise it later, like clusters that are
+ * updated from the previous release.
  */
 function clusterOf({ seed, update }: SimulationOptions): string {
   return clusterId("c".repeat(32), update !== undefined || seed % 4 === 0 ? 1 : NEWEST_STATE_VERSION);

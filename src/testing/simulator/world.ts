@@ -12,7 +12,7 @@ export const MAX_EVENTS_PER_MOMENT = 100_000;
 export type DrainPromises = () => Promise<void>;
 
 /**
- * The clock, the random numbers and the event loop of a simulated run. Nothing else in the simulator knows a time. Two
+ * The clock, the random numbers and the event loop of a simulated run. Nothing else in the simulator keeps time. Two
  * worlds with the same seed and the same inputs go through the same events.
  */
 export class World {

@@ -19,22 +19,22 @@ import type { Watched } from "./watcher.ts";
 export interface DecidedLog {
   readonly through: number;
   decided(slot: number): Uint8Array | undefined;
-  /** When a member first had the slot applied, in simulated milliseconds. */
+  /** When a member first applied the slot, in simulated milliseconds. */
   appliedAtMs(slot: number): number;
   /** How long no leader served between two times. */
   silentMs(fromMs: number, toMs: number): number;
 }
 
-/** How wrong the clocks of a run were. */
+/** The clock errors of a run. */
 export interface ClockFaults {
-  /** The difference between the fastest and the slowest clock, as a part of their rate. */
+  /** The difference between the fastest and the slowest clock, as a fraction of their rate. */
   readonly drift: number;
   /** How much of log time comes from jumps of the clocks, and not from time that passed. Real clocks do not jump. */
   readonly jumpMs: number;
 }
 
 /**
- * Executes the decided log once more, alone, and compares every answer of the run with it. Each answer names a
+ * Replays the decided log on a single state machine, and compares every answer of the run with it. Each answer names a
  * revision, so together with the check of `Journal.heard` this shows that the run was strictly serializable. `state` is
  * the one before the first slot.
  */
@@ -113,7 +113,7 @@ class Replay {
     return answer.type === "lease" ? answer.lease : null;
   }
 
-  /** When the lease ended first after this time; Infinity if it did not. */
+  /** When the lease first ended after this time; Infinity if it did not. */
   endOf(id: LeaseId, afterMs: number): number {
     return this.#ended.get(id)?.find((endedMs) => endedMs > afterMs) ?? Infinity;
   }
@@ -160,7 +160,7 @@ function changeText({ key, revision, record, previous }: Change): string {
   return nameOf(writer.view());
 }
 
-/** The fencing tokens in the guarded key must never go back. */
+/** The fencing tokens in the guarded key must never decrease. */
 function expectTokensGrow(state: StateMachine): void {
   const guarded = Buffer.from(keyFromText(GUARDED_KEY)).toString();
   let last = 0;

@@ -33,13 +33,13 @@ const NO_RETRY: RetryToken = { kind: "none" };
 interface Session {
   readonly lease: LeaseId;
   readonly ttlMs: number;
-  /** Until then the client renews the lease. Then it forgets it, as if it had died. */
+  /** The client renews the lease until this time, then abandons it as if it had died. */
   readonly untilMs: number;
 }
 
 /**
- * A client that uses transactions, leases and a lock, and notes every answer. Each of its lives has a lease of its own,
- * and ends without a word.
+ * A client that uses transactions, leases and a lock, and records every response. Each of its sessions has its own
+ * lease, and ends without cleaning up.
  */
 export class Coordinator {
   readonly #port: CoordinatorPort;
@@ -98,7 +98,7 @@ export class Coordinator {
     });
   }
 
-  /** Does one thing after the other while the session lasts. */
+  /** Runs operations one at a time while the session lasts. */
   #act(session: Session): void {
     this.#pause(() => {
       if (this.#port.nowMs() >= session.untilMs) return this.#live();
@@ -120,7 +120,7 @@ export class Coordinator {
     );
   }
 
-  /** Repeats what is safe to repeat, until it has an answer. */
+  /** Retries a write until it gets a response, if retrying is safe. */
   #write(command: Command, done: (result: Result | null) => void): void {
     const { journal, nowMs, after, random } = this.#port;
     const bytes = encodeCommand(command);
@@ -132,7 +132,7 @@ export class Coordinator {
         if (result === null && isRepeatable && left > 0) return after(50 * random.next(), () => attempt(left - 1));
         if (result !== null) {
           journal.acknowledged.push({ command: bytes, result, sentMs });
-          // A repeated transaction is answered with its first revision, which can be older than its last sending.
+          // A retried transaction is answered with its first revision, which can be older than the last attempt.
           if (result.type === "transaction") journal.heard(result.revision, floor, "a transaction");
         }
         done(result);

@@ -35,7 +35,7 @@ export class Journal {
   /** The highest revision in any answer so far. */
   #newest = 0;
 
-  /** The revision that every request sent from now on must see at least. */
+  /** The lowest revision that a request sent from now on may see. */
   get newest(): number {
     return this.#newest;
   }
