@@ -23,8 +23,10 @@ const MAY_IMPORT = {
   client: ["clock", "codec", "errors", "paxos", "state", "auth"],
   bootstrap: ["errors", "paxos", "storage", "auth", "client"],
   backup: ["codec", "errors", "state"],
+  access: ["codec", "errors", "paxos", "state", "storage", "client", "auth", "api"],
   api: ["codec", "errors", "paxos", "state", "storage", "client", "auth", "backup"],
   node: [
+    "access",
     "codec",
     "errors",
     "paxos",
@@ -38,9 +40,10 @@ const MAY_IMPORT = {
     "client",
     "backup",
   ],
-  "dev-cluster": ["errors", "paxos", "storage", "bootstrap", "client", "api", "auth", "node", "page"],
-  controller: ["certificates", "clock", "errors", "paxos", "storage", "auth", "bootstrap", "client"],
+  "dev-cluster": ["access", "errors", "paxos", "storage", "bootstrap", "client", "api", "auth", "node", "page"],
+  controller: ["access", "certificates", "clock", "errors", "paxos", "storage", "auth", "bootstrap", "client"],
   cli: [
+    "access",
     "clock",
     "errors",
     "storage",

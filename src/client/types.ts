@@ -19,6 +19,8 @@ export interface PeerStatus extends MemberStatus {
   readonly link: LinkState;
   /** Whether the link is up and encrypted. Members of older releases do not say so. */
   readonly encrypted?: boolean;
+  /** How far the peer's clock is ahead of this member's, in milliseconds. Set only if they differ by over a minute. */
+  readonly clockSkewMs?: number;
   /** The reason why either side refused the last attempt to connect, or null. */
   readonly refused: string | null;
 }
@@ -82,6 +84,22 @@ export interface UnreachablePeer extends PeerAddress {
   readonly problem: string;
 }
 
+/** What a member has loaded from its key folder to secure clients. */
+export interface SecurityStatus {
+  /** `Open`: the member has no `access.json`, so it asks no client for an identity. */
+  readonly clients: "Open" | "Accept" | "Require";
+  /** Fingerprints of the `access.json`, `tls.pem` and `ca.crt` in use. Null if there is none. */
+  readonly access: string | null;
+  readonly tls: string | null;
+  readonly ca: string | null;
+  /** When the certificate in use expires, in milliseconds since 1970. */
+  readonly certificateExpiresMs: number | null;
+  /** When the member last served a client without TLS or without an identity, in milliseconds since 1970. */
+  readonly lastPlainRequestMs: number | null;
+  /** One sentence for each file that the member cannot use. */
+  readonly problems: readonly string[];
+}
+
 /** The status of a member: the JSON of `GET /v1/status`. */
 export interface Status {
   readonly name: string;
@@ -107,6 +125,8 @@ export interface Status {
   readonly fence: { readonly kind: "corrupt" | "copied" | "disk"; readonly reason: string } | null;
   /** Fingerprints of the keys that the member accepts, the one it uses first. Empty if the cluster has no key. */
   readonly keys: readonly string[];
+  /** Members of older releases do not report this. */
+  readonly security?: SecurityStatus;
   /** The disk is full except for a reserve, so the member refuses writes that make the state grow. */
   readonly diskFull: boolean;
   /**
