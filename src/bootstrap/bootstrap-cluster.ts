@@ -4,7 +4,7 @@ import { MemberClient } from "../client/member-client.ts";
 import type { MemberIdentity } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { MAX_MEMBERS } from "../paxos/configuration.ts";
-import { firstStateVersion, type MemberId, slot } from "../paxos/ids.ts";
+import { firstStateVersion, type MemberId, NEW_CLUSTER_STATE_VERSION, slot } from "../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { addressOf } from "./address-of.ts";
 import { askIdentity, attempt, requireStateVersion } from "./attempt.ts";
@@ -86,7 +86,9 @@ async function drawBootstrapRecord(options: BootstrapOptions, deadline: number):
   // The addresses are recorded for good, so check them now.
   await requireReach(voters, () => forEveryMember(options, deadline, (url) => introduce(url, voters, options)));
   const bootstrap = {
-    cluster: options.drawClusterId(Math.min(...found.map(({ newestStateVersion }) => newestStateVersion))),
+    cluster: options.drawClusterId(
+      Math.min(NEW_CLUSTER_STATE_VERSION, ...found.map(({ newestStateVersion }) => newestStateVersion)),
+    ),
     configuration: { voters, learners: [], removed: [] },
     configurationSlot: slot(0),
   };

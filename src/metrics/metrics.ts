@@ -42,6 +42,7 @@ const STEP_DOWN_REASONS: readonly StepDownReason[] = [
 const COMMAND_KINDS: readonly (readonly [result: Result["type"], kind: string])[] = [
   ...Object.values(COMMANDS).map(({ result, metric }) => [result, metric] as const),
   ["refused", "refused"],
+  ["denied", "denied"],
 ];
 
 /** In seconds. Each is about twice the one before. */

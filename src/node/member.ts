@@ -8,7 +8,7 @@ import type { MemberId, Slot } from "../paxos/ids.ts";
 import { DEFAULT_TIMINGS, type Effects } from "../paxos/interface.ts";
 import { hasNoEffects } from "../paxos/outbox.ts";
 import type { SnapshotHandle } from "../paxos/records.ts";
-import { NEWEST_STATE_VERSION } from "../state/command-table.ts";
+import { NEWEST_STATE_VERSION, USERS_STATE_VERSION } from "../state/command-table.ts";
 import { encodeCommand } from "../state/commands.ts";
 import type { Result } from "../state/results.ts";
 import type { StateMachine } from "../state/state-machine.ts";
@@ -773,6 +773,13 @@ export class Member {
     };
   }
 
+  /** Every folder admits a version before the log has it, and a leader's barrier follows all earlier entries. */
+  get #mayMissUsers(): boolean {
+    if (this.#parts.storage.stateVersion < USERS_STATE_VERSION || this.state.version >= USERS_STATE_VERSION)
+      return false;
+    return !ballotsEqual(this.#applier.leaderBallot, this.#core.status().ballot);
+  }
+
   /** Whether this member leads and has its state. */
   get #leads(): boolean {
     return this.#core.leads && !this.#applier.replacing;
@@ -796,8 +803,12 @@ export class Member {
       roomBytes: () => this.#core.roomBytes,
       campaigns: () => this.#core.isCampaigning,
       stateVersion: () => this.state.version,
+      mayMissUsers: () => this.#mayMissUsers,
       understoodBy: (peer) => this.#linked.versionOf(peer) ?? 1,
-      tooNew: () => this.#raise.refusal(),
+      tooNew: (version) => {
+        this.#raise.demand(version);
+        return this.#raise.refusal();
+      },
       linkedLeader: () => this.#linkedLeader(),
       linkedCandidate: () => this.#linkedCandidate(),
       full: () => this.#space.refusesGrowth,

@@ -35,6 +35,9 @@ export function isClusterId(text: string): boolean {
   return CLUSTER_PATTERN.test(text);
 }
 
+/** A new cluster starts with at most this state version. It equals `DEFAULT_STATE_VERSION` of the state. */
+export const NEW_CLUSTER_STATE_VERSION = 2;
+
 /** The id of a cluster whose state starts at `stateVersion`. `digits` are 32 random lowercase hex digits. */
 export function clusterId(digits: string, stateVersion: number): string {
   const text = stateVersion === 1 ? digits : `${digits}-v${stateVersion}`;

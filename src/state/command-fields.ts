@@ -28,6 +28,7 @@ export const UNCONDITIONAL = -1;
  *     revokeLease        type u8, id i64
  *     compact            type u8, revision u53
  *     raiseStateVersion  type u8, version u53
+ *     changeUsers        type u8, body as in users/user-change.ts
  *
  * Two requests are the same request if their bodies are equal; the retry fields do not count.
  */
@@ -97,6 +98,9 @@ export class CommandFields {
       case COMMANDS.raiseStateVersion.code:
         this.version = u53(bytes, 1);
         return end(bytes, 9);
+      case COMMANDS.changeUsers.code:
+        this.bodyStart = 1;
+        return;
       default:
         // `never`: the compiler reports a command of the table that has no case here.
         throw new DecodeError(`unknown command code ${String(this.code satisfies never)}`);

@@ -1,11 +1,12 @@
 import type { Result } from "./results.ts";
+import { CALLER_CODE, commandStart } from "./users/caller.ts";
 
 /** The traits of a kind of command that other parts of synod need. */
 interface CommandTraits {
   /** First byte of the encoded command. */
   readonly code: number;
   /** The type of its result, unless the state machine refuses it. Each command has a type of its own. */
-  readonly result: Exclude<Result["type"], "refused">;
+  readonly result: Exclude<Result["type"], "refused" | "denied">;
   /** Applying it can make the state larger. `growth.ts` looks closer at transactions. */
   readonly growsState: boolean;
   /**
@@ -14,8 +15,8 @@ interface CommandTraits {
    * as executing it once.
    */
   readonly repeatable: "withToken" | "always" | "never";
-  /** The API refuses a `leader` command that comes from a client. */
-  readonly sender: "client" | "leader";
+  /** synod's own API accepts only `client` commands. */
+  readonly sender: "client" | "leader" | "etcdPort";
   /** The label `kind` of the metric `synod_commands_total`. */
   readonly metric: string;
 }
@@ -121,6 +122,15 @@ export const COMMANDS = {
     sender: "leader",
     metric: "renewal",
   },
+  changeUsers: {
+    code: 13,
+    result: "usersChanged",
+    growsState: true,
+    repeatable: "never",
+    sender: "etcdPort",
+    metric: "users",
+  },
+  // Code 14 is `CALLER_CODE`.
 } as const satisfies Record<string, CommandTraits>;
 
 export type CommandType = keyof typeof COMMANDS;
@@ -130,7 +140,14 @@ export type CommandCode = (typeof COMMANDS)[CommandType]["code"];
  * The newest version of the state. Version 1 has only the commands with codes up to `LAST_CODE_OF_VERSION_1`. The state
  * changes to a later version through an entry of the log, once all members understand it (rule 25a, rolling updates).
  */
-export const NEWEST_STATE_VERSION = 2;
+export const NEWEST_STATE_VERSION = 3;
+/** The version that adds callers and etcd's users. */
+export const USERS_STATE_VERSION = 3;
+/**
+ * The version that a cluster reaches by itself. It moves to a later one only when a command needs that, so a cluster
+ * without etcd users can still roll back.
+ */
+export const DEFAULT_STATE_VERSION = 2;
 export const LAST_CODE_OF_VERSION_1 = 5;
 
 export const RETRY_NONE = 0;
@@ -143,19 +160,20 @@ for (const traits of Object.values(COMMANDS)) BY_CODE[traits.code] = traits;
 
 /** The traits of an encoded command; undefined if there is no such command. */
 export function traitsOf(command: Uint8Array): CommandTraits | undefined {
-  return BY_CODE[command[0] as number];
+  return BY_CODE[command[commandStart(command)] as number];
 }
 
 /** The version of the state that knows this encoded command. Every version can be raised. */
 export function stateVersionOf(command: Uint8Array): number {
   const code = command[0] as number;
-  return code <= LAST_CODE_OF_VERSION_1 || code === COMMANDS.raiseStateVersion.code ? 1 : NEWEST_STATE_VERSION;
+  if (code === CALLER_CODE || code === COMMANDS.changeUsers.code) return USERS_STATE_VERSION;
+  return code <= LAST_CODE_OF_VERSION_1 || code === COMMANDS.raiseStateVersion.code ? 1 : 2;
 }
 
 /** Whether this encoded command may be sent again when its outcome is unknown (rule 22, exactly once). */
 export function isSafeToRetry(command: Uint8Array): boolean {
   const repeatable = traitsOf(command)?.repeatable;
-  return repeatable === "always" || (repeatable === "withToken" && command[1] !== RETRY_NONE);
+  return repeatable === "always" || (repeatable === "withToken" && command[commandStart(command) + 1] !== RETRY_NONE);
 }
 
 /**
@@ -163,7 +181,7 @@ export function isSafeToRetry(command: Uint8Array): boolean {
  * that a lease never ends early (rule 25, leases).
  */
 export function needsLogTime(command: Uint8Array): boolean {
-  const code = command[0];
+  const code = command[commandStart(command)];
   return code === COMMANDS.grantLease.code || code === COMMANDS.renewLease.code;
 }
 
@@ -174,5 +192,5 @@ export function isRenewal(command: Uint8Array): boolean {
 
 /** Whether a client may send this encoded command. */
 export function isClientCommand(command: Uint8Array): boolean {
-  return traitsOf(command)?.sender === "client";
+  return command[0] !== CALLER_CODE && traitsOf(command)?.sender === "client";
 }

@@ -8,6 +8,7 @@ import { type LeaseId, NO_LEASE } from "./records.ts";
 import { checkTransaction } from "./transactions/check.ts";
 import { readTransaction, writeTransaction } from "./transactions/transaction-codec.ts";
 import type { Transaction } from "./transactions/transaction.ts";
+import { readUserChange, type UserChange, writeUserChange } from "./users/user-change.ts";
 
 /** How the state machine recognises a repeated write (rule 22, exactly once). */
 export type RetryToken =
@@ -65,6 +66,7 @@ export type Command =
   | { readonly type: "revokeLease"; readonly id: LeaseId }
   /** Forgets the history before `revision`. */
   | { readonly type: "compact"; readonly revision: number }
+  | { readonly type: "changeUsers"; readonly change: UserChange }
   /** See `NEWEST_STATE_VERSION`. Does nothing if the state has this version or a later one. */
   | { readonly type: "raiseStateVersion"; readonly version: number };
 
@@ -85,7 +87,8 @@ const WRITE_OVERHEAD = 48;
  * the idempotency key has a lone surrogate.
  */
 export function encodeCommand(command: Command): Uint8Array {
-  if (command.type === "transaction" || command.type === "renewLeases") return encodeOfAnySize(command);
+  if (command.type === "transaction" || command.type === "renewLeases" || command.type === "changeUsers")
+    return encodeOfAnySize(command);
   const bytes =
     WRITE_OVERHEAD + ("key" in command ? command.key.length : 0) + ("value" in command ? command.value.length : 0);
   return bytes > LARGEST_SHARING
@@ -133,6 +136,8 @@ function writeCommand(writer: ByteWriter, command: Command): ByteWriter {
       return command.ids.reduce((written, id) => written.i64(id), writer.u8(COMMANDS.renewLeases.code));
     case "compact":
       return writer.u8(COMMANDS.compact.code).u53(command.revision);
+    case "changeUsers":
+      return writeUserChange(writer.u8(COMMANDS.changeUsers.code), command.change);
     case "raiseStateVersion":
       return writer.u8(COMMANDS.raiseStateVersion.code).u53(command.version);
   }
@@ -198,6 +203,8 @@ export function decodeCommand(bytes: Uint8Array): Command {
       return { type: "revokeLease", id: fields.lease };
     case COMMANDS.compact.code:
       return { type: "compact", revision: fields.revision };
+    case COMMANDS.changeUsers.code:
+      return { type: "changeUsers", change: userChangeOf(bytes) };
     case COMMANDS.raiseStateVersion.code:
       return { type: "raiseStateVersion", version: fields.version };
   }
@@ -209,6 +216,14 @@ export function transactionOf(fields: CommandFields, bytes: Uint8Array): Transac
   const transaction = readTransaction(reader);
   reader.end();
   return transaction;
+}
+
+/** The change of a parsed `changeUsers` command. Throws `DecodeError`. */
+export function userChangeOf(bytes: Uint8Array): UserChange {
+  const reader = new ByteReader(bytes.subarray(1));
+  const change = readUserChange(reader);
+  reader.end();
+  return change;
 }
 
 /** The leases of a parsed command that renews several. */

@@ -3,14 +3,18 @@ import { CommandFields } from "./command-fields.ts";
 import { COMMANDS, traitsOf } from "./command-table.ts";
 import { readTransaction } from "./transactions/transaction-codec.ts";
 import type { Transaction } from "./transactions/transaction.ts";
+import { withoutCaller } from "./users/caller.ts";
+import { growsUsers } from "./users/user-change.ts";
 
 /**
  * Whether applying this encoded command can make the state larger, so that a full disk refuses it (rule 15, full disk).
  * A transaction does if it can put a key, so one that only deletes still works. Reading that takes time, so ask only
  * while there is no space.
  */
-export function growsState(command: Uint8Array): boolean {
+export function growsState(bytes: Uint8Array): boolean {
+  const command = withoutCaller(bytes);
   if (traitsOf(command)?.growsState !== true) return false;
+  if (command[0] === COMMANDS.changeUsers.code) return growsUsers(command.subarray(1));
   if (command[0] !== COMMANDS.transaction.code) return true;
   try {
     const fields = new CommandFields();

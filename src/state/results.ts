@@ -6,6 +6,7 @@ import type { LeaseStatus } from "./queries.ts";
 import type { LeaseId } from "./records.ts";
 import { readTransactionResult, writeTransactionResult } from "./transactions/result-codec.ts";
 import type { TransactionResult } from "./transactions/transaction.ts";
+import { type Denial, DENIALS } from "./users/denial.ts";
 
 /** The result of applying a command. It is the same on every member. */
 export type Result =
@@ -31,6 +32,9 @@ export type Result =
   /** `revision`: the oldest revision that can still be read. */
   | { readonly type: "compacted"; readonly revision: number }
   | { readonly type: "stateVersionRaised"; readonly version: number }
+  | { readonly type: "usersChanged" }
+  /** etcd's users and roles do not allow the command. Only commands from the etcd port get this result. */
+  | { readonly type: "denied"; readonly reason: Denial }
   /**
    * `revision`: with `SYNOD_ERR_PRECONDITION` the key's mod revision, or 0 if there is no such key. With
    * `SYNOD_ERR_COMPACTED` the oldest revision that can be read.
@@ -50,6 +54,8 @@ const LEASE_REVOKED = 10;
 const COMPACTED = 11;
 const STATE_VERSION_RAISED = 12;
 const LEASES_RENEWED = 13;
+const USERS_CHANGED = 14;
+const DENIED = 15;
 
 export function refused(code: ErrorCode, revision = 0): Result {
   return { type: "refused", code, revision };
@@ -82,6 +88,10 @@ export function mixResult(state: number, result: Result): number {
       return mixInteger(mix(state, COMPACTED), result.revision);
     case "stateVersionRaised":
       return mix(mix(state, STATE_VERSION_RAISED), result.version);
+    case "usersChanged":
+      return mix(state, USERS_CHANGED);
+    case "denied":
+      return mix(mix(state, DENIED), DENIALS.indexOf(result.reason));
     case "refused": {
       let mixed = mixInteger(mix(state, REFUSED), result.revision);
       for (let at = 0; at < result.code.length; at++) mixed = mix(mixed, result.code.charCodeAt(at));
@@ -122,6 +132,10 @@ export function writeResult(writer: ByteWriter, result: Result): ByteWriter {
       return writer.u8(COMPACTED).u53(result.revision);
     case "stateVersionRaised":
       return writer.u8(STATE_VERSION_RAISED).u32(result.version);
+    case "usersChanged":
+      return writer.u8(USERS_CHANGED);
+    case "denied":
+      return writer.u8(DENIED).u8(DENIALS.indexOf(result.reason));
     case "refused":
       return writer.u8(REFUSED).u53(result.revision).text(result.code);
   }
@@ -165,6 +179,10 @@ export function readResult(reader: ByteReader): Result {
       return { type: "compacted", revision: reader.u53() };
     case STATE_VERSION_RAISED:
       return { type: "stateVersionRaised", version: reader.u32() };
+    case USERS_CHANGED:
+      return { type: "usersChanged" };
+    case DENIED:
+      return { type: "denied", reason: readDenial(reader) };
     case REFUSED: {
       const revision = reader.u53();
       return { type: "refused", code: readCode(reader), revision };
@@ -172,6 +190,12 @@ export function readResult(reader: ByteReader): Result {
     default:
       throw new DecodeError(`unknown result type ${type}`);
   }
+}
+
+function readDenial(reader: ByteReader): Denial {
+  const reason = DENIALS[reader.u8()];
+  if (reason === undefined) throw new DecodeError("unknown denial");
+  return reason;
 }
 
 function readCode(reader: ByteReader): ErrorCode {

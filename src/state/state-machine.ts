@@ -2,7 +2,13 @@ import { assert } from "../codec/assert.ts";
 import { DecodeError } from "../codec/byte-reader.ts";
 import type { ErrorCode } from "../errors/table.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
-import { COMMANDS, LAST_CODE_OF_VERSION_1, NEWEST_STATE_VERSION } from "./command-table.ts";
+import {
+  COMMANDS,
+  DEFAULT_STATE_VERSION,
+  NEWEST_STATE_VERSION,
+  stateVersionOf,
+  USERS_STATE_VERSION,
+} from "./command-table.ts";
 import { leasesOf, transactionOf } from "./commands.ts";
 import { Digest, mix, mixInteger } from "./digest.ts";
 import { compareKeys } from "./key-range.ts";
@@ -30,6 +36,10 @@ import { answerQuery } from "./answer-query.ts";
 import { finish, type Steps } from "./steps.ts";
 import { KeyStore } from "./store/key-store.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
+import { CALLER_CODE, callerOf, commandStart, withoutCaller } from "./users/caller.ts";
+import { applyUserRules } from "./users/check-rights.ts";
+import type { TokenTable } from "./users/token-table.ts";
+import type { Users } from "./users/user-table.ts";
 
 const SESSION_CLOSED: Result = Object.freeze({ type: "sessionClosed" });
 const TIME_ADVANCED: Result = Object.freeze({ type: "timeAdvanced" });
@@ -67,7 +77,7 @@ export class StateMachine {
   /** Continues from `position`, where the state consisted of `tables`. Takes ownership of the tables. */
   constructor(
     limits: StateLimits = DEFAULT_STATE_LIMITS,
-    position: StatePosition = emptyState(NEWEST_STATE_VERSION),
+    position: StatePosition = emptyState(DEFAULT_STATE_VERSION),
     tables: StateTables = createTables(limits, position.revision),
   ) {
     this.limits = limits;
@@ -122,6 +132,15 @@ export class StateMachine {
     return this.#tables.leases.size > 0;
   }
 
+  /** etcd's users and roles. */
+  get users(): Users {
+    return this.#tables.users;
+  }
+
+  get tokens(): Pick<TokenTable, "get"> {
+    return this.#tables.tokens;
+  }
+
   get counts(): StateCounts {
     return countEntries(this.#tables);
   }
@@ -158,7 +177,8 @@ export class StateMachine {
     assert(slot >= this.#slot, () => `slots are applied in order: ${slot} after ${this.#slot}`);
     assert(this.#unfinished === null, "a command is applied to its end before the next one begins");
     this.#slot = slot;
-    const result = this.#parse(command) ? this.#applyParsed(command) : this.#refuseUndecodable(command);
+    const hasCaller = command[0] === CALLER_CODE && this.#version >= USERS_STATE_VERSION;
+    const result = hasCaller ? this.#applyForCaller(command) : this.#applyPlain(command);
     if ("type" in result) return this.#finish(result);
     this.#unfinished = result;
     this.#tables.leasedKeys.begin();
@@ -229,6 +249,32 @@ export class StateMachine {
     return new StateSnapshot(this.position, tables);
   }
 
+  /** A state with the same position and no keys. It keeps the users, so that the etcd port stays protected. */
+  emptied(): StateMachine {
+    const { users, tokens } = this.#tables;
+    return new StateMachine(this.limits, this.position, { ...createTables(this.limits, this.revision), users, tokens });
+  }
+
+  #applyPlain(command: Uint8Array): Result | Steps<Result> {
+    return this.#parse(command) ? this.#applyParsed(command) : this.#refuseUndecodable(command);
+  }
+
+  /** Rights count as they are at this point of the log, not as they were when the request arrived. */
+  #applyForCaller(bytes: Uint8Array): Result | Steps<Result> {
+    const command = withoutCaller(bytes);
+    if (!this.#parse(command)) return this.#refuseUndecodable(bytes);
+    let result;
+    try {
+      result = applyUserRules(this.#tables, callerOf(bytes), command);
+    } catch (error) {
+      if (error instanceof DecodeError) return this.#refuseUndecodable(bytes);
+      throw error;
+    }
+    if (result === null) return this.#applyParsed(command);
+    this.#digest(bytes, commandStart(bytes));
+    return result;
+  }
+
   /** Parses into `#fields`. Returns false if the bytes are not a command. */
   #parse(command: Uint8Array): boolean {
     try {
@@ -238,8 +284,7 @@ export class StateMachine {
       throw error;
     }
     // Members of the version before did not know the later commands and refused them.
-    const { code } = this.#fields;
-    return this.#version > 1 || code <= LAST_CODE_OF_VERSION_1 || code === COMMANDS.raiseStateVersion.code;
+    return stateVersionOf(command) <= this.#version;
   }
 
   #refuseUndecodable(command: Uint8Array): Result {
@@ -285,6 +330,9 @@ export class StateMachine {
         return this.#revokeLease();
       case COMMANDS.compact.code:
         return this.#compact(fields.revision);
+      case COMMANDS.changeUsers.code:
+        // Only a command with a caller can change users.
+        return refused("SYNOD_ERR_BAD_REQUEST");
       case COMMANDS.raiseStateVersion.code:
         return this.#raiseVersion(fields.version);
     }
@@ -411,8 +459,8 @@ export class StateMachine {
   #raiseVersion(version: number): Result {
     assert(version <= NEWEST_STATE_VERSION, "the state version is raised once all members understand it");
     if (version > this.#version) {
+      if (this.#version === 1) this.#store.restartAt(Math.max(1, this.#store.revision));
       this.#version = version;
-      this.#store.restartAt(Math.max(1, this.#store.revision));
     }
     return { type: "stateVersionRaised", version: this.#version };
   }
@@ -426,6 +474,7 @@ export class StateMachine {
   beginNewCluster(nowMs: number): void {
     for (const { id } of [...this.#tables.leases.all()]) finish(this.#keys.end(id));
     this.#timeBallot = new Uint8Array();
+    this.#tables.tokens.clear();
     const atLeast = nowMs * NUMBERS_PER_MS;
     this.#store.restartAt(Math.max(this.#store.revision + NUMBERS_OF_A_LOST_CLUSTER, atLeast));
     this.#tables.sessions.restart(NUMBERS_OF_A_LOST_CLUSTER, atLeast);
@@ -441,6 +490,10 @@ export class StateMachine {
     sum = mixInteger(mixInteger(sum, this.#store.revision), this.#logTimeMs);
     for (const table of this.#expiring) sum = mix(sum, table.size);
     if (this.#version > 1) sum = mix(sum, this.#tables.leases.size);
+    if (this.#version >= USERS_STATE_VERSION) {
+      const { users, tokens } = this.#tables;
+      sum = mix(mix(mix(mixInteger(sum, users.revision), users.enabled ? 1 : 0), users.bytes), tokens.size);
+    }
     this.#checksum = mixResult(sum, result);
   }
 }

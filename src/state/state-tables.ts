@@ -1,3 +1,4 @@
+import { USERS_STATE_VERSION } from "./command-table.ts";
 import { LeasedKeys } from "./leases/leased-keys.ts";
 import { LeaseTable } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
@@ -5,6 +6,8 @@ import { IdempotencyTable } from "./retries/idempotency-table.ts";
 import { SessionTable } from "./retries/session-table.ts";
 import type { ExpiringTable, StateTable } from "./state-table.ts";
 import { KeyStore } from "./store/key-store.ts";
+import { TokenTable } from "./users/token-table.ts";
+import { UserTable } from "./users/user-table.ts";
 import { KeyRecordsOfVersion1 } from "./version-1/key-records.ts";
 
 /**
@@ -18,13 +21,15 @@ export function createTables(limits: StateLimits, revision: number) {
     sessions: new SessionTable(limits),
     leases: new LeaseTable(),
     leasedKeys: new LeasedKeys(),
+    users: new UserTable(),
+    tokens: new TokenTable(),
   } satisfies Record<string, StateTable>;
 }
 
 export type StateTables = ReturnType<typeof createTables>;
 
-/** The number of entries in each table. */
-export type StateCounts = Readonly<Record<keyof StateTables, number>>;
+/** The number of entries in each table, except those for etcd's users. */
+export type StateCounts = Readonly<Record<Exclude<keyof StateTables, "users" | "tokens">, number>>;
 
 /** About the memory that the state takes, in bytes. */
 export interface StateBytes {
@@ -34,23 +39,25 @@ export interface StateBytes {
   readonly history: number;
   /** All memory of keys and history, with the room between them. */
   readonly store: number;
-  /** Sessions, idempotency keys and leases. They are objects on the JavaScript heap. */
+  /** Sessions, idempotency keys, leases and users. They are objects on the JavaScript heap. */
   readonly heap: number;
 }
 
-export function measureTables({ keys, idempotencyKeys, sessions, leases, leasedKeys }: StateTables): StateBytes {
+export function measureTables(tables: StateTables): StateBytes {
+  const { keys, idempotencyKeys, sessions, leases, leasedKeys, users, tokens } = tables;
   const { current, history, allocated } = keys.bytes;
   return {
     current,
     history,
     store: allocated,
-    heap: idempotencyKeys.bytes + sessions.bytes + leases.bytes + leasedKeys.bytes,
+    heap: idempotencyKeys.bytes + sessions.bytes + leases.bytes + leasedKeys.bytes + users.bytes + tokens.bytes,
   };
 }
 
 /** The tables that a snapshot of this version of the state contains, in their order. */
 export function listTables(tables: StateTables, version: number): readonly StateTable[] {
-  if (version > 1) return Object.values(tables);
+  if (version >= USERS_STATE_VERSION) return Object.values(tables);
+  if (version === 2) return [tables.keys, tables.idempotencyKeys, tables.sessions, tables.leases, tables.leasedKeys];
   return [new KeyRecordsOfVersion1(tables.keys), tables.idempotencyKeys, tables.sessions];
 }
 
@@ -58,7 +65,7 @@ export function expiringTables({ idempotencyKeys, sessions }: StateTables): read
   return [idempotencyKeys, sessions];
 }
 
-export function countEntries(tables: StateTables): StateCounts {
+export function countEntries({ users: _users, tokens: _tokens, ...tables }: StateTables): StateCounts {
   return Object.fromEntries(Object.entries(tables).map(([name, { size }]) => [name, size])) as StateCounts;
 }
 

@@ -9,7 +9,7 @@ export interface Identity {
 }
 
 /** The newest version of the state that this release can find in a folder. See `MemberFolder.admitState`. */
-export const NEWEST_FOLDER_VERSION = 2;
+export const NEWEST_FOLDER_VERSION = 3;
 
 /**
  * The document that makes a member part of a cluster (rule 13, lost disk, new member). `synod bootstrap` creates it

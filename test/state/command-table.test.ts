@@ -32,6 +32,6 @@ describe("the table of commands", () => {
 
 test("each table has its own kind of record in a snapshot", () => {
   const tables = createTables(DEFAULT_STATE_LIMITS, 1);
-  const kinds = [HEADER, END, ...listTables(tables, 2).map(({ recordKind }) => recordKind)];
+  const kinds = [HEADER, END, ...listTables(tables, 3).map(({ recordKind }) => recordKind)];
   expect(new Set(kinds).size).toBe(kinds.length);
 });

@@ -1,5 +1,5 @@
 import { MAX_MEMBERS } from "../../paxos/configuration.ts";
-import { firstStateVersion } from "../../paxos/ids.ts";
+import { firstStateVersion, NEW_CLUSTER_STATE_VERSION } from "../../paxos/ids.ts";
 import { memberAddress, podName } from "../resource/names.ts";
 import type { Action } from "./actions.ts";
 import { votersOf } from "./configured-members.ts";
@@ -43,7 +43,10 @@ export function planBootstrap(situation: Situation): Step | null {
   const initialMembers = answered
     .slice(0, desired)
     .map(({ id, name, ordinal }) => ({ id, name, address: memberAddress(cluster, ordinal) }));
-  const stateVersion = Math.min(...answered.map(({ newestStateVersion }) => newestStateVersion));
+  const stateVersion = Math.min(
+    NEW_CLUSTER_STATE_VERSION,
+    ...answered.map(({ newestStateVersion }) => newestStateVersion),
+  );
   return act(
     [{ type: "createBootstrap", cluster: { stateVersion }, members: initialMembers }],
     "Bootstrapping",

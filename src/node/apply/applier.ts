@@ -6,7 +6,8 @@ import type { SnapshotHandle } from "../../paxos/records.ts";
 import { decodeValue } from "../../paxos/value.ts";
 import { COMMANDS } from "../../state/command-table.ts";
 import type { Result } from "../../state/results.ts";
-import { StateMachine } from "../../state/state-machine.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import { commandStart } from "../../state/users/caller.ts";
 import type { BootstrapRecord } from "../../storage/interface.ts";
 
 export interface ApplierPort {
@@ -170,7 +171,7 @@ export class Applier {
 
   /** Returns null if time ran out in the middle of the command. */
   #applyCommand(slot: Slot, command: Uint8Array, untilMs: number): Result | null {
-    if (command[0] === COMMANDS.compact.code) this.#port.compacting?.();
+    if (command[commandStart(command)] === COMMANDS.compact.code) this.#port.compacting?.();
     let result = this.#state.isBusy ? this.#state.resume() : this.#state.begin(slot, command);
     while (result === null && this.#port.nowMs() < untilMs) result = this.#state.resume();
     return result;
@@ -198,7 +199,7 @@ export class Applier {
    * applied. An empty state with the same position takes the old one's place.
    */
   giveUp(): void {
-    this.#state = new StateMachine(this.#state.limits, this.#state.position);
+    this.#state = this.#state.emptied();
     this.#partial = null;
     this.#replacing = true;
   }

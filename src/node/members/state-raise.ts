@@ -1,7 +1,7 @@
 import { SynodError } from "../../errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
-import { NEWEST_STATE_VERSION } from "../../state/command-table.ts";
+import { DEFAULT_STATE_VERSION, NEWEST_STATE_VERSION } from "../../state/command-table.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 
 /** The member as the raise sees it. */
@@ -31,6 +31,8 @@ export interface StateRaisePort {
  * 2. It asks each member to lock older releases out of its data folder. From here on, no member can roll back.
  * 3. When all have done so, it proposes the raise. The state changes at that entry of the log, on every member alike.
  *
+ * The leader goes beyond `DEFAULT_STATE_VERSION` only on demand.
+ *
  * A member that joins later is asked to do the same.
  */
 export class StateRaise {
@@ -38,6 +40,7 @@ export class StateRaise {
   readonly #port: StateRaisePort;
   /** The version that the folder of each linked peer admits, as far as the peer has confirmed it. */
   readonly #admitted = new Map<MemberId, number>();
+  #target = DEFAULT_STATE_VERSION;
   #admitting = false;
   #proposing = false;
 
@@ -56,8 +59,22 @@ export class StateRaise {
     else this.#proposeIfReady();
   }
 
-  /** The newest version that all members understand; the current one while a member has no link. */
+  /**
+   * A command needs `version`. Starts the raise if every member understands it now. Otherwise nothing is remembered: a
+   * failed request must not rule out a rollback days later.
+   */
+  demand(version: number): void {
+    if (version <= this.#target || !this.#port.leads() || this.#understood() < version) return;
+    this.#target = version;
+    this.advance();
+  }
+
   #wanted(): number {
+    return Math.max(this.#port.stateVersion(), Math.min(this.#target, this.#understood()));
+  }
+
+  /** The newest version that all members understand; the current one while a member has no link. */
+  #understood(): number {
     const understood = this.#port.peers().map(({ id }) => this.#port.understoodBy(id) ?? 0);
     return Math.max(this.#port.stateVersion(), Math.min(this.#newest, ...understood));
   }

@@ -28,7 +28,7 @@ export function codecUpTo(held: number | undefined, current: number): PeerCodec 
 
 export const PEER_CODEC: PeerCodec = Object.freeze({
   oldest: 1,
-  newest: 2,
+  newest: 3,
   encode: encodePeerMessage,
   decode: decodePeerMessage,
 });

@@ -54,6 +54,13 @@ export class LeasedKeys implements StateTable {
     return keysOf(this.#entries, lease, limit);
   }
 
+  /** The first key of a lease that does not sort before `from`, or null. */
+  firstFrom(lease: LeaseId, from: string): ByteString | null {
+    const id = idString(lease);
+    const entry = this.#entries.getPairOrNextHigher(id + from)?.[0];
+    return entry?.startsWith(id) === true ? entry.slice(ID_LENGTH) : null;
+  }
+
   freeze(): FrozenTable {
     const entries = this.#entries.clone();
     return {

@@ -7,7 +7,7 @@ import { clusterId, firstStateVersion, slot } from "../../paxos/ids.ts";
 import { memberNumber, scenarioConfiguration } from "../../scenario/names.ts";
 import { SeededRandom } from "../../scenario/seeded-random.ts";
 import { Violation } from "../../scenario/violation.ts";
-import { NEWEST_STATE_VERSION } from "../../state/command-table.ts";
+import { DEFAULT_STATE_VERSION } from "../../state/command-table.ts";
 import { emptyState, StateMachine } from "../../state/state-machine.ts";
 import { Administrator } from "./administrator.ts";
 import { clientTrace } from "./client-trace.ts";
@@ -341,7 +341,7 @@ class Simulation {
   #hasRaisedState(): boolean {
     const members = this.#members;
     if (members.some(({ member }) => member === null)) return true;
-    const understood = Math.min(NEWEST_STATE_VERSION, ...members.map(({ version }) => version));
+    const understood = Math.min(DEFAULT_STATE_VERSION, ...members.map(({ version }) => version));
     return members.every(({ member }) => member?.state.version === understood);
   }
 
@@ -412,5 +412,5 @@ function hashText(text: string, seed: number): number {
  * updated from the previous release.
  */
 function clusterOf({ seed, update }: SimulationOptions): string {
-  return clusterId("c".repeat(32), update !== undefined || seed % 4 === 0 ? 1 : NEWEST_STATE_VERSION);
+  return clusterId("c".repeat(32), update !== undefined || seed % 4 === 0 ? 1 : DEFAULT_STATE_VERSION);
 }

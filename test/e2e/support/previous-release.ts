@@ -8,7 +8,7 @@ import { run } from "./run-command.ts";
 const BASE_FILE = "test/e2e/upgrade-base.txt";
 /**
  * No commit in the history knows only version 1 of the state and can still be updated. So the previous release is the
- * base with version 2 switched off. Once there is a version 3, the base can be used as it is.
+ * base with version 2 switched off.
  */
 const ONLY_VERSION_1: readonly { readonly file: string; readonly replace: string; readonly by: string }[] = [
   {

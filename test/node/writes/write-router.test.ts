@@ -4,6 +4,7 @@ import { SynodError } from "../../../src/errors/synod-error.ts";
 import type { WriteLimits } from "../../../src/node/writes/write-router.ts";
 import { memberIdOf } from "../../../src/scenario/names.ts";
 import { decodeCommand, encodeCommand } from "../../../src/state/commands.ts";
+import { ANONYMOUS, withCaller } from "../../../src/state/users/caller.ts";
 import { del, put } from "../../state/helpers.ts";
 import { writesIn, WriteWorld } from "./write-world.ts";
 
@@ -329,6 +330,33 @@ describe("writes that a peer forwarded", () => {
 function bytesOf(commands: readonly Uint8Array[]): number {
   return commands.reduce((sum, command) => sum + command.length, 0);
 }
+
+describe("a write from the etcd port without a user", () => {
+  const plain = put("a", "");
+  const anonymous = withCaller(ANONYMOUS, plain);
+
+  it.each([
+    ["loses its caller at a leader with version 2", { leads: true, stateVersion: 2 }, plain],
+    ["loses its caller on the way to an old leader", { understood: 2 }, plain],
+    ["keeps its caller at a follower, which may lag", { stateVersion: 2 }, anonymous],
+    ["waits at a new leader that may lag", { leads: true, stateVersion: 2, mayMissUsers: true }, undefined],
+  ])("%s", (_, member, sent) => {
+    const world = Object.assign(new WriteWorld(), member);
+    const answers = world.submit(anonymous);
+    world.router.route();
+    expect([answers, world.sent[0]?.commands.at(-1)]).toEqual([[], sent]);
+  });
+
+  it("gets its caller back if it is proposed again after the raise", () => {
+    const world = Object.assign(new WriteWorld(), { leads: true, stateVersion: 2 });
+    world.submit(anonymous);
+    world.router.route();
+    world.router.failed(1, "superseded");
+    world.stateVersion = 3;
+    world.router.route();
+    expect(world.sent.map(({ commands }) => commands.at(-1))).toEqual([plain, anonymous]);
+  });
+});
 
 describe("a command that is too new for the state", () => {
   const renewal = encodeCommand({ type: "renewLease", id: 7n });

@@ -35,6 +35,7 @@ export class WriteWorld {
   full = false;
   memoryFull = false;
   logFull = false;
+  mayMissUsers = false;
   candidate: MemberId | null = null;
   leader: MemberId | null = memberIdOf(1);
   linkTakesMore = true;
@@ -59,6 +60,7 @@ export class WriteWorld {
         full: () => this.full,
         stateVersion: () => this.stateVersion,
         understoodBy: () => this.understood,
+        mayMissUsers: () => this.mayMissUsers,
         tooNew: () => new SynodError("SYNOD_ERR_UPDATING"),
         memoryFull: () => this.memoryFull,
         logFull: () => this.logFull,

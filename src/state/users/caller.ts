@@ -1,0 +1,68 @@
+import { ByteReader, DecodeError } from "../../codec/byte-reader.ts";
+import { ByteWriter } from "../../codec/byte-writer.ts";
+import { utf8 } from "../../codec/utf8.ts";
+import { keyToText } from "../key.ts";
+
+/** Who sent a command through the etcd port. Commands of synod's own API have no caller. */
+export interface Caller {
+  /** Empty if the request named no user. */
+  readonly user: string;
+  /** The revision of the user table at which the user proved its identity. */
+  readonly revision: number;
+}
+
+export const ANONYMOUS: Caller = Object.freeze({ user: "", revision: 0 });
+
+/** The maximum length of the name of a user or role, in bytes of UTF-8. */
+export const MAX_NAME_BYTES = 255;
+
+/**
+ * The first byte of a command with a caller. No command of `COMMANDS` has this code, so `validateCommand` rejects a
+ * caller that a client has forged.
+ *
+ *     code u8, name length u8, name, revision u53 unless the name is empty, the command
+ */
+export const CALLER_CODE = 14;
+
+/** Small commands share buffers, because allocating one for each costs more than the copy. */
+const MAX_SHARED_BYTES = 512;
+const shared = new ByteWriter(8_192);
+
+/** Puts a caller in front of an encoded command. The name must have at most `MAX_NAME_BYTES`. */
+export function withCaller({ user, revision }: Caller, command: Uint8Array): Uint8Array {
+  const bytes = command.length + 3 * user.length + 10;
+  const writer = (bytes <= MAX_SHARED_BYTES ? shared.reset() : new ByteWriter(bytes)).u8(CALLER_CODE);
+  if (user === "") return writer.u8(0).raw(command).take();
+  const name = utf8(user);
+  return writer.u8(name.length).raw(name).u53(revision).raw(command).take();
+}
+
+/** The offset of the command itself: 0 if it has no caller. */
+export function commandStart(bytes: Uint8Array): number {
+  if (bytes[0] !== CALLER_CODE) return 0;
+  const nameBytes = bytes[1] ?? 0;
+  return nameBytes === 0 ? 2 : 10 + nameBytes;
+}
+
+/** A view of the command itself, whether it has a caller or not. */
+export function withoutCaller(bytes: Uint8Array): Uint8Array {
+  return bytes[0] === CALLER_CODE ? bytes.subarray(commandStart(bytes)) : bytes;
+}
+
+export function hasAnonymousCaller(bytes: Uint8Array): boolean {
+  return bytes[0] === CALLER_CODE && bytes[1] === 0;
+}
+
+/** The caller of a command that has one. Throws `DecodeError`. */
+export function callerOf(bytes: Uint8Array): Caller {
+  if (hasAnonymousCaller(bytes)) return ANONYMOUS;
+  const reader = new ByteReader(bytes.subarray(1));
+  return { user: decodeName(reader.raw(reader.u8())), revision: reader.u53() };
+}
+
+/** Throws `DecodeError` if the name is too long or not UTF-8. */
+export function decodeName(bytes: Uint8Array): string {
+  const name = bytes.length > MAX_NAME_BYTES ? null : keyToText(bytes);
+  if (name === null) throw new DecodeError(`a name must be at most ${MAX_NAME_BYTES} bytes of UTF-8`);
+  return name;
+}

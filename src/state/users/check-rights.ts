@@ -1,0 +1,87 @@
+import { COMMANDS } from "../command-table.ts";
+import { type Command, decodeCommand, userChangeOf } from "../commands.ts";
+import { type KeyRange, oneKey } from "../key-range.ts";
+import type { LeasedKeys } from "../leases/leased-keys.ts";
+import { type LeaseId, NO_LEASE } from "../records.ts";
+import type { Result } from "../results.ts";
+import type { StateTables } from "../state-tables.ts";
+import type { Operation, Transaction } from "../transactions/transaction.ts";
+import type { Caller } from "./caller.ts";
+import { changeUsers } from "./change-users.ts";
+import type { Rights } from "./user-table.ts";
+
+/**
+ * Applies a change to users, or checks the caller's rights for any other command. Returns null if the state machine
+ * should now run the command. Throws `DecodeError` before it changes anything.
+ */
+export function applyUserRules(tables: StateTables, caller: Caller, command: Uint8Array): Result | null {
+  if (command[0] === COMMANDS.changeUsers.code) {
+    const reason = changeUsers(tables.users, tables.tokens, caller, userChangeOf(command));
+    return reason === null ? { type: "usersChanged" } : { type: "denied", reason };
+  }
+  const rights = tables.users.rightsOf(caller);
+  if (typeof rights === "string") return { type: "denied", reason: rights };
+  if (rights.root || mayRun(rights, decodeCommand(command), tables.leasedKeys)) return null;
+  return { type: "denied", reason: "permissionDenied" };
+}
+
+/** Whether a user without the root role may run this command. */
+function mayRun(rights: Rights, command: Command, leased: LeasedKeys): boolean {
+  switch (command.type) {
+    case "put":
+    case "delete":
+      return mayWrite(rights, oneKey(command.key), command.prevRevision !== null);
+    case "transaction":
+      return mayTransact(rights, command.transaction, leased);
+    case "renewLease":
+    case "revokeLease":
+      return mayUseLease(rights, command.id, leased);
+    case "grantLease":
+      return true;
+    case "changeUsers":
+    case "compact":
+    case "openSession":
+    case "closeSession":
+    case "advanceTime":
+    case "renewLeases":
+    case "raiseStateVersion":
+      return false;
+  }
+}
+
+/** Checks both branches at every depth, so a denial does not reveal how the compares came out. */
+function mayTransact(rights: Rights, { compares, success, failure }: Transaction, leased: LeasedKeys): boolean {
+  const isAllowed = (operation: Operation): boolean => mayOperate(rights, operation, leased);
+  return compares.every((range) => rights.read.covers(range)) && success.every(isAllowed) && failure.every(isAllowed);
+}
+
+function mayOperate(rights: Rights, operation: Operation, leased: LeasedKeys): boolean {
+  switch (operation.type) {
+    case "range":
+      return rights.read.covers(operation);
+    case "put":
+      return (
+        mayWrite(rights, oneKey(operation.key), operation.returnPrevious) &&
+        mayUseLease(rights, operation.lease ?? NO_LEASE, leased)
+      );
+    case "delete":
+      return mayWrite(rights, operation, operation.returnPrevious);
+    case "transaction":
+      return mayTransact(rights, operation, leased);
+  }
+}
+
+function mayWrite({ read, write }: Rights, range: KeyRange, alsoReads: boolean): boolean {
+  return write.covers(range) && (!alsoReads || read.covers(range));
+}
+
+/** The user must be able to write every key of the lease. That takes one lookup per span, not one per key. */
+function mayUseLease({ write }: Rights, lease: LeaseId, leased: LeasedKeys): boolean {
+  let key = lease === NO_LEASE ? null : leased.firstFrom(lease, "");
+  while (key !== null) {
+    const end = write.endOfSpanAt(key);
+    if (end === null) return false;
+    key = leased.firstFrom(lease, end);
+  }
+  return true;
+}

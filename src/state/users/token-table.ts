@@ -1,0 +1,78 @@
+import type { ByteReader } from "../../codec/byte-reader.ts";
+import { ByteWriter } from "../../codec/byte-writer.ts";
+import { numberMap, type OrderedMap } from "../ordered-map.ts";
+import type { FrozenTable, StateTable } from "../state-table.ts";
+import type { Caller } from "./caller.ts";
+import { readName } from "./user-change.ts";
+
+/** A login. The state holds only the token's hash, so a stolen backup lets nobody in. */
+export interface Token extends Caller {
+  readonly hash: string;
+  /** In milliseconds since 1970. */
+  readonly expiresAtMs: number;
+}
+
+/** A further login evicts the oldest token. Its client then logs in again. */
+export const MAX_TOKENS = 10_000;
+
+const RECORD_KIND = 10;
+/** About the memory of a token, in bytes. */
+const TOKEN_BYTES = 256;
+
+/** The tokens of etcd's users. They are replicated, so a token is valid at every member and after a restart. */
+export class TokenTable implements StateTable {
+  readonly recordKind = RECORD_KIND;
+  readonly #byAge: OrderedMap<number, Token> = numberMap();
+  readonly #byHash = new Map<string, Token>();
+  #next = 0;
+
+  get size(): number {
+    return this.#byAge.size;
+  }
+
+  /** About the memory that the table takes, in bytes. */
+  get bytes(): number {
+    return this.size * TOKEN_BYTES;
+  }
+
+  /** The token may have expired, and its user may be gone. */
+  get(hash: string): Token | undefined {
+    return this.#byHash.get(hash);
+  }
+
+  add(token: Token): void {
+    if (this.#byHash.has(token.hash)) return;
+    if (this.size === MAX_TOKENS) this.#evictOldest();
+    this.#byAge.set(this.#next++, token);
+    this.#byHash.set(token.hash, token);
+  }
+
+  #evictOldest(): void {
+    const oldest = this.#byAge.minKey() as number;
+    this.#byHash.delete((this.#byAge.get(oldest) as Token).hash);
+    this.#byAge.delete(oldest);
+  }
+
+  clear(): void {
+    this.#byAge.clear();
+    this.#byHash.clear();
+  }
+
+  freeze(): FrozenTable {
+    const tokens = this.#byAge.clone();
+    return {
+      size: tokens.size,
+      *writeRecords(writer) {
+        const scratch = new ByteWriter();
+        for (const { hash, user, revision, expiresAtMs } of tokens.values()) {
+          scratch.reset().u8(RECORD_KIND).text(hash).text(user).u53(revision).u53(expiresAtMs);
+          yield void writer.bytes(scratch.view());
+        }
+      },
+    };
+  }
+
+  readRecord(reader: ByteReader): void {
+    this.add({ hash: reader.text(), user: readName(reader), revision: reader.u53(), expiresAtMs: reader.u53() });
+  }
+}

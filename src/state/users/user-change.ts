@@ -1,0 +1,102 @@
+import { type ByteReader, DecodeError } from "../../codec/byte-reader.ts";
+import type { ByteWriter } from "../../codec/byte-writer.ts";
+import { type ByteString, bytesOf, byteStringOf } from "../key.ts";
+import { decodeName } from "./caller.ts";
+
+/** In the order of etcd's numbers for them. */
+export const ACCESS_TYPES = ["read", "write", "readWrite"] as const;
+
+/** Access to a range of keys. `start` and `end` mean what they mean in a `KeyRange`. */
+export interface Permission {
+  readonly access: (typeof ACCESS_TYPES)[number];
+  readonly start: ByteString;
+  readonly end: ByteString;
+}
+
+/** A change to etcd's users and roles. */
+export type UserChange =
+  | { readonly kind: "enable" | "disable" }
+  /** An empty `passwordHash` adds a user who can only log in with a client certificate. */
+  | { readonly kind: "addUser" | "changePassword"; readonly user: string; readonly passwordHash: string }
+  | { readonly kind: "deleteUser"; readonly user: string }
+  | { readonly kind: "grantRole" | "revokeRole"; readonly user: string; readonly role: string }
+  | { readonly kind: "addRole" | "deleteRole"; readonly role: string }
+  /** Revoking ignores `permission.access`. */
+  | { readonly kind: "grantPermission" | "revokePermission"; readonly role: string; readonly permission: Permission }
+  /** Gives the command's caller a token. The member that took the request has checked the password. */
+  | { readonly kind: "logIn"; readonly tokenHash: string; readonly expiresAtMs: number };
+
+/** The index is the first byte of an encoded change, so only append. */
+const KINDS: readonly UserChange["kind"][] = [
+  "enable",
+  "disable",
+  "addUser",
+  "changePassword",
+  "deleteUser",
+  "grantRole",
+  "revokeRole",
+  "addRole",
+  "deleteRole",
+  "grantPermission",
+  "revokePermission",
+  "logIn",
+];
+
+/** Not `logIn`: the number of tokens is bounded, and root must be able to log in to free space. */
+const GROWING: ReadonlySet<string | undefined> = new Set(["addUser", "grantRole", "addRole", "grantPermission"]);
+
+/** Whether a full disk or full memory rejects this encoded change. */
+export function growsUsers(change: Uint8Array): boolean {
+  return GROWING.has(KINDS[change[0] as number]);
+}
+
+export function writeUserChange(writer: ByteWriter, change: UserChange): ByteWriter {
+  writer.u8(KINDS.indexOf(change.kind));
+  if ("user" in change) writer.text(change.user);
+  if ("role" in change) writer.text(change.role);
+  if ("passwordHash" in change) writer.text(change.passwordHash);
+  if ("permission" in change) writePermission(writer, change.permission);
+  if ("tokenHash" in change) writer.text(change.tokenHash).u53(change.expiresAtMs);
+  return writer;
+}
+
+/** Keeps no view of the bytes. Throws `DecodeError`. */
+export function readUserChange(reader: ByteReader): UserChange {
+  const kind = KINDS[reader.u8()];
+  if (kind === undefined) throw new DecodeError("unknown change to users");
+  switch (kind) {
+    case "enable":
+    case "disable":
+      return { kind };
+    case "addUser":
+    case "changePassword":
+      return { kind, user: readName(reader), passwordHash: reader.text() };
+    case "deleteUser":
+      return { kind, user: readName(reader) };
+    case "grantRole":
+    case "revokeRole":
+      return { kind, user: readName(reader), role: readName(reader) };
+    case "addRole":
+    case "deleteRole":
+      return { kind, role: readName(reader) };
+    case "grantPermission":
+    case "revokePermission":
+      return { kind, role: readName(reader), permission: readPermission(reader) };
+    case "logIn":
+      return { kind, tokenHash: reader.text(), expiresAtMs: reader.u53() };
+  }
+}
+
+export function readName(reader: ByteReader): string {
+  return decodeName(reader.bytes());
+}
+
+export function writePermission(writer: ByteWriter, { access, start, end }: Permission): void {
+  writer.u8(ACCESS_TYPES.indexOf(access)).bytes(bytesOf(start)).bytes(bytesOf(end));
+}
+
+export function readPermission(reader: ByteReader): Permission {
+  const access = ACCESS_TYPES[reader.u8()];
+  if (access === undefined) throw new DecodeError("unknown permission type");
+  return { access, start: byteStringOf(reader.bytes()), end: byteStringOf(reader.bytes()) };
+}
