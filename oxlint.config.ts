@@ -11,7 +11,7 @@ const MAY_IMPORT = {
   clock: [],
   codec: [],
   errors: [],
-  grpc: [],
+  grpc: ["clock"],
   paxos: ["codec"],
   state: ["codec", "errors"],
   scenario: ["codec", "paxos"],

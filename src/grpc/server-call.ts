@@ -1,0 +1,218 @@
+import type { Socket } from "node:net";
+import { type Call, type CallHandler, type CallListener, Code } from "./call.ts";
+import { DEFAULT_WINDOW, NO_BYTES } from "./http2/frames.ts";
+import type { Stream, StreamListener } from "./http2/stream.ts";
+import { Inbox } from "./inbox.ts";
+import type { Pin } from "./memory.ts";
+import { encodeStatus, RESPONSE_HEADERS } from "./status.ts";
+import type { Upload, Uploads } from "./uploads.ts";
+
+/** Each message starts with a flag for compression and its length. */
+const PREFIX_BYTES = 5;
+/** The time that a client gets to finish a message, not counting the time in which we hold it back. */
+const MESSAGE_SECONDS = 60;
+
+const prefix = Buffer.alloc(PREFIX_BYTES);
+
+/** What all calls of a server share. */
+export interface CallContext {
+  readonly handler: CallHandler;
+  readonly maxMessageBytes: number;
+  readonly uploads: Uploads;
+}
+
+/** A gRPC call on an HTTP/2 stream. */
+export class ServerCall implements Call, StreamListener {
+  readonly #stream: Stream;
+  readonly #context: CallContext;
+  #listener: CallListener | undefined;
+  #inbox: Inbox | undefined;
+  /** The size of the unfinished message with its prefix, or 0 if that is unknown. */
+  #expected = 0;
+  #unfinishedSeconds = 0;
+  #upload: Upload | undefined;
+  #uploadWaits = false;
+  /** We assume that the handler keeps the latest message until it responds. */
+  #pin: Pin | undefined;
+  #delivered = false;
+  #delivering = false;
+  #responded = false;
+  #paused = false;
+  #halfClosed = false;
+  #over = false;
+
+  constructor(stream: Stream, context: CallContext) {
+    this.#stream = stream;
+    this.#context = context;
+    const listener = context.handler(this);
+    if (this.#over) listener.closed();
+    else this.#listener = listener;
+  }
+
+  get path(): string {
+    return this.#stream.head.path;
+  }
+
+  get socket(): Socket {
+    return this.#stream.host.socket;
+  }
+
+  get congested(): boolean {
+    return this.#stream.congested;
+  }
+
+  get refusable(): boolean {
+    return this.#inbox !== undefined && !this.#delivered && !this.#responded;
+  }
+
+  metadata(name: string): string | undefined {
+    for (const field of this.#stream.head.fields) if (field.name === name) return field.value;
+    return undefined;
+  }
+
+  send(...parts: Uint8Array[]): void {
+    if (this.#over) return;
+    let length = 0;
+    for (const part of parts) length += part.length;
+    this.#unpin();
+    if (!this.#responded) this.#stream.respond(RESPONSE_HEADERS);
+    this.#responded = true;
+    prefix.writeUInt32BE(length, 1);
+    if (this.#stream.write(prefix, parts, PREFIX_BYTES + length)) return;
+    // The handler does not expect `closed` in the middle of `send`.
+    const listener = this.#listener;
+    this.#listener = undefined;
+    queueMicrotask(() => listener?.closed());
+    this.end(Code.unavailable, "The server has no memory for this response now. Try again.");
+  }
+
+  end(code: Code, message = ""): void {
+    if (this.#over) return;
+    this.#stream.end(encodeStatus(code, message, this.#responded));
+    this.closed();
+  }
+
+  pause(): void {
+    this.#paused = true;
+  }
+
+  resume(): void {
+    if (!this.#paused) return;
+    this.#paused = false;
+    if (!this.#delivering) this.received(NO_BYTES, 0, 0);
+  }
+
+  received(bytes: Buffer, start: number, end: number): void {
+    if (this.#listener === undefined) return;
+    const inbox = this.#inbox;
+    if (inbox !== undefined && inbox.length > 0) {
+      inbox.append(bytes, start, end, this.#expected);
+      inbox.skipTo(this.#deliver(inbox.bytes, inbox.start, inbox.end));
+    } else {
+      const rest = this.#deliver(bytes, start, end);
+      if (rest < end && !this.#over)
+        (this.#inbox ??= new Inbox(this.#stream.host.account)).append(bytes, rest, end, this.#expected);
+    }
+    if (this.#over || this.#paused) return;
+    if (this.#stream.requestEnded) this.#endRequest();
+    else this.#askForMore();
+  }
+
+  drained(): void {
+    this.#listener?.drained();
+  }
+
+  tick(): void {
+    if (this.#unreadBytes === 0 || this.#paused || this.#uploadWaits) return;
+    if (++this.#unfinishedSeconds >= MESSAGE_SECONDS)
+      this.end(Code.unavailable, `The request did not arrive within ${MESSAGE_SECONDS} s.`);
+  }
+
+  stopping(): void {
+    this.end(Code.unavailable, "The server is shutting down.");
+  }
+
+  closed(): void {
+    if (this.#over) return;
+    this.#over = true;
+    this.#unpin();
+    this.#endUpload();
+    this.#inbox?.skipTo(this.#inbox.end);
+    const listener = this.#listener;
+    this.#listener = undefined;
+    listener?.closed();
+  }
+
+  get #unreadBytes(): number {
+    return this.#inbox?.length ?? 0;
+  }
+
+  /** Delivers whole messages, and returns the position after the last one. */
+  #deliver(bytes: Buffer, start: number, end: number): number {
+    let at = start;
+    this.#delivering = true;
+    while (end - at >= PREFIX_BYTES && !this.#paused && !this.#over) {
+      this.#readPrefix(bytes, at);
+      const next = at + this.#expected;
+      if (this.#over || next > end) break;
+      this.#expected = this.#unfinishedSeconds = 0;
+      this.#delivered = true;
+      this.#endUpload();
+      this.#unpin();
+      this.#pin = this.#stream.host.account.pin(bytes);
+      this.#listener?.message(bytes.subarray(at + PREFIX_BYTES, next));
+      at = next;
+    }
+    this.#delivering = false;
+    return at;
+  }
+
+  #readPrefix(bytes: Buffer, at: number): void {
+    const length = bytes.readUInt32BE(at + 1);
+    const max = this.#context.maxMessageBytes;
+    if (bytes[at] !== 0)
+      this.end(Code.unimplemented, "Compressed requests are not supported. Turn off compression in the client.");
+    // Programs look for this text of grpc-go.
+    else if (length > max)
+      this.end(Code.resourceExhausted, `grpc: received message larger than max (${length} vs. ${max})`);
+    else this.#expected = PREFIX_BYTES + length;
+  }
+
+  #endRequest(): void {
+    if (this.#halfClosed) return;
+    this.#halfClosed = true;
+    if (this.#unreadBytes > 0) this.end(Code.internal, "The request ends in the middle of a message.");
+    else this.#listener?.halfClosed();
+  }
+
+  #askForMore(): void {
+    if (this.#expected > DEFAULT_WINDOW && this.#upload === undefined) this.#queueUpload();
+    else if (!this.#uploadWaits && this.#stream.receiveWindow < DEFAULT_WINDOW / 2)
+      this.#stream.openWindow(DEFAULT_WINDOW);
+  }
+
+  #queueUpload(): void {
+    this.#uploadWaits = true;
+    this.#upload = {
+      account: this.#stream.host.account,
+      bytes: this.#expected,
+      start: () => {
+        this.#uploadWaits = false;
+        this.#stream.openWindow(this.#expected - this.#unreadBytes + DEFAULT_WINDOW);
+      },
+    };
+    this.#context.uploads.add(this.#upload);
+  }
+
+  #endUpload(): void {
+    if (this.#upload === undefined) return;
+    this.#context.uploads.remove(this.#upload);
+    this.#upload = undefined;
+    this.#uploadWaits = false;
+  }
+
+  #unpin(): void {
+    if (this.#pin !== undefined) this.#stream.host.account.unpin(this.#pin);
+    this.#pin = undefined;
+  }
+}

@@ -1,0 +1,117 @@
+import type { Socket } from "node:net";
+import { type Cancel, systemClock, type Timers } from "../clock/clock.ts";
+import type { CallHandler } from "./call.ts";
+import { Connection, type ConnectionHost } from "./http2/connection.ts";
+import { Account, Budget } from "./memory.ts";
+import { isGrpc, refuseRequest } from "./not-grpc.ts";
+import { ServerCall } from "./server-call.ts";
+import { evictSlowReader, shed } from "./shedding.ts";
+import { Uploads } from "./uploads.ts";
+
+const TICK_MS = 1000;
+/** How long a pong waits for a response to share a write with. */
+const PONG_DELAY_MS = 5;
+const CLOSE_TIMEOUT_MS = 500;
+
+export interface GrpcLimits {
+  /** A larger request message ends its call with RESOURCE_EXHAUSTED. */
+  readonly maxMessageBytes: number;
+  /** The memory of all connections and calls. One response at a time may exceed it. Allow several messages. */
+  readonly maxBufferedBytes: number;
+}
+
+/** Serves gRPC on sockets that the caller has accepted. */
+export class GrpcServer {
+  readonly #timers: Timers;
+  readonly #budget: Budget;
+  readonly #uploads: Uploads;
+  readonly #host: ConnectionHost;
+  readonly #connections = new Set<Connection>();
+  readonly #owingPongs = new Set<Connection>();
+  readonly #allClosed = Promise.withResolvers<void>();
+  #toFlush: Connection[] = [];
+  #cancelTick: Cancel | undefined;
+  #closing = false;
+
+  /** `timers` drive the timeouts of connections and calls. */
+  constructor(handler: CallHandler, limits: GrpcLimits, timers: Timers = systemClock) {
+    const budget = new Budget(limits.maxBufferedBytes);
+    this.#timers = timers;
+    this.#budget = budget;
+    this.#uploads = new Uploads(budget);
+    const context = { handler, maxMessageBytes: limits.maxMessageBytes, uploads: this.#uploads };
+    this.#host = {
+      admits: ({ account }) => budget.fits(0) || account.used < budget.limit / 2 / this.#connections.size,
+      serve: (stream) => (isGrpc(stream.head) ? new ServerCall(stream, context) : refuseRequest(stream)),
+      flushSoon: (connection) => {
+        if (this.#toFlush.push(connection) === 1) setImmediate(() => this.#flush());
+      },
+      flushLater: (connection) => {
+        if (this.#owingPongs.size === 0) setTimeout(() => this.#flushPongs(), PONG_DELAY_MS);
+        this.#owingPongs.add(connection);
+      },
+      checkMemory: () => this.#checkMemory(),
+      closed: (connection) => this.#forget(connection),
+    };
+  }
+
+  /** The memory that counts against `maxBufferedBytes` now. */
+  get bufferedBytes(): number {
+    return this.#budget.used;
+  }
+
+  /** Takes over a TCP or TLS socket. Its HTTP/2 preface must be unread. It may be paused. */
+  accept(socket: Socket): void {
+    if (this.#closing || socket.destroyed) {
+      socket.destroy();
+      return;
+    }
+    this.#connections.add(new Connection(this.#host, socket, new Account(this.#budget)));
+    this.#cancelTick ??= this.#timers.schedule(TICK_MS, () => this.#tick());
+  }
+
+  /** Ends all calls with UNAVAILABLE and closes all connections. Waits at most half a second for the clients. */
+  async close(): Promise<void> {
+    this.#closing = true;
+    if (this.#connections.size === 0) return;
+    for (const connection of this.#connections) connection.stop();
+    const timeout = setTimeout(() => {
+      for (const connection of this.#connections) connection.destroy();
+    }, CLOSE_TIMEOUT_MS);
+    await this.#allClosed.promise;
+    clearTimeout(timeout);
+  }
+
+  #forget(connection: Connection): void {
+    this.#connections.delete(connection);
+    if (this.#connections.size > 0) return;
+    this.#cancelTick?.();
+    this.#cancelTick = undefined;
+    if (this.#closing) this.#allClosed.resolve();
+  }
+
+  #flush(): void {
+    const connections = this.#toFlush;
+    this.#toFlush = [];
+    for (const connection of connections) connection.flush();
+    // By then, the writes that the kernel took at once have freed their buffers.
+    if (this.#budget.used > this.#budget.limit) process.nextTick(() => this.#checkMemory());
+  }
+
+  #flushPongs(): void {
+    for (const connection of this.#owingPongs) if (connection.output.length > 0) connection.flushSoon();
+    this.#owingPongs.clear();
+  }
+
+  #checkMemory(): void {
+    if (this.#budget.used > this.#budget.limit) shed(this.#connections, this.#budget);
+  }
+
+  #tick(): void {
+    this.#cancelTick = this.#timers.schedule(TICK_MS, () => this.#tick());
+    for (const connection of this.#connections) connection.tick();
+    this.#uploads.tick();
+    if (this.#budget.starved) evictSlowReader(this.#connections, this.#budget);
+    this.#budget.starved = false;
+  }
+}

@@ -1,0 +1,39 @@
+import type { Connection } from "./http2/connection.ts";
+import { ErrorCode } from "./http2/frames.ts";
+import type { Budget } from "./memory.ts";
+
+/** A client is slow if a response has waited this long for it. */
+const SLOW_SECONDS = 10;
+
+const largestFirst = (connections: Iterable<Connection>): Connection[] =>
+  [...connections].sort((a, b) => b.account.used - a.account.used);
+
+function evict(connection: Connection): void {
+  connection.goAway(ErrorCode.enhanceYourCalm, "This connection uses too much of the server's memory.");
+  connection.destroy();
+}
+
+/** Gets back under the limit, with the least harmful step first. It frees a little more, so that it runs rarely. */
+export function shed(connections: Iterable<Connection>, budget: Budget): void {
+  const enough = (): boolean => budget.used <= budget.limit * 0.875;
+  for (const connection of connections) connection.output.shrink();
+  for (const connection of largestFirst(connections)) {
+    for (const stream of connection.streams.values()) {
+      if (enough()) return;
+      if (stream.listener?.refusable) stream.reset(ErrorCode.refusedStream);
+    }
+  }
+  for (const connection of largestFirst(connections)) {
+    if (enough()) return;
+    evict(connection);
+  }
+}
+
+/** Closes the slow client that holds the most memory, if there is one. */
+export function evictSlowReader(connections: Iterable<Connection>, budget: Budget): void {
+  const slow = largestFirst(connections).filter(({ streams }) =>
+    [...streams.values()].some(({ delay }) => delay >= SLOW_SECONDS),
+  );
+  const worst = slow.find(({ account }) => account === budget.overdrawnBy) ?? slow[0];
+  if (worst !== undefined) evict(worst);
+}
