@@ -89,13 +89,13 @@ const PURE: Partial<Record<Folder, string>> = {
   codec: ANY_PACKAGE,
   errors: ANY_PACKAGE,
   paxos: ANY_PACKAGE,
-  // All but sorted-btree, by its first letters: these patterns know no look-ahead.
+  // All but sorted-btree, by its first letters: these patterns do not support look-ahead.
   state: "^([^.s]|s[^o])",
   scenario: ANY_PACKAGE,
   "testing/linearizability": ANY_PACKAGE,
 };
 
-/** Globals by which time, chance or the machine would get into what must depend on its inputs only. */
+/** Globals that would let time, randomness or the machine leak into pure code. */
 const IMPURE = [
   "process",
   "setTimeout",
@@ -147,7 +147,7 @@ function restrict(files: string[], imports: ImportPattern[], impure: readonly st
 const folders = (Object.keys(MAY_IMPORT) as Folder[]).map((folder) => {
   const forbidden = PURE[folder];
   const files = [`src/${folder}/**/*.{ts,tsx}`];
-  // It runs in browsers, where there is time and chance, but no Node.
+  // It runs in browsers, where there are clocks and randomness, but no Node.
   if (folder === "page") return restrict(files, [importsOf(folder), WITHOUT_NODE], [], "");
   if (forbidden === undefined) return restrict(files, [importsOf(folder)], [], "");
   const why = `src/${folder} knows no clock, chance, timer or Node (rule 27, pure core).`;
@@ -183,7 +183,7 @@ export default defineConfig({
     "import/no-named-as-default": "off",
     "import/no-named-as-default-member": "off",
     "no-new": "off",
-    // Transactions have the branches `then` and `else`. A list is no function, so `await` does not call it.
+    // Transactions have the branches `then` and `else`. A list is not a function, so `await` does not call it.
     "unicorn/no-thenable": "off",
   },
   ignorePatterns: ["dist", "node_modules", ".synod"],

@@ -7,12 +7,12 @@ import { KeyStore } from "../src/state/store/key-store.ts";
 
 /**
  * Measures the key store alone, with keys of 40 bytes and values of 100: `node bench/store.ts [KEYS]`. Times are CPU
- * time of the main thread, so that other processes disturb them little.
+ * time of the main thread, so that other processes barely affect them.
  */
 const keys = Number(process.argv[2] ?? 1_000_000);
 const value = new Uint8Array(100).fill(1);
 
-/** The keys come in no order that a tree could profit from. */
+/** The keys come in no order that a tree could benefit from. */
 function key(index: number): Uint8Array {
   return keyFromText(`/registry/pods/default/${String(Math.imul(index, 0x9e3779b1) >>> 0).padStart(17, "0")}`);
 }

@@ -2,7 +2,7 @@ import type { System } from "./systems/system.ts";
 import type { TRIALS } from "./workloads.ts";
 
 const MAX_LAG_MS = 1_000;
-/** The search for the highest rate starts here, and ends once it is known this exactly. */
+/** The search for the highest rate starts here, and ends once it is known to this precision. */
 const FIRST_RATE = 2_000;
 const PRECISION = 1.1;
 const SEARCH_SECONDS = 2;

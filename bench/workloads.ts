@@ -5,7 +5,7 @@ export type Operation =
   | "transaction"
   /** Renews a lease. */
   | "renew"
-  /** Reads the first 1,000 keys and the number of all. */
+  /** Reads the first 1,000 keys and the total count. */
   | "page";
 
 /** A workload that runs on both systems. */

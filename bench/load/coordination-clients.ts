@@ -72,7 +72,7 @@ export class Renewer implements LoadClient {
   }
 }
 
-/** Reads a page of keys with the count of all. */
+/** Reads a page of keys with the total count. */
 export class PageReader implements LoadClient {
   readonly #connection: ClientConnection;
 

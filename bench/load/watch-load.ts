@@ -6,7 +6,7 @@ import type { WatchLoad, WatchResult } from "./job.ts";
 import { Latencies } from "./latencies.ts";
 import { newValue, readStamp, writeStamp } from "./payload.ts";
 
-/** This many puts wait for an answer at the same time at most. */
+/** The maximum number of puts in flight. */
 const MAX_PENDING = 1_000;
 
 /** Measures when the last watcher has heard of each put. The values of the puts carry their numbers. */

@@ -6,7 +6,7 @@ const name = `${hostname()}-${process.pid}`;
 const stop = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => stop.abort());
 
-// In a session, a write is neither lost nor doubled when a member of the cluster fails.
+// In a session, a write is neither lost nor duplicated when a member of the cluster fails.
 await using client = new SynodClient({ session: true });
 try {
   for (;;) {

@@ -18,7 +18,7 @@ spec:
           env: [{ name: SYNOD_ENDPOINT, value: "http://synod:7400" }]
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
       containers:
-        # Your application, in any language. It needs nothing of synod.
+        # Your application, in any language. It does not depend on synod.
         - name: main
           image: synod:0.1.0
           command: [tini, --, node, example/main.ts]

@@ -39,7 +39,7 @@ async function getOverTls(port: number, path: string): Promise<string> {
 }
 
 describe("a member's port", () => {
-  it("takes plain HTTP and TLS", async () => {
+  it("accepts plain HTTP and TLS", async () => {
     const { port, url } = await startTlsApi();
     expect(await (await fetch(`${url}/v1/kv/a`, { method: "PUT", body: "x".repeat(100_000) })).json()).toHaveProperty(
       "revision",
@@ -53,7 +53,7 @@ describe("a member's port", () => {
     expect(await dial(port, "/v1/client")).toContain("400");
   });
 
-  it("refuses TLS before version 1.3, and what only begins like TLS", async () => {
+  it("refuses TLS before version 1.3, and data that only looks like TLS", async () => {
     const { api, port } = await startTlsApi();
     const old = connect({ host: "127.0.0.1", port, rejectUnauthorized: false, maxVersion: "TLSv1.2" });
     await expect(once(old, "secureConnect")).rejects.toMatchObject({ code: "ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION" });

@@ -25,7 +25,7 @@ it("answers with a backup of the whole state, and then frees what it kept for it
   await eventually(() => service.releasedBackups === 1, "the backup is released");
 });
 
-it("is only for those who have the cluster's key", async () => {
+it("requires the cluster's key", async () => {
   const ring = new KeyRing([key(1)]);
   const { url } = await startApi({ authorizes: (header) => ring.authorizes(header) });
   expect(await errorOf(fetch(`${url}/v1/backup`))).toMatchObject({ status: 401 });

@@ -28,7 +28,7 @@ function setUp(): { memory: ClientMemory; connect: () => { socket: FakeSocket; h
 }
 
 describe("the memory of all clients", () => {
-  it("refuses answers to the greedy one, and leaves the others their share", () => {
+  it("refuses responses to a greedy client, and leaves the others their share", () => {
     const { connect, limits } = setUp();
     const [greedy, modest] = [connect().holding, connect().holding];
     expect(greedy.admits(500)).toBe(true);
@@ -39,7 +39,7 @@ describe("the memory of all clients", () => {
     expect(limits).toHaveLength(2);
   });
 
-  it("closes the connection that holds most when the rest is used up, too", () => {
+  it("closes the connection that holds the most when the rest is used up, too", () => {
     const { memory, connect } = setUp();
     const [small, large] = [connect(), connect()];
     small.holding.add(400);
@@ -52,7 +52,7 @@ describe("the memory of all clients", () => {
     expect(memory.bytes).toBe(401);
   });
 
-  it("counts bytes once that many connections send", () => {
+  it("counts bytes that many connections share only once", () => {
     const { memory, connect } = setUp();
     const value = new Uint8Array(300);
     const [first, second] = [connect(), connect()];

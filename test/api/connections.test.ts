@@ -39,7 +39,7 @@ describe("a member's port at its limit of connections", () => {
     await eventually(() => idle[0]?.closed === true, "the one that was idle for longest is closed");
   });
 
-  it("keeps room for probes and peers when clients use all of theirs, and tells the others why", async () => {
+  it("reserves slots for probes and peers when clients use all of theirs, and tells the others why", async () => {
     const peers: string[] = [];
     const accept = (_request: unknown, socket: { end(text: string): void }): void => {
       peers.push("accepted");
@@ -61,7 +61,7 @@ describe("a member's port at its limit of connections", () => {
     expect(performance.now() - startedMs).toBeLessThan(5_000);
   });
 
-  it("closes a connection that sends requests without end and waits for no answer", async () => {
+  it("closes a connection that pipelines requests without limit", async () => {
     const { port, service } = await startApi();
     service.holding = true;
     await rawExchange(port, "GET /v1/kv/a HTTP/1.1\r\nHost: x\r\n\r\n".repeat(1_000));

@@ -55,7 +55,7 @@ describe("the host names of a member", () => {
   });
 });
 
-describe("a web page that lets its own name point to a member", () => {
+describe("a web page that points its own name at a member", () => {
   const allowsHost = (header: string | undefined): boolean => new HostNames(LOCAL).allows(header);
   const page = "Host: evil.example:7400\r\nOrigin: http://evil.example:7400\r\nConnection: close\r\n";
   const upgrade = `${page.replace("close", "upgrade")}Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n`;

@@ -64,7 +64,7 @@ describe("watches of one connection", () => {
     expect(await client.next(1)).toMatchObject([{ type: "changes", id: 1, ids: [2, 3], batch: { changes: [{}] } }]);
   });
 
-  it("get nothing more after their end", async () => {
+  it("get nothing more after they end", async () => {
     const { endpoint, service } = await startApi();
     const client = await RawClient.open(endpoint);
     for (const id of [1, 2]) client.watch(id);
@@ -125,7 +125,7 @@ describe("watches of one connection", () => {
   });
 });
 
-it("a watch that ends gets the changes that wait to be shared, not those after its end", () => {
+it("a watch that ends gets the pending shared changes, but no later ones", () => {
   const readers: WatchReader[] = [];
   const sent: unknown[] = [];
   const service = new FakeService();

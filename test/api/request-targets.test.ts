@@ -16,6 +16,6 @@ it("a client that sends whole URLs, as to a proxy, reaches the same key", async 
   expect(await putTo((endpoint) => `http://${endpoint}?x`)).toEqual({ status: 404, keys: [] });
 });
 
-it("a path that is only the same after decoding stores no key by mistake", async () => {
+it("a path that matches only after decoding does not store a key", async () => {
   expect(await putTo(() => "/v1/%6bv/foo")).toEqual({ status: 400, keys: [] });
 });

@@ -61,7 +61,7 @@ describe("GET /v1/watch", () => {
       });
   });
 
-  it("says how far the store has come while the keys are quiet", async () => {
+  it("reports progress while the watched keys do not change", async () => {
     const { url, service } = await startApi({ watchHeartbeatMs: 20 });
     const documents = watch(`${url}/v1/watch?prefix=a`);
     await documents.next();
@@ -120,7 +120,7 @@ describe("GET /v1/watch", () => {
     expect([status, body.code, body.details]).toEqual([410, "SYNOD_ERR_COMPACTED", { compactRevision: 3 }]);
   });
 
-  it("keeps little for a reader that does not read, which gets everything later", async () => {
+  it("buffers little for a reader that does not read, which gets everything later", async () => {
     const { url, port, service } = await startApi();
     const idle = await rawSocket(port);
     idle.pause();

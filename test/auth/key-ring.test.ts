@@ -36,7 +36,7 @@ describe("a ring of keys", () => {
     expect(new KeyRing([key(2), key(1)]).fingerprints).toEqual(names(2, 1));
   });
 
-  it("still accepts the keys of the read before, so that a lost key can be replaced without an outage", () => {
+  it("still accepts the keys of the previous read, so that a lost key can be replaced without an outage", () => {
     const ring = new KeyRing([key(1)]);
     expect(ring.update([key(2)])).toBe(true);
     expect(ring.fingerprints).toEqual(names(2, 1));
@@ -69,7 +69,7 @@ describe("a ring of keys", () => {
     ["the token alone", authorization(key(1)).slice("Bearer ".length)],
     ["the key itself", `Bearer ${keyText(1)}`],
     ["a part of the token", authorization(key(1)).slice(0, -1)],
-  ])("authorizes nobody who brings %s", (_, header) => {
+  ])("rejects a caller with %s", (_, header) => {
     expect(new KeyRing([key(1)]).authorizes(header)).toBe(false);
   });
 

@@ -28,7 +28,7 @@ function read(bytes: Uint8Array, pieces: readonly number[] = []): ReadBackup {
 const BACKUP = bytesOf();
 
 describe("a backup", () => {
-  it("gives back the state, in whatever pieces it is read", () => {
+  it("restores the state, however its bytes are split", () => {
     fc.assert(
       fc.property(fc.array(fc.nat(80)), (pieces) => {
         const { facts, state } = read(BACKUP, pieces);
@@ -57,7 +57,7 @@ describe("a backup", () => {
     expect(() => new BackupReader().push(endless)).toThrow("head is too long");
   });
 
-  it("is refused if it holds another state than it says", () => {
+  it("is refused if its state does not match its header", () => {
     expect(() => read(bytesOf({ ...FACTS, revision: 5 }))).toThrow("another state");
     expect(() => read(bytesOf({ ...FACTS, keys: 2 }))).toThrow("another state");
   });

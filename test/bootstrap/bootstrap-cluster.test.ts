@@ -194,7 +194,7 @@ describe("the bootstrap command", () => {
     }
   });
 
-  it("does not send the record to a member that went back to a release that does not understand it", async () => {
+  it("does not send the record to a member that rolled back to a release that does not understand it", async () => {
     const all = members(2);
     const disk = new FakeDisk();
     const [one, other] = all as [FakeMember, FakeMember];

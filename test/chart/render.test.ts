@@ -262,7 +262,7 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
     ]);
   });
 
-  it("has no hooks for kubectl, which would take them for ordinary objects: it renders the PaxosCluster itself", () => {
+  it("has no hooks for kubectl, which would mistake them for ordinary objects: it renders the PaxosCluster itself", () => {
     const values = { cluster: { deleteOnUninstall: true, logLevel: "debug" } };
     const objects = render({ values, installed: false });
     expect(objects.filter(({ metadata }) => metadata.annotations?.["helm.sh/hook"] !== undefined)).toEqual([]);
@@ -311,7 +311,7 @@ describe.skipIf(!HAS_HELM)("RBAC (needs helm)", () => {
       .sort();
   }
 
-  it("gives the controller exactly the rights that its README lists", () => {
+  it("gives the controller exactly the permissions that its README lists", () => {
     const rows = [...documented.matchAll(/^\| (?:`([\w.]+)`|core) +\| `([\w/]+)` +\| ([a-z, ]+?) +\|/gm)];
     expect(rows.length).toBeGreaterThan(10);
     const needed = rows.map(([, group = "core", resource, verbs]) => `${group} ${resource}: ${verbs}`).sort();
@@ -320,7 +320,7 @@ describe.skipIf(!HAS_HELM)("RBAC (needs helm)", () => {
     expect(wide).toEqual([...needed, "coordination.k8s.io leases: list"].sort());
   });
 
-  it("has cluster-wide rights only if it manages all namespaces", () => {
+  it("has cluster-wide permissions only if it manages all namespaces", () => {
     expect(byKind(render(), "ClusterRole").length + byKind(render(), "ClusterRoleBinding").length).toBe(0);
     expect(
       byKind(render({ values: { controller: { clusterWide: true } } }), "Role")

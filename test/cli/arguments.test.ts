@@ -152,7 +152,7 @@ describe("a failure ends with exit code 1, an error code, and whether a retry is
 describe("the endpoint", () => {
   const TRIED = /Cannot reach http:\/\/127\.0\.0\.2:\d+ /;
 
-  it("can stand before the command, and the one after it counts", async () => {
+  it("can come before the command, and one after it takes precedence", async () => {
     const [port] = await findPorts("127.0.0.2", [null]);
     const [near, far] = [`127.0.0.2:${port}`, "127.0.0.1:1"];
     const outputs = [
@@ -163,7 +163,7 @@ describe("the endpoint", () => {
     for (const output of await Promise.all(outputs)) expect(output).toMatch(TRIED);
   });
 
-  it("is not set if its variable is empty, and can have spaces and a comma too many", async () => {
+  it("is not set if its variable is empty, and can have spaces and a trailing comma", async () => {
     const [port] = await findPorts("127.0.0.2", [null]);
     const get = async (SYNOD_ENDPOINT: string): Promise<string> => {
       const program = new Program([process.execPath, main, "kv", "get", "k"], { SYNOD_ENDPOINT }, scratch.folder());
@@ -176,7 +176,7 @@ describe("the endpoint", () => {
   });
 });
 
-it("takes times with their unit", () => {
+it("takes durations with a unit", () => {
   expect(["10", "0.5", "500ms", "5m", "1d"].map(parseSeconds)).toEqual([10, 0.5, 0.5, 300, 86_400]);
   expect(["10", "30s", "1.5m"].map(parseMs)).toEqual([10, 30_000, 90_000]);
 });

@@ -62,7 +62,7 @@ it("does not wait for a member that is silent if another one is ready", async ()
   const paused = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const ready = await serving(true);
   expect(await chooseAmong([paused, ready])).toBe(ready);
-  // The question to the silent one has not timed out.
+  // The request to the silent one has not timed out.
   expect(silent).toBe(1);
 });
 

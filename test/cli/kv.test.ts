@@ -23,7 +23,7 @@ async function kv(url: string, args: readonly string[], input: string | Uint8Arr
 }
 
 describe("synod kv in scripts", () => {
-  it("tells a missing key and a condition that does not hold from a cluster that is away by its exit code", async () => {
+  it("uses different exit codes for a missing key, a failed condition and an unreachable cluster", async () => {
     const { url, service } = await startApi();
     service.change(["taken"], "1");
     const codes = [

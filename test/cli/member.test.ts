@@ -86,7 +86,7 @@ it("replaces a learner by removing it before it adds the new one", async () => {
   ]);
 });
 
-it("does not replace a removed member, and suggests to add the new one", async () => {
+it("does not replace a removed member, and suggests adding the new one", async () => {
   const { url, asked } = await serving();
   expect(await run(url, "replace", GONE, "h:9")).toMatchObject({
     code: 1,

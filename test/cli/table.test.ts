@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { formatTable } from "../../src/cli/table.ts";
 
-it("shows keys that would control the terminal or break the table as text", () => {
+it("escapes keys that would control the terminal or break the table", () => {
   const rows = [
     ["a\nb", "1"],
     ["\u001b[2J", "2"],

@@ -60,7 +60,7 @@ describe("synod watch", () => {
   });
 });
 
-it("synod compact forgets the revisions before the given one, or all but the newest", async () => {
+it("synod compact deletes the revisions before the given one, or all but the newest", async () => {
   const { url, service } = await startApi();
   for (const value of ["1", "2", "3"]) service.change(["a"], value);
   const compact = async (...args: readonly string[]): Promise<unknown> =>

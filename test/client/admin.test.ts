@@ -165,7 +165,7 @@ describe("the admin client", () => {
     },
   );
 
-  it("retries errors that may pass, at another member, only if retries are on", async () => {
+  it("retries transient errors, at another member, only if retries are on", async () => {
     const { url, asked } = await serving(
       refusal("SYNOD_ERR_NO_LEADER", 503),
       refusal("SYNOD_ERR_CHANGE_UNKNOWN", 504),

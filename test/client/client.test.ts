@@ -88,14 +88,14 @@ describe("a client", () => {
     expect(() => new SynodClient()).toThrow(/set SYNOD_ENDPOINT/);
   });
 
-  it("takes several endpoints in one text, with spaces and a comma too many", async () => {
+  it("takes several endpoints in one string, with spaces and a trailing comma", async () => {
     const { endpoint } = await startApi();
     const { revision } = await clientOf([`127.0.0.1:1, ${endpoint},\n`]).put("k", "v");
     expect(revision).toBe(2);
     expect(() => clientOf("h:1" as never)).toThrow(/endpoints must be a list/);
   });
 
-  it("refuses a timeout that is not a number, which a timer would take for none", async () => {
+  it("refuses a timeout that is not a number, which a timer would treat as zero", async () => {
     const { endpoint } = await startApi();
     for (const timeoutMs of ["5s", Number.NaN, -1] as number[]) {
       expect(() => clientOf([endpoint], { timeoutMs })).toThrow(/timeoutMs must be a number/);
@@ -166,7 +166,7 @@ describe("a client", () => {
     expect(service.requests).toBe(requests);
   });
 
-  it("rejects calls from programs without types if they cannot be encoded, and goes on", async () => {
+  it("rejects calls from untyped JavaScript if they cannot be encoded, and keeps working", async () => {
     const { endpoint, service } = await startApi();
     const client = clientOf([endpoint]);
     const wrong = (value: unknown): never => value as never;

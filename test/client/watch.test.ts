@@ -65,7 +65,7 @@ describe("a watch", () => {
     await eventually(() => service.watches.size === 0, "the watch to end on the member");
   });
 
-  it("yields whole revisions, and how far the store has come", async () => {
+  it("yields whole revisions, and progress", async () => {
     const { endpoint, service } = await startApi();
     const revisions = clientOf([endpoint]).watch("a", { from: 2 }).revisions();
     service.change(["a/1", "b", "a/2"]);
@@ -108,7 +108,7 @@ describe("a watch", () => {
     expect((await revisions.next()).value?.changes.map(({ key }) => text(key))).toEqual(keys);
   });
 
-  it("continues on another member, without a missed or doubled change", async () => {
+  it("continues on another member, without a missed or duplicated change", async () => {
     const { services, endpoints, write } = await twoMembers();
     const watch = clientOf(endpoints).watch("", { from: 1 });
     const changes = watch[Symbol.asyncIterator]();
@@ -173,7 +173,7 @@ describe("a watch", () => {
     expect(await loops[1]).toEqual([]);
   });
 
-  it("is refused at once if its client has 10,000, instead of asking the member again and again", async () => {
+  it("is refused at once if its client has 10,000, instead of retrying forever", async () => {
     const { endpoint } = await startApi();
     const client = clientOf([endpoint]);
     const watches = Array.from({ length: 10_000 }, (_, index) => client.watch(`${index}/`));

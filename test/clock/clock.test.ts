@@ -6,7 +6,7 @@ const DAY_MS = 24 * 3_600_000;
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it("waits for longer than a timer of Node.js can", async () => {
+it("waits longer than a Node.js timer can", async () => {
   const ended = vi.fn<() => void>();
   const cancelled = vi.fn<() => void>();
   systemClock.schedule(60 * DAY_MS, ended);

@@ -17,7 +17,7 @@ describe("a byte writer", () => {
     expect(bytes[0]).toBe(9);
   });
 
-  it("gives its bytes away with take, and continues behind them", () => {
+  it("gives its bytes away with take, and continues after them", () => {
     const writer = new ByteWriter(4).u32(0x01020304).text("longer than the first buffer");
     const taken = writer.take();
     expect(writer.length).toBe(0);

@@ -335,7 +335,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("the controller with a real API serve
     }
   });
 
-  it("accepts what an admission webhook makes of its objects, says which change does harm, and then writes nothing", async () => {
+  it("accepts an admission webhook's changes to its objects, reports the harmful one, and then writes nothing", async () => {
     const container = "/spec/template/spec/containers/0";
     const webhook = await MutatingWebhook.start(NAMESPACE, {
       StatefulSet: [
@@ -377,7 +377,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("the controller with a real API serve
   it.each([
     ["of claims only", "512Mi", {}],
     ["of claims and of their template", "256Mi", { StatefulSet: "/spec/volumeClaimTemplates/0" }],
-  ])("does not keep asking for volumes of another size than an admission policy allows: %s", async (_, limit, also) => {
+  ])("does not keep asking for a volume size that an admission policy forbids: %s", async (_, limit, also) => {
     const namespace = `${NAMESPACE}-${randomBytes(2).toString("hex")}`;
     expect(kubectl(["create", "namespace", namespace])).toMatchObject({ ok: true });
     const places = Object.entries({ PersistentVolumeClaim: "", ...also });

@@ -20,7 +20,7 @@ async function serveLeader(): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-it("a node that starts again is no longer shown as the leader that it was", async () => {
+it("a former leader that restarts is no longer shown as the leader", async () => {
   const url = await serveLeader();
   let nodes: readonly LocalNode[] = [{ name: "n1", pid: 1, url, state: "running" }];
   let reachable = nodes;

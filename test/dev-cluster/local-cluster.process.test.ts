@@ -96,7 +96,7 @@ describe("the local cluster", () => {
   it("pauses and resumes a node", async () => {
     const cluster = await running();
     expect(await cluster.pause("n1")).toMatchObject({ state: "paused" });
-    // Signals are asynchronous: a process goes on until the kernel has delivered the signal to its threads.
+    // Signals are asynchronous: a process keeps running until the kernel has delivered the signal to its threads.
     await vi.waitFor(() => expect(processState(pidOf(cluster, "n1"))).toBe("T"));
     expect(await cluster.resume("n1")).toMatchObject({ state: "running" });
     await vi.waitFor(() => expect(processState(pidOf(cluster, "n1"))).not.toBe("T"));
@@ -335,7 +335,7 @@ describe("the folder of an earlier run", () => {
     expect(`http://${peers["n1"]}`).toBe(moved.url);
   });
 
-  it("refuses another number of nodes and suggests --fresh", async () => {
+  it("refuses a different number of nodes and suggests --fresh", async () => {
     const first = await running();
     await first.shutdown();
     const second = makeCluster(first.folder, { nodes: 5 });

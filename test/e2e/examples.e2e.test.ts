@@ -101,7 +101,7 @@ describe("the examples, as their pages say", () => {
       await untilPrinted("app=follow-configuration", "the new value", ({ text }) => text.includes("green"));
     }));
 
-  test("register-instances: a frozen pod vanishes, and comes back when it goes on", () =>
+  test("register-instances: a frozen pod vanishes, and comes back when it resumes", () =>
     withExample("register-instances", async () => {
       const label = "app=register-instances";
       const { pod } = await untilPrinted(label, "that it is there", ({ text }) => text.startsWith("Registered"));

@@ -14,8 +14,8 @@ const HANDOVER_BOUND_MS = 100;
 /** The longest pause of writes. It is below the election timeout, so no leader was ever missing. */
 const ELECTION_BOUND_MS = 400;
 /**
- * Before a pod is deleted, writes must have had no longer pause than this for so long. Then a later pause is due to the
- * deletion.
+ * Before a pod is deleted, writes must have run for this long with no pause above this limit. Then a later pause is due
+ * to the deletion.
  */
 const CALM_GAP_MS = 50;
 const CALM_FOR_MS = 2_000;

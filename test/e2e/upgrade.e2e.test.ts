@@ -29,7 +29,7 @@ describe("upgrading a cluster from the previous version", () => {
 
   afterAll(() => previous?.remove());
 
-  test("keeps the data, serves writes throughout, and allows new requests once no member can go back", async ({
+  test("keeps the data, serves writes throughout, and allows new requests once no member can roll back", async ({
     skip,
   }) => {
     if (previous === null) return skip("cannot build an image of the previous version for this cluster");

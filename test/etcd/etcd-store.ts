@@ -46,8 +46,8 @@ const CODES: Readonly<Record<string, ErrorCode>> = {
 };
 
 /**
- * Answers requests by a real etcd, whose keys and leases it deletes first. It numbers revisions as an empty synod does:
- * a client cannot set those of etcd back.
+ * Answers requests with a real etcd, whose keys and leases it deletes first. It numbers revisions as an empty synod
+ * does: a client cannot reset etcd's.
  */
 export class EtcdStore {
   readonly #gateway: Gateway;

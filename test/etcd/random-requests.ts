@@ -7,8 +7,8 @@ import type { Request } from "./requests.ts";
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, "latin1"));
 
 /**
- * Few keys, so that requests meet. They include a key that follows another one directly, and keys at the end of the
- * order, which have no prefix after them. etcd sorts up to 12 items stably, and more of them not.
+ * Few keys, so that requests collide. They include a key that follows another one directly, and keys at the end of the
+ * order, which have no prefix after them. etcd sorts stably only up to 12 items.
  */
 const KEYS = ["\0", "a", "a\0", "ab", "b", "c", "c\xff", "\xff", "\xff\xff"].map(bytes);
 /** Some of the ids do not fit into a JavaScript number. */

@@ -49,7 +49,7 @@ async function callsOf(faults: readonly Fault[], count: number): Promise<FakeClu
 }
 
 describe("faults", () => {
-  it("are all ended again", async () => {
+  it("all end eventually", async () => {
     const { calls, states } = await callsOf(FAULTS, 101);
     expect([...states.values()]).toEqual(["running", "running", "running"]);
     expect(new Set(calls.map((call) => call.split(" ")[0]))).toEqual(

@@ -1,4 +1,4 @@
-/** Prints every text that users meet, to review them as a whole: `npm run messages`. */
+/** Prints every text that users see, to review them as a whole: `npm run messages`. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Command } from "commander";

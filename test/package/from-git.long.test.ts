@@ -18,7 +18,7 @@ describe("a copy of the repository", () => {
   const run = (program: string, ...args: string[]): string =>
     execFileSync(program, args, { cwd: folder, encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
 
-  it("has the line ends of Linux in a clone on Windows too, because images and traces need them", () => {
+  it("has Unix line endings even in a clone on Windows, because images and traces need them", () => {
     run("git", "clone", "--quiet", "--depth=1", "-c", "core.autocrlf=true", `file://${ROOT}`, "clone");
     const files = run("git", "-C", "clone", "ls-files", "--eol").split("\n");
     expect(files.length).toBeGreaterThan(500);

@@ -8,10 +8,13 @@ it("a cluster id says with which version the state starts", () => {
   expect(clusterId(DIGITS, 1)).toBe(DIGITS);
 });
 
-it("releases that know only version 1 take other cluster ids for malformed: they check them like member ids", () => {
+it("releases that know only version 1 reject other cluster ids as malformed: they check them like member ids", () => {
   expect([isMemberId(clusterId(DIGITS, 1)), isMemberId(clusterId(DIGITS, 2))]).toEqual([true, false]);
 });
 
-it.each(["-v1", "-v0", "-v02", "-v", "-v2 ", "-v1000", "2", "-2"])("%j is no end of a cluster id", (end) => {
-  expect(isClusterId(DIGITS + end)).toBe(false);
-});
+it.each(["-v1", "-v0", "-v02", "-v", "-v2 ", "-v1000", "2", "-2"])(
+  "%j is not a valid suffix of a cluster id",
+  (end) => {
+    expect(isClusterId(DIGITS + end)).toBe(false);
+  },
+);

@@ -14,7 +14,7 @@ describe("a leader", () => {
     expect(core.core.status().chosenThrough).toBe(2);
   });
 
-  it("names a chosen slot as unannounced until an accept or a heartbeat has told of it", () => {
+  it("reports a chosen slot as unannounced until an accept or a heartbeat has announced it", () => {
     const core = new LoneCore().serve();
     expect(core.core.unannounced).toBe(null);
     core.propose(1, "a").acknowledge(2);
@@ -34,7 +34,7 @@ describe("a leader", () => {
     expect(core.core.status().chosenThrough).toBe(2);
   });
 
-  it("sends again from the start of a follower's gap, once for each gap", () => {
+  it("retransmits from the start of a follower's gap, once for each gap", () => {
     const core = new LoneCore({ limits: { maxMessageBytes: 1 } }).serve();
     for (let id = 1; id <= 3; id++) core.propose(id, "x");
     const { ballot: at } = core.last("accept");
@@ -117,7 +117,7 @@ describe("a leader", () => {
     expect(core.events).toContainEqual(expect.objectContaining({ type: "steppedDown", reason: "transferred" }));
   });
 
-  it("steps down after an election timeout without contact to a quorum, and not before", () => {
+  it("steps down after an election timeout without contact with a quorum, and not before", () => {
     const core = new LoneCore().serve().passInContact(2_000);
     expect(core.core.leads).toBe(true);
     core.pass(420);

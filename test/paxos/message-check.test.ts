@@ -43,7 +43,7 @@ describe("a message from member 2", () => {
     ["accepts what was proposed", accepted(9)],
     ["repeats what is chosen", chosen(CHOSEN)],
     ["has a random nonce", { type: "preVote", nonce: Number.MAX_SAFE_INTEGER }],
-  ])("has no fault if it %s", (_what, message) => {
+  ])("is valid if it %s", (_what, message) => {
     expect(faultIn(memberIdOf(2), message, RECEIVER)).toBe(null);
   });
 

@@ -54,7 +54,7 @@ it("a backup under load has the state of one moment, and becomes a new cluster t
     }),
   ));
 
-it("a member that is cut off gives no backup, and leaves no file", () =>
+it("a member that is cut off refuses to take a backup, and leaves no file", () =>
   SeparateMembers.use(({ folder }) =>
     withCluster({ nodes: 3, disk: "real" }, async (cluster) => {
       const [asked = "", ...others] = cluster.names;

@@ -47,7 +47,7 @@ const tmpfs = (folder: string): Promise<SmallDisk> => SmallDisk.tmpfs(folder, 2 
 const ext4 = (folder: string): Promise<SmallDisk> => SmallDisk.ext4(folder, 16 * MIB);
 
 describe.skipIf(!mountable("tmpfs"))("a real file system that fills", () => {
-  it("lets a member start again that was stopped in good order, without a single free block", () =>
+  it("lets a cleanly stopped member restart without a single free block", () =>
     onSmallDisks(1, tmpfs, async (cluster, diskOf) => {
       expect((await put((await cluster.leader()).url, "k", "v")).status).toBe(200);
       await cluster.stop("n1");

@@ -11,7 +11,7 @@ async function listedAt(url: string): Promise<Record<string, string>> {
 }
 
 describe("members that all come back at other addresses", () => {
-  it("name the cure in their errors, find each other after `synod member move`, and remember it", () =>
+  it("name the fix in their errors, find each other after `synod member move`, and remember it", () =>
     SeparateMembers.use(async (members) => {
       await members.start(NAMES);
       await members.bootstrap();

@@ -17,7 +17,7 @@ async function connectSilently(url: string): Promise<Socket> {
   return socket;
 }
 
-it("members whose clients open more connections than they may have files keep voting, and answer probes", () =>
+it("members whose clients open more connections than the file limit allows keep voting, and answer probes", () =>
   withCluster({ nodes: 3, disk: "real", wrapper: limitFiles(FILES) }, async (cluster) => {
     for (const url of cluster.urls)
       for (let opened = 0; opened < 2 * FILES; opened += 64)

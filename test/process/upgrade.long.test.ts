@@ -95,7 +95,7 @@ async function bootstrap(release: "previous" | "this", record: string, url: stri
 }
 
 describe("a rolling update from the previous release", () => {
-  it("refuses new requests until every member knows them, and from then on no member can go back", () =>
+  it("refuses new requests until every member knows them, and from then on no member can roll back", () =>
     withReleases(["n1", "n2", "n3"], async (cluster) => {
       const { url } = await cluster.leader();
       expect((await put(url, "before", "1")).status).toBe(200);
@@ -176,7 +176,7 @@ describe("a rolling update to the first release that encrypts links", () => {
 });
 
 describe("a new cluster", () => {
-  it("knows all requests from its first slot on, also if a member dies right after the bootstrap", () =>
+  it("knows all requests from its first slot on, even if a member dies right after the bootstrap", () =>
     withReleases([], async (cluster) => {
       await cluster.kill("n2");
       const { url } = await cluster.leader();

@@ -65,7 +65,7 @@ describe("a key", () => {
     ];
   };
 
-  test("has 1 to 1,024 bytes, wherever it stands; an empty end means one key", () => {
+  test("has 1 to 1,024 bytes, wherever it appears; an empty end means one key", () => {
     const code = "SYNOD_ERR_KEY_LENGTH";
     expect(lengths(new Uint8Array(1024).fill(1))).toEqual([undefined, undefined, undefined, undefined]);
     expect(lengths(new Uint8Array(1025))).toEqual([code, code, code, code]);
@@ -120,7 +120,7 @@ describe("two steps may not change the same key if one of them puts it", () => {
     expect(check(request)).toBeNull();
   });
 
-  test("a range whose end comes before its start deletes nothing, so it harms no put", () => {
+  test("a range whose end comes before its start deletes nothing, so it conflicts with no put", () => {
     const range = { start: Uint8Array.of(99), end: Uint8Array.of(97) };
     const success: Operation[] = [
       { type: "delete", ...range, returnPrevious: false },

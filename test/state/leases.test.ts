@@ -27,7 +27,7 @@ function deletions({ state }: Machine, from: number): Record<number, unknown[]> 
 }
 
 describe("a grant", () => {
-  test("creates a lease with its full time", () => {
+  test("creates a lease with its full TTL", () => {
     const machine = new Machine();
     machine.advanceTo(5_000);
     expect(machine.grant(7n, 2_000)).toEqual({ type: "leaseGranted", id: 7n, ttlMs: 2_000, remainingMs: 2_000 });
@@ -65,7 +65,7 @@ describe("a grant", () => {
     expect(machine.grant(-7n, 2_000, 6)).toMatchObject({ type: "leaseGranted", id: -7n });
   });
 
-  test("is refused when there are too many leases, but not if it is a repetition", () => {
+  test("is refused when there are too many leases, but not if it is a retry", () => {
     const machine = new Machine({ maxLeases: 2 });
     machine.grant(1n);
     machine.grant(2n);
@@ -104,7 +104,7 @@ describe("a lease", () => {
     expect(leaseOf(machine, 7n).lease).toBeNull();
   });
 
-  test("has its full time again after a renewal", () => {
+  test("has its full TTL again after a renewal", () => {
     const machine = new Machine();
     machine.grant(7n, 2_000);
     machine.advanceTo(1_999);
@@ -194,7 +194,7 @@ describe("the keys of a lease", () => {
 });
 
 describe("several leases that end at the same time", () => {
-  test("end in the order of their ends, then of their ids, each in a revision of its own", () => {
+  test("end in order of expiry time, then of id, each in a revision of its own", () => {
     const machine = new Machine();
     for (const [id, ttlMs] of [
       [3n, 2_000],
@@ -217,7 +217,7 @@ describe("several leases that end at the same time", () => {
 });
 
 describe("a snapshot", () => {
-  test("keeps leases with their keys and ends", () => {
+  test("keeps leases with their keys and expiry times", () => {
     const machine = new Machine();
     machine.grant(1n, 1_000);
     machine.grant(2n, 1_000, 5);
@@ -235,7 +235,7 @@ describe("a snapshot", () => {
     expect(restored.state.checksum).toBe(machine.state.checksum);
   });
 
-  test("leads to the same ends as no snapshot, whenever leases were granted, renewed and revoked", () => {
+  test("leads to the same expiry times as no snapshot, whenever leases were granted, renewed and revoked", () => {
     const id = fc.integer({ min: 1, max: 100 }).map(BigInt);
     const event = fc.tuple(fc.constantFrom("grant", "grant", "renew", "revoke"), id, fc.integer({ min: 0, max: 40 }));
     fc.assert(

@@ -23,7 +23,7 @@ describe("the check of a snapshot that arrives", () => {
     }
   });
 
-  test("refuses one that is incomplete, goes on after its end, or belongs to another state", () => {
+  test("refuses one that is incomplete, has trailing bytes, or belongs to another state", () => {
     for (const missing of [1, 10, bytes.length - 60, bytes.length])
       expect(() => check([bytes.subarray(0, bytes.length - missing)])).toThrow("incomplete");
     expect(() => check([bytes, Uint8Array.of(1, 0, 0, 0, 5)])).toThrow("after the snapshot's end");

@@ -161,7 +161,7 @@ describe("the steps of a transaction", () => {
 });
 
 describe("a nested transaction", () => {
-  test("judges its conditions before the first step of any runs", () => {
+  test("evaluates its conditions before the first step of any runs", () => {
     const machine = filled();
     const inner: TransactionRequest = { if: [{ key: "c", exists: false }], then: [{ get: "c" }], else: [{ get: "a" }] };
     const { results } = machine.run({ then: [{ put: "c", value: "1" }, { transaction: inner }] });

@@ -40,7 +40,7 @@ function markOf(state: StateMachine): Mark {
 }
 
 describe("a state with version 1", () => {
-  test("has the revisions, checksums and snapshots of the release before, so that members of both agree", () => {
+  test("has the revisions, checksums and snapshots of the previous release, so that members of both agree", () => {
     const machine = old(TIGHT_LIMITS);
     const marks = [markOf(machine.state)];
     for (const command of commandsOfVersion1(EVERY_SLOTS * (RECORDED.length - 1))) {

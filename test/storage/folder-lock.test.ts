@@ -28,7 +28,7 @@ describe("the lock of a data folder", () => {
     expect(locking(full)).toThrow(expect.objectContaining(taken));
   });
 
-  it.skipIf(process.getuid?.() !== 0)("names the user and the folder if that user must not write there", async () => {
+  it.skipIf(process.getuid?.() !== 0)("names the user and the folder if that user may not write there", async () => {
     process.seteuid?.(65_532);
     try {
       const opened = openStorage({

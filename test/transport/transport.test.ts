@@ -80,7 +80,7 @@ describe("messages between two members", () => {
     expect(Buffer.compare(b.messages[1]?.message as Uint8Array, large)).toBe(0);
   });
 
-  it("above the size limit are rejected as a bug of the caller", async () => {
+  it("above the size limit are rejected as a bug in the caller", async () => {
     const [a, b] = await pair({ limits: { messageBytes: 1_000 } });
     expect(() => a.transport.send(b.hello.memberId, Buffer.alloc(1_001), "bulk")).toThrow(InvariantError);
   });

@@ -33,7 +33,7 @@ describe("an election", () => {
     expect((await coordination.leader("billing"))?.value).toBe("pod-2");
   });
 
-  it("can be followed, also through an outage", async () => {
+  it("can be followed, even through an outage", async () => {
     const stop = new AbortController();
     onTestFinished(() => stop.abort());
     const seen: (string | null)[] = [];

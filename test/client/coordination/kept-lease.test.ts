@@ -60,7 +60,7 @@ describe("a kept lease", () => {
     },
   );
 
-  it("counts from the sending of a renewal, not from its answer", async () => {
+  it("counts from when a renewal was sent, not from its response", async () => {
     const lease = await grant();
     const loss = timeOfLoss(lease);
     const answers: (() => void)[] = [];
@@ -123,7 +123,7 @@ describe("after a pause", () => {
     expect([lease.held, lease.lost.aborted]).toEqual([true, false]);
   });
 
-  it("does not take the answer to an earlier renewal for a confirmation", async () => {
+  it("does not mistake the response to an earlier renewal for a confirmation", async () => {
     const lease = await grant();
     const answers: (() => void)[] = [];
     client.renewLease = () => new Promise<void>((resolve) => answers.push(resolve));

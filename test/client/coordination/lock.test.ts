@@ -128,7 +128,7 @@ describe("a lock", () => {
     expect((await locking).token).toBeGreaterThan(other.token);
   });
 
-  it("tells of its renewals, but not of its loss", async () => {
+  it("reports its renewals, but not its loss", async () => {
     const { client, coordination } = startProcess();
     const lock = await coordination.lock("backup", { ttlMs: TTL_MS });
     let renewals = 0;
@@ -207,7 +207,7 @@ describe("waiting for a lock", () => {
     expect(await later).toBe("SYNOD_ERR_NO_LEADER");
   });
 
-  it("goes on after an outage that ended the waiter's lease", async () => {
+  it("continues after an outage that ended the waiter's lease", async () => {
     const holder = await startProcess().coordination.lock("backup");
     const { client, coordination } = startProcess();
     const locking = coordination.lock("backup");
@@ -240,7 +240,7 @@ describe("locks on a shared lease", () => {
     expect([cluster.keys, lease.held]).toEqual([[], true]);
   });
 
-  it("have the same key one after the other, which a late copy of a release does not delete", async () => {
+  it("reuse the same key, which a late copy of a release does not delete", async () => {
     const { client, coordination } = startProcess();
     const lease = await coordination.keepLease();
     const first = await coordination.lock("backup", { lease });

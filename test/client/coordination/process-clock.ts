@@ -8,7 +8,8 @@ interface Task {
 
 /**
  * The clocks and timers of one process in a world whose time a test advances. The process can be stopped, as by
- * SIGSTOP: its monotonic clock goes on, its timers fire late. Its machine can sleep: then only its wall clock goes on.
+ * SIGSTOP: its monotonic clock keeps running, and its timers fire late. Its machine can sleep: then only its wall clock
+ * advances.
  */
 export class ProcessClock implements Clock {
   readonly #world: ManualClock;

@@ -61,7 +61,7 @@ describe("the condition Degraded says why pods do not start", () => {
     expect(message).toBe(`Kubernetes has not created demo-0, demo-1, demo-2. ${why}.`);
   });
 
-  it("nobody says anything", () => {
+  it("nobody reports a reason", () => {
     expect(degraded({ waiting: "ContainerCreating" })).toContain('"kubectl describe pod demo-0"');
   });
 });

@@ -26,7 +26,7 @@ describe("members that run but elect no leader", () => {
   });
 });
 
-describe("a member that the kernel keeps stopping because of its CPU limit", () => {
+describe("a member that the kernel keeps throttling because of its CPU limit", () => {
   it("is reported", () => {
     const healthy = observe({});
     const throttled = (share: number): Observed => ({

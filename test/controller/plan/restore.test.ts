@@ -49,7 +49,7 @@ describe("a new cluster that starts from a backup", () => {
     expect(corrected.actions).toContainEqual(expect.objectContaining({ type: "deleteObject", name: "demo-restore" }));
   });
 
-  it("leaves a job of somebody else with that name alone, and does not take its success for its own", () => {
+  it("leaves somebody else's job with that name alone, and does not mistake its success for its own", () => {
     const foreign = { ...made, metadata: { name: "demo-restore", namespace: "prod" } };
     const planned = plan(created(FROM_VOLUME, { made: foreign, status: { succeeded: 1 } }));
     expect(planned.actions.map(({ type }) => type)).not.toContain("deleteObject");

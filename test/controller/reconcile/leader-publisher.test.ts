@@ -65,7 +65,7 @@ describe("publishing a leader that a member reports", () => {
     expect(errors).toEqual([]);
   });
 
-  it("never replaces a newer ballot by an older one", async () => {
+  it("never replaces a newer ballot with an older one", async () => {
     await publisher.publish(watched(0), leads(2, 7));
     await publisher.publish(watched(1), leads(1, 6));
     expect(published()).toMatchObject({ ballot: "7.x-2" });

@@ -66,7 +66,7 @@ describe("the observation of a cluster", () => {
     expect(asked?.query.get("fieldSelector")).toBe("regarding.kind=StatefulSet,regarding.name=x");
   });
 
-  it("works without the right to read events, which the Role of an earlier release lacks", async () => {
+  it("works without permission to read events, which the Role of an earlier release lacks", async () => {
     await fixture.settle();
     fixture.server.remove(`${CORE}/pods`, "x-2");
     unready(30);

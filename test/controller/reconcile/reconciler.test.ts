@@ -169,7 +169,7 @@ describe("the reconciler", () => {
     expect(seen).toEqual([null, "the server said Faulty", null]);
   });
 
-  it("soon says why Kubernetes rejects a changed spec, also after many failures", async () => {
+  it("soon says why Kubernetes rejects a changed spec, even after many failures", async () => {
     await fixture.settle();
     const reconciler = fixture.reconciler(planOf({ type: "labelLeader", pod: "x-1", leads: true }));
     fixture.server.fault = ({ method }) => (method === "PATCH" ? { status: 422 } : null);
@@ -223,7 +223,7 @@ describe("the reconciler", () => {
     expect(fixture.server.get(`${CORE}/services`, "x")).toBeDefined();
   });
 
-  it("does not take the proxy of a service mesh for a running member", async () => {
+  it("does not mistake the proxy of a service mesh for a running member", async () => {
     await fixture.settle();
     const crashing = { waiting: { reason: "CrashLoopBackOff" } };
     const containerStatuses = [

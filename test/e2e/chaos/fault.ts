@@ -23,7 +23,7 @@ export interface Stage {
   secondImage(): string;
   /** Throws if the node's machine is not accessible. */
   node(): ClusterTool;
-  /** Registers a step that ends the fault. All steps run after `inject`, last one first, also if it failed. */
+  /** Registers a step that ends the fault. All steps run after `inject`, last one first, even if it failed. */
   heals(end: () => Promise<unknown>): void;
 }
 

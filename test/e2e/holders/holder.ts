@@ -10,7 +10,7 @@ import { type Lock, SynodClient, SynodError } from "synod";
 const TTL_MS = 2_000;
 const WRITES = 20;
 const THINK_MS = 50;
-/** So often, a holder freezes with the lock in its hand, and then writes without a look at the clock. */
+/** How often a holder freezes while it holds the lock, and then writes without checking the clock. */
 const FREEZES_EVERY = 4;
 /** Longer than the cluster needs to give the lock to somebody else. */
 const FREEZE_MS = 2 * TTL_MS;

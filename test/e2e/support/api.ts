@@ -35,7 +35,7 @@ export interface WatchEvent {
 }
 
 /**
- * The API server of the current context, over persistent connections. Starting kubectl for each question would use more
+ * The API server of the current context, over persistent connections. Starting kubectl for each request would use more
  * CPU than what is tested. The tests run kubectl only for what users do with kubectl.
  */
 export class Api {

@@ -11,7 +11,7 @@ function after(afterRecord: number, nonce = 0): OutgoingMessage {
 }
 
 describe("messages that wait for a record (rule 5, durable first)", () => {
-  it("leave when it is durable, and not before", () => {
+  it("are sent when it is durable, and not before", () => {
     const held = new HeldMessages();
     const message = after(3);
     expect(held.mustWait(message)).toBe(true);
@@ -22,7 +22,7 @@ describe("messages that wait for a record (rule 5, durable first)", () => {
     expect(held.release(4)).toEqual([]);
   });
 
-  it("leave immediately if they depend on no record or on a durable one", () => {
+  it("are sent immediately if they depend on no record or on a durable one", () => {
     const held = new HeldMessages();
     expect(held.mustWait(after(0))).toBe(false);
     held.release(3);
@@ -30,7 +30,7 @@ describe("messages that wait for a record (rule 5, durable first)", () => {
     expect(held.mustWait(after(4))).toBe(true);
   });
 
-  it("leave exactly once and in order, with the first sync that covers their record", () => {
+  it("are sent exactly once and in order, with the first sync that covers their record", () => {
     const rising = fc.array(fc.nat({ max: 3 }), { maxLength: 20, size: "max" }).map((steps) => {
       let sum = 0;
       return steps.map((step) => (sum += step));

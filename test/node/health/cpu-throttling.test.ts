@@ -23,7 +23,7 @@ describe("CPU throttling", () => {
   });
 
   it("is the share of the last minute's periods, and unknown in the first minute", async () => {
-    // 100 periods in each of eight samples; all of them are stopped at first, then 40 in each.
+    // 100 periods in each of eight samples; all of them are throttled at first, then 40 in each.
     const samples = Array.from({ length: 8 }, (_, index) => ({
       all: 100 * index,
       stopped: index === 0 ? 0 : 60 + 40 * index,

@@ -52,7 +52,7 @@ class Leader {
 const admit = (to: MemberId): [MemberId, PeerMessage] => [to, { type: "admitState", version: 2 }];
 
 describe("the leader", () => {
-  it("raises the state after every member has closed its folder to older releases", async () => {
+  it("raises the state after every member has locked out older releases", async () => {
     const leader = new Leader();
     await leader.advance();
     expect([leader.folderVersion, leader.proposed]).toEqual([2, []]);
@@ -142,7 +142,7 @@ describe("the leader", () => {
   });
 });
 
-describe("a member that is asked to close its folder", () => {
+describe("a member that is asked to lock out older releases", () => {
   it("answers once that is durable", async () => {
     const member = new Leader();
     member.leads = false;

@@ -50,7 +50,7 @@ class World {
 }
 
 describe("history is compacted", () => {
-  it("once it is older than it may be, a minute at a time", () => {
+  it("once it is older than the retention period, a minute at a time", () => {
     const world = new World();
     world.passes(10);
     expect(world.proposed).toEqual([1]);

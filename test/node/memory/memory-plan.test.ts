@@ -12,7 +12,7 @@ describe("the division of a member's memory", () => {
     expect(historyBytes).toBeLessThan(quotaBytes / 2);
   });
 
-  it("never gives away more than the process may use", () => {
+  it("never allocates more than the process may use", () => {
     fc.assert(
       fc.property(fc.integer({ min: 192, max: 2 ** 20 }), fc.integer({ min: 64, max: 8_192 }), (mib, heapMib) => {
         const plan = planMemory(mib * MIB, heapMib * MIB);

@@ -14,7 +14,7 @@ describe("the address of a peer in the configuration", () => {
     expect(inPod().correct(at("synod-1", former), at("synod-0", former))).toBe(at("synod-1", HERE));
   });
 
-  it("is corrected even if the configuration has only this member's new address yet, also after a restart", () => {
+  it("is corrected even if the configuration has only this member's new address so far, and after a restart", () => {
     expect(inPod().correct(at("synod-1", FORMER), at("synod-0", HERE))).toBe(at("synod-1", HERE));
     expect(inPod().correct(at("synod-1", HERE), at("synod-0", HERE))).toBe(at("synod-1", HERE));
   });

@@ -27,7 +27,7 @@ it("a member that finds its port taken says which port, and what to do", async (
 it.each([
   ["an address of another machine", "192.0.2.77:7400", /192\.0\.2\.77.*does not have that address/],
   ["a name without an address", "nobody.invalid:7400", /nobody\.invalid.*no address is known/],
-])("a member that is to listen on %s says so", async (_what, listen, message) => {
+])("a member that cannot listen on %s says why", async (_what, listen, message) => {
   await expect(startOn(listen)).rejects.toMatchObject({
     code: "SYNOD_ERR_BAD_REQUEST",
     message: expect.stringMatching(message),

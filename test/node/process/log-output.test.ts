@@ -31,7 +31,7 @@ it("writes every line, in order, before flush resolves", async () => {
   expect(output.dropped).toBe(0);
 });
 
-it.runIf(existsSync("/dev/full"))("drops what cannot be written, and goes on", async () => {
+it.runIf(existsSync("/dev/full"))("drops what cannot be written, and continues", async () => {
   const output = new LogOutput({ fd: opened("/dev/full", "w") });
   output.write("lost\n");
   expect(await output.flush(5_000)).toBe(true);

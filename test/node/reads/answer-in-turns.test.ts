@@ -3,7 +3,7 @@ import { AnswersInTurns } from "../../../src/node/reads/answer-in-turns.ts";
 import { getQuery } from "../../../src/state/queries.ts";
 import { StateMachine } from "../../../src/state/state-machine.ts";
 
-it("many reads that arrive together leave turns of the event loop to others, and are answered in order", async () => {
+it("many reads that arrive together yield the event loop, and are answered in order", async () => {
   const answers = new AnswersInTurns();
   const state = new StateMachine();
   const answered: number[] = [];

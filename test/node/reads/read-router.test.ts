@@ -34,7 +34,7 @@ class ReadWorld {
     return answers;
   }
 
-  /** Answers the latest question to the core. */
+  /** Answers the latest request to the core. */
   confirm(at: number, readId = this.asked.at(-1) as number): void {
     this.router.outcome({ readId, ok: true, slot: slot(at) });
   }
@@ -46,7 +46,7 @@ class ReadWorld {
 }
 
 describe("linearizable reads", () => {
-  it("of one turn share one question to the core, and later reads ask another", () => {
+  it("of one turn share one request to the core, and later reads send another", () => {
     const world = new ReadWorld();
     world.submit();
     world.submit();
@@ -82,7 +82,7 @@ describe("linearizable reads", () => {
     expect(answers).toEqual([null]);
   });
 
-  it("each wait for their own slot, even if a later question returns a lower one", () => {
+  it("each wait for their own slot, even if a later request returns a lower one", () => {
     const world = new ReadWorld();
     const ask = () => {
       const answers = world.submit();

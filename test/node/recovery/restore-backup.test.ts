@@ -76,7 +76,7 @@ it("leaves either an empty folder or a complete one, wherever it is interrupted,
   expect(found.restored).toBeGreaterThan(5);
 });
 
-it("gives new revisions also to a cluster that was never written to", async () => {
+it("gives new revisions even to a cluster that was never written to", async () => {
   const files = new FlippedFiles(new Map()).fileSystem();
   await restore(files, new Machine());
   const storage = await open(files);

@@ -48,7 +48,7 @@ async function replacing(): Promise<{
   return { lone, old, readable };
 }
 
-it("a member gives up its state before it restores a snapshot, and serves again once that is done", async () => {
+it("a member discards its state before it restores a snapshot, and serves again once that is done", async () => {
   const { lone, readable } = await replacing();
   const answers: unknown[] = [];
   lone.member.read((error) => answers.push(error));

@@ -201,7 +201,7 @@ describe("a snapshot transfer", () => {
     });
   }
 
-  it("ends without a snapshot once the log has brought the same", async () => {
+  it("ends without a snapshot once the member has caught up from the log", async () => {
     const transfer = new Transfer();
     for (let steps = 0; steps < 4; steps++) await transfer.exchange();
     transfer.needed = false;

@@ -5,7 +5,7 @@ import { type KeyRecord, type Change, NO_LEASE } from "../../../src/state/record
 export class FakeHistory implements ChangeSource {
   revision = 1;
   compactRevision = 0;
-  /** All changes since the beginning, also the compacted ones. */
+  /** All changes since the beginning, including the compacted ones. */
   readonly all: Change[] = [];
   readonly #records = new Map<string, KeyRecord>();
 

@@ -54,7 +54,7 @@ it("a member begins no watch with the next change before it has caught up after 
   expect(watch(lone)).toEqual([]);
 });
 
-it("a watch that has heard everything goes on through a compaction of all history", async () => {
+it("a watch that is up to date survives a compaction of all history", async () => {
   const lone = await startMember();
   const received: Change[] = [];
   const codes: string[] = [];

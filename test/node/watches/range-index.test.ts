@@ -11,7 +11,7 @@ const range = fc.oneof(
   fc.tuple(key, key).map(([start, end]): KeyRange => ({ start, end })),
 );
 
-test("it finds exactly the ranges that contain a key, also after some were removed", () => {
+test("it finds exactly the ranges that contain a key, even after some were removed", () => {
   const steps = fc.array(fc.tuple(range, fc.boolean()), { maxLength: 60 });
   fc.assert(
     fc.property(

@@ -93,7 +93,7 @@ describe("a watch", () => {
     expect(readers.map(keysOf)).toEqual([["a", "b"], ["b"]]);
   });
 
-  test("hears how far the store has come, although its own keys are quiet", () => {
+  test("gets progress notifications while its own keys do not change", () => {
     const bench = new Bench();
     const reader = bench.watch(prefix("a"));
     bench.history.write(["b"]);
@@ -158,7 +158,7 @@ describe("a slow reader", () => {
     slow.isSlow = true;
     for (const key of ["a", "b"]) {
       bench.history.write([key]);
-      // It notes the time before it goes on by ten seconds.
+      // It records the time before the clock advances by ten seconds.
       bench.settle();
     }
     expect(bench.hub.lagMs).toBe(10_000);

@@ -53,7 +53,7 @@ describe("the renewals of one turn", () => {
     expect(sent(world)).toEqual([[{ type: "renewLeases", ids: [1n, 2n] }], [{ type: "renewLease", id: 3n }]]);
   });
 
-  it("are proposed again, each on its own account, when it is not known whether they were executed", () => {
+  it("are proposed again, individually, when it is not known whether they were executed", () => {
     const world = leading();
     const answers = [1n, 2n].map((id) => world.submit(renew(id)));
     world.router.route();

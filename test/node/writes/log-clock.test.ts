@@ -68,7 +68,7 @@ it("stays close to the state while there are leases, so that a leader without a 
   clock.read(ballot(1), at(5_000, true), 0);
   tick(clock, 0, 60_000);
   expect(clock.read(ballot(1), at(5_000, true), 60_000).timeMs).toBe(6_000);
-  // Once the quorum is back, log time goes on from there.
+  // Once the quorum is back, log time continues from there.
   tick(clock, 60_000, 60_500);
   expect(clock.read(ballot(1), at(6_000, true), 60_500).timeMs).toBe(6_500);
 });

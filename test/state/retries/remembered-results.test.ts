@@ -65,7 +65,7 @@ describe("the remembered results of transactions", () => {
   });
 });
 
-test("the state knows about how much memory sessions, leases and idempotency keys take", () => {
+test("the state estimates how much memory sessions, leases and idempotency keys take", () => {
   const machine = new Machine();
   const empty = machine.state.bytes;
   expect(empty).toMatchObject({ current: 0, history: 0, heap: 0 });

@@ -60,7 +60,7 @@ describe("revisions", () => {
     expect([...store.changes(3)].map(textOf)).toEqual(["3 a: old -> new", "3 b: - -> "]);
   });
 
-  test("begin anew for a key that was deleted", () => {
+  test("start over for a key that was deleted", () => {
     const store = new KeyStore();
     put(store, "a");
     put(store, "a");
@@ -116,7 +116,7 @@ describe("a compaction", () => {
     }
   });
 
-  test("gives back the memory of deleted keys", () => {
+  test("frees the memory of deleted keys", () => {
     const store = new KeyStore(SMALL);
     const empty = store.bytes;
     for (let index = 0; index < 500; index++) put(store, `key ${index}`, "value");
