@@ -1,0 +1,88 @@
+import Long from "long";
+import type { Service } from "../api/service.ts";
+import type { MemberStatus } from "../client/types.ts";
+import { shortId } from "./proto/integers.ts";
+
+/** The release of etcd whose API this is. Kubernetes and Patroni choose their features by it. */
+export const ETCD_VERSION = "3.6.8";
+export const ETCD_STORAGE_VERSION = "3.6.0";
+
+/** What etcd's API needs from the member's process. */
+export interface EtcdHost {
+  /** It checks no access rules. Requests for data go through the `Store` of their call. */
+  readonly service: Service;
+  /** The revision that this member has applied. */
+  revision(): number;
+  memory(): { readonly usedBytes: number; readonly quotaBytes: number };
+  /** The URL at which a member serves etcd's API, or null if that is unknown. Never rejects. */
+  clientUrl(member: MemberStatus): Promise<string | null>;
+  /** Reports a bug. */
+  onFault(error: unknown, method: string): void;
+  /** How often idle watches get a progress notification, in milliseconds. */
+  readonly progressMs: number;
+  /** The memory for all responses above 1 MiB together, in bytes. */
+  readonly largeResponseBytes: number;
+}
+
+export interface ResponseHeader {
+  readonly cluster_id: Long;
+  readonly member_id: Long;
+  readonly revision: number;
+  readonly raft_term: number;
+}
+
+/** This member as etcd's clients see it. All calls share it. */
+export class EtcdMember {
+  readonly host: EtcdHost;
+  readonly id: Long;
+  /** Stops following the member's events. */
+  readonly close: () => void;
+  /** How much of `host.largeResponseBytes` is in use. */
+  reservedBytes = 0;
+  #cluster = Long.UZERO;
+  #term = 0;
+  #hasLeader = false;
+  #stale = true;
+  #reportedRevision = 0;
+
+  constructor(host: EtcdHost) {
+    this.host = host;
+    this.id = shortId(host.service.identity().id);
+    this.close = host.service.events(() => (this.#stale = true));
+  }
+
+  get hasLeader(): boolean {
+    this.#refresh();
+    return this.#hasLeader;
+  }
+
+  /** The newest revision that this member has applied or reported to a client. */
+  get revision(): number {
+    return Math.max(this.#reportedRevision, this.host.revision());
+  }
+
+  /**
+   * A follower acknowledges a write when the leader does, which can be before it has applied the write itself. etcd's
+   * clients expect that a member never falls behind its own responses.
+   */
+  get lagsOwnResponses(): boolean {
+    return this.#reportedRevision > this.host.revision();
+  }
+
+  /** The header of a response that reports `revision` to a client. */
+  header(revision = this.revision): ResponseHeader {
+    this.#refresh();
+    if (revision > this.#reportedRevision) this.#reportedRevision = revision;
+    return { cluster_id: this.#cluster, member_id: this.id, revision, raft_term: this.#term };
+  }
+
+  #refresh(): void {
+    if (!this.#stale) return;
+    const { cluster, leader, ballot } = this.host.service.leaderNews();
+    this.#hasLeader = leader !== null;
+    this.#stale = !this.#hasLeader;
+    if (cluster !== null) this.#cluster = shortId(cluster);
+    // The ballot of a failed campaign is no term: clients distrust members that report a lower term than another did.
+    if (this.#hasLeader) this.#term = Math.max(this.#term, ballot.round);
+  }
+}

@@ -1,0 +1,45 @@
+import { rangeAfter } from "../../state/key-range.ts";
+import { best, sizeOf, withoutValue } from "../../state/read-range.ts";
+import type { RangeItem, RangeQuery, RangeResult } from "../../state/records.ts";
+import type { Store } from "../store.ts";
+
+/** The memory of the objects of one item, in bytes. */
+const ITEM_OBJECT_BYTES = 256;
+
+/** Whether the state cut a result short because of its size. etcd only does so at the request's limit. */
+export function isCutShort({ limit }: RangeQuery, { more, items }: RangeResult): boolean {
+  return more && (limit === 0 || items.length < limit);
+}
+
+/**
+ * Reads all items that `query` asks for, page by page. Its revision must not be 0. `known` are the first items, if the
+ * caller has them already.
+ */
+export async function readWholeRange(
+  store: Store,
+  query: RangeQuery,
+  known: readonly RangeItem[] = [],
+): Promise<Pick<RangeResult, "items" | "more">> {
+  const { order, only, ...unsorted } = query;
+  if (order === undefined || only === "count") return readPages(store, query, known);
+  const fields = only === "keys" && order.by !== "value" ? { only } : {};
+  const all = await readPages(store, { ...unsorted, ...fields, limit: 0 }, []);
+  const items = best(all.items, order, query.limit === 0 ? Infinity : query.limit);
+  return { items: only === "keys" ? items.map(withoutValue) : items, more: items.length < all.items.length };
+}
+
+async function readPages(
+  store: Store,
+  query: RangeQuery,
+  known: readonly RangeItem[],
+): Promise<Pick<RangeResult, "items" | "more">> {
+  const items = [...known];
+  for (;;) {
+    const limit = query.limit === 0 ? 0 : query.limit - items.length;
+    const next = { ...query, ...rangeAfter(query, items.at(-1)?.key), limit, type: "range" } as const;
+    const page = await store.read(next, "local");
+    store.reserve(sizeOf(page.items) + page.items.length * ITEM_OBJECT_BYTES);
+    for (const item of page.items) items.push(item);
+    if (!isCutShort(next, page)) return { items, more: page.more };
+  }
+}

@@ -1,0 +1,128 @@
+import type Long from "long";
+import { randomLeaseId, randomNonce } from "../client/random-ids.ts";
+import { Code } from "../grpc/call.ts";
+import { type LeaseId, NO_LEASE } from "../state/records.ts";
+import { EtcdError, etcdError, hasCode } from "./errors.ts";
+import { duplexStream, fail, type Method, type Stream, unary } from "./method.ts";
+import { fromLeaseId, toCount, toLeaseId } from "./proto/integers.ts";
+import { encode, messageType } from "./proto/schema.ts";
+import type { Store } from "./store.ts";
+import { NO_RETRY } from "./write-session.ts";
+
+/** etcd's bounds on a TTL, in seconds. It raises a shorter TTL and refuses a longer one. */
+const MIN_TTL = 2;
+const MAX_TTL = 9_000_000_000;
+/** A stream with this many renewals in progress is paused. */
+const MAX_RENEWALS = 1_024;
+
+const LEASE_RESPONSE = messageType("LeaseResponse");
+
+interface LeaseRequest {
+  readonly ID: Long;
+}
+
+export const LEASE_METHODS: readonly Method[] = [
+  unary(["etcdserverpb.Lease/LeaseGrant", "lease/grant", "LeaseGrantRequest", "LeaseResponse"], grant),
+  unary(["etcdserverpb.Lease/LeaseRevoke", "lease/revoke", "LeaseId", "HeaderResponse"], revoke),
+  duplexStream(
+    ["etcdserverpb.Lease/LeaseKeepAlive", "lease/keepalive", "LeaseId", "LeaseResponse"],
+    (store) => new KeepAliveStream(store),
+  ),
+  unary(
+    ["etcdserverpb.Lease/LeaseTimeToLive", "lease/timetolive", "LeaseTimeToLiveRequest", "LeaseTimeToLiveResponse"],
+    timeToLive,
+  ),
+  unary(["etcdserverpb.Lease/LeaseLeases", "lease/leases", "Empty", "LeaseLeasesResponse"], list),
+];
+
+/** Grants a lease for `ttl` seconds and returns its id. For `NO_LEASE`, it draws one. */
+export async function grantLease(store: Store, wanted: LeaseId, ttl: number): Promise<LeaseId> {
+  const id = wanted === NO_LEASE ? randomLeaseId() : wanted;
+  await store.write({ type: "grantLease", id, ttlMs: ttl * 1_000, nonce: randomNonce(), retry: NO_RETRY });
+  return id;
+}
+
+async function grant(request: LeaseRequest & { readonly TTL: Long }, store: Store): Promise<object> {
+  const TTL = Math.max(MIN_TTL, toCount(request.TTL));
+  if (TTL > MAX_TTL) throw etcdError("too large lease TTL");
+  const id = await grantLease(store, toLeaseId(request.ID), TTL);
+  return { header: store.member.header(), ID: fromLeaseId(id), TTL };
+}
+
+async function revoke({ ID }: LeaseRequest, store: Store): Promise<object> {
+  const { revision } = await store.write({ type: "revokeLease", id: toLeaseId(ID) });
+  return { header: store.member.header(revision) };
+}
+
+async function timeToLive(request: LeaseRequest & { readonly keys: boolean }, store: Store): Promise<object> {
+  const { ID } = request;
+  const { revision, lease, keys, more } = await store.read({ type: "lease", id: toLeaseId(ID), keys: request.keys });
+  const header = store.member.header(revision);
+  if (lease === null) return { header, ID, TTL: -1 };
+  if (more) throw tooManyToList(keys.length, "keys of a lease");
+  // Log time trails the clock, so some time has always passed.
+  return { header, ID, TTL: seconds(lease.remainingMs - 1), grantedTTL: seconds(lease.ttlMs), keys };
+}
+
+async function list(_request: unknown, store: Store): Promise<object> {
+  const { revision, leases, more } = await store.read({ type: "leases" });
+  if (more) throw tooManyToList(leases.length, "leases");
+  return { header: store.member.header(revision), leases: leases.map(({ id }) => ({ ID: fromLeaseId(id) })) };
+}
+
+/** etcd's responses cannot say that a list is incomplete. */
+function tooManyToList(limit: number, what: string): EtcdError {
+  return new EtcdError(Code.resourceExhausted, `synod cannot list more than ${limit} ${what}.`);
+}
+
+function seconds(ms: number): number {
+  return Math.max(0, Math.floor(ms / 1_000));
+}
+
+/** Renews leases. After the client's last request, the stream ends once every renewal has its response. */
+class KeepAliveStream implements Stream<LeaseRequest> {
+  readonly #store: Store;
+  #renewals = 0;
+  #halfClosed = false;
+  #paused = false;
+
+  constructor(store: Store) {
+    this.#store = store;
+  }
+
+  request({ ID }: LeaseRequest): void {
+    const store = this.#store;
+    // A later header could have a revision at which the lease is already revoked.
+    const header = store.member.header();
+    const respond = (TTL: number): void => {
+      this.#renewals -= 1;
+      store.call.send(encode(LEASE_RESPONSE, { header, ID, TTL }));
+      this.#regulate();
+    };
+    this.#renewals += 1;
+    store.write({ type: "renewLease", id: toLeaseId(ID) }).then(
+      ({ ttlMs }) => respond(seconds(ttlMs)),
+      (error: unknown) => (hasCode(error, "SYNOD_ERR_NO_SUCH_LEASE") ? respond(0) : fail(store, error)),
+    );
+    this.#regulate();
+  }
+
+  halfClosed(): void {
+    this.#halfClosed = true;
+    this.#regulate();
+  }
+
+  drained(): void {
+    this.#regulate();
+  }
+
+  #regulate(): void {
+    const { call } = this.#store;
+    if (this.#halfClosed && this.#renewals === 0) return call.end(Code.ok);
+    const full = call.congested || this.#renewals >= MAX_RENEWALS;
+    if (full === this.#paused) return;
+    this.#paused = full;
+    if (full) call.pause();
+    else call.resume();
+  }
+}

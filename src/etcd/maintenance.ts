@@ -1,0 +1,78 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { Code } from "../grpc/call.ts";
+import { EtcdError, etcdError } from "./errors.ts";
+import { ETCD_STORAGE_VERSION, ETCD_VERSION, type EtcdMember } from "./etcd-member.ts";
+import { type Method, serverStream, unary, unsupported } from "./method.ts";
+import { shortId } from "./proto/integers.ts";
+import { AlarmAction, AlarmType, ServingStatus } from "./proto/maintenance.ts";
+import type { Store } from "./store.ts";
+
+const HEALTH_POLL_MS = 500;
+
+export const MAINTENANCE_METHODS: readonly Method[] = [
+  unary(["etcdserverpb.Maintenance/Status", "maintenance/status", "Empty", "StatusResponse"], status),
+  unary(["etcdserverpb.Maintenance/Alarm", "maintenance/alarm", "AlarmRequest", "AlarmResponse"], alarm),
+  // Compaction frees memory by itself, so there is nothing to defragment.
+  unary(["etcdserverpb.Maintenance/Defragment", "maintenance/defragment", "Empty", "Empty"], async () => ({})),
+  unsupported(
+    "etcdserverpb.Maintenance/Downgrade",
+    "maintenance/downgrade",
+    "To be able to go back to an earlier release of synod, start its members with --hold-state-version.",
+  ),
+  unary(["grpc.health.v1.Health/Check", null, "Empty", "HealthCheckResponse"], async (_, store) => health(store)),
+  serverStream(["grpc.health.v1.Health/Watch", null, "Empty", "HealthCheckResponse"], followHealth),
+];
+
+/** Whether this member's disk or memory is full. The alarm ends by itself when there is room again. */
+export function hasNoSpace({ host }: EtcdMember): boolean {
+  const { usedBytes, quotaBytes } = host.memory();
+  return usedBytes >= quotaBytes || host.service.status().diskFull;
+}
+
+async function status(_request: unknown, { member }: Store): Promise<object> {
+  const { chosen, applied, role, fenced } = member.host.service.status();
+  const { leaderId } = member.host.service.leaderNews();
+  const { usedBytes, quotaBytes } = member.host.memory();
+  const header = member.header();
+  const errors = [
+    leaderId === null ? etcdError("no leader").message : null,
+    hasNoSpace(member) ? `memberID:${member.id.toString()} alarm:NOSPACE ` : null,
+    fenced,
+  ];
+  // etcdctl divides by the size.
+  const dbSize = Math.max(1, usedBytes);
+  return {
+    header,
+    version: ETCD_VERSION,
+    storageVersion: ETCD_STORAGE_VERSION,
+    dbSize,
+    dbSizeInUse: dbSize,
+    dbSizeQuota: quotaBytes,
+    leader: leaderId === null ? 0 : shortId(leaderId),
+    raftIndex: chosen,
+    raftAppliedIndex: applied,
+    raftTerm: header.raft_term,
+    isLearner: role === "learner",
+    errors: errors.filter((error) => error !== null),
+    downgradeInfo: {},
+  };
+}
+
+async function alarm(request: { readonly action: number; readonly alarm: number }, { member }: Store): Promise<object> {
+  if (request.action === AlarmAction.activate)
+    throw new EtcdError(Code.unimplemented, "synod raises and clears its alarms by itself.");
+  const listed = request.action === AlarmAction.get && request.alarm !== AlarmType.corrupt && hasNoSpace(member);
+  return { header: member.header(), alarms: listed ? [{ memberID: member.id, alarm: AlarmType.noSpace }] : [] };
+}
+
+function health({ member }: Store): { readonly status: number } {
+  return { status: member.host.service.readiness().ready ? ServingStatus.serving : ServingStatus.notServing };
+}
+
+async function* followHealth(_request: unknown, store: Store): AsyncIterable<object> {
+  for (let sent = 0; !store.signal.aborted; await pause(HEALTH_POLL_MS, undefined, { ref: false })) {
+    const current = health(store);
+    if (current.status !== sent) yield current;
+    sent = current.status;
+  }
+}

@@ -1,0 +1,42 @@
+import type { Socket } from "node:net";
+import type { Service } from "../api/service.ts";
+import { type CallHandler, type CallListener, Code } from "../grpc/call.ts";
+import { CLUSTER_METHODS } from "./cluster.ts";
+import { ELECTION_METHODS } from "./concurrency/election.ts";
+import { LOCK_METHODS } from "./concurrency/lock.ts";
+import { EtcdError, etcdError } from "./errors.ts";
+import type { EtcdMember } from "./etcd-member.ts";
+import { KV_METHODS } from "./kv/methods.ts";
+import { LEASE_METHODS } from "./lease.ts";
+import { MAINTENANCE_METHODS } from "./maintenance.ts";
+import { fail, type Method } from "./method.ts";
+import { Store } from "./store.ts";
+import { WATCH_METHOD } from "./watch/watch-stream.ts";
+
+export const METHODS: readonly Method[] = [
+  ...KV_METHODS,
+  WATCH_METHOD,
+  ...LEASE_METHODS,
+  ...LOCK_METHODS,
+  ...ELECTION_METHODS,
+  ...CLUSTER_METHODS,
+  ...MAINTENANCE_METHODS,
+];
+
+const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));
+const IGNORE: CallListener = { message() {}, halfClosed() {}, drained() {}, closed() {} };
+
+/** Serves the calls of gRPC and of the JSON gateway. `serviceFor` throws if a connection has no access. */
+export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => Service): CallHandler {
+  return (call) => {
+    try {
+      const method = BY_PATH.get(call.path);
+      if (method === undefined) throw new EtcdError(Code.unimplemented, `unknown method ${call.path}`);
+      if (!member.hasLeader && call.metadata("hasleader") === "true") throw etcdError("no leader");
+      return method.serve(new Store(member, serviceFor(call.socket), call));
+    } catch (error) {
+      fail({ call, member }, error);
+      return IGNORE;
+    }
+  };
+}

@@ -1,0 +1,123 @@
+import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import type { Socket } from "node:net";
+import { type Call, type CallHandler, type CallListener, Code } from "../../grpc/call.ts";
+import { type EtcdError, etcdError } from "../errors.ts";
+import { MAX_MESSAGE_BYTES, type Method } from "../method.ts";
+import { fromJson, JsonSplitter, toJson } from "./json.ts";
+
+/** The HTTP status for each gRPC code. */
+const HTTP_STATUS = [200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401];
+/** Base64 and field names make a request larger than its protobuf. */
+const MAX_JSON_LENGTH = 2 * MAX_MESSAGE_BYTES;
+/** Converting a response blocks the member. This size takes about a tenth of a second. */
+const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+
+/** Presents a request to the JSON gateway as a gRPC call. */
+export class GatewayCall implements Call {
+  readonly path: string;
+  readonly socket: Socket;
+  readonly #method: Method;
+  readonly #request: IncomingMessage;
+  readonly #response: ServerResponse;
+  readonly #splitter = new JsonSplitter();
+  readonly #grew: () => void;
+  #hasRequest = false;
+  #over = false;
+
+  /** `grew` is called when `bufferedBytes` may have grown. */
+  constructor(method: Method, request: IncomingMessage, response: ServerResponse, grew: () => void) {
+    this.path = method.path;
+    this.socket = request.socket;
+    this.#method = method;
+    this.#request = request;
+    this.#response = response;
+    this.#grew = grew;
+  }
+
+  start(handler: CallHandler): void {
+    this.#response.setHeader("content-type", "application/json");
+    const listener = handler(this);
+    this.#response.on("drain", () => listener.drained());
+    this.#response.once("close", () => {
+      this.#over = true;
+      listener.closed();
+    });
+    this.#request.setEncoding("utf8");
+    this.#request.on("data", (text: string) => this.#read(text, listener));
+    this.#request.once("end", () => {
+      const rest = this.#splitter.rest.trim();
+      if (rest !== "" || !this.#hasRequest) this.#deliver(rest || "{}", listener);
+      if (!this.#over) listener.halfClosed();
+    });
+  }
+
+  get congested(): boolean {
+    return this.#response.writableNeedDrain;
+  }
+
+  get bufferedBytes(): number {
+    return this.#splitter.rest.length + this.#response.writableLength;
+  }
+
+  metadata(name: string): string | undefined {
+    const value = this.#request.headers[name === "authorization" ? name : `grpc-metadata-${name}`];
+    return typeof value === "string" ? value : undefined;
+  }
+
+  send(...parts: Uint8Array[]): void {
+    if (this.#over) return;
+    if (parts.reduce((bytes, part) => bytes + part.length, 0) > MAX_RESPONSE_BYTES)
+      return this.end(Code.resourceExhausted, "The request was executed, but its response exceeds 16 MiB. Use gRPC.");
+    const json = toJson(this.#method.response, Buffer.concat(parts));
+    if (this.#method.streams) this.#response.write(`{"result":${json}}\n`);
+    else this.#finish(json);
+    this.#grew();
+  }
+
+  /** Errors have the fields of both etcd 3.5 and 3.6, because clients exist for each. */
+  end(code: Code, message = ""): void {
+    if (this.#over) return;
+    if (code === Code.ok) return this.#finish("");
+    const status = HTTP_STATUS[code] ?? 500;
+    if (!this.#response.headersSent) this.#response.statusCode = status;
+    const inStream = { code, message, grpc_code: code, http_code: status, http_status: STATUS_CODES[status] };
+    this.#finish(`${JSON.stringify(this.#method.streams ? { error: inStream } : { error: message, code, message })}\n`);
+  }
+
+  pause(): void {
+    if (!this.#over) this.#request.pause();
+  }
+
+  resume(): void {
+    this.#request.resume();
+  }
+
+  #finish(text: string): void {
+    this.#over = true;
+    this.#splitter.rest = "";
+    this.#response.end(text);
+    this.#request.resume();
+  }
+
+  #read(text: string, listener: CallListener): void {
+    if (this.#over) return;
+    for (const json of this.#splitter.push(text)) this.#deliver(json, listener);
+    if (this.#splitter.rest.length > MAX_JSON_LENGTH) this.#fail(etcdError("request is too large"));
+    this.#grew();
+  }
+
+  #deliver(json: string, listener: CallListener): void {
+    // An error about trailing text would claim that the first request was not executed.
+    if (this.#over || (this.#hasRequest && !this.#method.streams)) return;
+    this.#hasRequest = true;
+    try {
+      listener.message(fromJson(this.#method.request, json));
+    } catch (error) {
+      this.#fail(error as EtcdError);
+    }
+  }
+
+  #fail({ code, message }: EtcdError): void {
+    this.end(code, message);
+  }
+}

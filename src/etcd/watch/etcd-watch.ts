@@ -1,0 +1,105 @@
+import type Long from "long";
+import type { Watch, WatchReader, WatchRequest } from "../../api/service.ts";
+import type { ChangeBatch } from "../../client/watch-types.ts";
+import type { SynodError } from "../../errors/synod-error.ts";
+import { ALL_KEYS, compareKeys, isOneKey, isToTheEnd } from "../../state/key-range.ts";
+import { checkRange } from "../../state/transactions/check.ts";
+import { Code } from "../../grpc/call.ts";
+import { EtcdError, etcdError } from "../errors.ts";
+import { toCount } from "../proto/integers.ts";
+import { encode } from "../proto/schema.ts";
+import { Filter, type WatchCreateRequest } from "../proto/watch.ts";
+import type { Store } from "../store.ts";
+import { encodeEvents, WATCH_RESPONSE } from "./events.ts";
+
+/** The stream that a watch belongs to. */
+export interface WatchOwner {
+  /** The watch waits until the client has read more. */
+  stalled(watch: EtcdWatch): void;
+  ended(watch: EtcdWatch, error: SynodError): void;
+}
+
+/** One watch of a stream: turns batches of changes into etcd's responses. */
+export class EtcdWatch implements WatchReader {
+  readonly id: Long;
+  readonly source: Watch;
+  readonly #store: Store;
+  readonly #owner: WatchOwner;
+  readonly #withPrevious: boolean;
+  readonly #fragments: boolean;
+  readonly #wantsProgress: boolean;
+  readonly #wantsNoEvents: boolean;
+  /** Encoded events that wait for the rest of `#heldRevision`. etcd never splits a revision. */
+  #held: Uint8Array[] = [];
+  #heldRevision = 0;
+  #idle = true;
+
+  /** Throws if the request is invalid, or if the member cannot serve it. */
+  constructor(store: Store, owner: WatchOwner, id: Long, request: WatchCreateRequest) {
+    this.id = id;
+    this.#store = store;
+    this.#owner = owner;
+    this.#withPrevious = request.prev_kv;
+    this.#fragments = request.fragment;
+    this.#wantsProgress = request.progress_notify;
+    this.#wantsNoEvents = request.filters.includes(Filter.noPut) && request.filters.includes(Filter.noDelete);
+    this.source = store.watch(toWatchRequest(store, request), this);
+  }
+
+  take({ next, changes }: ChangeBatch): boolean {
+    const last = changes[changes.length - 1];
+    if (last !== undefined && !this.#wantsNoEvents) {
+      if (this.#store.call.congested) {
+        this.#owner.stalled(this);
+        return false;
+      }
+      this.#held.push(encodeEvents(changes, this.#withPrevious));
+      this.#heldRevision = last.revision;
+    }
+    if (this.#held.length > 0 && this.#heldRevision < next.revision) this.#sendHeld(next.revision - 1);
+    return true;
+  }
+
+  ended(error: SynodError): void {
+    this.#owner.ended(this, error);
+  }
+
+  /** Whether the client was sent all changes up to `revision`, and the watch does not start later than the next one. */
+  isAt(revision: number): boolean {
+    return this.#held.length === 0 && this.source.position().revision === revision + 1;
+  }
+
+  /** Sends a progress notification, if the client asked for them and had no events since the last call. */
+  notifyIfIdle(revision: number): void {
+    if (this.#wantsProgress && this.#idle && this.isAt(revision)) this.#store.call.send(this.#head(revision, false));
+    this.#idle = true;
+  }
+
+  /** Some clients resume after the header's revision. So it is how far this watch has come, not the store's. */
+  #sendHeld(revision: number): void {
+    const { call } = this.#store;
+    const held = this.#held;
+    this.#held = [];
+    this.#idle = false;
+    if (!this.#fragments) return call.send(this.#head(revision, false), ...held);
+    held.forEach((events, index) => call.send(this.#head(revision, index < held.length - 1), events));
+  }
+
+  #head(revision: number, fragment: boolean): Uint8Array {
+    return encode(WATCH_RESPONSE, { header: this.#store.member.header(revision), watch_id: this.id, fragment });
+  }
+}
+
+function toWatchRequest({ member }: Store, request: WatchCreateRequest): WatchRequest {
+  if (request.start_revision.isNegative()) throw etcdError("mvcc: required revision has been compacted");
+  // The keys are copied, because the watch would keep the whole network buffer alive.
+  const start = request.key.length === 0 ? ALL_KEYS.start : new Uint8Array(request.key);
+  const range = { start, end: new Uint8Array(request.range_end) };
+  checkRange(range);
+  if (!isOneKey(range) && !isToTheEnd(range) && compareKeys(range.start, range.end) >= 0)
+    throw new EtcdError(Code.unknown, "mvcc: watcher range is empty");
+  const revision = toCount(request.start_revision) || (member.lagsOwnResponses ? member.revision + 1 : 0);
+  const watch = { ...range, from: revision === 0 ? null : { revision, skip: 0 } };
+  if (request.filters.includes(Filter.noPut)) return { ...watch, only: "deletes" };
+  return request.filters.includes(Filter.noDelete) ? { ...watch, only: "puts" } : watch;
+}

@@ -1,0 +1,130 @@
+import Long from "long";
+import type { SynodError } from "../../errors/synod-error.ts";
+import { Code } from "../../grpc/call.ts";
+import { EtcdError, hasCode, toEtcdError } from "../errors.ts";
+import { duplexStream, fail, type Method, type Stream } from "../method.ts";
+import { encode } from "../proto/schema.ts";
+import type { WatchCreateRequest, WatchStreamRequest } from "../proto/watch.ts";
+import type { Store } from "../store.ts";
+import { EtcdWatch, type WatchOwner } from "./etcd-watch.ts";
+import { WATCH_RESPONSE } from "./events.ts";
+
+/** The id in a response that belongs to no single watch. */
+const NO_WATCH = Long.NEG_ONE;
+
+export const WATCH_METHOD: Method = duplexStream(
+  ["etcdserverpb.Watch/Watch", "watch", "WatchRequest", "WatchResponse"],
+  (store) => new WatchStream(store),
+);
+
+/** The watches of one call. They go on after the client has sent its last request. */
+class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
+  readonly #store: Store;
+  readonly #watches = new Map<bigint, EtcdWatch>();
+  readonly #stalled = new Set<EtcdWatch>();
+  #nextId = 0n;
+  #progressTimer: NodeJS.Timeout | undefined;
+
+  constructor(store: Store) {
+    this.#store = store;
+  }
+
+  request(request: WatchStreamRequest): void {
+    if (request.create_request !== null) this.#create(request.create_request);
+    else if (request.cancel_request !== null) this.#cancel(request.cancel_request.watch_id);
+    else if (request.progress_request !== null) this.#reportProgress();
+    if (this.#store.call.congested) this.#store.call.pause();
+  }
+
+  drained(): void {
+    for (const watch of this.#stalled) watch.source.resume();
+    this.#stalled.clear();
+    this.#store.call.resume();
+  }
+
+  closed(): void {
+    clearInterval(this.#progressTimer);
+    for (const watch of this.#watches.values()) this.#remove(watch);
+  }
+
+  stalled(watch: EtcdWatch): void {
+    this.#stalled.add(watch);
+  }
+
+  ended(watch: EtcdWatch, error: SynodError): void {
+    this.#remove(watch);
+    if (error.code === "SYNOD_ERR_COMPACTED") this.#sendCompacted(watch.id, error);
+    else this.#refuse({ watch_id: watch.id }, error);
+  }
+
+  #create(request: WatchCreateRequest): void {
+    const { member } = this.#store;
+    while (this.#watches.has(this.#nextId)) this.#nextId += 1n;
+    const id = request.watch_id.isZero() ? Long.fromBigInt(this.#nextId) : request.watch_id;
+    let compacted: SynodError | null = null;
+    try {
+      if (this.#watches.has(id.toBigInt()))
+        throw new EtcdError(Code.unknown, "mvcc: duplicate watch ID provided on the WatchStream");
+      this.#watches.set(id.toBigInt(), new EtcdWatch(this.#store, this, id, request));
+    } catch (error) {
+      if (!hasCode(error, "SYNOD_ERR_COMPACTED")) return this.#refuse({ watch_id: NO_WATCH, created: true }, error);
+      compacted = error;
+    }
+    if (request.watch_id.isZero()) this.#nextId += 1n;
+    if (request.progress_notify) this.#progressTimer ??= setInterval(() => this.#notifyIdle(), member.host.progressMs);
+    this.#send({ header: member.header(), watch_id: id, created: true });
+    if (compacted !== null) this.#sendCompacted(id, compacted);
+  }
+
+  #cancel(id: Long): void {
+    const watch = this.#watches.get(id.toBigInt());
+    if (watch === undefined) return;
+    this.#remove(watch);
+    this.#send({ header: this.#store.member.header(), watch_id: id, canceled: true });
+  }
+
+  /** As in etcd, there is no response while a watch lags. The client asks again. */
+  #reportProgress(): void {
+    const { member, call } = this.#store;
+    const report = (): void => {
+      const revision = member.host.revision();
+      for (const watch of this.#watches.values()) if (!watch.isAt(revision)) return;
+      if (this.#watches.size > 0) this.#send({ header: member.header(revision), watch_id: NO_WATCH });
+    };
+    if (!member.lagsOwnResponses) return report();
+    call.pause();
+    member.catchUp().then(report, report).finally(() => call.resume());
+  }
+
+  #notifyIdle(): void {
+    if (this.#store.call.congested) return;
+    const revision = this.#store.member.host.revision();
+    for (const watch of this.#watches.values()) watch.notifyIfIdle(revision);
+  }
+
+  /** Cancels one watch, or ends the whole stream if the client should try another member. */
+  #refuse(response: object, error: unknown): void {
+    const { call, member } = this.#store;
+    // After "no leader", the Go client gives up its watches instead of reconnecting. It asks for that with `hasleader`.
+    if (hasCode(error, "SYNOD_ERR_NO_LEADER") && call.metadata("hasleader") !== "true")
+      return call.end(Code.unavailable, error.message);
+    const known = toEtcdError(error);
+    if (known === null || known.code === Code.unavailable) return fail(this.#store, error);
+    this.#send({ ...response, header: member.header(), canceled: true, cancel_reason: known.message });
+  }
+
+  #sendCompacted(id: Long, { details }: SynodError): void {
+    const header = this.#store.member.header(0);
+    this.#send({ header, watch_id: id, canceled: true, compact_revision: details?.["compactRevision"] });
+  }
+
+  #remove(watch: EtcdWatch): void {
+    watch.source.close();
+    this.#watches.delete(watch.id.toBigInt());
+    this.#stalled.delete(watch);
+  }
+
+  #send(response: object): void {
+    this.#store.call.send(encode(WATCH_RESPONSE, response));
+  }
+}

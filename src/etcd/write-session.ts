@@ -1,0 +1,62 @@
+import type { Service, WriteOutcome } from "../api/service.ts";
+import { SynodError } from "../errors/synod-error.ts";
+import { encodeCommand, type RetryToken } from "../state/commands.ts";
+import { DEFAULT_STATE_LIMITS } from "../state/limits.ts";
+
+export const NO_RETRY: RetryToken = Object.freeze({ kind: "none" });
+
+const WINDOW = DEFAULT_STATE_LIMITS.sessionWindow;
+/** A session is replaced long before the cluster could end it for being idle. */
+const MAX_AGE_MS = DEFAULT_STATE_LIMITS.sessionIdleMs / 2;
+
+/**
+ * A session that the member keeps for etcd's clients, which have none. With it, the member can resend a write to the
+ * next leader (rule 22, exactly once). etcd would report a timeout, and the client would not know the outcome.
+ */
+export class WriteSession {
+  static readonly #current = new WeakMap<Service, WriteSession>();
+  readonly #service: Service;
+  /** Marks the completed writes above `#acknowledged`, by sequence number modulo the window. */
+  readonly #completed = new Uint8Array(WINDOW);
+  readonly #timer = setTimeout(() => this.#retire(), MAX_AGE_MS).unref();
+  #id: number | null = null;
+  #sequence = 0;
+  #acknowledged = 0;
+
+  /** The session for writes through `service`. Opens one if necessary. */
+  static of(service: Service): WriteSession {
+    return WriteSession.#current.get(service) ?? new WriteSession(service);
+  }
+
+  private constructor(service: Service) {
+    this.#service = service;
+    WriteSession.#current.set(service, this);
+    service.write(encodeCommand({ type: "openSession" }), (outcome) => {
+      if (outcome instanceof SynodError || outcome.type !== "sessionOpened") this.#retire();
+      else this.#id = outcome.session;
+    });
+  }
+
+  /** The token for one write. While the session is opening or its window is full, the write gets only one attempt. */
+  begin(): RetryToken {
+    if (this.#id === null || this.#sequence - this.#acknowledged >= WINDOW) return NO_RETRY;
+    this.#sequence += 1;
+    return { kind: "session", session: this.#id, sequence: this.#sequence, acknowledged: this.#acknowledged };
+  }
+
+  /** Call it once for each token. */
+  end(token: RetryToken, outcome: WriteOutcome): void {
+    if (token.kind !== "session") return;
+    if ("code" in outcome && outcome.code === "SYNOD_ERR_SESSION_EXPIRED") this.#retire();
+    this.#completed[token.sequence % WINDOW] = 1;
+    while (this.#completed[(this.#acknowledged + 1) % WINDOW] === 1) {
+      this.#acknowledged += 1;
+      this.#completed[this.#acknowledged % WINDOW] = 0;
+    }
+  }
+
+  #retire(): void {
+    clearTimeout(this.#timer);
+    if (WriteSession.#current.get(this.#service) === this) WriteSession.#current.delete(this.#service);
+  }
+}
