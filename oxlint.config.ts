@@ -25,7 +25,9 @@ const MAY_IMPORT = {
   backup: ["codec", "errors", "state"],
   access: ["codec", "errors", "paxos", "state", "storage", "client", "auth", "api"],
   api: ["codec", "errors", "paxos", "state", "storage", "client", "auth", "backup"],
+  etcd: ["codec", "errors", "state", "client", "api", "grpc"],
   node: [
+    "etcd",
     "access",
     "codec",
     "errors",

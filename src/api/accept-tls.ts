@@ -32,7 +32,7 @@ export function acceptTls(server: Server, credentials: Credentials, events?: Tls
 }
 
 /** Takes over the connections of `server`. Returns the function that reads HTTP from one, as Node would have done. */
-function takeListener(server: Server): (socket: Socket) => void {
+export function takeListener(server: Server): (socket: Socket) => void {
   const listeners = server.listeners("connection");
   server.removeAllListeners("connection");
   return (socket) => listeners.forEach((listener) => listener.call(server, socket));
@@ -81,6 +81,6 @@ class Handshakes {
 }
 
 /** No two open connections to the same address of this machine have the same other end. */
-function otherEnd({ remoteAddress, remotePort, localAddress }: Socket): string {
+export function otherEnd({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
 }

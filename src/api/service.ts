@@ -117,6 +117,8 @@ export interface Backup {
 export interface Watch {
   /** Every change from this position on is passed to the reader. */
   readonly from: HistoryPosition;
+  /** The reader has taken all changes before this position. Do not call it from within the reader. */
+  position(): HistoryPosition;
   /** Continues after the reader could take no more. */
   resume(): void;
   close(): void;

@@ -88,6 +88,7 @@ async function up(flags: UpFlags): Promise<void> {
     nodes: flags.nodes,
     folder: flags.data,
     fresh: flags.fresh === true,
+    etcd: true,
     talk: flags.talk === true,
     logLevel: flags.logLevel,
     terminal: process.stdout,

@@ -1,10 +1,11 @@
 import { Command, Option } from "commander";
+import type { EtcdOptions } from "../node/process/etcd-endpoint.ts";
 import { runNodeProcess } from "../node/process/run.ts";
 import { LOG_LEVELS } from "./options.ts";
 import { requireDurableFolders } from "./platform.ts";
 import { parseAddress, parseCount, parseHostNames, parseMemberName } from "./values.ts";
 
-interface NodeFlags {
+interface NodeFlags extends EtcdOptions {
   readonly name: string;
   readonly data: string;
   readonly listen: string;
@@ -69,6 +70,12 @@ export function nodeCommand(): Command {
       parseCount,
     )
     .option("--history-minutes <minutes>", "how long to keep the history of keys (default: 10)", parseCount)
+    .option("--etcd-listen <host:port>", "address on which to serve etcd's v3 API", parseAddress)
+    .option("--etcd-advertise <url>", "URL of that port for clients (default: the member's host with that port)")
+    .option("--etcd-cert-file <file>", "certificate for that port (default: tls.pem in the key folder)")
+    .option("--etcd-key-file <file>", "private key of that certificate")
+    .option("--etcd-trusted-ca-file <file>", "require client certificates from a CA in this file")
+    .option("--etcd-progress-ms <ms>", "interval of progress notifications to idle watches (default: 5000)", parseCount)
     .option("--log-level <level>", LOG_LEVELS, "info")
     .option("--stop-with-parent", "stop when standard input closes")
     .action(runNode);

@@ -134,6 +134,8 @@ export interface Status {
    * its CPU limit.
    */
   readonly cpuThrottled: number;
+  /** The URL at which the member serves etcd's API, if it does. */
+  readonly etcd?: string;
   readonly version: string;
   /** The version of the member's state. It rises once every member of the cluster understands the next one. */
   readonly stateVersion: number;

@@ -19,6 +19,8 @@ export interface DevNode {
   readonly name: string;
   /** The port of its last run, or null before the first. */
   readonly port: number | null;
+  /** The same for etcd's API. */
+  readonly etcdPort?: number;
 }
 
 /** The maximum number of nodes in a local cluster. */
@@ -154,7 +156,7 @@ export class DevFolder {
   #keptSettings(): DevSettings | null {
     const value = readJson(join(this.path, SETTINGS_FILE)) as Partial<DevSettings> | null;
     if (!Array.isArray(value?.nodes) || !isNodeCount(value.nodes.length)) return null;
-    const nodes = value.nodes.map((node) => ({ name: String(node?.name), port: portOrNull(node?.port) }));
+    const nodes = value.nodes.map(readNode);
     const names = new Set(nodes.map(({ name }) => name));
     if (names.size !== nodes.length || ![...names].every((name) => NODE_NAME.test(name))) return null;
     const nextNumber = Math.max(Number(value.nextNumber) || 0, ...nodes.map(({ name }) => Number(name.slice(1)) + 1));
@@ -174,6 +176,11 @@ function newSettings(nodes: number): DevSettings {
     nextNumber: nodes + 1,
     bootstrapped: false,
   };
+}
+
+function readNode(node: Partial<DevNode> | null): DevNode {
+  const etcdPort = portOrNull(node?.etcdPort);
+  return { name: String(node?.name), port: portOrNull(node?.port), ...(etcdPort === null ? {} : { etcdPort }) };
 }
 
 function portOrNull(value: unknown): number | null {

@@ -202,7 +202,7 @@ function clock(timeMs: number): string {
 
 /** First steps with the new cluster. `flags` lets the printed commands find it, such as ` --data DIR`. */
 export function usageLines(
-  leader: { readonly name: string; readonly url: string },
+  leader: { readonly name: string; readonly url: string; readonly etcd?: string },
   other: string,
   page: string,
   flags: string,
@@ -215,6 +215,12 @@ export function usageLines(
     `${paint("bold", "Write and read a key")}, through any node:`,
     `  curl -X PUT --data 'hello' ${other}/v1/kv/greeting`,
     `  curl ${leader.url}/v1/kv/greeting`,
+    ...(leader.etcd === undefined
+      ? []
+      : [
+          `${paint("bold", "Use etcd's tools")} on the same keys:`,
+          `  etcdctl --endpoints ${leader.etcd} get greeting`,
+        ]),
     `${paint("bold", "Kill the leader")}, from another terminal:`,
     `  npx synod dev kill ${leader.name}${flags}`,
     `  npx synod dev start ${leader.name}${flags}`,

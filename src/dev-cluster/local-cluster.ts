@@ -33,6 +33,8 @@ export interface LocalClusterOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Runs the members without a key. Then anybody who reaches their ports can change the cluster. */
   readonly keyless?: boolean;
+  /** Lets every node serve etcd's API on a second port. */
+  readonly etcd?: boolean;
   readonly host?: string;
   readonly logLevel?: string;
   /** Time limit for a node to start listening, in milliseconds. */
@@ -115,15 +117,9 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
         this.#folder.ensureKey();
         this.#keys = new KeyRing(await readKeyFolder(this.#folder.keyFolder));
       }
-      const ports = await findPorts(
-        this.#host,
-        settings.nodes.map(({ port }) => port),
-      );
+      const nodes = await this.#withFreePorts(settings.nodes);
       this.#requireNotEnding();
-      this.#prepare({
-        ...settings,
-        nodes: settings.nodes.map(({ name }, index) => ({ name, port: ports[index] ?? null })),
-      });
+      this.#prepare({ ...settings, nodes });
     } catch (error) {
       await this.#unlock();
       this.#unlock = null;
@@ -133,7 +129,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
 
   /** All nodes, the oldest first. */
   list(): LocalNode[] {
-    return [...this.#nodes.values()].map(({ name, pid, state }) => ({ name, pid, url: this.#urlOf(name), state }));
+    return [...this.#nodes.keys()].map((name) => this.#rowOf(name));
   }
 
   /** The nodes that are running and listening. */
@@ -391,11 +387,21 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
 
   /** Keeps the node's port if it is free. Otherwise assigns a new one, which other nodes find in the peers file. */
   async #assignPort(name: string): Promise<void> {
-    const [port = null] = await findPorts(this.#host, [this.#settingOf(name).port]);
-    if (this.#settingOf(name).port === port) return;
+    const before = this.#settingOf(name);
+    const [assigned = before] = await this.#withFreePorts([before]);
+    if (assigned.port === before.port && assigned.etcdPort === before.etcdPort) return;
     const settings = this.#requireSettings();
-    this.#save({ ...settings, nodes: settings.nodes.map((node) => (node.name === name ? { name, port } : node)) });
+    this.#save({ ...settings, nodes: settings.nodes.map((node) => (node.name === name ? assigned : node)) });
     this.#changed();
+  }
+
+  async #withFreePorts(nodes: readonly DevNode[]): Promise<DevNode[]> {
+    const etcdPorts = this.#options.etcd === true ? nodes.map(({ etcdPort }) => etcdPort ?? null) : [];
+    const ports = await findPorts(this.#host, [...nodes.map(({ port }) => port), ...etcdPorts]);
+    return nodes.map(({ name }, index) => {
+      const etcdPort = ports[nodes.length + index];
+      return { name, port: ports[index] ?? null, ...(etcdPort === undefined ? {} : { etcdPort }) };
+    });
   }
 
   #save(settings: DevSettings): void {
@@ -415,6 +421,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
 
   #commandOf(name: string): string[] {
     const { entry = DEFAULT_ENTRY, nodeOptions = [], logLevel = "info" } = this.#options;
+    const { etcdPort } = this.#settingOf(name);
     return [
       ...entry,
       "--name",
@@ -429,13 +436,22 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
       logLevel,
       "--stop-with-parent",
       ...(this.#keys === null ? [] : ["--key-folder", this.#folder.keyFolder]),
+      ...(etcdPort === undefined ? [] : ["--etcd-listen", `${this.#host}:${etcdPort}`]),
       ...nodeOptions,
     ];
   }
 
   #rowOf(name: string): LocalNode {
     const { pid, state } = this.#node(name);
-    return { name, pid, url: this.#urlOf(name), state };
+    const { etcdPort } = this.#settingOf(name);
+    const url = this.#urlOf(name);
+    return {
+      name,
+      pid,
+      url,
+      ...(etcdPort === undefined ? {} : { etcd: url.replace(/\d+$/, String(etcdPort)) }),
+      state,
+    };
   }
 
   #node(name: string): ChildNode {

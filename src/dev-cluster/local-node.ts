@@ -6,6 +6,8 @@ export interface LocalNode {
   /** Null if no process is running. */
   readonly pid: number | null;
   readonly url: string;
+  /** The URL of etcd's API, if the node serves it. */
+  readonly etcd?: string;
   readonly state: NodeState;
 }
 

@@ -1,6 +1,8 @@
 import Long from "long";
 import type { Service } from "../api/service.ts";
 import type { MemberStatus } from "../client/types.ts";
+import { ALL_KEYS } from "../state/key-range.ts";
+import { getQuery } from "../state/queries.ts";
 import { shortId } from "./proto/integers.ts";
 
 /** The release of etcd whose API this is. Kubernetes and Patroni choose their features by it. */
@@ -74,6 +76,15 @@ export class EtcdMember {
     this.#refresh();
     if (revision > this.#reportedRevision) this.#reportedRevision = revision;
     return { cluster_id: this.#cluster, member_id: this.id, revision, raft_term: this.#term };
+  }
+
+  /** Resolves when this member has applied every write that was acknowledged before. Rejects like a read. */
+  catchUp(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.host.service.read(getQuery(ALL_KEYS.start), "linearizable", (outcome) =>
+        outcome instanceof Error ? reject(outcome) : resolve(),
+      );
+    });
   }
 
   #refresh(): void {

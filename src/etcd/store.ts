@@ -38,7 +38,7 @@ export class Store {
     return new Promise((resolve, reject) => {
       const session = "retry" in command ? WriteSession.of(this.service) : null;
       const retry = session?.begin() ?? NO_RETRY;
-      this.service.write(encodeCommand(retry === NO_RETRY ? command : { ...command, retry }), (outcome) => {
+      this.service.write(encodeCommand(retry === NO_RETRY ? command : ({ ...command, retry } as C)), (outcome) => {
         session?.end(retry, outcome);
         if (outcome instanceof SynodError) reject(outcome);
         else if (outcome.type === "refused") reject(new SynodError(outcome.code));

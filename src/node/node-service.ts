@@ -58,6 +58,8 @@ export interface NodeServiceOptions {
   readonly cpu: Pick<CpuThrottling, "share">;
   /** Sends an HTTP request to another member. */
   readonly fetch: Fetch;
+  /** The URL at which this member serves etcd's API, or null. */
+  etcdUrl?(): string | null;
   /** Asks another member for the list of members; null when it does not answer. */
   askMembers(member: MemberInfo): Promise<Members | null>;
   /** Dials `member` at another address than the one in the configuration. */
@@ -205,6 +207,7 @@ export class NodeService implements Service {
     const { name, id } = this.#storage.identity;
     const core = this.#member?.status();
     const configuration = this.configuration;
+    const etcd = this.#options.etcdUrl?.() ?? null;
     return {
       name,
       id,
@@ -222,6 +225,7 @@ export class NodeService implements Service {
       keys: this.#options.keys?.fingerprints ?? [],
       diskFull: this.#member?.diskFull ?? false,
       cpuThrottled: this.#options.cpu.share,
+      ...(etcd === null ? {} : { etcd }),
       version: this.#options.version,
       stateVersion: this.#member?.state.version ?? this.#storage.stateVersion,
       newestStateVersion: this.#options.newestStateVersion,

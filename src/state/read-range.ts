@@ -70,7 +70,7 @@ function* readPages(store: KeyStore, query: PageQuery, first: Page): Generator<r
 }
 
 /** The first `limit` items in this order. Items that are equal in it stay in the order of their keys. */
-function best(items: readonly RangeItem[], order: RangeOrder, limit: number): RangeItem[] {
+export function best(items: readonly RangeItem[], order: RangeOrder, limit: number): RangeItem[] {
   return items.toSorted((a, b) => compareBy(a, b, order)).slice(0, limit);
 }
 
@@ -110,6 +110,6 @@ function compareBy(left: RangeItem, right: RangeItem, { by, descending }: RangeO
 const NO_VALUE = new Uint8Array(0);
 const NOTHING: Omit<RangeResult, "revision"> = Object.freeze({ items: [], more: false, count: 0 });
 
-function withoutValue(item: RangeItem): RangeItem {
+export function withoutValue(item: RangeItem): RangeItem {
   return { ...item, value: NO_VALUE };
 }

@@ -131,7 +131,8 @@ it("a watch that ends gets the pending shared changes, but no later ones", () =>
   const service = new FakeService();
   service.watch = (_request, reader) => {
     readers.push(reader);
-    return { from: { revision: 2, skip: 0 }, resume: () => {}, close: () => {} };
+    const from = { revision: 2, skip: 0 };
+    return { from, position: () => from, resume: () => {}, close: () => {} };
   };
   const watches = new LinkWatches(service, {
     isFull: () => false,

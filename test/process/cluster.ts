@@ -36,6 +36,8 @@ export interface ClusterOptions {
   readonly program?: string;
   /** Gives the cluster a key. Most tests make their changes without one. */
   readonly keyed?: boolean;
+  /** Lets every node serve etcd's API. */
+  readonly etcd?: boolean;
   /** Additional environment variables for every node. */
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -68,6 +70,7 @@ export class TestCluster extends LocalCluster {
       folder,
       fresh: true,
       keyless: !keyed,
+      etcd: options.etcd === true,
       readyTimeoutMs: STEP_TIMEOUT_MS,
       entry: [...wrapper, process.execPath, ...heapFlags(memoryMib), program],
       env: {

@@ -18,6 +18,7 @@ const { values } = parseArgs({
     listen: { type: "string", default: "" },
     "peers-file": { type: "string", default: "" },
     "key-folder": { type: "string" },
+    "etcd-listen": { type: "string" },
     "log-level": { type: "string", default: "info" },
     "stop-with-parent": { type: "boolean", default: false },
     volatile: { type: "boolean", default: false },
@@ -55,6 +56,7 @@ const start = () =>
     timings: { electionTimeoutMs: Number(values["election-timeout-ms"]) },
     limits: { retainedLogBytes: Number(values["retained-bytes"]) },
     ...(values["key-folder"] === undefined ? {} : { keyFolder: values["key-folder"] }),
+    ...(values["etcd-listen"] === undefined ? {} : { etcdListen: values["etcd-listen"], etcdProgressMs: 200 }),
     ...(values["memory-mib"] === undefined ? {} : { memoryMib: Number(values["memory-mib"]) }),
     ...(values.volatile ? { fileSystem: new VolatileFileSystem(skippedSyncs()) } : {}),
   });

@@ -59,7 +59,7 @@ async function* observe({ name }: WithName, store: Store): AsyncIterable<object>
   const queue = queueOf(name);
   checkRange(queue);
   let reported = 0;
-  for (let wanted = 0; ; ) {
+  for (let wanted = 0; ;) {
     const { items, revision } = await readHead(store, queue, wanted);
     const [head] = items;
     if (head !== undefined && head.modRevision !== reported) {

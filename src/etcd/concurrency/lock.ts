@@ -17,6 +17,9 @@ async function lock(request: LockRequest, store: Store): Promise<object> {
 }
 
 async function unlock(request: { readonly key: Uint8Array }, store: Store): Promise<object> {
-  const { revision } = await transact(store, only({ type: "delete", ...oneKey(keyOf(request)), returnPrevious: false }));
+  const { revision } = await transact(
+    store,
+    only({ type: "delete", ...oneKey(keyOf(request)), returnPrevious: false }),
+  );
   return { header: store.member.header(revision) };
 }

@@ -103,7 +103,8 @@ export async function nextChange(store: Store, ranges: readonly KeyRange[], revi
   signal.throwIfAborted();
   signal.addEventListener("abort", abort);
   try {
-    for (const range of ranges) watches.push(store.watch({ ...range, from: { revision: revision + 1, skip: 0 } }, reader));
+    for (const range of ranges)
+      watches.push(store.watch({ ...range, from: { revision: revision + 1, skip: 0 } }, reader));
     return await promise;
   } catch (error) {
     if (hasCode(error, "SYNOD_ERR_COMPACTED")) return 0;

@@ -27,7 +27,8 @@ function keepLargeIntegers(_key: string, value: unknown, context?: { readonly so
 
 /** protobufjs would turn any value into some number or bytes, so a typo could delete the wrong keys. */
 function toMessage(type: Type, json: unknown): object {
-  if (typeof json !== "object" || json === null || Array.isArray(json)) throw new Error(`${type.name} is not an object`);
+  if (typeof json !== "object" || json === null || Array.isArray(json))
+    throw new Error(`${type.name} is not an object`);
   const given = json as Record<string, unknown>;
   const message: Record<string, unknown> = {};
   for (const field of type.fieldsArray) {

@@ -93,7 +93,10 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
     };
     if (!member.lagsOwnResponses) return report();
     call.pause();
-    member.catchUp().then(report, report).finally(() => call.resume());
+    member
+      .catchUp()
+      .then(report, report)
+      .finally(() => call.resume());
   }
 
   #notifyIdle(): void {

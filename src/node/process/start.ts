@@ -5,6 +5,7 @@ import { HostNames } from "../../api/host-names.ts";
 import { selfSigned } from "../../api/self-signed.ts";
 import { type Api, createApi } from "../../api/server.ts";
 import { listenError } from "../../client/host-port.ts";
+import { MemberClient } from "../../client/member-client.ts";
 import { readSearchDomains } from "../../client/search-domains.ts";
 import { assert } from "../../codec/assert.ts";
 import { allMembers } from "../../paxos/configuration.ts";
@@ -30,6 +31,7 @@ import { Relocation } from "../peers/relocation.ts";
 import { codecUpTo, type PeerCodec } from "../peers/peer-codec.ts";
 import { CpuThrottling, SAMPLE_MS } from "../health/cpu-throttling.ts";
 import { LimitReports } from "../health/limit-reports.ts";
+import type { EtcdEndpoint, EtcdOptions } from "./etcd-endpoint.ts";
 import { watchFolder } from "./folder-watch.ts";
 import { LogOutput } from "./log-output.ts";
 import { connectionLimit, openFilesLimit } from "../health/open-files.ts";
@@ -43,8 +45,10 @@ import { VERSION } from "./version.ts";
 const DRAIN_MS = 500;
 /** How long a stopping process waits until its last log lines are written. */
 const LOG_FLUSH_MS = 500;
+/** How long to wait for the status of a peer. */
+const PEER_STATUS_MS = 1_000;
 
-export interface NodeOptions {
+export interface NodeOptions extends EtcdOptions {
   /** The member's name, unique in its cluster. */
   readonly name: string;
   /** The data folder, created if missing. */
@@ -130,6 +134,7 @@ class Node {
   readonly #api: Api;
   /** Null until the member is bootstrapped. */
   #transport: Transport | null = null;
+  #etcd: EtcdEndpoint | null = null;
   #stopKeys: () => void = () => {};
   #stopSampling: () => void = () => {};
   #stopWatchingFolder: () => void = () => {};
@@ -156,8 +161,10 @@ class Node {
     });
     const url = `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
     try {
+      await this.#serveEtcd();
       await this.#beginUnlessFenced();
     } catch (error) {
+      await this.#etcd?.close();
       await this.#api.close();
       throw error;
     }
@@ -192,6 +199,7 @@ class Node {
     const closed = this.#api.close();
     await this.#service.member?.drained(DRAIN_MS);
     await this.#service.member?.stop();
+    await this.#etcd?.close();
     this.#stopCollecting();
     await this.#transport?.close();
     await closed;
@@ -212,6 +220,7 @@ class Node {
       keys: settings.keys,
       cpu: this.#cpu,
       fetch,
+      etcdUrl: () => this.#etcd?.url ?? null,
       begin: (bootstrap) => this.#beginMember(bootstrap),
       askMembers: async (peer) => fetchMembers(fetch, await this.#addresses.find(peer)),
       movePeer: (peer, address) => this.#addresses.move(peer, address),
@@ -219,13 +228,46 @@ class Node {
     });
   }
 
-  #createApi(): Api {
-    const { keys } = this.#parts.settings;
-    const names = new HostNames({
-      allowed: [hostname(), ...(this.#parts.options.allowHost ?? [])],
+  #hostNames(...more: string[]): HostNames {
+    return new HostNames({
+      allowed: [hostname(), ...(this.#parts.options.allowHost ?? []), ...more],
       searchDomains: this.#searchDomains,
       members: () => allMembers(this.#service.configuration),
     });
+  }
+
+  /** The two ports share the process's file descriptors. */
+  #maxConnections(): number {
+    const files = openFilesLimit();
+    return connectionLimit(this.#parts.options.etcdListen === undefined ? files : Math.floor(files / 2));
+  }
+
+  async #serveEtcd(): Promise<void> {
+    const { options, settings, limits } = this.#parts;
+    if (options.etcdListen === undefined) return;
+    const { EtcdEndpoint } = await import("./etcd-endpoint.ts");
+    const names = this.#hostNames(URL.parse(options.etcdAdvertise ?? "")?.hostname ?? "localhost");
+    const fetch = fetchByName(this.#names);
+    this.#etcd = new EtcdEndpoint(options, {
+      service: this.#service,
+      memory: settings.memory,
+      log: this.#log,
+      ownAddress: () => this.#ownAddress(),
+      askStatus: async (peer) => {
+        const address = await this.#addresses.find(peer);
+        if (address === null) return null;
+        return new MemberClient(`http://${address}`, { timeoutMs: PEER_STATUS_MS, fetch }).status().catch(() => null);
+      },
+      allowsHost: (header) => names.allows(header),
+      maxConnections: this.#maxConnections(),
+      onLimit: () => limits.report("connections"),
+    });
+    await this.#etcd.listen(options.etcdListen);
+  }
+
+  #createApi(): Api {
+    const { keys } = this.#parts.settings;
+    const names = this.#hostNames();
     return createApi(this.#service, {
       credentials: selfSigned(),
       peers: {
@@ -239,7 +281,7 @@ class Node {
       // Without a cluster there is no data to protect, and the member does not know its names yet.
       allowsHost: (header) => this.#service.identity().cluster === null || names.allows(header),
       maxClientBytes: this.#parts.settings.memory.clientsBytes,
-      maxConnections: connectionLimit(openFilesLimit()),
+      maxConnections: this.#maxConnections(),
       onLimit: (limit) => this.#parts.limits.report(limit),
       onFault: (error, request) => this.#log.error({ err: error, ...request }, "a request failed unexpectedly"),
     });

@@ -32,6 +32,11 @@ export class Watcher {
     this.position = query.from;
     this.told = query.from;
   }
+
+  /** The next change that will be read for this watcher. */
+  get next(): HistoryPosition {
+    return this.group === null || this.scan === null ? this.position : this.scan.position;
+  }
 }
 
 /** The watchers of one range. They share all work: a change is matched and encoded once for all of them. */

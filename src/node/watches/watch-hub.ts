@@ -83,6 +83,7 @@ export class WatchHub {
     this.#place(watcher);
     return {
       from,
+      position: () => watcher.next,
       resume: () => this.#resume(watcher),
       close: () => this.#remove(watcher),
     };
@@ -121,10 +122,7 @@ export class WatchHub {
   /** The next revision that the slowest watcher will receive. */
   #slowestRevision(): number {
     let slowest = this.#head().revision;
-    for (const { position, group, scan } of this.#watchers) {
-      const next = group === null || scan === null ? position : scan.position;
-      slowest = Math.min(slowest, next.revision);
-    }
+    for (const { next } of this.#watchers) slowest = Math.min(slowest, next.revision);
     return slowest;
   }
 

@@ -40,7 +40,8 @@ function checkSizes({ compares, success, failure }: Transaction, allowed: number
   for (const operation of [...success, ...failure]) checkOperation(operation, allowed - largest);
 }
 
-function countOperations({ success, failure }: Transaction): number {
+/** The steps in all branches, including those of nested transactions. */
+export function countOperations({ success, failure }: Transaction): number {
   return [...success, ...failure].reduce(
     (count, operation) => count + 1 + (operation.type === "transaction" ? countOperations(operation) : 0),
     0,

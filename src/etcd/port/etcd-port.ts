@@ -1,0 +1,144 @@
+import { constants } from "node:crypto";
+import { once } from "node:events";
+import { createServer as createHttpServer, type Server as HttpServer } from "node:http";
+import type { AddressInfo, Socket } from "node:net";
+import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket } from "node:tls";
+import { otherEnd, takeListener } from "../../api/accept-tls.ts";
+import { Connections } from "../../api/connections.ts";
+import type { Service } from "../../api/service.ts";
+import { type HostPort, listenError, listenOptions } from "../../client/host-port.ts";
+import { GrpcServer } from "../../grpc/server.ts";
+import { type EtcdHost, EtcdMember } from "../etcd-member.ts";
+import { MAX_MESSAGE_BYTES } from "../method.ts";
+import { handleCalls } from "../methods.ts";
+import { Gateway, type GatewayOptions } from "./gateway.ts";
+import { isSameTls, type PortTls } from "./tls-files.ts";
+
+/** HTTP/2 connections start with these bytes. No method of HTTP/1.1 does. */
+const HTTP2_START = Buffer.from("PRI");
+/** The time for a new connection to send its first request, in milliseconds. */
+const SILENT_MS = 10_000;
+const SWEEP_MS = 1_000;
+const IDLE_HTTP_MS = 10 * 60_000;
+const TCP_KEEPALIVE_MS = 30_000;
+
+export interface EtcdPortOptions extends GatewayOptions {
+  /** The settings for the next connection. Null means plain TCP. */
+  tls(): PortTls | null;
+  /** The member as the client on this connection may use it. Throws if the client has no access. */
+  serviceFor(socket: Socket): Service;
+  readonly maxConnections: number;
+  /** A connection was closed because of `maxConnections`. */
+  onLimit(): void;
+}
+
+/** Serves etcd's API on one port: gRPC and HTTP/1.1, both with or both without TLS. */
+export class EtcdPort {
+  readonly #options: EtcdPortOptions;
+  readonly #member: EtcdMember;
+  readonly #connections: Connections;
+  readonly #grpc: GrpcServer;
+  readonly #gateway: Gateway;
+  readonly #server: HttpServer;
+  readonly #readHttp: (socket: Socket) => void;
+  readonly #sweep = setInterval(() => this.#connections.closeSilent(SILENT_MS), SWEEP_MS).unref();
+  /** The connections below TLS, by their other end. */
+  readonly #encrypted = new Map<string, Socket>();
+  #tls: { readonly settings: PortTls; readonly server: TlsServer } | null = null;
+
+  constructor(host: EtcdHost, options: EtcdPortOptions) {
+    this.#options = options;
+    this.#member = new EtcdMember(host);
+    this.#connections = new Connections(options.maxConnections, () => options.onLimit());
+    const handler = handleCalls(this.#member, (socket) => options.serviceFor(socket));
+    const { maxBufferedBytes } = options;
+    this.#grpc = new GrpcServer(handler, { maxMessageBytes: MAX_MESSAGE_BYTES, maxBufferedBytes });
+    this.#gateway = new Gateway(this.#member, handler, options);
+    // The request of a stream lasts as long as the stream.
+    const timeouts = { requestTimeout: 0, headersTimeout: SILENT_MS, keepAliveTimeout: IDLE_HTTP_MS };
+    const tcp = { keepAlive: true, keepAliveInitialDelay: TCP_KEEPALIVE_MS };
+    this.#server = createHttpServer({ ...timeouts, ...tcp }, (request, response) => {
+      const { socket } = request;
+      if (!this.#connections.began(socket)) return void socket.destroy();
+      response.once("close", () => this.#connections.ended(socket));
+      this.#gateway.serve(request, response);
+    });
+    this.#readHttp = takeListener(this.#server);
+    this.#server.on("connection", (socket: Socket) => this.#accept(socket));
+  }
+
+  /** Resolves with the port number. Throws `SYNOD_ERR_BAD_REQUEST` if the address cannot be used. */
+  async listen(address: HostPort): Promise<number> {
+    await once(this.#server.listen(listenOptions(address)), "listening").catch((error: Error) => {
+      throw listenError(address, error);
+    });
+    // Accepting fails while the process has no file descriptors left.
+    this.#server.on("error", () => this.#options.onLimit());
+    return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** Ends all calls so that their clients turn to another member, and closes all connections. */
+  async close(): Promise<void> {
+    clearInterval(this.#sweep);
+    this.#server.close();
+    this.#gateway.close();
+    await this.#grpc.close();
+    this.#connections.closeAll();
+    this.#member.close();
+  }
+
+  #accept(socket: Socket): void {
+    socket.on("error", () => {});
+    this.#connections.add(socket);
+    if (socket.destroyed) return;
+    const settings = this.#options.tls();
+    if (settings === null) return this.#route(socket);
+    const name = otherEnd(socket);
+    this.#encrypted.set(name, socket);
+    socket.once("close", () => this.#encrypted.get(name) === socket && this.#encrypted.delete(name));
+    // TLS takes memory, so it starts only when the client has sent something.
+    socket.once("readable", () => {
+      this.#connections.beginsTls(socket);
+      if (!socket.destroyed) this.#tlsServer(settings).emit("connection", socket);
+    });
+  }
+
+  #tlsServer(settings: PortTls): TlsServer {
+    if (this.#tls !== null && isSameTls(settings, this.#tls.settings)) return this.#tls.server;
+    const server = createTlsServer({
+      ...settings,
+      requestCert: settings.ca !== undefined,
+      minVersion: "TLSv1.2",
+      // gRPC clients offer only h2. Clients that offer both want the gateway.
+      ALPNProtocols: ["http/1.1", "h2"],
+      // Some releases of Node accept a resumed session that never had a client certificate.
+      secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
+    });
+    server.on("tlsClientError", (_error, secure) => secure.destroy());
+    server.on("secureConnection", (secure) => this.#secured(secure));
+    this.#tls = { settings, server };
+    return server;
+  }
+
+  #secured(secure: TLSSocket): void {
+    secure.on("error", () => {});
+    const socket = this.#encrypted.get(otherEnd(secure));
+    if (socket === undefined) return void secure.destroy();
+    this.#connections.secured(socket, secure);
+    this.#route(secure);
+  }
+
+  #route(socket: Socket): void {
+    const read = (): void => {
+      const start = socket.read(HTTP2_START.length) as Buffer | null;
+      if (start === null) return;
+      socket.off("readable", read);
+      if (start.length < HTTP2_START.length) return void socket.destroy();
+      socket.unshift(start);
+      if (!start.equals(HTTP2_START)) return this.#readHttp(socket);
+      this.#connections.began(socket);
+      this.#grpc.accept(socket);
+    };
+    socket.on("readable", read);
+  }
+}

@@ -1,0 +1,122 @@
+import type { Logger } from "pino";
+import { parseHostPort, parseListen } from "../../client/host-port.ts";
+import type { MemberStatus, Status } from "../../client/types.ts";
+import { SynodError } from "../../errors/synod-error.ts";
+import type { EtcdHost } from "../../etcd/etcd-member.ts";
+import { EtcdPort, type EtcdPortOptions } from "../../etcd/port/etcd-port.ts";
+import { followTlsFiles, type PortTls, type TlsFiles } from "../../etcd/port/tls-files.ts";
+import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
+import type { MemoryPlan } from "../memory/memory-plan.ts";
+import type { NodeService } from "../node-service.ts";
+
+/** The interval that kubeadm configures. etcd's own default is ten minutes. */
+const DEFAULT_PROGRESS_MS = 5_000;
+const MIN_PROGRESS_MS = 100;
+const MAX_PROGRESS_MS = 3_600_000;
+/** The share of the process's memory that large responses may take, and gRPC's limit on one of them. */
+const LARGE_RESPONSE_SHARE = 1 / 8;
+const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
+/** How long a peer's URL is used before the peer is asked again, in milliseconds. */
+const URL_CACHE_MS = 1_000;
+
+export interface EtcdOptions {
+  /** host:port on which to serve etcd's API. Without it, the member does not serve that API. */
+  readonly etcdListen?: string;
+  /** The URL at which clients reach that port. Default: the host of the member's address, with that port. */
+  readonly etcdAdvertise?: string;
+  readonly etcdCertFile?: string;
+  readonly etcdKeyFile?: string;
+  /** Clients need a certificate of a CA in this file. */
+  readonly etcdTrustedCaFile?: string;
+  /** How often idle watches get a progress notification, in milliseconds. */
+  readonly etcdProgressMs?: number;
+}
+
+export interface EtcdParts extends Pick<EtcdPortOptions, "allowsHost" | "maxConnections" | "onLimit"> {
+  readonly service: NodeService;
+  readonly memory: MemoryPlan;
+  readonly log: Logger;
+  ownAddress(): string | null;
+  /** Null if the peer does not respond. */
+  askStatus(peer: MemberInfo): Promise<Status | null>;
+}
+
+/** Connects the etcd port to the member of this process. Only members that serve the port load this module. */
+export class EtcdEndpoint {
+  readonly #options: EtcdOptions;
+  readonly #parts: EtcdParts;
+  readonly #port: EtcdPort;
+  readonly #peerUrls = new Map<string, { readonly url: Promise<string | null>; readonly askedMs: number }>();
+  #files: TlsFiles | null = null;
+  #portNumber: number | null = null;
+
+  constructor(options: EtcdOptions, parts: EtcdParts) {
+    this.#options = options;
+    this.#parts = parts;
+    this.#port = new EtcdPort(this.#host(), {
+      ...parts,
+      maxBufferedBytes: parts.memory.clientsBytes,
+      tls: () => this.#tls(),
+      serviceFor: () => parts.service,
+    });
+  }
+
+  /** Throws `SYNOD_ERR_BAD_REQUEST` if the options or the address cannot be used. */
+  async listen(address: string): Promise<void> {
+    const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca, etcdAdvertise } = this.#options;
+    if (etcdAdvertise !== undefined && !/^https?:$/.test(URL.parse(etcdAdvertise)?.protocol ?? ""))
+      throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--etcd-advertise must start with http:// or https://.");
+    if (cert !== undefined && key !== undefined)
+      this.#files = await followTlsFiles({ cert, key, ca }, (problem) => this.#parts.log.warn(problem));
+    else if ((cert ?? key ?? ca) !== undefined)
+      throw new SynodError("SYNOD_ERR_BAD_REQUEST", "TLS needs both --etcd-cert-file and --etcd-key-file.");
+    this.#portNumber = await this.#port.listen(parseListen(address));
+  }
+
+  /** Where clients reach the port. Null until the member knows its own address. */
+  get url(): string | null {
+    if (this.#options.etcdAdvertise !== undefined) return this.#options.etcdAdvertise;
+    const host = parseHostPort(this.#parts.ownAddress() ?? "")?.host;
+    if (host === undefined || this.#portNumber === null) return null;
+    return `${this.#tls() === null ? "http" : "https"}://${host.includes(":") ? `[${host}]` : host}:${this.#portNumber}`;
+  }
+
+  close(): Promise<void> {
+    this.#files?.close();
+    return this.#port.close();
+  }
+
+  #tls(): PortTls | null {
+    return this.#files?.current() ?? null;
+  }
+
+  #host(): EtcdHost {
+    const { service, memory, log } = this.#parts;
+    const { etcdProgressMs: progressMs = DEFAULT_PROGRESS_MS } = this.#options;
+    if (progressMs < MIN_PROGRESS_MS || progressMs > MAX_PROGRESS_MS)
+      throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--etcd-progress-ms must be from 100 ms to one hour.");
+    return {
+      service,
+      revision: () => service.member?.state.revision ?? 0,
+      memory: () => service.member?.memoryUse ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },
+      clientUrl: async (member) => (member.id === service.identity().id ? this.url : this.#peerUrl(member)),
+      onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
+      progressMs,
+      largeResponseBytes: Math.min(memory.processBytes * LARGE_RESPONSE_SHARE, MAX_RESPONSE_BYTES),
+    };
+  }
+
+  /** A peer that is down keeps its last known URL, because clients drop members that have none. */
+  #peerUrl({ id }: MemberStatus): Promise<string | null> | null {
+    const members = allMembers(this.#parts.service.configuration);
+    for (const known of this.#peerUrls.keys())
+      if (!members.some((each) => each.id === known)) this.#peerUrls.delete(known);
+    const peer = members.find((member) => member.id === id);
+    if (peer === undefined) return null;
+    const last = this.#peerUrls.get(id);
+    if (last !== undefined && performance.now() - last.askedMs < URL_CACHE_MS) return last.url;
+    const url = this.#parts.askStatus(peer).then((status) => (status?.id === id ? status.etcd : last?.url) ?? null);
+    this.#peerUrls.set(id, { url, askedMs: performance.now() });
+    return url;
+  }
+}

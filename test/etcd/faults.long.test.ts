@@ -1,0 +1,48 @@
+import { expect, test } from "vitest";
+import { until, withCluster } from "../process/cluster.ts";
+import { GrpcClient } from "./grpc-client.ts";
+
+const key = Buffer.from("counter");
+
+test("writes through a follower survive the leader's death, and each runs once", async () => {
+  await withCluster({ nodes: 3, disk: "real", etcd: true }, async (cluster) => {
+    for (const name of cluster.names) await cluster.untilServing(name);
+    const leader = await cluster.leader();
+    const client = new GrpcClient(cluster.list().find(({ name }) => name !== leader.name)?.etcd ?? "");
+    await client.call("KV/Put", { key });
+    const versions: number[] = [];
+    const stop = new AbortController();
+    const writers = Array.from({ length: 20 }, async () => {
+      while (!stop.signal.aborted) versions.push((await client.call("KV/Put", { key, prev_kv: true })).prev_kv.version);
+    });
+    const untilWritten = (count: number): Promise<void> =>
+      until(`${count} writes`, async () => (versions.length >= count ? null : String(versions.length)));
+    const fault = async (): Promise<void> => {
+      await untilWritten(200);
+      await cluster.kill(leader.name);
+      await untilWritten(versions.length + 200);
+      stop.abort();
+    };
+    await Promise.all([fault(), ...writers]).finally(() => client.close());
+    expect(versions.sort((a, b) => a - b)).toEqual(versions.map((_, index) => index + 1));
+  });
+});
+
+test("a member without a quorum ends its watches, and still serves serializable reads", async () => {
+  await withCluster({ nodes: 2, disk: "real", etcd: true, electionTimeoutMs: 1_500 }, async (cluster) => {
+    const client = new GrpcClient(cluster.node("n1").etcd ?? "");
+    await client.call("KV/Put", { key });
+    await cluster.untilServing("n1");
+    const [strict, patient] = [client.open("Watch/Watch", { hasleader: "true" }), client.open("Watch/Watch")];
+    for (const call of [strict, patient]) {
+      call.send({ create_request: { key } });
+      call.halfClose();
+      await call.next();
+    }
+    await cluster.kill("n2");
+    await expect(strict.next()).rejects.toThrow("14 etcdserver: no leader");
+    await expect(patient.next()).rejects.toThrow("14 The cluster has no leader");
+    expect((await client.call("KV/Range", { key, serializable: true })).count).toBe(1);
+    client.close();
+  });
+});
