@@ -6,6 +6,8 @@ import { Code } from "../grpc/call.ts";
 export class EtcdError extends Error {
   override name = "EtcdError";
   readonly code: Code;
+  /** The text for a watch that this error cancels. */
+  readonly cancelReason: string = this.message;
 
   constructor(code: Code, message: string) {
     super(message);

@@ -3,6 +3,9 @@ import type { Service } from "../api/service.ts";
 import type { MemberStatus } from "../client/types.ts";
 import { ALL_KEYS } from "../state/key-range.ts";
 import { getQuery } from "../state/queries.ts";
+import { type AuthState, NO_USERS } from "./auth/identity.ts";
+import { Passwords } from "./auth/passwords.ts";
+import { WatchGuard } from "./auth/watch-guard.ts";
 import { shortId } from "./proto/integers.ts";
 
 /** The release of etcd whose API this is. Kubernetes and Patroni choose their features by it. */
@@ -15,6 +18,8 @@ export interface EtcdHost {
   readonly service: Service;
   /** The revision that this member has applied. */
   revision(): number;
+  /** The users and tokens that this member has applied. Undefined until it has a state. */
+  auth(): AuthState | undefined;
   memory(): { readonly usedBytes: number; readonly quotaBytes: number };
   /** The URL at which a member serves etcd's API, or null if that is unknown. Never rejects. */
   clientUrl(member: MemberStatus): Promise<string | null>;
@@ -37,8 +42,9 @@ export interface ResponseHeader {
 export class EtcdMember {
   readonly host: EtcdHost;
   readonly id: Long;
-  /** Stops following the member's events. */
-  readonly close: () => void;
+  readonly passwords = new Passwords();
+  readonly watches: WatchGuard = new WatchGuard(this);
+  readonly #unfollow: () => void;
   /** How much of `host.largeResponseBytes` is in use. */
   reservedBytes = 0;
   #cluster = Long.UZERO;
@@ -50,7 +56,16 @@ export class EtcdMember {
   constructor(host: EtcdHost) {
     this.host = host;
     this.id = shortId(host.service.identity().id);
-    this.close = host.service.events(() => (this.#stale = true));
+    this.#unfollow = host.service.events(() => (this.#stale = true));
+  }
+
+  close(): void {
+    this.#unfollow();
+    this.watches.close();
+  }
+
+  get auth(): AuthState {
+    return this.host.auth() ?? NO_USERS;
   }
 
   get hasLeader(): boolean {

@@ -1,6 +1,8 @@
 import type { Socket } from "node:net";
 import type { Service } from "../api/service.ts";
 import { type CallHandler, type CallListener, Code } from "../grpc/call.ts";
+import { restricted } from "./auth/admit.ts";
+import { AUTH_METHODS } from "./auth/methods.ts";
 import { CLUSTER_METHODS } from "./cluster.ts";
 import { ELECTION_METHODS } from "./concurrency/election.ts";
 import { LOCK_METHODS } from "./concurrency/lock.ts";
@@ -19,11 +21,12 @@ export const METHODS: readonly Method[] = [
   ...LEASE_METHODS,
   ...LOCK_METHODS,
   ...ELECTION_METHODS,
+  ...AUTH_METHODS,
   ...CLUSTER_METHODS,
   ...MAINTENANCE_METHODS,
 ];
 
-const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));
+const BY_PATH = new Map(METHODS.map((method) => [method.path, restricted(method)]));
 const IGNORE: CallListener = { message() {}, halfClosed() {}, drained() {}, closed() {} };
 
 /** Serves the calls of gRPC and of the JSON gateway. `serviceFor` throws if a connection has no access. */

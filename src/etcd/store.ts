@@ -4,11 +4,15 @@ import { type Call, Code } from "../grpc/call.ts";
 import type { COMMANDS } from "../state/command-table.ts";
 import { type Command, encodeCommand } from "../state/commands.ts";
 import type { Result } from "../state/results.ts";
+import { type Caller, withCaller } from "../state/users/caller.ts";
+import { AuthError } from "./auth/auth-error.ts";
+import { Identity } from "./auth/identity.ts";
 import { EtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { NO_RETRY, WriteSession } from "./write-session.ts";
 
 type ResultOf<C extends Command> = Extract<Result, { type: (typeof COMMANDS)[C["type"]]["result"] }>;
+type AnswerTo<Q extends Query> = Extract<QueryResult, { type: Q["type"] }>;
 
 /** The replicated state as one call may use it. Its methods fail with a `SynodError` or an `EtcdError`. */
 export class Store {
@@ -16,6 +20,7 @@ export class Store {
   /** It checks the access rules for the call's connection. */
   readonly service: Service;
   readonly call: Call;
+  readonly identity: Identity;
   #ending: AbortController | null = null;
   #closed = false;
   #reservedBytes = 0;
@@ -24,6 +29,7 @@ export class Store {
     this.member = member;
     this.service = service;
     this.call = call;
+    this.identity = new Identity(member, call);
   }
 
   /** Aborted when the call is over. */
@@ -34,33 +40,48 @@ export class Store {
   }
 
   /** Executes a valid command. If the command has a retry token, that of the member's session replaces it. */
-  write<C extends Command>(command: C): Promise<ResultOf<C>> {
+  write<C extends Command>(command: C, caller: Caller = this.identity.caller): Promise<ResultOf<C>> {
     return new Promise((resolve, reject) => {
       const session = "retry" in command ? WriteSession.of(this.service) : null;
       const retry = session?.begin() ?? NO_RETRY;
-      this.service.write(encodeCommand(retry === NO_RETRY ? command : ({ ...command, retry } as C)), (outcome) => {
+      const bytes = encodeCommand(retry === NO_RETRY ? command : ({ ...command, retry } as C));
+      // The leader can only merge renewals that have no caller. One that races with `auth enable` changes no key.
+      const isPlain = command.type === "renewLease" && !this.member.auth.users.enabled;
+      this.service.write(isPlain ? bytes : withCaller(caller, bytes), (outcome) => {
         session?.end(retry, outcome);
         if (outcome instanceof SynodError) reject(outcome);
         else if (outcome.type === "refused") reject(new SynodError(outcome.code));
+        else if (outcome.type === "denied") reject(new AuthError(outcome.reason));
         else resolve(outcome as ResultOf<C>);
       });
     });
   }
 
-  read<Q extends Query>(
-    query: Q,
-    consistency: Consistency = "linearizable",
-  ): Promise<Extract<QueryResult, { type: Q["type"] }>> {
+  read<Q extends Query>(query: Q, consistency: Consistency = "linearizable"): Promise<AnswerTo<Q>> {
+    if (this.identity.checkQuery(query) === null) return this.#read(query, consistency);
+    // This member may not have applied the grant yet.
+    const caughtUp = consistency === "local" ? Promise.resolve() : this.member.catchUp();
+    return caughtUp.then(() => {
+      const reason = this.identity.checkQuery(query);
+      if (reason !== null) throw new AuthError(reason);
+      return this.#read(query, consistency);
+    });
+  }
+
+  /** Checks the rights again, because the read may have waited for entries that revoke them. */
+  #read<Q extends Query>(query: Q, consistency: Consistency): Promise<AnswerTo<Q>> {
     return new Promise((resolve, reject) => {
       this.service.read(query, consistency, (outcome) => {
-        if (outcome instanceof SynodError) reject(outcome);
-        else resolve(outcome as Extract<QueryResult, { type: Q["type"] }>);
+        if (outcome instanceof SynodError) return reject(outcome);
+        const reason = this.identity.checkResult(query, outcome);
+        if (reason === null) resolve(outcome as AnswerTo<Q>);
+        else reject(new AuthError(reason));
       });
     });
   }
 
   watch(request: WatchRequest, reader: WatchReader): Watch {
-    return this.service.watch(request, reader);
+    return this.member.watches.watch(this.service, this.identity, request, reader);
   }
 
   /** Takes memory for a large response until the call is over. Throws if there is none left. */

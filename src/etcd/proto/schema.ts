@@ -1,4 +1,5 @@
 import protobuf, { type Type } from "protobufjs";
+import { AUTH } from "./auth.ts";
 import { CLUSTER } from "./cluster.ts";
 import { CONCURRENCY } from "./concurrency.ts";
 import { KV } from "./kv.ts";
@@ -10,7 +11,7 @@ import { WATCH } from "./watch.ts";
  * The messages of etcd's API. Only the numbers and names of fields appear on the wire, so messages of the same shape
  * share a type. The members of a `oneof` are plain fields here: they have the same bytes, and decode faster.
  */
-const PARTS = [KV, WATCH, LEASE, CLUSTER, MAINTENANCE, CONCURRENCY];
+const PARTS = [KV, WATCH, LEASE, CLUSTER, MAINTENANCE, CONCURRENCY, AUTH];
 
 const { root } = protobuf.parse(`syntax = "proto3"; ${PARTS.join("")}`, { keepCase: true });
 root.resolveAll();

@@ -113,7 +113,7 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
       return call.end(Code.unavailable, error.message);
     const known = toEtcdError(error);
     if (known === null || known.code === Code.unavailable) return fail(this.#store, error);
-    this.#send({ ...response, header: member.header(), canceled: true, cancel_reason: known.message });
+    this.#send({ ...response, header: member.header(), canceled: true, cancel_reason: known.cancelReason });
   }
 
   #sendCompacted(id: Long, { details }: SynodError): void {

@@ -98,6 +98,7 @@ export class EtcdEndpoint {
     return {
       service,
       revision: () => service.member?.state.revision ?? 0,
+      auth: () => service.member?.state,
       memory: () => service.member?.memoryUse ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },
       clientUrl: async (member) => (member.id === service.identity().id ? this.url : this.#peerUrl(member)),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),

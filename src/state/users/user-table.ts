@@ -37,7 +37,7 @@ export interface Rights {
 const ALL_RIGHTS: Rights = Object.freeze({ root: true, read: new KeySpans([]), write: new KeySpans([]) });
 
 const RECORD_KIND = 9;
-/** The bounds on the estimated memory of the table and of one user or role, in bytes. All members must agree on them. */
+/** Bounds on the estimated memory of the table and of one user or role, in bytes. All members must agree on them. */
 const MAX_TABLE_BYTES = 4 * 1024 * 1024;
 const MAX_ENTRY_BYTES = 256 * 1024;
 /** About the memory of an object without its strings, in bytes. */
@@ -46,7 +46,10 @@ const OBJECT_BYTES = 128;
 const MAX_CACHED_PERMISSIONS = 100_000;
 
 /** The part of the table that code outside the state machine may use. */
-export type Users = Pick<UserTable, "enabled" | "revision" | "user" | "role" | "allUsers" | "allRoles" | "rightsOf">;
+export type Users = Pick<
+  UserTable,
+  "enabled" | "isUsed" | "revision" | "user" | "role" | "allUsers" | "allRoles" | "rightsOf"
+>;
 
 /** etcd's users and roles. `change-users.ts` has the rules for changing them. */
 export class UserTable implements StateTable {
@@ -76,6 +79,11 @@ export class UserTable implements StateTable {
   /** Counts changes like etcd's auth revision. It is independent of the store's revision. */
   get revision(): number {
     return this.#revision;
+  }
+
+  /** Whether the table was ever changed. If so, the state has version 3 or later. */
+  get isUsed(): boolean {
+    return this.#revision > 1;
   }
 
   user(name: string): User | undefined {

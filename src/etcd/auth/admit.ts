@@ -1,0 +1,102 @@
+import type { CallListener } from "../../grpc/call.ts";
+import { fail, type Method } from "../method.ts";
+import type { Store } from "../store.ts";
+import { AuthError, type Reason } from "./auth-error.ts";
+
+type Audience = "anyone" | "users" | "root";
+
+/**
+ * Who may call a method or service while authentication is enabled. Everything else needs the root role. The `Store`
+ * and the state machine check the keys.
+ */
+const AUDIENCES: readonly (readonly [prefix: string, Audience])[] = [
+  ["/etcdserverpb.KV/", "users"],
+  ["/etcdserverpb.Lease/", "users"],
+  // Clients expect the error in the response to each watch.
+  ["/etcdserverpb.Watch/", "anyone"],
+  ["/v3lockpb.Lock/", "users"],
+  ["/v3electionpb.Election/", "users"],
+  ["/etcdserverpb.Maintenance/Status", "users"],
+  ["/etcdserverpb.Maintenance/Alarm", "users"],
+  ["/etcdserverpb.Auth/UserGet", "users"],
+  ["/etcdserverpb.Auth/RoleGet", "users"],
+  ["/etcdserverpb.Auth/Authenticate", "anyone"],
+  ["/etcdserverpb.Auth/AuthStatus", "anyone"],
+  // Clients discover the members before they log in.
+  ["/etcdserverpb.Cluster/MemberList", "anyone"],
+  ["/grpc.health.v1.Health/", "anyone"],
+];
+
+/**
+ * Restricts a method to its audience. A follower may not have applied a login or grant that the client already knows
+ * about, so it catches up before it rejects a call. It also does before it lets anyone act as root.
+ */
+export function restricted(method: Method): Method {
+  const audience = AUDIENCES.find(([prefix]) => method.path.startsWith(prefix))?.[1] ?? "root";
+  const serveNow = (store: Store): CallListener => {
+    const reason = check(store, audience);
+    if (reason !== null) throw new AuthError(reason);
+    return method.serve(store);
+  };
+  const serve = (store: Store): CallListener => {
+    const { member, identity } = store;
+    if (audience === "root") return new WaitingCall(store, serveNow);
+    // A watch is checked without a read, so its stream catches up at the start.
+    const inDoubt =
+      identity.hasInvalidToken || (member.auth.users.enabled && (method.streams || check(store, audience) !== null));
+    return inDoubt && member.hasLeader ? new WaitingCall(store, serveNow) : serveNow(store);
+  };
+  return { ...method, serve };
+}
+
+function check({ identity }: Store, audience: Audience): Reason | null {
+  if (audience === "anyone") return null;
+  const { rights } = identity;
+  if (typeof rights === "string") return rights;
+  return audience === "root" && !rights.root ? "permissionDenied" : null;
+}
+
+/** Pauses a call until the member has caught up. */
+class WaitingCall implements CallListener {
+  /** What the transport delivered before the method started. The pause bounds it. */
+  readonly #early: ((listener: CallListener) => void)[] = [];
+  #listener: CallListener | null = null;
+  #closed = false;
+
+  constructor(store: Store, serve: (store: Store) => CallListener) {
+    store.call.pause();
+    store.member
+      .catchUp()
+      .then(() => this.#start(store, serve))
+      .catch((error: unknown) => fail(store, error));
+  }
+
+  #start(store: Store, serve: (store: Store) => CallListener): void {
+    store.call.resume();
+    if (this.#closed) return;
+    this.#listener = serve(store);
+    for (const event of this.#early.splice(0)) this.#pass(event);
+  }
+
+  #pass(event: (listener: CallListener) => void): void {
+    if (this.#listener === null) this.#early.push(event);
+    else if (!this.#closed) event(this.#listener);
+  }
+
+  message(bytes: Buffer): void {
+    this.#pass((listener) => listener.message(bytes));
+  }
+
+  halfClosed(): void {
+    this.#pass((listener) => listener.halfClosed());
+  }
+
+  drained(): void {
+    this.#listener?.drained();
+  }
+
+  closed(): void {
+    this.#closed = true;
+    this.#listener?.closed();
+  }
+}

@@ -1,0 +1,25 @@
+import { randomBytes } from "node:crypto";
+import type { PasswordRequest } from "../proto/auth.ts";
+import type { Store } from "../store.ts";
+import { AuthError } from "./auth-error.ts";
+import { checkName } from "./changes.ts";
+import { hashToken } from "./identity.ts";
+
+const TOKEN_BYTES = 24;
+const TOKEN_LIFETIME_MS = 24 * 60 * 60_000;
+
+/** Trades a password for a token. The state rejects the login if the password changes during the check. */
+export async function logIn({ name, password }: PasswordRequest, store: Store): Promise<object> {
+  const { member } = store;
+  checkName(name);
+  await member.catchUp();
+  const { users } = member.auth;
+  if (!users.enabled) throw new AuthError("notEnabled");
+  const caller = { user: name, revision: users.revision };
+  const stored = users.user(name)?.passwordHash ?? "";
+  if (!(await member.passwords.matches(password, stored, store.signal))) throw new AuthError("wrongPassword");
+  const token = randomBytes(TOKEN_BYTES).toString("base64url");
+  const change = { kind: "logIn", tokenHash: hashToken(token), expiresAtMs: Date.now() + TOKEN_LIFETIME_MS } as const;
+  await store.write({ type: "changeUsers", change }, caller);
+  return { header: member.header(), token };
+}
