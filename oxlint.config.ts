@@ -22,7 +22,7 @@ const MAY_IMPORT = {
   metrics: ["codec", "paxos", "state"],
   client: ["clock", "codec", "errors", "paxos", "state", "auth"],
   bootstrap: ["errors", "paxos", "storage", "auth", "client"],
-  backup: ["codec", "errors", "state"],
+  backup: ["codec", "errors", "state", "storage"],
   access: ["codec", "errors", "paxos", "state", "storage", "client", "auth", "api"],
   api: ["codec", "errors", "paxos", "state", "storage", "client", "auth", "backup"],
   etcd: ["codec", "errors", "state", "client", "api", "grpc"],

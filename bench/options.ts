@@ -1,4 +1,4 @@
-import { Command, InvalidArgumentError } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, WORKLOADS } from "./workloads.ts";
 
 export interface BenchOptions {
@@ -17,6 +17,8 @@ export interface BenchOptions {
   readonly stabilityMinutes: number | null;
   /** Measure how a joining member affects writes, instead of the other measurements. */
   readonly join: boolean;
+  /** Measure how a backup of this many MiB affects writes; null to run the other measurements. */
+  readonly backupMib: number | null;
   /** Folder for the CPU profiles of the members; null for no profiles. */
   readonly profileFolder: string | null;
   /** Whether synod's members encrypt the links between them. */
@@ -33,6 +35,7 @@ interface Flags {
   readonly etcd: boolean;
   readonly stability?: number;
   readonly join?: true;
+  readonly backup?: number;
   readonly profile?: string;
   readonly encrypted?: true;
 }
@@ -58,6 +61,12 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
       "run 1,000 clients with all cores busy instead, and fail if the leader changes",
       parsePositive,
     )
+    .addOption(
+      new Option("--backup [MiB]", "measure instead how a backup of a plain cluster slows down writes")
+        .preset("1024")
+        .argParser(parsePositive)
+        .conflicts("encrypted"),
+    )
     .option("--join", "measure instead how a joining member slows down writes (200 MiB of state)")
     .option("--encrypted", "encrypt the links between synod's members; they are plain otherwise, as etcd's are")
     .option("--profile <folder>", "write CPU profiles of the members to this folder");
@@ -72,6 +81,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     http: flags.http,
     etcd: flags.etcd,
     stabilityMinutes: flags.stability ?? null,
+    backupMib: flags.backup ?? null,
     join: flags.join === true,
     profileFolder: flags.profile ?? null,
     encrypted: flags.encrypted === true,

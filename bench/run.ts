@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
+import { runBackup } from "./backup.ts";
 import { runJoin } from "./join.ts";
 import { LoadProcess } from "./load/process.ts";
 import { measureGaps, measureLargeStores, measureThroughput, measureTrials, progress } from "./measure.ts";
@@ -35,6 +36,7 @@ for (const signal of ["SIGINT", "SIGTERM"] as const)
   process.once(signal, () => void end().then(() => process.exit(130)));
 try {
   if (options.join) say(await runJoin(await startSynod(), load, folder));
+  else if (options.backupMib !== null) say(await runBackup(await startSynod(), load, folder, options.backupMib));
   else if (options.stabilityMinutes !== null)
     say(await runStability(await startSynod(), load, options.stabilityMinutes));
   else await compare();

@@ -19,6 +19,8 @@ export interface SynodOptions {
   readonly profileFolder: string | null;
   /** Whether the members encrypt the links between them. */
   readonly encrypted?: boolean;
+  /** The size of the state for a backup, in MiB. The members get the memory for it. */
+  readonly backupMib?: number | null;
   /** Extra flags for Node, for experiments. */
   readonly nodeFlags?: readonly string[];
 }
@@ -31,17 +33,27 @@ export class SynodSystem implements System {
   readonly #profiled: boolean;
   #paused: string | null = null;
 
-  constructor({ folder, load, profileFolder, encrypted = false, nodeFlags = [] }: SynodOptions) {
+  constructor({ folder, load, profileFolder, encrypted = false, backupMib, nodeFlags = [] }: SynodOptions) {
     this.#load = load;
     this.#profiled = profileFolder !== null;
     const profile = profileFolder === null ? [] : ["--cpu-prof", "--cpu-prof-dir", profileFolder];
     // The compiled files, as in an installed package and in the image.
     const main = join(import.meta.dirname, "..", "..", "dist", "cli", "main.js");
+    const memoryMib = String(512 + Math.ceil(3 * (backupMib ?? 0)));
     this.#cluster = new LocalCluster({
       nodes: 3,
       keyless: !encrypted,
       folder,
-      entry: [process.execPath, ...MEMBER_NODE_FLAGS, ...nodeFlags, ...profile, main, "node", "--memory-mib", "512"],
+      entry: [
+        process.execPath,
+        ...MEMBER_NODE_FLAGS,
+        ...nodeFlags,
+        ...profile,
+        main,
+        "node",
+        "--memory-mib",
+        memoryMib,
+      ],
     });
   }
 

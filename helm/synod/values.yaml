@@ -167,6 +167,7 @@ cluster:
   security: {}
   # Save backups on a schedule to a PersistentVolumeClaim that you have created, and keep the newest:
   # {schedule: "0 * * * *", claimName: backups, keep: 24}
+  # For a bucket, replace claimName here and in restoreFrom: {s3: {bucket: backups, region: eu-west-1, credentialsSecret: s3}}
   backup: {}
   # Start a new cluster from the newest backup on that volume: {claimName: backups}. Another one: {path: other/NAME.backup}
   restoreFrom: {}

@@ -1,5 +1,5 @@
 import type { ServerResponse } from "node:http";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
 import { SynodError } from "../errors/synod-error.ts";
 import { refuseParameters } from "./request-fields.ts";
 import type { Route } from "./routes.ts";
@@ -8,6 +8,10 @@ import type { Service } from "./service.ts";
 /** How long a client may take for 64 KiB, and for all of a backup. Meanwhile the member keeps what it deletes. */
 const CHUNK_MS = 15_000;
 const BACKUP_MS = 10 * 60_000;
+/** 32 MiB a second. A faster backup takes so much CPU time and disk bandwidth that it slows down writes. */
+const BYTES_PER_MS = (32 * 1024 * 1024) / 1_000;
+/** Timers fire late. The stream catches up by at most this much, so a stall never leads to a burst. */
+const CATCH_UP_MS = 10;
 
 /** All in milliseconds. */
 export interface BackupTimes {
@@ -58,11 +62,14 @@ export class BackupStream {
     const chunk = setTimeout(cut, chunkMs);
     response.writeHead(200, { "content-type": "application/octet-stream" });
     try {
+      let dueMs = performance.now();
       for (const part of bytes) {
         chunk.refresh();
         if (!(await written(response, part))) return;
-        // A fast client takes the bytes at once. Without a pause, the member would do nothing else until the end.
-        await nextTurn();
+        const nowMs = performance.now();
+        dueMs = Math.max(dueMs, nowMs - CATCH_UP_MS) + part.length / BYTES_PER_MS;
+        // Always yield: with a fast client, the member would do nothing else until the end.
+        await (dueMs > nowMs ? pause(dueMs - nowMs) : nextTurn());
       }
       response.end();
     } catch (error) {

@@ -1,55 +1,70 @@
-import { mkdir, readdir, stat, unlink } from "node:fs/promises";
+import { randomUUID } from "node:crypto";
+import { createReadStream, existsSync } from "node:fs";
+import { mkdir, readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { SynodError } from "../errors/synod-error.ts";
+import { NodeFileSystem } from "../storage/disk/file-system.ts";
+import type { BackupStore, StoredFile } from "./backup-store.ts";
+import { reading, writing } from "./local-files.ts";
 
-/** Names sort by the time of the backup. */
-const BACKUP = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ\.backup$/;
-/** What `replaceFile` adds to the name of a file that is not complete. */
-const UNFINISHED = ".tmp";
-/** A member gives up a backup after ten minutes, so nobody writes to a file that was left alone for this long. */
+/** A backup that is not complete or not checked yet. Earlier releases named it after its time. */
+const STAGED = /^(synod-[0-9a-f-]{36}|[\dT-]{19}Z)\.backup\.tmp$/;
+/** A member gives up a backup after ten minutes, so a file that has not changed for this long is abandoned. */
 const LEFTOVER_AFTER_MS = 60 * 60_000;
+const READ_BYTES = 1024 * 1024;
 
-/** Backups of one cluster, each named after its time. Other files in the folder are never touched. */
-export class BackupFolder {
+/** Backups in a folder on a disk. */
+export class BackupFolder implements BackupStore {
   readonly #folder: string;
 
-  private constructor(folder: string) {
+  constructor(folder: string) {
     this.#folder = folder;
   }
 
-  /** Creates the folder if it does not exist, and deletes what interrupted backups left. `nowMs` is since 1970. */
-  static async open(folder: string, nowMs: number): Promise<BackupFolder> {
-    await mkdir(folder, { recursive: true });
-    for (const path of await backupsIn(folder, UNFINISHED))
-      if (nowMs - (await stat(path)).mtimeMs > LEFTOVER_AFTER_MS) await unlink(path);
-    return new BackupFolder(folder);
+  locate(name: string): string {
+    return join(this.#folder, name);
   }
 
-  /** The newest backup in a folder, or null if it has none. */
-  static async newestIn(folder: string): Promise<string | null> {
-    return (await backupsIn(folder)).at(-1) ?? null;
+  list(): Promise<StoredFile[]> {
+    return reading(this.#folder, async () => {
+      const names = (await readdir(this.#folder)).filter((name) => name.endsWith(".backup")).sort();
+      return Promise.all(names.map(async (name) => ({ name, bytes: (await stat(this.locate(name))).size })));
+    });
   }
 
-  /** The path for a backup that is taken at `nowMs`, in milliseconds since 1970. */
-  pathFor(nowMs: number): string {
-    return join(this.#folder, `${new Date(nowMs).toISOString().slice(0, 19).replaceAll(":", "-")}Z.backup`);
+  read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
+    const path = this.locate(name);
+    return reading(path, () => consume(createReadStream(path, { highWaterMark: READ_BYTES })));
   }
 
-  /**
-   * Deletes all but the newest `keep` backups, at least 1. `saved` is one of those to keep, even if the clock was set
-   * back and others seem to be newer. Returns how many were deleted.
-   */
-  async keepNewest(keep: number, saved: string): Promise<number> {
-    const others = (await backupsIn(this.#folder)).filter((path) => path !== saved);
-    const old = others.slice(0, Math.max(0, others.length - (keep - 1)));
-    for (const path of old) await unlink(path);
-    return old.length;
+  /** Creates the folder and deletes what interrupted backups left. The file is in the folder, so `add` is a rename. */
+  stage(): Promise<string> {
+    return writing(this.#folder, async () => {
+      await mkdir(this.#folder, { recursive: true });
+      for (const name of (await readdir(this.#folder)).filter((each) => STAGED.test(each))) {
+        // Another backup may finish and rename its file meanwhile.
+        const file = await stat(this.locate(name)).catch(() => null);
+        if (file !== null && Date.now() - file.mtimeMs > LEFTOVER_AFTER_MS) await this.remove(name);
+      }
+      return this.locate(`synod-${randomUUID()}.backup.tmp`);
+    });
+  }
+
+  async add(name: string, staged: string): Promise<void> {
+    const path = this.locate(name);
+    if (existsSync(path)) throw nameTaken(path);
+    await writing(path, async () => {
+      await rename(staged, path);
+      await new NodeFileSystem().syncFolder(this.#folder);
+    });
+  }
+
+  remove(name: string): Promise<void> {
+    return writing(this.#folder, () => rm(this.locate(name), { force: true }));
   }
 }
 
-/** The paths of the backups, the oldest first. With a suffix, those of files that are named like a backup with it. */
-async function backupsIn(folder: string, suffix = ""): Promise<string[]> {
-  const names = (await readdir(folder)).filter(
-    (name) => name.endsWith(suffix) && BACKUP.test(name.slice(0, name.length - suffix.length)),
-  );
-  return names.sort().map((name) => join(folder, name));
+/** No backup is ever overwritten: it could be the only good one. */
+export function nameTaken(location: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_REQUEST", `${location} exists. Nothing was changed. Choose a new name.`);
 }

@@ -11,7 +11,7 @@ import { createHash } from "node:crypto";
 export const FIRST_LINE = "synod backup 1\n";
 export const DIGEST_BYTES = 32;
 /** Bound on the first two lines together. */
-export const MAX_HEAD_BYTES = 4_096;
+export const MAX_HEAD_BYTES = 2 * 1024 * 1024;
 
 /** The second line of a backup. */
 export interface BackupFacts {
@@ -27,6 +27,8 @@ export interface BackupFacts {
   readonly takenAt: string;
   /** The release of synod that wrote it. */
   readonly release: string;
+  /** The access rules of the cluster, as in access.json. Absent if it had none. */
+  readonly rules?: readonly unknown[];
 }
 
 /** The bytes of a backup. Like the chunks of `state`, each one is valid until the next step. */

@@ -12,6 +12,15 @@ const NOTHING = Buffer.alloc(0);
 export interface ReadBackup {
   readonly facts: BackupFacts;
   readonly state: StateMachine;
+  /** The SHA-256 at its end, in hex. */
+  readonly digest: string;
+}
+
+/** Reads a backup from a stream. Throws `SYNOD_ERR_BAD_BACKUP`. */
+export async function readParts(parts: AsyncIterable<Uint8Array>): Promise<ReadBackup> {
+  const reader = new BackupReader();
+  for await (const part of parts) reader.push(part);
+  return reader.finish();
 }
 
 /**
@@ -42,12 +51,13 @@ export class BackupReader {
     const state = restoring(() => this.#restorer.finish());
     if (state.revision !== this.#facts.revision || state.counts.keys !== this.#facts.keys)
       throw badBackup("it holds another state than it says");
-    return { facts: this.#facts, state };
+    return { facts: this.#facts, state, digest: this.#held.toString("hex") };
   }
 
   #readHead(): void {
     const head = this.#held;
     const begins = head.subarray(0, FIRST_LINE.length).toString("latin1");
+    if (/^synod backup [2-9]/.test(begins)) throw badBackup("a newer release of synod wrote it");
     if (!FIRST_LINE.startsWith(begins)) throw badBackup("it does not begin like one");
     const end = head.indexOf(NEW_LINE, FIRST_LINE.length) + 1;
     if ((end === 0 && head.length > MAX_HEAD_BYTES) || end > MAX_HEAD_BYTES) throw badBackup("its head is too long");
@@ -86,7 +96,7 @@ function readFacts(line: string): BackupFacts {
   } catch {
     throw badBackup("its second line is not JSON");
   }
-  const { cluster, member, revision, keys, takenAt, release } = facts ?? {};
+  const { cluster, member, revision, keys, takenAt, release, rules } = facts ?? {};
   const complete =
     typeof cluster === "string" &&
     typeof member === "string" &&
@@ -95,7 +105,8 @@ function readFacts(line: string): BackupFacts {
     typeof takenAt === "string" &&
     typeof release === "string";
   if (!complete) throw badBackup("its second line lacks a field");
-  return { cluster, member, revision, keys, takenAt, release };
+  if (rules !== undefined && !Array.isArray(rules)) throw badBackup("its access rules are not a list");
+  return { cluster, member, revision, keys, takenAt, release, ...(rules === undefined ? {} : { rules }) };
 }
 
 function restoring<T>(work: () => T): T {

@@ -67,8 +67,9 @@ export async function bootstrapCluster(options: BootstrapOptions): Promise<Boots
   return bootstrap;
 }
 
-/** Collects the ids of all members, and writes the bootstrap record to disk. */
-async function drawBootstrapRecord(options: BootstrapOptions, deadline: number): Promise<BootstrapRecord> {
+/** Asks the members who they are, in the order of their URLs. They must be distinct, and belong to no cluster. */
+export async function findNewMembers(options: BootstrapOptions, deadline: number): Promise<MemberIdentity[]> {
+  checkUrls(options.urls);
   const found = await forEveryMember(options, deadline, (url) => askNotBootstrapped(options, url));
   const names = new Set(found.map((identity) => identity.name));
   const memberIds = new Set(found.map((identity) => identity.id));
@@ -78,6 +79,12 @@ async function drawBootstrapRecord(options: BootstrapOptions, deadline: number):
       "Two URLs lead to the same member, or two members have the same name. Nothing was bootstrapped.",
     );
   }
+  return found;
+}
+
+/** Collects the ids of all members, and writes the bootstrap record to disk. */
+async function drawBootstrapRecord(options: BootstrapOptions, deadline: number): Promise<BootstrapRecord> {
+  const found = await findNewMembers(options, deadline);
   const voters = found.map((identity, index) => ({
     id: identity.id,
     name: identity.name,

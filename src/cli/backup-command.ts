@@ -1,27 +1,38 @@
-import { createReadStream, existsSync, statSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import type { BackupFacts } from "../backup/backup-format.ts";
-import { BackupFolder } from "../backup/backup-folder.ts";
-import { BackupReader, type ReadBackup } from "../backup/backup-reader.ts";
+import { nameTaken } from "../backup/backup-folder.ts";
+import { locateBackup, openStore, readBackup } from "../backup/backup-location.ts";
+import { backupName } from "../backup/backup-name.ts";
+import { keepNewest } from "../backup/backup-store.ts";
+import { writing } from "../backup/local-files.ts";
 import { drawClusterId } from "../bootstrap/cluster-id.ts";
 import { download } from "../client/download.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { restoreBackup } from "../node/recovery/restore-backup.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
-import { isNoSpace } from "../storage/errors.ts";
-import { replaceFile } from "../storage/disk/replace-file.ts";
+import { checkBackup, saveChecked, type ScratchFlags } from "./backup/checked-backup.ts";
+import { installRules, writeRules } from "./backup/restored-rules.ts";
 import { callKeys, chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./options.ts";
 import { requireNoTerminal, writeOutput } from "./output.ts";
 import { requireDurableFolders } from "./platform.ts";
+import { formatTable } from "./table.ts";
 import { parseAddress, parseMemberName, parsePositive } from "./values.ts";
 
 /** How long to wait for the next part of a backup. */
 const PART_MS = 30_000;
-const FILE = "file of the backup; - stands for";
+const SOURCE = "file or s3:// URL of a backup, a folder for its newest scheduled backup, or - for standard input";
+const BUCKETS = `
+Buckets:
+  Write s3://BUCKET/PATH in place of a file or folder. Set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION.
+  For other servers than Amazon's, also set AWS_ENDPOINT_URL_S3.
+`;
 
-interface RotateFlags extends EndpointFlags, KeyFlags {
+interface SaveFlags extends EndpointFlags, KeyFlags, ScratchFlags {}
+
+interface RotateFlags extends SaveFlags {
   readonly keep: number;
 }
 
@@ -29,81 +40,89 @@ interface RestoreFlags {
   readonly data: string;
   readonly name: string;
   readonly address: string;
+  readonly keyFolder?: string;
+  readonly rulesTo?: string;
 }
 
 export function backupCommand(): Command {
-  const backup = new Command("backup").description("save the whole state of a cluster to a file, and restore it");
+  const backup = new Command("backup")
+    .description("save the whole state of a cluster to a file or an S3 bucket, and restore it")
+    .addHelpText("afterAll", BUCKETS);
   backup.addCommand(
-    withKeyOptions(withEndpoint(new Command("save")))
+    withScratch(withKeyOptions(withEndpoint(new Command("save"))))
       .description("save all keys as they are now, and check that they can be restored")
-      .argument("<file>", `${FILE} standard output`)
+      .argument("<file>", "new file, s3://BUCKET/NAME.backup, or - for standard output")
       .action(save),
   );
   backup.addCommand(
-    withKeyOptions(withEndpoint(new Command("rotate")))
+    withScratch(withKeyOptions(withEndpoint(new Command("rotate"))))
       .description("save a new backup to a folder, then delete the oldest ones there; for jobs that run on a schedule")
-      .argument("<folder>", "folder with backups of this cluster only; created if it does not exist")
+      .argument("<folder>", "folder or s3:// URL for backups of this cluster only; created if it does not exist")
       .option("--keep <number>", "how many backups to keep, the new one included", parsePositive, 24)
       .action(rotate),
   );
   backup.addCommand(
-    new Command("check")
-      .description("restore a backup in memory, and print what it has")
-      .argument("<file>", `${FILE} standard input`)
-      .action(check),
+    new Command("list")
+      .description("list the backups in a folder")
+      .argument("<folder>", "folder or s3:// URL")
+      .action(list),
   );
   backup.addCommand(
-    new Command("restore")
-      .description("create a new cluster of one member from a backup; start that member, then add others")
-      .argument("<file>", `${FILE} standard input, and a folder for the newest backup in it`)
-      .requiredOption("--data <folder>", "data folder for the member; it must not have any files")
-      .requiredOption("--name <name>", "name of the member", parseMemberName)
-      .requiredOption("--address <host:port>", "address of the member, where the others will reach it", parseAddress)
-      .action(restore),
+    withScratch(new Command("check"))
+      .description("restore a backup in a scratch member, and print what it has")
+      .argument("<file>", SOURCE)
+      .action(check),
   );
-  return backup;
+  return backup.addCommand(restoreCommand());
 }
 
-async function save(file: string, flags: EndpointFlags & KeyFlags): Promise<void> {
-  // Backups are precious, and this one could be the only good one.
-  if (file !== "-" && existsSync(file))
-    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${file} exists. Nothing was changed. Choose a new name.`);
-  const parts = await requestBackup(flags);
-  if (file === "-") return saveToOutput(parts);
-  process.stdout.write(`Saved and checked ${describe(await saveToFile(parts, file))}.\n`);
+function restoreCommand(): Command {
+  return new Command("restore")
+    .description("create a new cluster of one member from a backup; start that member, then add others")
+    .argument("<file>", SOURCE)
+    .requiredOption("--data <folder>", "data folder for the member; it must not have any files")
+    .requiredOption("--name <name>", "name of the member", parseMemberName)
+    .requiredOption("--address <host:port>", "address of the member, where the others will reach it", parseAddress)
+    .option("--key-folder <folder>", "key folder of the member; gets the backup's access rules unless it has its own")
+    .addOption(new Option("--rules-to <file>", "pass the backup's access rules to the controller").hideHelp())
+    .action(restore);
 }
 
-/** Deletes old backups only after the new one was checked. */
-async function rotate(folder: string, { keep, ...flags }: RotateFlags): Promise<void> {
+function withScratch(command: Command): Command {
+  return command.option(
+    "--scratch <folder>",
+    "folder for temporary files, up to twice the backup's size (default: $TMPDIR)",
+  );
+}
+
+async function save(file: string, { scratch, ...flags }: SaveFlags): Promise<void> {
+  if (file === "-") return saveToOutput(await requestBackup(flags));
+  // The store checks this too, but only after all the work.
+  if (existsSync(file)) throw nameTaken(file);
+  const { store, name } = await locateBackup(file);
+  const { facts } = await saveChecked({ parts: await requestBackup(flags), store, nameFor: () => name, scratch });
+  process.stdout.write(`Saved and checked ${describe(facts)}.\n`);
+}
+
+/** Deletes old backups only after the new one is checked and stored. */
+async function rotate(folder: string, { keep, scratch, ...flags }: RotateFlags): Promise<void> {
   const nowMs = Date.now();
-  const backups = await writing(folder, () => BackupFolder.open(resolve(folder), nowMs));
-  const file = backups.pathFor(nowMs);
-  const facts = await saveToFile(await requestBackup(flags), file);
-  const deleted = await writing(folder, () => backups.keepNewest(keep, file));
-  process.stdout.write(`Saved and checked ${describe(facts)}, in ${file}. Deleted ${deleted} older.\n`);
+  const store = await openStore(folder);
+  const nameFor = (digest: string): string => backupName(nowMs, digest);
+  const { facts, name } = await saveChecked({ parts: await requestBackup(flags), store, nameFor, scratch });
+  const deleted = await keepNewest(store, keep, name);
+  process.stdout.write(`Saved and checked ${describe(facts)}, in ${store.locate(name)}. Deleted ${deleted} older.\n`);
+}
+
+async function list(folder: string): Promise<void> {
+  const store = await openStore(folder);
+  const rows = (await store.list()).map(({ name, bytes }) => [store.locate(name), String(bytes)]);
+  process.stdout.write(formatTable(["BACKUP", "BYTES"], rows));
 }
 
 async function requestBackup({ endpoint, ...keyFlags }: EndpointFlags & KeyFlags): Promise<AsyncIterable<Uint8Array>> {
   const url = new URL("/v1/backup", await chooseEndpoint(endpoint));
   return download({ url, keys: await callKeys(keyFlags, endpoint), timeoutMs: PART_MS });
-}
-
-/** The file appears only if all of the backup has arrived and can be restored. */
-async function saveToFile(parts: AsyncIterable<Uint8Array>, file: string): Promise<BackupFacts> {
-  const reader = new BackupReader();
-  let facts: BackupFacts | undefined;
-  await writing(file, () =>
-    replaceFile(new NodeFileSystem(), resolve(file), async (handle) => {
-      let size = 0;
-      for await (const part of parts) {
-        reader.push(part);
-        await handle.write(part, size);
-        size += part.length;
-      }
-      ({ facts } = reader.finish());
-    }),
-  );
-  return facts as BackupFacts;
 }
 
 /**
@@ -120,24 +139,14 @@ async function saveToOutput(parts: AsyncIterable<Uint8Array>): Promise<void> {
   process.stderr.write(`Wrote ${size} bytes. Check the file with \`synod backup check\`.\n`);
 }
 
-/** Names the file in errors of the disk. */
-async function writing<T>(path: string, work: () => Promise<T>): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    if (error instanceof SynodError || !(error instanceof Error) || !("code" in error)) throw error;
-    const code = isNoSpace(error) ? "SYNOD_ERR_NO_SPACE" : "SYNOD_ERR_DISK";
-    throw new SynodError(code, `Cannot write ${path}: ${error.message}`);
-  }
+async function check(file: string, flags: ScratchFlags): Promise<void> {
+  process.stdout.write(`${file} is complete. It has ${describe((await checkBackup(file, flags)).facts)}.\n`);
 }
 
-async function check(file: string): Promise<void> {
-  process.stdout.write(`${file} is complete. It has ${describe((await readBackup(file)).facts)}.\n`);
-}
-
-async function restore(file: string, { data, name, address }: RestoreFlags): Promise<void> {
+async function restore(file: string, { data, name, address, keyFolder, rulesTo }: RestoreFlags): Promise<void> {
   requireDurableFolders();
-  const backup = await readBackup(await newestOf(file));
+  const backup = await readBackup(file);
+  if (rulesTo !== undefined) await writeRules(rulesTo, backup.facts);
   const { cluster } = await writing(data, () =>
     restoreBackup({
       fileSystem: new NodeFileSystem(),
@@ -149,6 +158,8 @@ async function restore(file: string, { data, name, address }: RestoreFlags): Pro
     }),
   );
   const { facts, state } = backup;
+  if (facts.rules !== undefined && rulesTo === undefined)
+    process.stdout.write(`${await installRules(keyFolder, facts.rules)}\n`);
   const ended = facts.keys - state.counts.keys;
   process.stdout.write(
     `Created cluster ${cluster} in ${data} from ${describe(facts)}.\n` +
@@ -158,27 +169,6 @@ async function restore(file: string, { data, name, address }: RestoreFlags): Pro
       `Start the member with \`synod node --name ${name} --data ${data} --listen ${address}\` and the cluster's --key-folder.\n` +
       "Then add others with `synod member add`.\n",
   );
-}
-
-/** The newest backup if `path` is a folder that `rotate` has written, else `path` itself. */
-async function newestOf(path: string): Promise<string> {
-  if (path === "-" || !existsSync(path) || !statSync(path).isDirectory()) return path;
-  const newest = await BackupFolder.newestIn(path);
-  if (newest === null) throw new SynodError("SYNOD_ERR_BAD_REQUEST", `There is no backup in ${path}.`);
-  return newest;
-}
-
-/** Reads and restores all of a backup, so that nothing is changed for one that is damaged. */
-async function readBackup(file: string): Promise<ReadBackup> {
-  const reader = new BackupReader();
-  const source = file === "-" ? process.stdin : createReadStream(file, { highWaterMark: 1024 * 1024 });
-  try {
-    for await (const part of source) reader.push(part as Uint8Array);
-  } catch (error) {
-    if (error instanceof SynodError || !(error instanceof Error)) throw error;
-    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read ${file}: ${error.message}`);
-  }
-  return reader.finish();
 }
 
 function describe({ keys, revision, cluster, takenAt }: BackupFacts): string {

@@ -1,16 +1,19 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
 import { readCallKeys } from "../auth/key-folder.ts";
-import { bootstrapCluster } from "../bootstrap/bootstrap-cluster.ts";
+import { bootstrapCluster, type BootstrapOptions } from "../bootstrap/bootstrap-cluster.ts";
 import { drawClusterId } from "../bootstrap/cluster-id.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { type KeyFlags, withKeyOptions } from "./options.ts";
-import { parseMs, parseUrls } from "./values.ts";
+import { requireDurableFolders } from "./platform.ts";
+import { parseAddress, parseMs, parseUrls } from "./values.ts";
 
 interface BootstrapFlags extends KeyFlags {
   readonly record: string;
   readonly timeout: number;
+  readonly fromBackup?: string;
+  readonly seedAddress?: string;
   readonly withoutKey?: true;
 }
 
@@ -26,15 +29,22 @@ export function bootstrapCommand(): Command {
     )
     .argument("<url...>", "URL of every member, such as http://10.0.0.1:7400", parseUrls)
     .requiredOption("--record <file>", "file to keep the bootstrap record in; use one file for each cluster")
+    .option("--from-backup <file>", "start from this backup: a file, an s3:// URL, or a folder for its newest backup")
+    .option(
+      "--seed-address <host:port>",
+      "with --from-backup: where the first member can reach this machine (default: a free port)",
+      parseAddress,
+    )
     .option("--without-key", "create a cluster that anybody who reaches its members can change")
     .option("--timeout <ms>", "how long to wait for members that do not answer", parseMs, 60_000)
     .action(bootstrap);
 }
 
-async function bootstrap(urls: string[], { record, timeout, withoutKey, ...keyFlags }: BootstrapFlags): Promise<void> {
+async function bootstrap(urls: string[], flags: BootstrapFlags): Promise<void> {
+  const { record, timeout, withoutKey, fromBackup, ...keyFlags } = flags;
   const keys = await readCallKeys(keyFlags);
   if (keys === null && withoutKey !== true) throw new SynodError("SYNOD_ERR_BAD_REQUEST", NO_KEY);
-  const { cluster, configuration } = await bootstrapCluster({
+  const options: BootstrapOptions = {
     record,
     urls,
     fetch,
@@ -45,7 +55,22 @@ async function bootstrap(urls: string[], { record, timeout, withoutKey, ...keyFl
     pause: (ms) => pause(ms),
     timeoutMs: timeout,
     report: (line) => process.stderr.write(`${line}\n`),
-  });
+  };
+  if (fromBackup !== undefined) return restore(fromBackup, options, flags);
+  const { cluster, configuration } = await bootstrapCluster(options);
   const names = configuration.voters.map((voter) => voter.name).join(", ");
   process.stdout.write(`created cluster ${cluster} with the members ${names}\n`);
+}
+
+async function restore(backup: string, options: BootstrapOptions, flags: BootstrapFlags): Promise<void> {
+  const { keyFile, keyFolder, seedAddress } = flags;
+  requireDurableFolders();
+  if (keyFile !== undefined)
+    throw new SynodError(
+      "SYNOD_ERR_BAD_REQUEST",
+      "--from-backup runs a member, so it needs --key-folder instead of --key-file.",
+    );
+  const { bootstrapFromBackup } = await import("./backup/bootstrap-from-backup.ts");
+  const cluster = await bootstrapFromBackup({ ...options, backup, keyFolder, seedAddress });
+  process.stdout.write(`created cluster ${cluster} from the backup\n`);
 }

@@ -1,6 +1,9 @@
 import { Gauge, type Registry } from "prom-client";
 import type { PaxosCluster } from "./resource/paxos-cluster.ts";
 
+/** Suits every schedule that runs at least once a day. */
+const DEFAULT_MAX_AGE_HOURS = 25;
+
 export type CountedCluster = Pick<PaxosCluster, "metadata" | "spec" | "status">;
 
 /** The members and the backups of each cluster. Read on each scrape, so deleted clusters disappear. */
@@ -45,4 +48,16 @@ export function registerClusterGauges(registry: Registry, clusters: () => Iterab
       return spec.backup === undefined ? null : Number(condition?.status === "False");
     },
   );
+  gauge(
+    "synod_controller_backup_deadline_timestamp_seconds",
+    "When the last good backup of each PaxosCluster becomes too old. Only for those with a schedule.",
+    backupDeadline,
+  );
+}
+
+/** In seconds since 1970. Before the first backup, the age counts from the last change of the condition BackedUp. */
+function backupDeadline({ spec, status }: CountedCluster): number | null {
+  const since = status?.lastBackupAt ?? status?.conditions?.find(({ type }) => type === "BackedUp")?.lastTransitionTime;
+  if (spec.backup === undefined || since === undefined) return null;
+  return Date.parse(since) / 1_000 + (spec.backup.maxAgeHours ?? DEFAULT_MAX_AGE_HOURS) * 3_600;
 }

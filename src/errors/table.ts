@@ -168,6 +168,10 @@ export const ERRORS = {
   ),
 
   // Backups
+  SYNOD_ERR_BUCKET: final(
+    502,
+    "A request to an S3 bucket failed, or the bucket damaged an upload. Older backups are intact.",
+  ),
   SYNOD_ERR_BAD_BACKUP: final(
     422,
     "This is not a complete backup that this release of synod can read. Nothing was changed. Use another one.",

@@ -15,6 +15,7 @@ import { compareKeys } from "./key-range.ts";
 import { Keyspace } from "./keyspace.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
+import { continueAfter } from "./new-cluster-numbers.ts";
 import type { Query, QueryResult } from "./queries.ts";
 import { type Change, type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
 import { refused, mixResult, type Result } from "./results.ts";
@@ -43,12 +44,6 @@ import type { Users } from "./users/user-table.ts";
 
 const SESSION_CLOSED: Result = Object.freeze({ type: "sessionClosed" });
 const TIME_ADVANCED: Result = Object.freeze({ type: "timeAdvanced" });
-
-/** More revisions, or sessions, than a cluster can hand out while one of its members is down for months. */
-const NUMBERS_OF_A_LOST_CLUSTER = 10 ** 12;
-
-/** More than a cluster hands out in a millisecond. Two centuries of them fit into a safe integer. */
-const NUMBERS_PER_MS = 1_000;
 
 /**
  * The replicated state. It is a pure function of the commands applied, so members that applied the same part of the log
@@ -475,9 +470,8 @@ export class StateMachine {
     for (const { id } of [...this.#tables.leases.all()]) finish(this.#keys.end(id));
     this.#timeBallot = new Uint8Array();
     this.#tables.tokens.clear();
-    const atLeast = nowMs * NUMBERS_PER_MS;
-    this.#store.restartAt(Math.max(this.#store.revision + NUMBERS_OF_A_LOST_CLUSTER, atLeast));
-    this.#tables.sessions.restart(NUMBERS_OF_A_LOST_CLUSTER, atLeast);
+    this.#store.restartAt(continueAfter(this.#store.revision, nowMs));
+    this.#tables.sessions.restart((next) => continueAfter(next, nowMs));
   }
 
   /**

@@ -3,6 +3,9 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { BackupFolder } from "../../src/backup/backup-folder.ts";
+import { locateBackup, openStore, readBackup } from "../../src/backup/backup-location.ts";
+import { backupName } from "../../src/backup/backup-name.ts";
+import { keepNewest } from "../../src/backup/backup-store.ts";
 
 const HOUR_MS = 3_600_000;
 const NOON_MS = Date.parse("2026-01-02T12:00:00Z");
@@ -16,19 +19,20 @@ describe("a folder of backups", () => {
 
   /** Saves an empty backup at that time, and keeps the newest ones. */
   const save = async (atMs: number, keep: number): Promise<number> => {
-    const backups = await BackupFolder.open(folder, atMs);
-    const file = backups.pathFor(atMs);
-    await writeFile(file, "");
-    return backups.keepNewest(keep, file);
+    const name = backupName(atMs, "0123456789abcdef");
+    await writeFile(join(folder, name), "");
+    return keepNewest(new BackupFolder(folder), keep, name);
   };
 
   it("keeps the newest backups, and all files that are none", async () => {
     await writeFile(join(folder, "by-hand.backup"), "");
+    // Earlier releases wrote names without a digest.
+    await writeFile(join(folder, "2026-01-01T00-00-00Z.backup"), "");
     for (let hour = 0; hour < 5; hour++) await save(NOON_MS + hour * HOUR_MS, 3);
     expect((await readdir(folder)).sort()).toEqual([
-      "2026-01-02T14-00-00Z.backup",
-      "2026-01-02T15-00-00Z.backup",
-      "2026-01-02T16-00-00Z.backup",
+      "2026-01-02T14-00-00Z-0123456789ab.backup",
+      "2026-01-02T15-00-00Z-0123456789ab.backup",
+      "2026-01-02T16-00-00Z-0123456789ab.backup",
       "by-hand.backup",
     ]);
   });
@@ -36,18 +40,32 @@ describe("a folder of backups", () => {
   it("keeps the backup that was just saved, although the clock was set back", async () => {
     for (let hour = 0; hour < 3; hour++) await save(NOON_MS + hour * HOUR_MS, 3);
     expect(await save(NOON_MS - 24 * HOUR_MS, 3)).toBe(1);
-    expect(await readdir(folder)).toContain("2026-01-01T12-00-00Z.backup");
+    expect(await readdir(folder)).toContain("2026-01-01T12-00-00Z-0123456789ab.backup");
   });
 
   it("deletes what an interrupted backup left, but not what may still be written", async () => {
-    const [old, young] = [NOON_MS - 2 * HOUR_MS, NOON_MS - HOUR_MS / 2];
-    const backups = await BackupFolder.open(folder, old);
-    for (const atMs of [old, young]) {
-      const file = `${backups.pathFor(atMs)}.tmp`;
+    const backups = new BackupFolder(folder);
+    const [old, young] = [await backups.stage(), await backups.stage()];
+    for (const [file, ageMs] of [
+      [old, 2 * HOUR_MS],
+      [young, HOUR_MS / 2],
+    ] as const) {
       await writeFile(file, "");
-      await utimes(file, atMs / 1_000, atMs / 1_000);
+      await utimes(file, new Date(), new Date(Date.now() - ageMs));
     }
-    await BackupFolder.open(folder, NOON_MS);
-    expect(await readdir(folder)).toEqual([`${basename(backups.pathFor(young))}.tmp`]);
+    await backups.stage();
+    expect(await readdir(folder)).toEqual([basename(young)]);
+    expect(await backups.list()).toEqual([]);
   });
+});
+
+it.each([
+  "file:../../etc/passwd",
+  "s3://all/../other/a.backup",
+  "s3://user:secret@all/a.backup",
+  "s3://",
+  "gs://all/a",
+])("refuses the location %s (check 37)", async (location) => {
+  for (const use of [openStore, locateBackup, readBackup])
+    await expect(use(location)).rejects.toThrow("Give a plain path, or s3://BUCKET/PATH");
 });

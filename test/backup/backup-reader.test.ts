@@ -1,7 +1,9 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { backupBytes } from "../../src/backup/backup-format.ts";
+import { type BackupFacts, backupBytes, MAX_HEAD_BYTES } from "../../src/backup/backup-format.ts";
 import { BackupReader, type ReadBackup } from "../../src/backup/backup-reader.ts";
+import { NEWEST_STATE_VERSION } from "../../src/state/command-table.ts";
+import { emptyState, StateMachine } from "../../src/state/state-machine.ts";
 import { contents, del, Machine, put } from "../state/helpers.ts";
 
 const FACTS = { cluster: "c", member: "m1", revision: 4, keys: 1, takenAt: "2026-01-01T00:00:00Z", release: "0.1.0" };
@@ -10,7 +12,7 @@ const machine = new Machine();
 for (const command of [put("a", "1"), put("b", "2"), del("a")]) machine.apply(command);
 
 /** Chunks are valid until the next step, so each is copied. */
-function bytesOf(facts = FACTS): Buffer {
+function bytesOf(facts: BackupFacts = FACTS): Buffer {
   const parts = [...backupBytes(facts, machine.state.snapshot().chunks())].map((part) => Buffer.from(part));
   return Buffer.concat(parts);
 }
@@ -53,12 +55,24 @@ describe("a backup", () => {
 
   it("is refused at once if the file is something else, however long it is", () => {
     expect(() => new BackupReader().push(new Uint8Array(1_000))).toThrow("does not begin like one");
-    const endless = Buffer.from(`synod backup 1\n${"x".repeat(5_000)}`);
+    const endless = Buffer.from(`synod backup 1\n${"x".repeat(MAX_HEAD_BYTES)}`);
     expect(() => new BackupReader().push(endless)).toThrow("head is too long");
   });
 
   it("is refused if its state does not match its header", () => {
     expect(() => read(bytesOf({ ...FACTS, revision: 5 }))).toThrow("another state");
     expect(() => read(bytesOf({ ...FACTS, keys: 2 }))).toThrow("another state");
+  });
+
+  it("carries the access rules", () => {
+    const rules = Array.from({ length: 500 }, (_, index) => ({ namespace: `team-${index}`, may: "read" }));
+    expect(read(bytesOf({ ...FACTS, rules })).facts.rules).toEqual(rules);
+  });
+
+  it("is refused with the reason if a newer release wrote it (check 39)", () => {
+    expect(() => read(Buffer.from("synod backup 2\n"))).toThrow("a newer release of synod wrote it");
+    const newer = new StateMachine(undefined, emptyState(NEWEST_STATE_VERSION + 1));
+    const parts = Array.from(backupBytes(FACTS, newer.snapshot().chunks()), (part) => Buffer.from(part));
+    expect(() => read(Buffer.concat(parts))).toThrow(`formats 1 to ${NEWEST_STATE_VERSION}`);
   });
 });

@@ -71,8 +71,8 @@ const TIMINGS: Fields<NonNullable<PaxosClusterSpec["timings"]>> = { heartbeatMs:
 const MEMORY: Fields<MemorySpec> = { processMib: true, historyMinutes: true };
 const NETWORK_POLICY: Fields<NetworkPolicySpec> = { enabled: true, clients: true, monitoring: true };
 const SECURITY: Fields<SecuritySpec> = { keyRotatedAt: true, allowedHosts: true };
-const BACKUP: Fields<BackupSpec> = { schedule: true, claimName: true, keep: true };
-const RESTORE: Fields<RestoreSpec> = { claimName: true, path: true };
+const BACKUP: Fields<BackupSpec> = { schedule: true, claimName: true, s3: true, keep: true, maxAgeHours: true };
+const RESTORE: Fields<RestoreSpec> = { claimName: true, s3: true, path: true };
 const STATUS: Fields<PaxosClusterStatus> = {
   observedGeneration: true,
   readyReplicas: true,

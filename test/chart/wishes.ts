@@ -73,6 +73,11 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
+    wish: "a backup to a bucket every day",
+    values: { cluster: { backup: { schedule: "0 3 * * *", s3: { bucket: "backups", credentialsSecret: "s3" } } } },
+    gives: { cluster: { backup: { schedule: "0 3 * * *", s3: { bucket: "backups", credentialsSecret: "s3" } } } },
+  },
+  {
     wish: "a backup every hour",
     values: { cluster: { backup: { schedule: "0 * * * *", claimName: "backups" } } },
     gives: { cluster: { backup: { schedule: "0 * * * *", claimName: "backups" } } },

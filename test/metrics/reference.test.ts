@@ -26,6 +26,7 @@ async function controllerFamilies(): Promise<MetricFamily[]> {
       storage: { size: "1Gi" },
       backup: { schedule: "0 * * * *", claimName: "backups" },
     },
+    status: { lastBackupAt: "2026-01-01T00:00:00Z" },
   };
   const metrics = new ControllerMetrics(() => ({
     clusters: [cluster],

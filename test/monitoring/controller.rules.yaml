@@ -121,6 +121,23 @@ tests:
             },
           ]
 
+  - name: a backup is overdue after ten minutes, and succeeds after twenty
+    interval: 30s
+    input_series:
+      - series: 'synod_controller_backup_deadline_timestamp_seconds{pod="a", paxos_namespace="n", paxos_cluster="c"}'
+        values: "600x40 4800x10"
+    alert_rule_test:
+      - { eval_time: 14m, alertname: SynodBackupTooOld }
+      - eval_time: 18m
+        alertname: SynodBackupTooOld
+        exp_alerts:
+          - exp_labels: { severity: warning, paxos_namespace: n, paxos_cluster: c }
+            exp_annotations:
+              summary: The last good backup of cluster n/c is too old
+              description: No backup has succeeded within spec.backup.maxAgeHours.
+              runbook_url: https://synod.dev/runbooks/SynodBackupTooOld
+      - { eval_time: 24m, alertname: SynodBackupTooOld }
+
   - name: one of two clusters has a failed backup
     interval: 30s
     input_series:

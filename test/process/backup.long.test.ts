@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { findPorts } from "../../src/dev-cluster/ports.ts";
@@ -51,18 +51,24 @@ it("a backup under load has the state of one moment, and becomes a new cluster t
       const stale = await put(own, `x?prevRevision=${old.revision}`, "stale");
       expect(stale).toMatchObject({ status: 412, code: "SYNOD_ERR_PRECONDITION" });
       expect((await put(own, "x", "new")).revision).toBeGreaterThan((old.revision as number) + 2 ** 32);
+
+      const joined = await synod(["member", "add", new URL(url).host, "--endpoint", own]);
+      expect(joined).toEqual({ code: 1, output: expect.stringContaining("SYNOD_ERR_ALREADY_BOOTSTRAPPED") });
     }),
   ));
 
 it("a member that is cut off refuses to take a backup, and leaves no file", () =>
   SeparateMembers.use(({ folder }) =>
     withCluster({ nodes: 3, disk: "real" }, async (cluster) => {
-      const [asked = "", ...others] = cluster.names;
-      await cluster.leader();
-      for (const name of others) await cluster.stop(name);
+      const leader = await cluster.leader();
+      const [asked = "", other = ""] = cluster.names.filter((name) => name !== leader.name);
+      await cluster.stop(asked);
+      expect((await put(leader.url, "missed", "1")).status).toBe(200);
+      for (const name of [other, leader.name]) await cluster.stop(name);
+      await cluster.start(asked);
       const file = join(folder, "backup");
       const { code, output } = await synod(["backup", "save", file, "--endpoint", cluster.node(asked).url]);
-      expect([code, existsSync(file), existsSync(`${file}.tmp`)]).toEqual([1, false, false]);
+      expect([code, readdirSync(folder)]).toEqual([1, []]);
       expect(output).toContain("SYNOD_ERR_NO_LEADER");
     }),
   ));

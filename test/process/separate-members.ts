@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { findPorts } from "../../src/dev-cluster/ports.ts";
 import { Program } from "../dev-cluster/harness.ts";
 
-const SYNOD = [process.execPath, join(import.meta.dirname, "..", "..", "src", "cli", "main.ts")];
+export const SYNOD = [process.execPath, join(import.meta.dirname, "..", "..", "src", "cli", "main.ts")];
 
 /** Runs `synod` with these arguments until it ends. Returns its exit code and its output. */
 export async function synod(

@@ -181,6 +181,24 @@ describe("a session", () => {
     expect(second.state.revision).toBeGreaterThan(first.state.revision);
   });
 
+  test.each([
+    ["is right", "2030-01-02"],
+    ["is a year behind", "2029-01-02"],
+  ])("gets a higher id each time the same backup of a restored cluster is restored, if the clock %s", (_, date) => {
+    const [lost, first, second] = [new Machine(), new Machine(), new Machine()];
+    for (const { state } of [lost, first, second]) state.beginNewCluster(Date.parse("2030-01-01"));
+    first.state.beginNewCluster(Date.parse(date));
+    second.state.beginNewCluster(Date.parse(date) + 1_000);
+    for (const [earlier, later] of [
+      [lost, first],
+      [first, second],
+    ] as const) {
+      for (let count = 0; count < 100; count++) earlier.apply(put("a", "1", inSession(earlier.openSession(), 1)));
+      expect(later.openSession()).toBeGreaterThan(earlier.openSession());
+      expect(later.state.revision).toBeGreaterThan(earlier.state.revision);
+    }
+  });
+
   test("ends when there are too many, the least recently used one first", () => {
     const machine = new Machine({ maxSessions: 3 });
     const [one, two, three] = [machine.openSession(), machine.openSession(), machine.openSession()];

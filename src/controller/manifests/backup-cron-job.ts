@@ -1,7 +1,8 @@
 import type { V1CronJob } from "@kubernetes/client-node";
 import { MEMBER_PORT, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { BACKUP_PATH, backupPod } from "./backup-pod.ts";
+import { locationIn } from "./backup-place.ts";
+import { backupPod } from "./backup-pod.ts";
 import { ownedMetadata } from "./owner.ts";
 import { KEY_MOUNT, keyVolume } from "./pod-parts.ts";
 
@@ -10,14 +11,16 @@ const DEFAULT_KEEP = 24;
 const DEADLINE_SECONDS = 1_800;
 /** How late a backup may begin, such as after an outage of the Kubernetes controllers. */
 const LATE_SECONDS = 600;
+/** Holds the scratch member, and a backup before its upload. */
+const SCRATCH_MOUNT = { name: "scratch", mountPath: "/tmp" };
 
 /** Saves backups on a schedule. Null if the spec has none. */
 export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1CronJob | null {
   const { metadata, spec } = cluster;
   if (spec.backup === undefined) return null;
-  const { schedule, claimName, keep = DEFAULT_KEEP } = spec.backup;
+  const { schedule, keep = DEFAULT_KEEP } = spec.backup;
   const names = namesOf(metadata.name);
-  const folder = `${BACKUP_PATH}/${metadata.name}`;
+  const folder = locationIn(spec.backup, cluster);
   return {
     apiVersion: "batch/v1",
     kind: "CronJob",
@@ -34,9 +37,9 @@ export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1Cr
             command: "rotate",
             args: [folder, "--keep", String(keep), "--key-folder", KEY_MOUNT.mountPath],
             env: [{ name: "SYNOD_ENDPOINT", value: `http://${names.client}:${MEMBER_PORT}` }],
-            claimName,
-            volumes: [keyVolume(cluster)],
-            mounts: [KEY_MOUNT],
+            place: spec.backup,
+            volumes: [keyVolume(cluster), { name: SCRATCH_MOUNT.name, emptyDir: {} }],
+            mounts: [KEY_MOUNT, SCRATCH_MOUNT],
             assignsUsers,
           }),
         },

@@ -4,7 +4,7 @@ import { backupCronJob } from "./backup-cron-job.ts";
 import { withFingerprint } from "./fingerprint.ts";
 import { networkPolicy } from "./network-policy.ts";
 import { podDisruptionBudget } from "./pod-disruption-budget.ts";
-import { serviceAccount } from "./service-account.ts";
+import { backupServiceAccount, serviceAccount } from "./service-account.ts";
 import { clientService, leaderService, membersService } from "./services.ts";
 import { type Given, statefulSet } from "./stateful-set.ts";
 
@@ -22,6 +22,7 @@ export function desiredObjects(
 ): readonly KubernetesObject[] {
   return [
     serviceAccount(cluster),
+    backupServiceAccount(cluster),
     membersService(cluster),
     clientService(cluster),
     leaderService(cluster),

@@ -1,7 +1,8 @@
 import type { V1Job, V1PersistentVolumeClaim } from "@kubernetes/client-node";
 import { claimName, DATA_CLAIM, memberAddress, namesOf, podName } from "../resource/names.ts";
 import type { PaxosCluster, RestoreSpec } from "../resource/paxos-cluster.ts";
-import { BACKUP_PATH, backupPod } from "./backup-pod.ts";
+import { locationIn } from "./backup-place.ts";
+import { backupPod } from "./backup-pod.ts";
 import { withFingerprint } from "./fingerprint.ts";
 import { DATA_FOLDER, DATA_MOUNT } from "./member-container.ts";
 import { ownedMetadata } from "./owner.ts";
@@ -18,13 +19,10 @@ export function firstClaim(cluster: PaxosCluster): V1PersistentVolumeClaim {
 }
 
 /** The job that restores a backup to that volume. */
-export function restoreJob(
-  cluster: PaxosCluster,
-  { claimName: backups, path }: RestoreSpec,
-  assignsUsers: boolean,
-): V1Job {
+export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUsers: boolean): V1Job {
   const { name } = cluster.metadata;
   const member = ["--data", DATA_FOLDER, "--name", podName(name, 0), "--address", memberAddress(cluster, 0)];
+  const rules = ["--rules-to", "/dev/termination-log"];
   return withFingerprint({
     apiVersion: "batch/v1",
     kind: "Job",
@@ -34,8 +32,8 @@ export function restoreJob(
       ttlSecondsAfterFinished: KEEP_SECONDS,
       template: backupPod(cluster, {
         command: "restore",
-        args: [`${BACKUP_PATH}/${path ?? name}`, ...member],
-        claimName: backups,
+        args: [locationIn(source, cluster, source.path), ...member, ...rules],
+        place: source,
         volumes: [{ name: DATA_CLAIM, persistentVolumeClaim: { claimName: claimName(name, 0) } }],
         mounts: [DATA_MOUNT],
         assignsUsers,

@@ -12,3 +12,10 @@ export function serviceAccount(cluster: PaxosCluster): V1ServiceAccount {
     automountServiceAccountToken: false,
   };
 }
+
+/** The service account of backup pods, so that members never get the rights to a bucket. Null if there are none. */
+export function backupServiceAccount(cluster: PaxosCluster): V1ServiceAccount | null {
+  const { metadata, spec } = cluster;
+  if (spec.backup === undefined && spec.restoreFrom === undefined) return null;
+  return { ...serviceAccount(cluster), metadata: ownedMetadata(cluster, namesOf(metadata.name).backupServiceAccount) };
+}

@@ -109,7 +109,7 @@ function exposed(cluster: string, kind: ExposedObject["kind"], object: Kubernete
   return [{ kind, name: object.metadata?.name ?? "", uid: object.metadata?.uid ?? "" }];
 }
 
-function managedObjects({ metadata }: PaxosCluster): readonly (readonly [Kind, string])[] {
+function managedObjects({ metadata, spec }: PaxosCluster): readonly (readonly [Kind, string])[] {
   const names = namesOf(metadata.name);
   return [
     ["StatefulSet", names.statefulSet],
@@ -119,6 +119,9 @@ function managedObjects({ metadata }: PaxosCluster): readonly (readonly [Kind, s
     ["PodDisruptionBudget", names.podDisruptionBudget],
     ["NetworkPolicy", names.networkPolicy],
     ["ServiceAccount", names.serviceAccount],
+    ...((spec.backup ?? spec.restoreFrom) === undefined
+      ? []
+      : [["ServiceAccount", names.backupServiceAccount] as const]),
     ["ConfigMap", names.leaderConfigMap],
   ];
 }

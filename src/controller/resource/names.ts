@@ -55,6 +55,8 @@ export interface ClusterNames {
   readonly serviceAccount: string;
   /** The CronJob that saves backups. */
   readonly backupCronJob: string;
+  /** The identity of the pods that save and restore backups. */
+  readonly backupServiceAccount: string;
   /** The job that restores a backup before the cluster starts. */
   readonly restoreJob: string;
 }
@@ -71,6 +73,7 @@ export function namesOf(cluster: string): ClusterNames {
     bootstrapConfigMap: `${cluster}-bootstrap`,
     keySecret: `${cluster}-key`,
     serviceAccount: `${cluster}-member`,
+    backupServiceAccount: `${cluster}-backup`,
     backupCronJob: `${cluster}-backup`,
     restoreJob: `${cluster}-restore`,
   };

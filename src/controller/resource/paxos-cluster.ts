@@ -80,23 +80,38 @@ export interface PaxosClusterSpec {
   readonly restoreFrom?: RestoreSpec;
 }
 
+/** Where backups are: exactly one of the two. Clusters can share a place, because each has its own folder. */
+export interface BackupPlace {
+  /** A volume claim in the namespace. It belongs to the user. */
+  readonly claimName?: string;
+  readonly s3?: BucketSpec;
+}
+
+export interface BucketSpec {
+  readonly bucket: string;
+  /** The folder in the bucket that holds the folders of the clusters. */
+  readonly prefix?: string;
+  /** The URL of the server. Default: Amazon S3. */
+  readonly endpoint?: string;
+  readonly region?: string;
+  /** A Secret with `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Default: the pod's cloud identity. */
+  readonly credentialsSecret?: string;
+  /** A ConfigMap with `ca.crt`, for a server with a private CA. */
+  readonly caConfigMap?: string;
+}
+
 /** The backup that a new cluster starts from. */
-export interface RestoreSpec {
-  /** A volume claim of the namespace. */
-  readonly claimName: string;
-  /**
-   * A backup on that volume, or a folder with backups: then the newest one. Default: the folder with the cluster's
-   * name.
-   */
+export interface RestoreSpec extends BackupPlace {
+  /** A backup, or a folder for its newest backup. Default: the folder where this cluster would save its backups. */
   readonly path?: string;
 }
 
 /** Backups on a schedule. */
-export interface BackupSpec {
+export interface BackupSpec extends BackupPlace {
   /** In the format of a CronJob, in the time zone of Kubernetes. */
   readonly schedule: string;
-  /** A volume claim of the namespace. It belongs to the user. */
-  readonly claimName: string;
+  /** An alert fires when the last good backup is older than this. */
+  readonly maxAgeHours?: number;
   /** How many backups to keep. */
   readonly keep?: number;
 }

@@ -10,7 +10,7 @@ import { openIdle, writeSoleMember } from "./sole-member.ts";
 
 export interface RestoreOptions {
   readonly fileSystem: FileSystem;
-  readonly backup: ReadBackup;
+  readonly backup: Pick<ReadBackup, "state">;
   /** The data folder. It must not have any data. */
   readonly folder: string;
   readonly name: string;

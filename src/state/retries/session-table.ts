@@ -59,10 +59,10 @@ export class SessionTable implements ExpiringTable {
     return session.id;
   }
 
-  /** Ends all sessions. Skips this many ids, and more if the next one would be below `atLeast`. */
-  restart(skipped: number, atLeast: number): void {
+  /** Ends all sessions. `skip` gets the next unused id, and returns the higher one to continue with. */
+  restart(skip: (next: number) => number): void {
     for (const session of [...this.#byId.values()]) this.#end(session);
-    this.#nextSession = Math.max(this.#nextSession + skipped, atLeast);
+    this.#nextSession = skip(this.#nextSession);
   }
 
   close(id: number): void {

@@ -18,6 +18,7 @@ import { Faults } from "./faults.ts";
 import { Machine } from "./machine.ts";
 import { Network } from "./network.ts";
 import { drawPlan, type Plan, type PlanOverrides } from "./plan.ts";
+import { checkRestores } from "./restores.ts";
 import { NoProgress, NotLinearizable, NotSteady } from "./violations.ts";
 import { SafetyChecker } from "./safety-checker.ts";
 import { type DrainPromises, World } from "./world.ts";
@@ -228,6 +229,8 @@ class Simulation {
     const first = emptyState(firstStateVersion(clusterOf(this.#options)));
     const state = new StateMachine(this.#plan.stateLimits, first);
     checkJournal(this.#clients.journal, this.#checker, state, { drift, jumpMs });
+    const restoreRandom = new SeededRandom(this.#options.seed ^ 0x2748774c);
+    checkRestores(this.#checker, new StateMachine(this.#plan.stateLimits, first), restoreRandom);
     return this.#report();
   }
 

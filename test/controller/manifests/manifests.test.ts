@@ -296,6 +296,26 @@ describe("the job that saves backups", () => {
     });
   });
 
+  it("writes to the cluster's folder in a bucket, with credentials that stay in their Secret", () => {
+    const s3 = {
+      bucket: "all",
+      prefix: "eu/",
+      endpoint: "https://s3.test",
+      credentialsSecret: "s3",
+      caConfigMap: "ca",
+    };
+    const pod = podOfJob({ backup: { schedule: "0 * * * *", s3 } })?.spec;
+    expect(pod?.containers[0]?.args).toContain(`s3://all/eu/${resource().metadata.namespace}/demo`);
+    expect(pod?.containers[0]?.env).toEqual(
+      expect.arrayContaining([
+        { name: "AWS_ENDPOINT_URL_S3", value: "https://s3.test" },
+        { name: "AWS_SECRET_ACCESS_KEY", valueFrom: { secretKeyRef: { name: "s3", key: "AWS_SECRET_ACCESS_KEY" } } },
+        { name: "NODE_EXTRA_CA_CERTS", value: "/etc/synod/bucket-ca/ca.crt" },
+      ]),
+    );
+    expect(pod?.volumes?.filter((volume) => "persistentVolumeClaim" in volume)).toEqual([]);
+  });
+
   it("complies with the restricted Pod Security Standard, like the members", () => {
     const [job, member] = [podOfJob()?.spec, podOf().pod];
     expect(job?.securityContext).toEqual(member.securityContext);

@@ -36,6 +36,15 @@ groups:
           description: >-
             For 15 minutes, fewer members have been ready than spec.replicas requests; now {{ $value }}.
           runbook_url: https://synod.dev/runbooks/SynodMembersNotAsDesired
+      - alert: SynodBackupTooOld
+        expr: max by (paxos_namespace, paxos_cluster) (synod_controller_backup_deadline_timestamp_seconds) < time()
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last good backup of cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} is too old"
+          description: No backup has succeeded within spec.backup.maxAgeHours.
+          runbook_url: https://synod.dev/runbooks/SynodBackupTooOld
       - alert: SynodBackupFailed
         expr: max by (paxos_namespace, paxos_cluster) (synod_controller_backup_failed) == 1
         for: 5m

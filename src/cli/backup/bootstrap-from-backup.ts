@@ -1,0 +1,146 @@
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { connect, isIPv6 } from "node:net";
+import { resolve } from "node:path";
+import { readBackup } from "../../backup/backup-location.ts";
+import { writing } from "../../backup/local-files.ts";
+import { addressOf } from "../../bootstrap/address-of.ts";
+import { requireStateVersion } from "../../bootstrap/attempt.ts";
+import { type BootstrapOptions, findNewMembers } from "../../bootstrap/bootstrap-cluster.ts";
+import { readRecord, writeRecord } from "../../bootstrap/record-file.ts";
+import { AdminClient } from "../../client/admin.ts";
+import { MemberClient } from "../../client/member-client.ts";
+import { retry } from "../../client/retry.ts";
+import { findPorts } from "../../dev-cluster/ports.ts";
+import { SynodError } from "../../errors/synod-error.ts";
+import { collectGarbage } from "../../node/memory/process-memory.ts";
+import { startNode } from "../../node/process/start.ts";
+import { restoreBackup } from "../../node/recovery/restore-backup.ts";
+import type { MemberInfo } from "../../paxos/configuration.ts";
+import { memberId, slot } from "../../paxos/ids.ts";
+import { NodeFileSystem } from "../../storage/disk/file-system.ts";
+import type { BootstrapRecord } from "../../storage/interface.ts";
+import { installRules } from "./restored-rules.ts";
+
+const SEED = "backup-seed";
+const CALL_MS = 5_000;
+/** How long a member may take to receive the state. */
+const CATCH_UP_MS = 30 * 60_000;
+
+export interface FromBackup extends BootstrapOptions {
+  /** The location of the backup. */
+  readonly backup: string;
+  /** The folder that `keys` came from. */
+  readonly keyFolder: string | undefined;
+  /** Where the seed listens, as host:port. Default: a free port, on the interface that leads to the first member. */
+  readonly seedAddress: string | undefined;
+}
+
+/**
+ * Creates a cluster from a backup and new, running members. Returns its id.
+ *
+ * This process runs a temporary member, the seed, which starts from the backup. The first member joins and replaces it,
+ * and then the others join. So no member votes before it has the whole state (rule 17, learner first), and members need
+ * no route that accepts a state. After a crash at any point, call this again to complete the same cluster.
+ */
+export async function bootstrapFromBackup(options: FromBackup): Promise<string> {
+  const { files, record, urls, report } = options;
+  const { cluster, configuration } = (await readRecord(files, record)) ?? (await createSeed(options));
+  const [seed] = configuration.voters;
+  const [first = "", ...others] = urls;
+  if (seed?.name !== SEED) throw usedRecord(record);
+  if (!(await hasReplaced(options, first, cluster, seed))) await replaceSeed(options, first, seed);
+  await rm(seedFolder(options), { recursive: true, force: true });
+  const admin = new AdminClient(() => first, { keys: options.keys ?? null, retry: { forMs: options.timeoutMs } });
+  for (const url of others) {
+    report?.(`copying the state to ${url}`);
+    await admin.promoteWhenCaughtUp(await admin.add(addressOf(url)), { waitMs: CATCH_UP_MS });
+  }
+  return cluster;
+}
+
+function seedFolder({ record }: FromBackup): string {
+  return resolve(`${record}.seed`);
+}
+
+/** Checks the backup and the members, restores the seed's data folder, and then writes the record. */
+async function createSeed(options: FromBackup): Promise<BootstrapRecord> {
+  const { urls, drawClusterId } = options;
+  const backup = await readBackup(options.backup);
+  const found = await findNewMembers(options, options.now() + options.timeoutMs);
+  found.forEach((identity, index) => requireStateVersion(urls[index] ?? "", identity, backup.state.version));
+  if (backup.facts.rules !== undefined) {
+    options.report?.(await installRules(options.keyFolder, backup.facts.rules));
+    for (const url of urls) await requireRules(options, url);
+  }
+  const address = options.seedAddress ?? (await addressTowards(urls[0] ?? ""));
+  const folder = seedFolder(options);
+  const made = await writing(folder, async () => {
+    // Without a record, no member has ever heard from this seed.
+    await rm(folder, { recursive: true, force: true });
+    return restoreBackup({ fileSystem: new NodeFileSystem(), backup, folder, name: SEED, address, drawClusterId });
+  });
+  const configuration = { voters: [{ id: memberId(made.memberId), name: SEED, address }], learners: [], removed: [] };
+  const bootstrap = { cluster: made.cluster, configuration, configurationSlot: slot(0) };
+  await writeRecord(options.files, options.record, bootstrap);
+  return bootstrap;
+}
+
+/** Protected data must not end up on a member that is open to everybody. */
+async function requireRules({ keys, now, pause, timeoutMs }: FromBackup, url: string): Promise<void> {
+  const member = new MemberClient(url, { timeoutMs: CALL_MS, keys });
+  for (const deadline = now() + timeoutMs; now() < deadline; await pause(100))
+    if (((await member.status()).security?.clients ?? "Open") !== "Open") return;
+  throw new SynodError(
+    "SYNOD_ERR_BAD_REQUEST",
+    `The backup has access rules, but ${url} has none. Copy access.json to its key folder, then run this command again.`,
+  );
+}
+
+/** Whether an earlier run got so far that the cluster no longer needs the seed. */
+function hasReplaced(options: FromBackup, url: string, cluster: string, seed: MemberInfo): Promise<boolean> {
+  const member = new MemberClient(url, { timeoutMs: CALL_MS, keys: options.keys });
+  return retry({ forMs: options.timeoutMs }, async () => {
+    if ((await member.identity()).cluster !== cluster) return false;
+    if (!existsSync(seedFolder(options))) return true;
+    const { removed, pending } = await member.members();
+    return removed.includes(seed.id) && pending === false;
+  });
+}
+
+async function replaceSeed(options: FromBackup, url: string, seed: MemberInfo): Promise<void> {
+  const { keyFolder, keys = null, timeoutMs } = options;
+  const data = seedFolder(options);
+  if (!existsSync(data)) throw usedRecord(options.record);
+  options.report?.(`copying the state from ${seed.address} to ${url}`);
+  collectGarbage();
+  const security = keyFolder === undefined ? {} : { keyFolder, secure: true };
+  const node = await startNode({ name: SEED, data, listen: seed.address, logLevel: "error", ...security });
+  try {
+    const isVoter = (): boolean => node.service.configuration.voters.some(({ id }) => id === seed.id);
+    const onRetired = (asked: string): boolean => asked !== url && !isVoter();
+    const admin = new AdminClient(() => (isVoter() ? node.url : url), { keys, retry: { forMs: timeoutMs }, onRetired });
+    await admin.promoteWhenCaughtUp(await admin.add(addressOf(url)), { waitMs: CATCH_UP_MS, replaces: seed.id });
+  } finally {
+    await node.stop();
+  }
+}
+
+async function addressTowards(url: string): Promise<string> {
+  const socket = connect(Number(addressOf(url).split(":").at(-1)), new URL(url).hostname.replace(/^\[|\]$/g, ""));
+  try {
+    await once(socket, "connect", { signal: AbortSignal.timeout(CALL_MS) }).catch(() => {
+      throw new SynodError("SYNOD_ERR_UNREACHABLE", `Cannot connect to ${url}.`);
+    });
+    const host = socket.localAddress ?? "";
+    const [port] = await findPorts(host, [null]);
+    return `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+  } finally {
+    socket.destroy();
+  }
+}
+
+function usedRecord(record: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_REQUEST", `${record} belongs to another cluster. Give --record a new file.`);
+}

@@ -1,0 +1,57 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { readBackup } from "../../backup/backup-location.ts";
+import type { BackupStore } from "../../backup/backup-store.ts";
+import { writeParts, writing } from "../../backup/local-files.ts";
+import type { CheckedBackup } from "../../node/recovery/drill.ts";
+import { NodeFileSystem } from "../../storage/disk/file-system.ts";
+
+export interface ScratchFlags {
+  /** The folder for temporary files. Default: that of the system. */
+  readonly scratch?: string | undefined;
+}
+
+export interface NewBackup extends ScratchFlags {
+  readonly parts: AsyncIterable<Uint8Array>;
+  readonly store: BackupStore;
+  readonly nameFor: (digest: string) => string;
+}
+
+/** Writes a backup to a temporary file, restores that in a scratch member, and only then adds it to the store. */
+export function saveChecked({ parts, store, nameFor, scratch }: NewBackup): Promise<CheckedBackup & { name: string }> {
+  return withScratch(scratch, async (folder) => {
+    const staged = await store.stage(folder);
+    try {
+      await writeParts(staged, parts);
+      const checked = await checkBackup(staged, { scratch: folder });
+      const name = nameFor(checked.digest);
+      await store.add(name, staged);
+      return { ...checked, name };
+    } finally {
+      await rm(staged, { force: true });
+    }
+  });
+}
+
+/** Restores the backup at `location` in a scratch member. Windows cannot run members, so it restores only in memory. */
+export async function checkBackup(location: string, { scratch }: ScratchFlags): Promise<CheckedBackup> {
+  if (process.platform === "win32") return readBackup(location);
+  const { drill } = await import("../../node/recovery/drill.ts");
+  return withScratch(scratch, (folder) =>
+    writing(folder, () => drill({ fileSystem: new NodeFileSystem(), folder, read: () => readBackup(location) })),
+  );
+}
+
+/** Runs `use` with a new folder that only this user can read, and deletes the folder afterwards. */
+async function withScratch<T>(given: string | undefined, use: (folder: string) => Promise<T>): Promise<T> {
+  const parent = resolve(given ?? tmpdir());
+  const folder = await writing(`temporary files to ${parent} (see --scratch)`, () =>
+    mkdtemp(join(parent, "synod-scratch-")),
+  );
+  try {
+    return await use(folder);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
