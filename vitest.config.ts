@@ -13,7 +13,17 @@ process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules", 
 /** Tests that start processes of their own. */
 const processes = ["test/process/**/*.test.ts", "test/**/*.process.test.ts"];
 
-/** Tests that take minutes in sum: `npm test` leaves them to `npm run test:all`. */
+/** Unit tests that open no sockets and change no globals. They share workers, so each module is loaded only once. */
+const pure = [
+  "test/{codec,paxos,state}/*.test.ts",
+  "test/controller/{manifests,plan}/*.test.ts",
+  "test/node/{apply,health,members,memory,peers,reads,watches,writes}/*.test.ts",
+];
+
+/** At least two: the search for fresh seeds keeps one of them busy for a minute. */
+const unitWorkers = Math.max(2, availableParallelism());
+
+/** Tests that take minutes in total: `npm test` leaves them to `npm run test:all`. */
 const long = ["test/**/*.long.test.ts"];
 
 /** Flipping each byte on disk takes minutes. CI leaves that out sometimes. */
@@ -46,9 +56,18 @@ export default defineConfig({
         test: {
           name: "unit",
           include: ["test/**/*.test.ts"],
-          exclude: [...processes, ...long, ...endToEnd],
-          // At least two: the search for fresh seeds keeps one of them busy for a minute.
-          maxWorkers: Math.max(2, availableParallelism()),
+          exclude: [...processes, ...long, ...endToEnd, ...pure],
+          maxWorkers: unitWorkers,
+          ...timeouts,
+        },
+      },
+      {
+        test: {
+          name: "unit-pure",
+          include: pure,
+          exclude: [...processes, ...long],
+          isolate: false,
+          maxWorkers: unitWorkers,
           ...timeouts,
         },
       },
