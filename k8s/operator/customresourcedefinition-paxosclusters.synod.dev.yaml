@@ -1505,8 +1505,48 @@ spec:
                   description: Backups on a schedule. A CronJob saves them, and the condition BackedUp says whether the last one succeeded.
                   required:
                     - schedule
-                    - claimName
+                  x-kubernetes-validations:
+                    - rule: has(self.claimName) != has(self.s3)
+                      message: backup needs either claimName or s3
                   properties:
+                    s3:
+                      type: object
+                      description: An S3 bucket for backups. Create it first. Each cluster uses the folder PREFIX/NAMESPACE/NAME.
+                      required:
+                        - bucket
+                      properties:
+                        bucket:
+                          type: string
+                          maxLength: 63
+                          pattern: ^[a-z0-9][a-z0-9._-]+$
+                          description: The name of the bucket.
+                        prefix:
+                          type: string
+                          maxLength: 512
+                          description: A folder in the bucket. Give each Kubernetes cluster that shares the bucket its own.
+                          x-kubernetes-validations:
+                            - rule: '!self.split(''/'').exists(part, part == ''..'')'
+                              message: s3.prefix must not have .. in it
+                        endpoint:
+                          type: string
+                          maxLength: 512
+                          pattern: ^https?://[^@]+$
+                          description: The URL of the server. By default, Amazon S3.
+                        region:
+                          type: string
+                          minLength: 1
+                          maxLength: 64
+                          description: The region of the bucket. By default, us-east-1.
+                        credentialsSecret:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. By default, the cloud identity of the ServiceAccount NAME-backup.
+                        caConfigMap:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: A ConfigMap with the key ca.crt, for a server with a private CA.
                     schedule:
                       type: string
                       minLength: 1
@@ -1524,12 +1564,57 @@ spec:
                       maximum: 10000
                       default: 24
                       description: How many backups to keep. The volume needs room for one more.
+                    maxAgeHours:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      maximum: 10000
+                      description: The alert SynodBackupTooOld fires when the last good backup is older than this. By default, 25.
                 restoreFrom:
                   type: object
                   description: The backup that a new cluster starts from. It has no effect once the cluster has started, and it never changes volumes that have data.
-                  required:
-                    - claimName
+                  x-kubernetes-validations:
+                    - rule: has(self.claimName) != has(self.s3)
+                      message: restoreFrom needs either claimName or s3
                   properties:
+                    s3:
+                      type: object
+                      description: An S3 bucket for backups. Create it first. Each cluster uses the folder PREFIX/NAMESPACE/NAME.
+                      required:
+                        - bucket
+                      properties:
+                        bucket:
+                          type: string
+                          maxLength: 63
+                          pattern: ^[a-z0-9][a-z0-9._-]+$
+                          description: The name of the bucket.
+                        prefix:
+                          type: string
+                          maxLength: 512
+                          description: A folder in the bucket. Give each Kubernetes cluster that shares the bucket its own.
+                          x-kubernetes-validations:
+                            - rule: '!self.split(''/'').exists(part, part == ''..'')'
+                              message: s3.prefix must not have .. in it
+                        endpoint:
+                          type: string
+                          maxLength: 512
+                          pattern: ^https?://[^@]+$
+                          description: The URL of the server. By default, Amazon S3.
+                        region:
+                          type: string
+                          minLength: 1
+                          maxLength: 64
+                          description: The region of the bucket. By default, us-east-1.
+                        credentialsSecret:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: A Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. By default, the cloud identity of the ServiceAccount NAME-backup.
+                        caConfigMap:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          description: A ConfigMap with the key ca.crt, for a server with a private CA.
                     claimName:
                       type: string
                       minLength: 1
@@ -1539,7 +1624,7 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 1024
-                      description: A backup on that volume, or a folder with backups, of which the newest is restored. By default, the folder with the name of this cluster, where spec.backup saves them.
+                      description: A backup, or a folder to restore its newest backup. The path starts at the root of the volume, or at s3.prefix. By default, the folder where spec.backup saves the backups of this cluster.
                       x-kubernetes-validations:
                         - rule: '!self.startsWith(''/'') && !self.split(''/'').exists(part, part == ''..'')'
                           message: restoreFrom.path must be relative to the volume, without .. in it
