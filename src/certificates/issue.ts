@@ -1,6 +1,6 @@
 // oxlint-disable-next-line import/no-unassigned-import -- @peculiar/x509 does not load without this polyfill.
 import "reflect-metadata";
-import { createPrivateKey, KeyObject, randomBytes, webcrypto } from "node:crypto";
+import { createPrivateKey, KeyObject, randomBytes } from "node:crypto";
 import { isIP } from "node:net";
 import * as x509 from "@peculiar/x509";
 import type { CertifiedKey } from "./pem.ts";
@@ -45,7 +45,9 @@ export function issueServerCertificate(
 ): Promise<CertifiedKey> {
   return issue(ca, "synod member", validity, [
     new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-    new x509.SubjectAlternativeNameExtension(names.map((value) => ({ type: isIP(value) === 0 ? "dns" : "ip", value }))),
+    new x509.SubjectAlternativeNameExtension(
+      names.map((value): x509.JsonGeneralName => ({ type: isIP(value) === 0 ? "dns" : "ip", value })),
+    ),
   ]);
 }
 
@@ -72,7 +74,7 @@ async function issue(
     subject: nameOf(commonName),
     issuer: issuer.subjectName,
     publicKey: keys.publicKey,
-    signingKey: await webcrypto.subtle.importKey("pkcs8", caKey, ALGORITHM, false, ["sign"]),
+    signingKey: await crypto.subtle.importKey("pkcs8", caKey, ALGORITHM, false, ["sign"]),
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -98,11 +100,11 @@ function nameOf(commonName: string): x509.Name {
   return new x509.Name([{ CN: [{ utf8String: commonName }] }]);
 }
 
-function generateKeys(): Promise<webcrypto.CryptoKeyPair> {
-  return webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+function generateKeys() {
+  return crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
 }
 
-function toPem(certificate: x509.X509Certificate, keys: webcrypto.CryptoKeyPair): CertifiedKey {
+function toPem(certificate: x509.X509Certificate, keys: Awaited<ReturnType<typeof generateKeys>>): CertifiedKey {
   return {
     cert: `${certificate.toString("pem").trim()}\n`,
     key: KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString(),
