@@ -12,7 +12,7 @@ const MAX_LOST_COMMANDS = 64;
 /** The wall clock of the first restore. */
 const FIRST_RESTORE_MS = 1_800_000_000_000;
 /** A restore takes more than a second. Some follow at once, and some weeks later. */
-const PAUSES_MS = [1_000, 3_600_000, 30 * 86_400_000];
+const PAUSES_MS = [1_000, 60_000, 3_600_000, 30 * 86_400_000];
 const STALE = Uint8Array.of(1);
 
 /**
@@ -29,12 +29,13 @@ export function checkRestores(log: DecidedLog, state: StateMachine, random: Seed
   for (const command of commands.slice(0, backupAt)) applyNext(state, command);
   const lost = commands.slice(backupAt, backupAt + MAX_LOST_COMMANDS);
   const clients = new LostClients();
+  const pauseMs = random.pick(PAUSES_MS);
   let nowMs = FIRST_RESTORE_MS;
   const restoreAndLose = (backup: readonly Uint8Array[]): Uint8Array[] => {
     const restorer = new StateRestorer(state.limits);
     for (const chunk of backup) restorer.push(chunk);
     const restored = restorer.finish();
-    nowMs += random.pick(PAUSES_MS);
+    nowMs += pauseMs;
     restored.beginNewCluster(nowMs);
     clients.expectNewCluster(restored);
     const next = save(restored);
