@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import type { SecureClientSessionOptions } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { createCa, issueClientCertificate, issueServerCertificate } from "../../src/certificates/issue.ts";
 import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
 import { MAX_QUEUED_PASSWORDS, Passwords } from "../../src/etcd/auth/passwords.ts";
+import { unpackPreviousRelease } from "../e2e/support/previous-release.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../process/cluster.ts";
 import { call as http, get, put } from "../process/http.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
@@ -15,11 +16,12 @@ import { GrpcClient, type OpenCall, type Reply } from "./grpc-client.ts";
 const DENIED = "7 etcdserver: permission denied";
 const NO_USER = "3 etcdserver: user name is empty";
 const INVALID_TOKEN = "16 etcdserver: invalid auth token";
+const MEMBERS = { disk: "real", etcd: true, electionTimeoutMs: 2_000 } as const;
 const OWN = { key: Buffer.from("a/1") };
 const FOREIGN = { key: Buffer.from("b") };
 
 function withMembers(nodes: number, body: (cluster: TestCluster, urls: string[]) => Promise<void>): Promise<void> {
-  return withCluster({ nodes, disk: "real", etcd: true, electionTimeoutMs: 2_000 }, async (cluster) => {
+  return withCluster({ ...MEMBERS, nodes }, async (cluster) => {
     for (const name of cluster.names) await cluster.untilServing(name);
     for (const name of cluster.names) await cluster.untilLinked(name);
     await body(
@@ -97,6 +99,30 @@ test("the first user raises the state version while writes continue, and a faile
     expect([stateVersion, revision]).toEqual([3, 1 + acknowledged]);
     expect((await get(cluster.node("n1").url, "b")).status).toBe(200);
   }));
+
+test("writes work next to a release with state version 2, and users wait for the end of the update", async () => {
+  const previous = await mkdtemp(join(tmpdir(), "synod-previous-"));
+  onTestFinished(() => rm(previous, { recursive: true }));
+  await unpackPreviousRelease(previous, 2);
+  await symlink(join(import.meta.dirname, "../../node_modules"), join(previous, "node_modules"));
+  const program = join(import.meta.dirname, "../process/either-release.ts");
+  await withCluster({ ...MEMBERS, nodes: 2, program, env: { SYNOD_PREVIOUS_RELEASE: previous } }, async (cluster) => {
+    const restart = async (release: "previous" | "this"): Promise<void> => {
+      await cluster.stop("n2");
+      await (release === "previous" ? writeFile(join(previous, "old-n2"), "") : rm(join(previous, "old-n2")));
+      await cluster.start("n2");
+      for (const name of cluster.names) await cluster.untilServing(name);
+    };
+    const client = connect(cluster.node("n1").etcd);
+    await restart("previous");
+    await client.call("KV/Put", { ...FOREIGN, value: Buffer.from("1") });
+    expect((await get(cluster.node("n2").url, "b")).body).toBe("1");
+    await expect(client.call("Auth/RoleAdd", { name: "early" })).rejects.toThrow("Waiting for n2");
+    await restart("this");
+    await protect(client);
+    await expect(restart("previous")).rejects.toThrow(/SYNOD_ERR_VERSION.*format 3/s);
+  });
+});
 
 test("users and tokens reach a new member in a snapshot, and survive a restart of all members", () =>
   withMembers(1, async (cluster, [url]) => {

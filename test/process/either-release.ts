@@ -10,4 +10,6 @@ const { SYNOD_PREVIOUS_RELEASE = "" } = process.env;
 const { values } = parseArgs({ options: { name: { type: "string", default: "" } }, strict: false });
 const isOld = existsSync(join(SYNOD_PREVIOUS_RELEASE, `old-${values.name}`));
 const folder = isOld ? join(SYNOD_PREVIOUS_RELEASE, "test/process") : import.meta.dirname;
+// The previous release has no etcd port.
+if (isOld && process.argv.includes("--etcd-listen")) process.argv.splice(process.argv.indexOf("--etcd-listen"), 2);
 await import(join(folder, "node-under-test.ts"));

@@ -6,8 +6,8 @@ import { AuthError, type Reason } from "./auth-error.ts";
 type Audience = "anyone" | "users" | "root";
 
 /**
- * Who may call a method or service while authentication is enabled. Everything else needs the root role. The `Store`
- * and the state machine check the keys.
+ * The audience of each method or service while authentication is enabled. The rest needs the root role. The `Store` and
+ * the state machine check the keys.
  */
 const AUDIENCES: readonly (readonly [prefix: string, Audience])[] = [
   ["/etcdserverpb.KV/", "users"],
@@ -58,7 +58,7 @@ function check({ identity }: Store, audience: Audience): Reason | null {
 
 /** Pauses a call until the member has caught up. */
 class WaitingCall implements CallListener {
-  /** What the transport delivered before the method started. The pause bounds it. */
+  /** Events that arrived before the method started. The pause bounds their number. */
   readonly #early: ((listener: CallListener) => void)[] = [];
   #listener: CallListener | null = null;
   #closed = false;

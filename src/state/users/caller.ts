@@ -3,7 +3,7 @@ import { ByteWriter } from "../../codec/byte-writer.ts";
 import { utf8 } from "../../codec/utf8.ts";
 import { keyToText } from "../key.ts";
 
-/** Who sent a command through the etcd port. Commands of synod's own API have no caller. */
+/** The user behind a command from the etcd port. Commands of synod's own API have no caller. */
 export interface Caller {
   /** Empty if the request named no user. */
   readonly user: string;

@@ -27,7 +27,7 @@ export interface Role {
   readonly permissions: readonly Permission[];
 }
 
-/** What a user may do. `root` allows everything, whatever the spans say. */
+/** A user's merged permissions. `root` allows everything, whatever the spans say. */
 export interface Rights {
   readonly root: boolean;
   readonly read: KeySpans;

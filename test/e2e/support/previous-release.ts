@@ -55,14 +55,14 @@ export async function preparePreviousRelease(node: ClusterTool): Promise<Previou
 }
 
 /** Writes the sources of the previous version to an existing folder, and resolves with their commit. */
-export async function unpackPreviousRelease(folder: string): Promise<string> {
+export async function unpackPreviousRelease(folder: string, stateVersion: 1 | 2 = 1): Promise<string> {
   const commit = (await run("git", ["-C", REPOSITORY, "log", "-1", "--format=%H", "--", BASE_FILE])).trim();
   if (commit === "") throw new Error(`No commit has ${BASE_FILE}.`);
   const archive = join(folder, "sources.tar");
   await run("git", ["-C", REPOSITORY, "archive", "--output", archive, commit]);
   await run("tar", ["-xf", archive, "-C", folder]);
   await rm(archive);
-  for (const { file, replace, by } of ONLY_VERSION_1) {
+  for (const { file, replace, by } of stateVersion === 1 ? ONLY_VERSION_1 : []) {
     const path = join(folder, file);
     const source = await readFile(path, "utf8");
     if (!source.includes(replace)) throw new Error(`${file} of ${commit} has no ${replace}`);
