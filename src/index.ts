@@ -25,6 +25,7 @@ export type { KeptLease, LeaseOptions } from "./client/coordination/kept-lease.t
 export type { Leader, Leadership } from "./client/coordination/leadership.ts";
 export type { Lock } from "./client/coordination/lock.ts";
 export type { Registration, RegistrationOptions } from "./client/coordination/registration.ts";
+export type { Credentials, TokenCredentials } from "./client/credentials.ts";
 export { endpointUrl } from "./client/endpoint.ts";
 export type {
   Consistency,
@@ -40,6 +41,7 @@ export type {
   RangeItem,
   RangeResult,
   Role,
+  SecurityStatus,
   Status,
 } from "./client/types.ts";
 export type { Watch, WatchedChange, WatchedRevision } from "./client/watch.ts";

@@ -7,8 +7,11 @@ import type { Credentials } from "./self-signed.ts";
 const TLS_HANDSHAKE = 0x16;
 /** How many handshakes begin in one turn of the event loop. Between turns, Node frees the memory of closed ones. */
 const PER_TURN = 32;
+const MIN_VERSION = "TLSv1.3";
 
 export interface TlsEvents {
+  /** The certificate for the next handshake, if it can change. */
+  certificate?(): Credentials | null;
   /** TLS begins on this connection. */
   begins(socket: Socket): void;
   /** The handshake is done. `secure` is the decrypted side of `socket`, and becomes the socket of its requests. */
@@ -46,9 +49,12 @@ class Handshakes {
   /** Those that have begun, by the other end of their connection. */
   readonly #begun = new Map<string, Socket>();
 
+  #credentials: Credentials;
+
   constructor(credentials: Credentials, events: TlsEvents | undefined, done: (secure: Socket) => void) {
     this.#events = events;
-    this.#tls = createServer({ ...credentials, minVersion: "TLSv1.3", ALPNProtocols: ["http/1.1"] });
+    this.#credentials = credentials;
+    this.#tls = createServer({ ...credentials, minVersion: MIN_VERSION, ALPNProtocols: ["http/1.1"] });
     this.#tls.on("tlsClientError", (_error, secure) => secure.destroy());
     this.#tls.on("secureConnection", (secure) => {
       const socket = this.#begun.get(otherEnd(secure));
@@ -65,6 +71,9 @@ class Handshakes {
   }
 
   #beginSome(): void {
+    const current = this.#events?.certificate?.() ?? this.#credentials;
+    if (current !== this.#credentials) this.#tls.setSecureContext({ ...current, minVersion: MIN_VERSION });
+    this.#credentials = current;
     for (const socket of this.#waiting.splice(0, PER_TURN)) if (!socket.destroyed) this.#begin(socket);
     if (this.#waiting.length > 0) setImmediate(() => this.#beginSome());
   }

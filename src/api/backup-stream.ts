@@ -34,7 +34,7 @@ export class BackupStream {
     return {
       method: "GET",
       path: "/v1/backup",
-      access: "clusterKey",
+      access: "backup",
       handler: async (request, reply) => {
         refuseParameters(request.raw.url);
         if (this.#running)
@@ -43,7 +43,8 @@ export class BackupStream {
         try {
           const { bytes, release } = await this.#service.backup();
           reply.hijack();
-          await this.#send(reply.raw, bytes).finally(release);
+          const forget = request.caller.onRevoked(() => reply.raw.destroy());
+          await this.#send(reply.raw, bytes).finally(release).finally(forget);
         } finally {
           this.#running = false;
         }

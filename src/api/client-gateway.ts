@@ -2,11 +2,12 @@ import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocketServer } from "ws";
 import { MAX_MESSAGE_BYTES } from "../client/protocol.ts";
+import { SynodError } from "../errors/synod-error.ts";
 import type { ClientMemory } from "./client-memory.ts";
 import { ClientLink, type LinkHost } from "./client-link.ts";
+import { type Caller, revokedError } from "./gatekeeper.ts";
 import { refuseSocket } from "./http-errors.ts";
 import { badRequest } from "./request-fields.ts";
-import type { Service } from "./service.ts";
 
 const MAX_LINK_WATCH_BYTES = 512 * 1024;
 /** How long one turn of the event loop sends changes to watches (rule 26, bounded work). */
@@ -17,7 +18,6 @@ const WATCHES_BUDGET_MS = 4;
  * slot, go out together at its end.
  */
 export class ClientGateway implements LinkHost {
-  readonly service: Service;
   readonly #memory: ClientMemory;
   readonly #server = new WebSocketServer({
     noServer: true,
@@ -32,8 +32,7 @@ export class ClientGateway implements LinkHost {
   readonly #watching = new Set<ClientLink>();
   #stopping = false;
 
-  constructor(service: Service, memory: ClientMemory, probeMs: number) {
-    this.service = service;
+  constructor(memory: ClientMemory, probeMs: number) {
     this.#memory = memory;
     this.#server.on("wsClientError", ({ message }, socket) => {
       refuseSocket(socket, badRequest(`The WebSocket handshake is invalid: ${message}.`));
@@ -41,21 +40,21 @@ export class ClientGateway implements LinkHost {
     this.#probe = setInterval(() => this.#probeAll(), probeMs).unref();
   }
 
-  get stopping(): boolean {
-    return this.#stopping;
-  }
-
   get connections(): number {
     return this.#links.size;
   }
 
   /** Accepts a client's WebSocket handshake. An invalid one gets an error as its answer. */
-  accept(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+  accept(request: IncomingMessage, socket: Duplex, head: Buffer, caller: Caller): void {
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
-      const link = new ClientLink(webSocket, this.#memory.of(request.socket), this);
+      const link = new ClientLink(webSocket, this.#memory.of(request.socket), this, caller.service);
       // Before the listener of the WebSocket, which may complete a message with these bytes.
       socket.prependListener("data", (bytes: Buffer) => link.received(bytes.length));
       this.#links.add(link);
+      webSocket.once(
+        "close",
+        caller.onRevoked(() => link.stop(revokedError())),
+      );
       webSocket.once("close", () => this.#links.delete(link));
     });
   }
@@ -79,7 +78,7 @@ export class ClientGateway implements LinkHost {
     if (this.#stopping) return;
     this.#stopping = true;
     clearInterval(this.#probe);
-    for (const link of this.#links) link.stop();
+    for (const link of this.#links) link.stop(new SynodError("SYNOD_ERR_STOPPING"));
   }
 
   #flush(): void {

@@ -43,8 +43,6 @@ const PROTOCOL_ERROR = 1002;
 
 /** The part of `ClientGateway` that its links use. */
 export interface LinkHost {
-  readonly service: Service;
-  readonly stopping: boolean;
   /** Arranges one call of `link.flush` at the end of this turn of the event loop. */
   scheduleFlush(link: ClientLink): void;
   /** The same for changes to watches, which can take several turns if there are many links. */
@@ -58,6 +56,7 @@ export class ClientLink {
   readonly #socket: WebSocket;
   readonly #holding: Holding;
   readonly #host: LinkHost;
+  readonly #service: Service;
   readonly #watches: LinkWatches;
   #batch = new ByteWriter(BATCH_BYTES);
   /** Bytes of a message that has not arrived completely. */
@@ -66,14 +65,17 @@ export class ClientLink {
   #counted = 0;
   #flushScheduled = false;
   #outstanding = 0;
+  /** Why the link takes no new requests, or null while it does. */
+  #stopping: SynodError | null = null;
   #closing = false;
   #answered = true;
 
-  constructor(socket: WebSocket, holding: Holding, host: LinkHost) {
+  constructor(socket: WebSocket, holding: Holding, host: LinkHost, service: Service) {
+    this.#service = service;
     this.#socket = socket;
     this.#holding = holding;
     this.#host = host;
-    this.#watches = new LinkWatches(host.service, this.#watchOutput());
+    this.#watches = new LinkWatches(service, this.#watchOutput());
     socket.on("close", () => this.#watches.closeAll(null));
     socket.on("message", (data: Buffer, isBinary) => this.#receive(data, isBinary));
     socket.on("pong", () => (this.#answered = true));
@@ -95,15 +97,16 @@ export class ClientLink {
   flush(): void {
     this.#flushScheduled = false;
     this.#watches.flush();
-    const last = this.#host.stopping && this.#outstanding === 0 && !this.#closing;
-    if (last) writeErrorReply(this.#batch, CONNECTION_ID, new SynodError("SYNOD_ERR_STOPPING"));
+    const last = this.#outstanding === 0 && !this.#closing ? this.#stopping : null;
+    if (last !== null) writeErrorReply(this.#batch, CONNECTION_ID, last);
     if (this.#batch.length > 0) this.#send();
-    if (last) this.#close(GOING_AWAY, "stopping");
+    if (last !== null) this.#close(GOING_AWAY, "stopping");
   }
 
   /** Closes the connection after the last outstanding reply, or at once if there is none. New requests are refused. */
-  stop(): void {
-    this.#watches.closeAll(new SynodError("SYNOD_ERR_STOPPING"));
+  stop(reason: SynodError): void {
+    this.#stopping = reason;
+    this.#watches.closeAll(reason);
     this.#schedule();
   }
 
@@ -134,8 +137,8 @@ export class ClientLink {
 
   /** Returns false if the request was refused because too many are outstanding. */
   #serve(request: Request): boolean {
-    if (this.#host.stopping) {
-      this.#replyError(request.id, new SynodError("SYNOD_ERR_STOPPING"));
+    if (this.#stopping !== null) {
+      this.#replyError(request.id, this.#stopping);
       return true;
     }
     if (this.#outstanding >= MAX_OUTSTANDING) {
@@ -155,7 +158,7 @@ export class ClientLink {
   /** Throws a `SynodError` for an invalid request, which then does not count as outstanding. */
   #start(request: Request): void {
     const { id } = request;
-    const { service } = this.#host;
+    const service = this.#service;
     if (request.op === "write") {
       validateCommand(request.command);
       if (!isClientCommand(request.command)) throw badRequest("Clients cannot send this command. Only the leader can.");

@@ -5,7 +5,7 @@ const RESERVED = 128;
 /** The most requests that one connection may send ahead of their answers. */
 const MAX_PIPELINED = 64;
 /** TLS takes 50 KB of memory while its handshake is not done. */
-const MAX_SILENT_TLS = 256;
+const MAX_TLS_STRANGERS = 256;
 
 type Phase = "silent" | "idle" | "busy";
 
@@ -30,8 +30,8 @@ export class Connections {
   readonly #entries = new Map<Socket, Entry>();
   /** Both in the order in which they began to wait. */
   readonly #waiting = { silent: new Set<Socket>(), idle: new Set<Socket>() };
-  /** Those of the silent ones that began TLS. */
-  readonly #silentTls = new Set<Socket>();
+  /** The TLS connections without an admitted request, oldest first, with their IP addresses. */
+  readonly #strangers = new Map<Socket, string | undefined>();
   /** The connection below each decrypted socket. */
   readonly #below = new WeakMap<Socket, Socket>();
 
@@ -53,15 +53,31 @@ export class Connections {
     longest.destroy();
   }
 
-  /** A connection begins TLS. Closes the one that has been silent over TLS for longest if there are too many. */
+  /**
+   * A connection starts TLS. If too many have not been admitted, closes the oldest one from the address that has the
+   * most. So a flood from some addresses does not cut the handshakes of others.
+   */
   beginsTls(socket: Socket): void {
     if (!this.isSilent(socket)) return;
-    this.#silentTls.add(socket);
-    if (this.#silentTls.size <= MAX_SILENT_TLS) return;
+    this.#strangers.set(socket, socket.remoteAddress);
+    if (this.#strangers.size <= MAX_TLS_STRANGERS) return;
     this.#onLimit();
-    const [longest = socket] = this.#silentTls;
-    this.#forget(longest);
-    longest.destroy();
+    const byAddress = Map.groupBy(this.#strangers.keys(), (stranger) => this.#strangers.get(stranger));
+    const [oldest = socket] = [...byAddress.values()].reduce((most, next) => (next.length > most.length ? next : most));
+    this.#forget(oldest);
+    oldest.destroy();
+  }
+
+  /** The connection belongs to an admitted client, or the transport has taken it over. */
+  admitted(requestSocket: Socket): void {
+    this.#strangers.delete(this.#connection(requestSocket));
+  }
+
+  /** Counts the connection as idle during a request that anybody may send, so that it takes no room from clients. */
+  servesPublic(requestSocket: Socket): void {
+    const socket = this.#connection(requestSocket);
+    const entry = this.#entries.get(socket);
+    if (entry !== undefined) this.#enter(socket, entry, "idle");
   }
 
   /** From now on, `secure` is the socket of the requests on this connection. */
@@ -121,7 +137,6 @@ export class Connections {
   #enter(socket: Socket, entry: Entry, phase: "busy" | "idle"): void {
     if (entry.phase === phase) return;
     if (entry.phase !== "busy") this.#waiting[entry.phase].delete(socket);
-    this.#silentTls.delete(socket);
     if (phase === "idle") this.#waiting.idle.add(socket);
     entry.phase = phase;
   }
@@ -130,6 +145,6 @@ export class Connections {
     this.#entries.delete(socket);
     this.#waiting.silent.delete(socket);
     this.#waiting.idle.delete(socket);
-    this.#silentTls.delete(socket);
+    this.#strangers.delete(socket);
   }
 }

@@ -21,48 +21,57 @@ import { readTransactionRequest } from "./transaction-body.ts";
 const MAX_TRANSACTION_BODY_BYTES = 4 * 1024 * 1024;
 
 /** The routes of transactions, leases and compaction. */
-export function coordinationRoutes(service: Service): readonly Route[] {
+export function coordinationRoutes(): readonly Route[] {
   return [
     {
       method: "POST",
       path: "/v1/transactions",
-      access: "open",
+      access: "client",
       bodyLimit: MAX_TRANSACTION_BODY_BYTES,
-      handler: (request) => runTransaction(service, request),
+      handler: (request) => runTransaction(request.caller.service, request),
     },
     {
       method: "GET",
       path: "/v1/leases",
-      access: "open",
+      access: "client",
       head: true,
-      handler: (request) => listLeases(service, request),
+      handler: (request) => listLeases(request.caller.service, request),
     },
-    { method: "POST", path: "/v1/leases", access: "open", handler: (request) => grantLease(service, request) },
+    {
+      method: "POST",
+      path: "/v1/leases",
+      access: "client",
+      handler: (request) => grantLease(request.caller.service, request),
+    },
     {
       method: "GET",
       path: "/v1/leases/:id",
-      access: "open",
+      access: "client",
       head: true,
-      handler: (request) => readLease(service, request),
+      handler: (request) => readLease(request.caller.service, request),
     },
     {
       method: "POST",
       path: "/v1/leases/:id/renew",
-      access: "open",
+      access: "client",
       handler: async (request) => {
         readBody(request.body, []);
-        const { id, ttlMs } = await write(service, { type: "renewLease", id: leaseOf(request) }, "leaseRenewed");
+        const { id, ttlMs } = await write(
+          request.caller.service,
+          { type: "renewLease", id: leaseOf(request) },
+          "leaseRenewed",
+        );
         return { id: leaseToText(id), ttlMs };
       },
     },
     {
       method: "DELETE",
       path: "/v1/leases/:id",
-      access: "open",
+      access: "client",
       handler: async (request) => {
         refuseParameters(request.raw.url);
         const { revision, deleted } = await write(
-          service,
+          request.caller.service,
           { type: "revokeLease", id: leaseOf(request) },
           "leaseRevoked",
         );
@@ -72,10 +81,10 @@ export function coordinationRoutes(service: Service): readonly Route[] {
     {
       method: "POST",
       path: "/v1/compactions",
-      access: "open",
+      access: "client",
       handler: async (request) => {
         const revision = readInteger(readBody(request.body, ["revision"])["revision"], "revision");
-        await write(service, { type: "compact", revision }, "compacted");
+        await write(request.caller.service, { type: "compact", revision }, "compacted");
         return { compactRevision: revision };
       },
     },

@@ -3,19 +3,16 @@ import type { ClientMemory } from "./client-memory.ts";
 import { EventStream } from "./event-stream.ts";
 import { parseInteger, refuseParameters } from "./request-fields.ts";
 import type { Route } from "./routes.ts";
-import type { Service } from "./service.ts";
 
 const MAX_STREAMS = 256;
 
 /** The open streams of `GET /v1/events`. One timer sends the heartbeats of all. */
 export class EventStreams {
-  readonly #service: Service;
   readonly #memory: ClientMemory;
   readonly #streams = new Set<EventStream>();
   readonly #heartbeat: NodeJS.Timeout;
 
-  constructor(service: Service, memory: ClientMemory, heartbeatMs: number) {
-    this.#service = service;
+  constructor(memory: ClientMemory, heartbeatMs: number) {
     this.#memory = memory;
     this.#heartbeat = setInterval(() => this.#beat(), heartbeatMs).unref();
   }
@@ -28,7 +25,7 @@ export class EventStreams {
     return {
       method: "GET",
       path: "/v1/events",
-      access: "open",
+      access: "client",
       handler: (request, reply) => {
         refuseParameters(request.raw.url);
         const lastSeen = request.headers["last-event-id"];
@@ -39,7 +36,12 @@ export class EventStreams {
         reply.hijack();
         const holding = this.#memory.of(request.raw.socket);
         const onEnd = (stream: EventStream): void => void this.#streams.delete(stream);
-        this.#streams.add(new EventStream(reply.raw, holding, this.#service, afterId, onEnd));
+        const stream = new EventStream(reply.raw, holding, request.caller.service, afterId, onEnd);
+        this.#streams.add(stream);
+        reply.raw.once(
+          "close",
+          request.caller.onRevoked(() => stream.end()),
+        );
       },
     };
   }

@@ -6,6 +6,7 @@ import { SynodError } from "../errors/synod-error.ts";
 export function sendError(reply: FastifyReply, error: SynodError): void {
   const busy = error.code === "SYNOD_ERR_BUSY";
   if (busy) void reply.header("retry-after", "1");
+  if (error.kind.status === 401) void reply.header("www-authenticate", "Bearer");
   void reply.code(error.kind.status).type("application/json; charset=utf-8").send(JSON.stringify(error.toBody()));
 }
 
@@ -40,7 +41,10 @@ function rawErrorResponse(error: SynodError): string {
 
 const REASONS: Readonly<Record<number, string>> = {
   400: "Bad Request",
+  401: "Unauthorized",
+  403: "Forbidden",
   404: "Not Found",
   421: "Misdirected Request",
+  426: "Upgrade Required",
   503: "Service Unavailable",
 };

@@ -32,39 +32,46 @@ const CONDITIONS = ["prevRevision", "lockKey", "fencingToken"];
 const RANGE_PARAMETERS = ["prefix", "limit", "after", "cursor", "revision", "only", "consistency"];
 
 /** The routes of keys. They need the body parser of `acceptAnyBody`. */
-export function kvRoutes(service: Service): readonly Route[] {
+export function kvRoutes(): readonly Route[] {
   return [
     {
       method: "PUT",
       path: `${KEY_PREFIX}*`,
-      access: "open",
-      handler: (request, reply) => put(service, request, reply),
+      access: "client",
+      handler: (request, reply) => put(request.caller.service, request, reply),
     },
     {
       method: "DELETE",
       path: `${KEY_PREFIX}*`,
-      access: "open",
-      handler: (request, reply) => remove(service, request, reply),
+      access: "client",
+      handler: (request, reply) => remove(request.caller.service, request, reply),
     },
     {
       method: "GET",
       path: `${KEY_PREFIX}*`,
-      access: "open",
+      access: "client",
       head: true,
       handler: (request, reply) => {
         const parameters = new QueryParameters(urlOf(request), ["revision", "consistency"]);
         const key = keyOfUrl(urlOf(request), KEY_PREFIX);
-        read(service, request, reply, getQuery(key, parameters.integer("revision")), parameters, answerKey);
+        read(
+          request.caller.service,
+          request,
+          reply,
+          getQuery(key, parameters.integer("revision")),
+          parameters,
+          answerKey,
+        );
       },
     },
     {
       method: "GET",
       path: PATH,
-      access: "open",
+      access: "client",
       head: true,
       handler: (request, reply) => {
         const parameters = new QueryParameters(urlOf(request), RANGE_PARAMETERS);
-        read(service, request, reply, rangeQuery(parameters), parameters, answerRange);
+        read(request.caller.service, request, reply, rangeQuery(parameters), parameters, answerRange);
       },
     },
   ];

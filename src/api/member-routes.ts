@@ -12,7 +12,7 @@ export function memberRoutes(service: Service): readonly Route[] {
     {
       method: "GET",
       path: "/v1/status",
-      access: "open",
+      access: "client",
       head: true,
       handler: (request) => {
         refuseParameters(request.raw.url);
@@ -22,7 +22,7 @@ export function memberRoutes(service: Service): readonly Route[] {
     {
       method: "GET",
       path: "/v1/errors",
-      access: "open",
+      access: "client",
       handler: (request) => {
         refuseParameters(request.raw.url);
         return { errors: Object.entries(ERRORS).map(([code, kind]) => ({ code, ...kind })) };
@@ -31,7 +31,7 @@ export function memberRoutes(service: Service): readonly Route[] {
     {
       method: "GET",
       path: "/v1/bootstrap",
-      access: "open",
+      access: "client",
       handler: (request) => {
         refuseParameters(request.raw.url);
         return service.identity();
@@ -75,7 +75,7 @@ export function probeRoutes(service: Service): readonly Route[] {
     {
       method: "GET",
       path: "/healthz",
-      access: "open",
+      access: "public",
       probe: true,
       head: true,
       handler: (_request, reply) => {
@@ -86,7 +86,7 @@ export function probeRoutes(service: Service): readonly Route[] {
     {
       method: "GET",
       path: "/readyz",
-      access: "open",
+      access: "public",
       probe: true,
       head: true,
       handler: (_request, reply) => {
@@ -97,7 +97,7 @@ export function probeRoutes(service: Service): readonly Route[] {
     {
       method: "GET",
       path: "/metrics",
-      access: "open",
+      access: "public",
       probe: true,
       head: true,
       handler: async (_request, reply) => {

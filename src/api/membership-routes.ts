@@ -13,7 +13,7 @@ export function membershipRoutes({ membership }: Service): readonly Route[] {
     {
       method: "GET",
       path: "/v1/members",
-      access: "open",
+      access: "client",
       head: true,
       handler: (request) => {
         refuseParameters(request.raw.url);

@@ -50,7 +50,7 @@ export function sendPage(file: PageFile): (request: FastifyRequest, reply: Fasti
 export const PAGE_ROUTE: Route = {
   method: "GET",
   path: "/",
-  access: "open",
+  access: "public",
   head: true,
   handler: sendPage("page.html"),
 };

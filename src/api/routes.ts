@@ -1,18 +1,12 @@
-import type { FastifyInstance, FastifyReply, FastifyRequest, onRequestHookHandler } from "fastify";
-import { SynodError } from "../errors/synod-error.ts";
-
-/** Whether a call with this `Authorization` header may change members and leadership. */
-export type Authorizes = (authorization: string | undefined) => boolean;
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { Caller, Need } from "./gatekeeper.ts";
 
 /** One route of the HTTP API. Each `…-routes.ts` file lists those of one resource; `server.ts` lists the resources. */
 export interface Route {
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
   readonly path: string;
-  /**
-   * `open`: anybody who can reach the member may call it. `clusterKey`: it changes members or leadership, so the caller
-   * needs a token made with the cluster's key.
-   */
-  readonly access: "open" | "clusterKey";
+  /** A `public` route needs neither TLS nor an identity, and has no `request.caller`. */
+  readonly access: "public" | Need;
   /** Set on routes that must answer even if clients use all connections that they may have. */
   readonly probe?: true;
   /** Set on GET routes that answer HEAD as well. */
@@ -26,29 +20,23 @@ export interface Route {
 declare module "fastify" {
   interface FastifyContextConfig {
     readonly probe?: boolean;
+    readonly access?: Route["access"];
+  }
+  interface FastifyRequest {
+    /** Reach keys only through this caller's service. */
+    caller: Caller;
   }
 }
 
-export function addRoutes(app: FastifyInstance, routes: readonly Route[], authorizes: Authorizes): void {
-  const guard = makeGuard(authorizes);
+export function addRoutes(app: FastifyInstance, routes: readonly Route[]): void {
   for (const { method, path, access, head = false, probe = false, bodyLimit, handler } of routes) {
     app.route({
       method,
       url: path,
       handler,
-      config: { probe },
+      config: { probe, access },
       ...(head ? { exposeHeadRoute: true } : {}),
       ...(bodyLimit === undefined ? {} : { bodyLimit }),
-      ...(access === "clusterKey" ? { onRequest: guard } : {}),
     });
   }
-}
-
-/** Refuses unauthorized calls before it reads a byte of their body. */
-function makeGuard(authorizes: Authorizes): onRequestHookHandler {
-  return (request, reply, done) => {
-    if (authorizes(request.headers.authorization)) return done();
-    void reply.header("www-authenticate", "Bearer");
-    done(new SynodError("SYNOD_ERR_UNAUTHORIZED"));
-  };
 }

@@ -9,7 +9,8 @@ import {
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
-import fastify, { type FastifyInstance } from "fastify";
+import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
+import { PROOF_HEADER, PROOF_PATH } from "../auth/call-proof.ts";
 import { listenOptions } from "../client/host-port.ts";
 import { CLIENT_PATH } from "../client/protocol.ts";
 import { SynodError } from "../errors/synod-error.ts";
@@ -19,6 +20,7 @@ import { ClientGateway } from "./client-gateway.ts";
 import { ClientMemory } from "./client-memory.ts";
 import { Connections } from "./connections.ts";
 import { EventStreams } from "./event-streams.ts";
+import { type Caller, type Gatekeeper, openGate } from "./gatekeeper.ts";
 import { refuseSocket, sendError, toSynodError } from "./http-errors.ts";
 import { coordinationRoutes } from "./coordination-routes.ts";
 import { countMemory } from "./http-memory.ts";
@@ -28,7 +30,7 @@ import { memberRoutes, probeRoutes } from "./member-routes.ts";
 import { membershipRoutes } from "./membership-routes.ts";
 import { badRequest, isCrossOrigin, splitTarget } from "./request-fields.ts";
 import { PAGE_ROUTE } from "./page.ts";
-import { addRoutes, type Authorizes, type Route } from "./routes.ts";
+import { addRoutes, type Route } from "./routes.ts";
 import type { Credentials } from "./self-signed.ts";
 import type { Service } from "./service.ts";
 import { WatchStreams } from "./watch-streams.ts";
@@ -48,8 +50,7 @@ const DEFAULT_MAX_CONNECTIONS = 10_000;
 const DEFAULT_MAX_CLIENT_BYTES = 64 * 1024 * 1024;
 const TOO_MANY_CONNECTIONS =
   "Clients use all connections of this member that they may have. The request was not executed. Ask another member, and close connections that you no longer need.";
-const NO_HTTPS =
-  "Members take HTTPS from each other only, because they have no certificate that a client could check. Use http://.";
+const NO_HTTPS = "This member has no certificate for clients. Use http://, or put tls.pem into its key folder.";
 const DEFAULT_CLOSE_GRACE_MS = 1000;
 const DEFAULT_EVENT_HEARTBEAT_MS = 15_000;
 const DEFAULT_CLIENT_PROBE_MS = 30_000;
@@ -63,12 +64,12 @@ export interface ApiOptions {
     readonly path: string;
     readonly accept: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
   };
-  /** With these, the port takes TLS as well. Over it, members serve only their peers. */
+  /** With these, the port also accepts TLS. They serve peers until the gate has a certificate. */
   readonly credentials?: Credentials;
   /** Called with errors that are bugs in synod. The client only gets `SYNOD_ERR_INTERNAL`. */
   readonly onFault?: (error: unknown, request: { readonly method: string; readonly url: string }) => void;
-  /** Decides who may change members and leadership. If absent, everybody may. */
-  readonly authorizes?: Authorizes;
+  /** Decides who may do what. If absent, everybody may do everything. */
+  readonly gate?: Gatekeeper;
   /** Of clients, probes and peers together. A member needs more files than these; see `connectionLimit`. */
   readonly maxConnections?: number;
   /** Whether requests may call this member by the name in this header `Host`. If absent, by every name. */
@@ -108,12 +109,7 @@ export interface Api {
 
 /** The routes that take JSON bodies, by resource. To add a resource, write a file like theirs and list it here. */
 export function jsonRoutes(service: Service): readonly Route[] {
-  return [
-    ...memberRoutes(service),
-    ...probeRoutes(service),
-    ...membershipRoutes(service),
-    ...coordinationRoutes(service),
-  ];
+  return [...memberRoutes(service), ...probeRoutes(service), ...membershipRoutes(service), ...coordinationRoutes()];
 }
 
 /** The HTTP and WebSocket API of one member. It serves nothing until `listen` is called. */
@@ -125,6 +121,7 @@ class ApiServer implements Api {
   readonly server: Server;
   readonly #app: FastifyInstance;
   readonly #options: ApiOptions;
+  readonly #gate: Gatekeeper;
   readonly #gateway: ClientGateway;
   readonly #streams: EventStreams;
   readonly #watches: WatchStreams;
@@ -135,12 +132,13 @@ class ApiServer implements Api {
 
   constructor(service: Service, options: ApiOptions) {
     this.#options = options;
+    this.#gate = options.gate ?? openGate(service);
     this.#memory = new ClientMemory(options.maxClientBytes ?? DEFAULT_MAX_CLIENT_BYTES, () =>
       options.onLimit?.("memory"),
     );
-    this.#gateway = new ClientGateway(service, this.#memory, options.clientProbeMs ?? DEFAULT_CLIENT_PROBE_MS);
-    this.#streams = new EventStreams(service, this.#memory, options.eventHeartbeatMs ?? DEFAULT_EVENT_HEARTBEAT_MS);
-    this.#watches = new WatchStreams(service, this.#memory, options.watchHeartbeatMs);
+    this.#gateway = new ClientGateway(this.#memory, options.clientProbeMs ?? DEFAULT_CLIENT_PROBE_MS);
+    this.#streams = new EventStreams(this.#memory, options.eventHeartbeatMs ?? DEFAULT_EVENT_HEARTBEAT_MS);
+    this.#watches = new WatchStreams(this.#memory, options.watchHeartbeatMs);
     this.#connections = new Connections(options.maxConnections ?? DEFAULT_MAX_CONNECTIONS, () =>
       options.onLimit?.("connections"),
     );
@@ -152,17 +150,17 @@ class ApiServer implements Api {
     this.server.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
     this.#addHooks();
     this.#addErrorHandlers();
-    this.#addRoutes(service, options.authorizes ?? (() => true));
+    this.#addRoutes(service);
   }
 
   get #headersTimeoutMs(): number {
     return this.#options.headersTimeoutMs ?? DEFAULT_HEADERS_TIMEOUT_MS;
   }
 
-  #addRoutes(service: Service, authorizes: Authorizes): void {
+  #addRoutes(service: Service): void {
     void this.#app.register(async (scope) => {
       acceptAnyBody(scope);
-      addRoutes(scope, kvRoutes(service), authorizes);
+      addRoutes(scope, kvRoutes());
     });
     void this.#app.register(async (scope) => {
       acceptJsonBody(scope);
@@ -171,7 +169,7 @@ class ApiServer implements Api {
         this.#watches.route(),
         new BackupStream(service, this.#options.backupTimes).route(),
       ];
-      addRoutes(scope, [PAGE_ROUTE, ...jsonRoutes(service), ...streams], authorizes);
+      addRoutes(scope, [PAGE_ROUTE, this.#proofRoute(), ...jsonRoutes(service), ...streams]);
     });
   }
 
@@ -213,6 +211,20 @@ class ApiServer implements Api {
     await this.#app.close();
   }
 
+  #proofRoute(): Route {
+    return {
+      method: "GET",
+      path: PROOF_PATH,
+      access: "public",
+      probe: true,
+      handler: ({ socket, headers }, reply) => {
+        const proof = this.#gate.proveKey(socket, String(headers[PROOF_HEADER]));
+        this.#connections.admitted(socket);
+        void reply.code(204).header(PROOF_HEADER, proof).send();
+      },
+    };
+  }
+
   #createApp(): FastifyInstance {
     return fastify({
       logger: false,
@@ -226,6 +238,7 @@ class ApiServer implements Api {
         const { credentials } = this.#options;
         if (credentials !== undefined) {
           acceptTls(server, credentials, {
+            certificate: () => this.#gate.certificate,
             begins: (socket) => this.#connections.beginsTls(socket),
             secured: (socket, secure) => this.#connections.secured(socket, secure),
           });
@@ -248,6 +261,7 @@ class ApiServer implements Api {
   }
 
   #addHooks(): void {
+    this.#app.decorateRequest("caller");
     this.#app.addHook("onRequest", (request, reply, done) => {
       if (this.#closed !== null) {
         void reply.header("connection", "close");
@@ -261,7 +275,7 @@ class ApiServer implements Api {
       if (!READS.has(request.method) && isCrossOrigin(request.headers)) {
         return done(badRequest("Web pages from another origin cannot make changes. Nothing was changed."));
       }
-      done();
+      this.#guard(request, reply, done);
     });
     countMemory(this.#app, this.#memory);
     this.#app.addHook("onSend", (_request, reply, payload, done) => {
@@ -271,12 +285,54 @@ class ApiServer implements Api {
   }
 
   /** Why a request that is not a peer's is refused; null if it is not. */
-  #refuseClient({ socket, headers }: IncomingMessage, isProbe: boolean): SynodError | null {
-    if (socket instanceof TLSSocket) return badRequest(NO_HTTPS);
+  #refuseClient({ socket, headers, url }: IncomingMessage, isProbe: boolean): SynodError | null {
+    const lacksCertificate = socket instanceof TLSSocket && this.#gate.certificate === null;
+    if (lacksCertificate && url !== PROOF_PATH && !this.#gate.hasKey(socket)) return badRequest(NO_HTTPS);
     if (isProbe) return null;
     if (this.#options.allowsHost?.(headers.host) === false) return new SynodError("SYNOD_ERR_HOST_NAME");
     if (this.#connections.refusesClients()) return new SynodError("SYNOD_ERR_BUSY", TOO_MANY_CONNECTIONS);
     return null;
+  }
+
+  /** Refuses a request before its body is read. An unknown path needs an identity too. */
+  #guard(request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void): void {
+    const { access = "client" } = request.routeOptions.config;
+    if (access === "public") {
+      this.#connections.servesPublic(request.socket);
+      return done();
+    }
+    this.#admit(request.raw, (caller) => {
+      if (caller instanceof Error) {
+        void reply.header("connection", "close");
+        return done(caller);
+      }
+      request.caller = caller;
+      try {
+        if (access !== "client") caller.require(access, `${request.method} ${request.url.split("?", 1)[0]}`);
+      } catch (error) {
+        return done(error as Error);
+      }
+      done();
+    });
+  }
+
+  /** Calls `next` at once, unless a signature has to be verified. */
+  #admit(request: IncomingMessage, next: (outcome: Caller | Error) => void): void {
+    const admitted = (caller: Caller): void => {
+      // A stream that started now would miss the event that ends it.
+      if (this.#closed !== null || request.socket.destroyed) return next(new SynodError("SYNOD_ERR_STOPPING"));
+      this.#connections.admitted(request.socket);
+      next(caller);
+    };
+    let caller;
+    try {
+      caller = this.#gate.admit(request);
+    } catch (error) {
+      return next(error as Error);
+    }
+    const refused = (error: Error): void => next(error);
+    if (caller instanceof Promise) void caller.then(admitted, refused);
+    else admitted(caller);
   }
 
   #addErrorHandlers(): void {
@@ -299,12 +355,17 @@ class ApiServer implements Api {
     if (path === CLIENT_PATH) {
       const refusal = this.#refuseClient(request, false);
       if (refusal !== null) return refuseSocket(socket, refusal);
-      return this.#gateway.accept(request, socket, head);
+      return this.#admit(request, (caller) => {
+        if (caller instanceof Error) refuseSocket(socket, toSynodError(caller) ?? new SynodError("SYNOD_ERR_INTERNAL"));
+        else this.#gateway.accept(request, socket, head, caller);
+      });
     }
     const { peers } = this.#options;
     // Peers may call this member by a name that it does not know. Browsers always send an origin here, and peers never.
-    if (peers !== undefined && path === peers.path && request.headers.origin === undefined)
+    if (peers !== undefined && path === peers.path && request.headers.origin === undefined) {
+      this.#connections.admitted(request.socket);
       return peers.accept(request, socket, head);
+    }
     refuseSocket(socket, new SynodError("SYNOD_ERR_NO_ROUTE"));
   }
 

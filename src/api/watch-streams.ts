@@ -5,7 +5,6 @@ import { checkRange } from "../state/transactions/check.ts";
 import { badRequest, parseInteger, QueryParameters } from "./request-fields.ts";
 import type { ClientMemory } from "./client-memory.ts";
 import type { Route } from "./routes.ts";
-import type { Service } from "./service.ts";
 import { WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
 
 const MAX_STREAMS = 1000;
@@ -13,13 +12,11 @@ const HEARTBEAT_MS = 5000;
 
 /** The open responses to `GET /v1/watch`. One timer sends the heartbeats of all. */
 export class WatchStreams {
-  readonly #service: Service;
   readonly #memory: ClientMemory;
   readonly #streams = new Set<WatchStream>();
   readonly #heartbeat: NodeJS.Timeout;
 
-  constructor(service: Service, memory: ClientMemory, heartbeatMs = HEARTBEAT_MS) {
-    this.#service = service;
+  constructor(memory: ClientMemory, heartbeatMs = HEARTBEAT_MS) {
     this.#memory = memory;
     this.#heartbeat = setInterval(() => this.#beat(), heartbeatMs).unref();
   }
@@ -28,13 +25,15 @@ export class WatchStreams {
     return {
       method: "GET",
       path: "/v1/watch",
-      access: "open",
+      access: "client",
       handler: (request, reply) => {
         const options = optionsOf(request);
         if (this.#streams.size >= MAX_STREAMS)
           throw new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_STREAMS} watches over HTTP.`);
         const holding = this.#memory.of(request.raw.socket);
-        const stream = new WatchStream(reply.raw, holding, this.#service, options, () => this.#streams.delete(stream));
+        const stream = new WatchStream(reply.raw, holding, request.caller.service, options, () =>
+          this.#streams.delete(stream),
+        );
         this.#streams.add(stream);
         reply.hijack();
         stream.begin();

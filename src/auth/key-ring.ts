@@ -15,6 +15,8 @@ const MAX_KEYS = 4;
  * valid, because members read a new key at different times and must be able to talk to each other meanwhile.
  */
 export class KeyRing {
+  /** Set if the cluster requires TLS. Calls with these keys then never fall back to plain HTTP. */
+  requiresTls = false;
   #read: readonly RingKey[];
   #keys: readonly RingKey[];
 

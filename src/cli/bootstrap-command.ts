@@ -1,10 +1,11 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
-import { readCallKeys } from "../auth/key-folder.ts";
 import { bootstrapCluster, type BootstrapOptions } from "../bootstrap/bootstrap-cluster.ts";
 import { drawClusterId } from "../bootstrap/cluster-id.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
+import { defaultFetch } from "../client/fetch-with.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { givenKeys } from "./endpoint.ts";
 import { type KeyFlags, withKeyOptions } from "./options.ts";
 import { requireDurableFolders } from "./platform.ts";
 import { parseAddress, parseMs, parseUrls } from "./values.ts";
@@ -42,12 +43,12 @@ export function bootstrapCommand(): Command {
 
 async function bootstrap(urls: string[], flags: BootstrapFlags): Promise<void> {
   const { record, timeout, withoutKey, fromBackup, ...keyFlags } = flags;
-  const keys = await readCallKeys(keyFlags);
+  const keys = await givenKeys(keyFlags);
   if (keys === null && withoutKey !== true) throw new SynodError("SYNOD_ERR_BAD_REQUEST", NO_KEY);
   const options: BootstrapOptions = {
     record,
     urls,
-    fetch,
+    fetch: defaultFetch(keys),
     keys,
     files: new NodeFileSystem(),
     drawClusterId,

@@ -1,8 +1,11 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { SecurityFiles } from "../access/security-files.ts";
 import { readCallKeys } from "../auth/key-folder.ts";
 import type { KeyRing } from "../auth/key-ring.ts";
+import { defaultCredentials } from "../client/credentials.ts";
+import { defaultFetch } from "../client/fetch-with.ts";
 import { fetchStatus } from "../client/member-client.ts";
 import { KEY_FOLDER } from "../dev-cluster/dev-folder.ts";
 import { readJson } from "../dev-cluster/write-json.ts";
@@ -27,10 +30,25 @@ export function readClusterFile(folder: string): ClusterFile {
 }
 
 /** The given keys, or those of the local cluster if a command with this `--endpoint` goes there; null for no keys. */
-export function callKeys(flags: KeyFlags, endpoint: string | undefined): Promise<KeyRing | null> {
-  const isGiven = flags.keyFolder !== undefined || flags.keyFile !== undefined;
-  const keyFolder = isGiven ? undefined : localKeyFolder(endpoint);
-  return readCallKeys(keyFolder === undefined ? flags : { keyFolder });
+export async function callKeys(flags: KeyFlags, endpoint: string | undefined): Promise<KeyRing | null> {
+  const keyFolder = localKeyFolder(endpoint);
+  const given = await givenKeys(flags);
+  // The key of the local cluster must not replace the identity that the user asked for.
+  if (given !== null || keyFolder === undefined || typeof defaultCredentials() === "string") return given;
+  return givenKeys({ keyFolder });
+}
+
+/**
+ * The keys that the flags or SYNOD_KEY_FOLDER name, or null. The variable may name a missing folder, because members
+ * and clients share an image.
+ */
+export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
+  const variable = flags.keyFile === undefined ? process.env["SYNOD_KEY_FOLDER"] : undefined;
+  const keyFolder = flags.keyFolder ?? (variable !== undefined && existsSync(variable) ? variable : undefined);
+  if (keyFolder === undefined) return readCallKeys(flags);
+  const keys = await readCallKeys({ ...flags, keyFolder });
+  if (keys !== null) keys.requiresTls = (await SecurityFiles.read(keyFolder)).access?.clients === "Require";
+  return keys;
 }
 
 /**
@@ -108,7 +126,7 @@ async function participates(url: string): Promise<boolean> {
 async function isReady(url: string, signal: AbortSignal): Promise<boolean | null> {
   try {
     const either = AbortSignal.any([signal, AbortSignal.timeout(PROBE_MS)]);
-    return (await fetch(new URL("/readyz", url), { signal: either })).ok;
+    return (await defaultFetch()(new URL("/readyz", url).href, { signal: either })).ok;
   } catch {
     return null;
   }

@@ -2,6 +2,7 @@ import { Command } from "commander";
 import { readCallKeys } from "../auth/key-folder.ts";
 import { moveMembers } from "../bootstrap/move-members.ts";
 import { AdminClient, type CatchUpOptions } from "../client/admin.ts";
+import { defaultFetch } from "../client/fetch-with.ts";
 import { membersNamed } from "../client/members-named.ts";
 import type { MemberEntry, Members } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
@@ -196,7 +197,7 @@ async function becomeVoter(client: AdminClient, newcomer: MemberEntry, options: 
 
 async function move(urls: string[], { timeout, ...keyFlags }: KeyFlags & { readonly timeout: number }): Promise<void> {
   const keys = await readCallKeys(keyFlags);
-  show(await moveMembers({ urls, fetch, keys, retry: { forMs: timeout } }));
+  show(await moveMembers({ urls, fetch: defaultFetch(keys), keys, retry: { forMs: timeout } }));
 }
 
 async function reset(id: string, flags: Flags): Promise<void> {

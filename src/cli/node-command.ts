@@ -11,6 +11,7 @@ interface NodeFlags extends EtcdOptions {
   readonly listen: string;
   readonly peersFile?: string;
   readonly keyFolder?: string;
+  readonly secure?: true;
   readonly allowHost?: readonly string[];
   readonly waitForFolder: number;
   readonly heartbeatMs?: number;
@@ -35,6 +36,9 @@ export function nodeCommand(): Command {
     .option(
       "--key-folder <folder>",
       "folder with the cluster's keys, in the files current and previous; changes are picked up",
+    )
+    .addOption(
+      new Option("--secure", "refuse clients while the key folder has no valid access.json").env("SYNOD_SECURE"),
     )
     .addOption(
       new Option(

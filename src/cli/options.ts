@@ -15,7 +15,9 @@ export interface KeyFlags {
 export function withEndpoint(command: Command): Command {
   const description =
     "URL or host:port of any member, or of several, separated by commas (default: the local cluster in ./.synod/dev)";
-  return command.addOption(new Option("--endpoint <url>", description).env("SYNOD_ENDPOINT").argParser(parseEndpoints));
+  return command
+    .addOption(new Option("--endpoint <url>", description).env("SYNOD_ENDPOINT").argParser(parseEndpoints))
+    .option("--credentials <folder>", "folder with ca.crt and token, for a secure cluster (env: SYNOD_CREDENTIALS)");
 }
 
 export function withKeyOptions(command: Command): Command {

@@ -7,6 +7,7 @@ import { applyClusterCommand, deleteClusterCommand } from "./cluster-commands.ts
 import { compactCommand } from "./compact-command.ts";
 import { completionCommand } from "./completion-command.ts";
 import { controllerCommand } from "./controller-command.ts";
+import { useCredentials } from "./credentials.ts";
 import { devCommand } from "./dev-command.ts";
 import { acceptEarlyEndpoint, takesEndpoint } from "./early-endpoint.ts";
 import { electCommand } from "./elect-command.ts";
@@ -109,6 +110,8 @@ function prepare(command: Command, path: string): void {
   command.configureOutput({ outputError: (text, write) => write(explain(text, command, path)) });
   command.showHelpAfterError(`Run '${path} --help' for usage.`);
   if (command.parent === null || command.commands.some(takesEndpoint)) acceptEarlyEndpoint(command);
+  // A hook of the command itself runs after those of its parents, which may set the endpoint.
+  if (takesEndpoint(command) && command.commands.length === 0) command.hook("preAction", useCredentials);
   if (command.commands.length > 0) command.helpCommand("help [command]", "print the help of a command");
   for (const inner of command.commands) prepare(inner, `${path} ${inner.name()}`);
 }

@@ -2,7 +2,9 @@ import { SynodError } from "../errors/synod-error.ts";
 import { encodeCommand } from "../state/commands.ts";
 import type { ClientConnection } from "./connection.ts";
 import { Connector } from "./connector.ts";
+import { type Credentials, defaultCredentials, endpointsIn } from "./credentials.ts";
 import { endpointUrl, splitEndpoints } from "./endpoint.ts";
+import { isDenial } from "./open-socket.ts";
 import { type Answer, Operation, type Work } from "./operation.ts";
 import { refusalError } from "./refusal.ts";
 import { Session } from "./session.ts";
@@ -32,9 +34,11 @@ const MEMBER_ERRORS: ReadonlySet<string> = new Set([
 export interface ClientOptions {
   /**
    * `host:port` or URL of one or more members. Any member serves any request. Default: those in the environment
-   * variable SYNOD_ENDPOINT, separated by commas.
+   * variable SYNOD_ENDPOINT, separated by commas, or else in the file `url` of the credentials folder.
    */
   readonly endpoints?: readonly string[];
+  /** The CA and the token for a secure cluster. Default: the folder in the environment variable SYNOD_CREDENTIALS. */
+  readonly credentials?: Credentials | undefined;
   /** Open a session, in which every write is executed exactly once even if it has to be sent again. Default: false. */
   readonly session?: boolean;
   /** Time limit of a call, including retries. Default: 10 s. */
@@ -71,7 +75,7 @@ export class Calls {
   #closed: Promise<void> | null = null;
 
   constructor(options: ClientOptions) {
-    const { endpoints: given = [process.env["SYNOD_ENDPOINT"] ?? ""] } = options;
+    const { credentials, endpoints: given = [defaultEndpoints(credentials)] } = options;
     if (!Array.isArray(given)) throw badRequest('endpoints must be a list, such as ["127.0.0.1:7400"].');
     const endpoints = given.flatMap((endpoint) => splitEndpoints(String(endpoint)));
     if (endpoints.length === 0) throw badRequest("Give the client at least one endpoint, or set SYNOD_ENDPOINT.");
@@ -81,7 +85,18 @@ export class Calls {
     if (this.#maxOutstanding < 1 || this.#maxOutstanding > MAX_CALLS)
       throw badRequest(`maxOutstanding must be from 1 to ${MAX_CALLS}.`);
     this.#usesSession = options.session ?? false;
-    this.#connector = new Connector(endpoints.map(endpointUrl), this.#clock, () => this.#pump());
+    this.#connector = new Connector(endpoints.map(endpointUrl), this.#clock, () => this.#pump(), {
+      credentials,
+      onDenied: (error) => this.#denied(error),
+    });
+  }
+
+  /** Fails everything that waits for a connection, because a timeout would hide the cause. */
+  #denied(error: SynodError): void {
+    for (const operation of [...this.#waiting, ...this.#unnumbered]) operation.deny(error);
+    const subscriptions = [...this.#unconnected];
+    this.#unconnected.clear();
+    for (const subscription of subscriptions) subscription.deny(error);
   }
 
   /** Fails the calls in progress, closes the session and all connections. Takes at most about a second. */
@@ -186,6 +201,7 @@ export class Calls {
         this.#session = new Session(outcome.session);
         return this.#pump();
       }
+      if (isDenial(outcome)) for (const operation of [...this.#unnumbered]) operation.deny(outcome);
       if (outcome instanceof SynodError && MEMBER_ERRORS.has(outcome.code)) this.#connector.abandon(connection);
       if (this.#closed === null) this.#cancelOpening = this.#clock.schedule(MAX_RETRY_MS, () => this.#pump());
     });
@@ -207,6 +223,7 @@ export class Calls {
     if (MEMBER_ERRORS.has(error.code)) this.#connector.abandon(connection);
     if (error.code === "SYNOD_ERR_SESSION_EXPIRED" && operation.session === this.#session) this.#session = null;
     if (operation.settled) return;
+    if (error.code === "SYNOD_ERR_FORBIDDEN") return operation.deny(error);
     if (!mayRepeat(operation, error)) return operation.settle(error);
     const delayMs = Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** Math.min(operation.failures - 1, MAX_DOUBLINGS));
     operation.cancelRetry = this.#clock.schedule(delayMs * (0.5 + this.#clock.random() / 2), () => {
@@ -235,6 +252,10 @@ function errorOf(outcome: Answer | SynodError): SynodError | null {
 function checkTimeout(timeoutMs: number): number {
   if (typeof timeoutMs === "number" && timeoutMs >= 0) return timeoutMs;
   throw badRequest("timeoutMs must be a number of milliseconds, 0 or more.");
+}
+
+function defaultEndpoints(credentials: Credentials | undefined): string {
+  return process.env["SYNOD_ENDPOINT"] || (endpointsIn(credentials ?? defaultCredentials()) ?? "");
 }
 
 function badRequest(message: string): SynodError {

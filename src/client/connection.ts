@@ -3,6 +3,8 @@ import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
 import { ByteWriter } from "../codec/byte-writer.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Result } from "../state/results.ts";
+import { type Credentials, defaultCredentials } from "./credentials.ts";
+import { isDenial, openSocket } from "./open-socket.ts";
 import {
   CONNECTION_ID,
   MAX_OUTSTANDING,
@@ -55,6 +57,8 @@ export interface ConnectionEvents {
 
 export interface ConnectionOptions {
   readonly handshakeTimeoutMs?: number;
+  /** Default: the folder in the environment variable SYNOD_CREDENTIALS. */
+  readonly credentials?: Credentials | undefined;
 }
 
 /**
@@ -82,13 +86,14 @@ export class ClientConnection {
   #heard = true;
   /** Set when the member announced that it is stopping. It has not executed the requests that it left unanswered. */
   #stopping: SynodError | null = null;
+  #denial: SynodError | null = null;
   #reason = "the connection was closed";
 
   /** `url` is a WebSocket URL from `endpointUrl`. Requests may be made before the connection is open. */
-  constructor(url: string, events: ConnectionEvents = {}, { handshakeTimeoutMs }: ConnectionOptions = {}) {
+  constructor(url: string, events: ConnectionEvents = {}, { handshakeTimeoutMs, credentials }: ConnectionOptions = {}) {
     this.url = url;
     this.#events = events;
-    this.#socket = new WebSocket(url, {
+    this.#socket = openSocket(url, credentials ?? defaultCredentials(), {
       perMessageDeflate: false,
       maxPayload: MAX_REPLY_BYTES,
       generateMask: leaveUnmasked,
@@ -100,8 +105,16 @@ export class ClientConnection {
     });
     this.#socket.on("message", (data: Buffer) => this.#receive(data));
     this.#socket.on("pong", () => (this.#heard = true));
-    this.#socket.on("error", (error) => (this.#reason = error.message));
+    this.#socket.on("error", (error) => {
+      this.#reason = error.message.replace(/\.$/, "");
+      if (isDenial(error)) this.#denial = error;
+    });
     this.#socket.on("close", (code, reason) => this.#ended(code, reason.toString()));
+  }
+
+  /** Set if the connection did not open because of the credentials or the access rules. */
+  get denial(): SynodError | null {
+    return this.#denial;
   }
 
   get isOpen(): boolean {
@@ -291,6 +304,7 @@ export class ClientConnection {
 
   #lossOf(pending: Pending): SynodError {
     if (this.#stopping !== null) return this.#stopping;
+    if (this.#denial !== null) return this.#denial;
     const unknown = pending.op === "write" && pending.batch < this.#batchNumber;
     return new SynodError(
       unknown ? "SYNOD_ERR_OUTCOME_UNKNOWN" : "SYNOD_ERR_UNREACHABLE",

@@ -1,5 +1,7 @@
 import { ClientConnection } from "./connection.ts";
 import type { Clock } from "../clock/clock.ts";
+import type { SynodError } from "../errors/synod-error.ts";
+import type { Credentials } from "./credentials.ts";
 
 const FIRST_DELAY_MS = 20;
 const MAX_DELAY_MS = 500;
@@ -10,6 +12,14 @@ const PROBE_INTERVAL_MS = 1000;
  * no longer in use.
  */
 const HEDGE_AFTER_MS = 250;
+/** One member may have a wrong clock or stale rules, and one endpoint can stand for several members. */
+const EXTRA_DENIALS = 3;
+
+export interface ConnectorAccess {
+  readonly credentials: Credentials | undefined;
+  /** Called when members keep denying access. The connector still retries. */
+  readonly onDenied: (error: SynodError) => void;
+}
 
 /**
  * Keeps a connection to one of several endpoints, and fails over to the next one when it breaks. If an endpoint is slow
@@ -20,6 +30,9 @@ export class Connector {
   readonly #clock: Clock;
   readonly #onUp: () => void;
   readonly #all = new Set<ClientConnection>();
+  readonly #access: ConnectorAccess;
+  /** Since the last connection opened. */
+  #denials = 0;
   #next = 0;
   #attempts = 0;
   /** The connection in use. It may just have closed. */
@@ -32,7 +45,8 @@ export class Connector {
   #onDrained: () => void = () => {};
 
   /** Starts to connect at once. `urls` has at least one entry. `onUp` is called whenever a connection opens. */
-  constructor(urls: readonly string[], clock: Clock, onUp: () => void) {
+  constructor(urls: readonly string[], clock: Clock, onUp: () => void, access: ConnectorAccess) {
+    this.#access = access;
     this.#urls = urls;
     this.#clock = clock;
     this.#onUp = onUp;
@@ -80,10 +94,14 @@ export class Connector {
   #connect(): void {
     const url = this.#urls[this.#next % this.#urls.length] as string;
     this.#next += 1;
-    const connection: ClientConnection = new ClientConnection(url, {
-      onOpen: () => this.#opened(connection),
-      onClose: (reason) => this.#lost(connection, reason),
-    });
+    const connection: ClientConnection = new ClientConnection(
+      url,
+      {
+        onOpen: () => this.#opened(connection),
+        onClose: (reason) => this.#lost(connection, reason),
+      },
+      { credentials: this.#access.credentials },
+    );
     this.#opening.add(connection);
     this.#all.add(connection);
     this.#cancelDelay();
@@ -95,6 +113,7 @@ export class Connector {
     this.#opening.delete(connection);
     if (this.#closed) return;
     this.#cancelDelay();
+    this.#denials = 0;
     this.#chosen = connection;
     const slower = [...this.#opening];
     this.#opening.clear();
@@ -125,6 +144,8 @@ export class Connector {
       this.lastFailure = `${connection.url}: ${reason}`;
       if (wasChosen) this.#chosen = null;
       if (this.#chosen === null) this.#connectLater();
+      if (connection.denial !== null && ++this.#denials >= this.#urls.length + EXTRA_DENIALS)
+        this.#access.onDenied(connection.denial);
     }
     if (this.#all.size === 0) this.#onDrained();
   }

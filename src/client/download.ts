@@ -1,6 +1,7 @@
 import { authorized } from "../auth/authorized-call.ts";
 import type { KeyRing } from "../auth/key-ring.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { defaultFetch } from "./fetch-with.ts";
 import { type Fetch, noAnswer, requireOk } from "./http-call.ts";
 
 export interface Download {
@@ -17,7 +18,7 @@ export interface Download {
  * `SYNOD_ERR_UNREACHABLE` if there is no answer or it stops before its end.
  */
 export async function* download(options: Download): AsyncGenerator<Uint8Array, void, undefined> {
-  const { url, timeoutMs, fetch = globalThis.fetch } = options;
+  const { url, timeoutMs, fetch = defaultFetch(options.keys) } = options;
   const abort = new AbortController();
   const late = setTimeout(() => abort.abort(new DOMException("", "TimeoutError")), timeoutMs);
   try {

@@ -1,5 +1,8 @@
 import { request } from "node:http";
+import type { KeyRing } from "../auth/key-ring.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { defaultCredentials } from "./credentials.ts";
+import { dial, type Dialed } from "./dial.ts";
 
 /** One server-sent event. */
 export interface StreamEvent {
@@ -10,6 +13,7 @@ export interface StreamEvent {
 
 /** Limit on the length of a line. Events of synod are far shorter. */
 const MAX_PENDING_CHARS = 1024 * 1024;
+const DIAL_MS = 10_000;
 
 /** Parses a stream of server-sent events, however its bytes are split (WHATWG HTML, section 9.2.6). */
 export class EventStreamParser {
@@ -61,6 +65,8 @@ export class EventStreamParser {
 
 export interface FollowOptions {
   readonly url: string;
+  /** The cluster keys. Without them, the default credentials apply. */
+  readonly keys?: KeyRing | null | undefined;
   /** Start with the stored events after this one. */
   readonly lastEventId?: string;
   readonly onOpen?: () => void;
@@ -71,13 +77,29 @@ export interface FollowOptions {
 }
 
 /** Follows an event stream. Resolves when the connection ends for any reason, including `signal`. Never rejects. */
-export function followStream({ url, lastEventId, onOpen, onEvent, signal, idleMs }: FollowOptions): Promise<void> {
+export async function followStream(options: FollowOptions): Promise<void> {
+  const credentials = defaultCredentials(options.keys);
+  if (credentials === undefined) return follow(options, null);
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), options.idleMs ?? DIAL_MS);
+  const signal = AbortSignal.any([options.signal, late.signal]);
+  const dialed = await dial(new URL(options.url), credentials, signal).catch(() => null);
+  clearTimeout(timer);
+  if (dialed !== null) await follow(options, dialed);
+}
+
+function follow(
+  { url, lastEventId, onOpen, onEvent, signal, idleMs }: FollowOptions,
+  dialed: Dialed | null,
+): Promise<void> {
+  const connection = dialed === null ? { agent: false } : { protocol: "http:", createConnection: () => dialed.socket };
   return new Promise((ended) => {
     const headers = {
+      ...dialed?.headers,
       accept: "text/event-stream",
       ...(lastEventId === undefined ? {} : { "last-event-id": lastEventId }),
     };
-    const sent = request(url, { headers, agent: false, signal }, (response) => {
+    const sent = request(url, { headers, ...connection, signal }, (response) => {
       if (response.statusCode !== 200) return void response.destroy();
       const parser = new EventStreamParser(onEvent);
       onOpen?.();

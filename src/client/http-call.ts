@@ -1,7 +1,8 @@
 import { SynodError } from "../errors/synod-error.ts";
 import { ERRORS, type ErrorCode } from "../errors/table.ts";
+import { defaultFetch, type Fetch } from "./fetch-with.ts";
 
-export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
+export type { Fetch };
 
 export interface Call {
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
@@ -10,7 +11,7 @@ export interface Call {
   readonly headers?: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
-  /** Default: the global `fetch`. */
+  /** Default: `defaultFetch()`. */
   readonly fetch?: Fetch | undefined;
 }
 
@@ -55,7 +56,7 @@ export async function send(call: Call): Promise<Answer> {
 
 /** Like `send`, but also resolves with answers that are HTTP errors. */
 export async function exchange(call: Call): Promise<RawAnswer> {
-  const { method, url, body, headers = {}, timeoutMs, signal, fetch = globalThis.fetch } = call;
+  const { method, url, body, headers = {}, timeoutMs, signal, fetch = defaultFetch() } = call;
   const timeout = AbortSignal.timeout(timeoutMs);
   try {
     const response = await fetch(url.href, {
@@ -81,6 +82,7 @@ export function noAnswer(
   { method, url, timeoutMs }: Pick<Call, "method" | "url" | "timeoutMs">,
   error: unknown,
 ): SynodError {
+  if (error instanceof SynodError) return error;
   const cause = (error as { cause?: { code?: string; message?: string } }).cause;
   if (cause?.message === "bad port")
     return new SynodError(
@@ -90,7 +92,12 @@ export function noAnswer(
   if (NO_HTTPS.has(cause?.code ?? ""))
     return new SynodError(
       "SYNOD_ERR_UNREACHABLE",
-      `${url.host} takes no HTTPS from clients, as no synod member does. Write http:// instead of https://.`,
+      `${url.host} has no certificate for clients. Write http:// instead of https://.`,
+    );
+  if (/CERT|^UNABLE_TO_VERIFY/.test(cause?.code ?? ""))
+    return new SynodError(
+      "SYNOD_ERR_UNREACHABLE",
+      `Cannot verify the certificate of ${url.host} (${cause?.code}). Set SYNOD_CREDENTIALS to a folder with the cluster's ca.crt and a token.`,
     );
   const why = isTimeout(error)
     ? `no response within ${timeoutMs} ms`
@@ -108,7 +115,8 @@ function isTimeout(error: unknown): boolean {
   return error instanceof DOMException && error.name === "TimeoutError";
 }
 
-function answeredError(url: URL, status: number, body: Buffer): SynodError {
+/** The error in a response that is not a success. */
+export function answeredError(url: URL, status: number, body: Buffer): SynodError {
   const { code, message } = parseBody(body);
   if (typeof code === "string" && Object.hasOwn(ERRORS, code)) {
     return new SynodError(code as ErrorCode, typeof message === "string" ? message : undefined);

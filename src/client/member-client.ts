@@ -2,6 +2,7 @@ import { authorized } from "../auth/authorized-call.ts";
 import type { KeyRing } from "../auth/key-ring.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { isMemberId } from "../paxos/ids.ts";
+import { defaultFetch } from "./fetch-with.ts";
 import { type Answer, type Call, type Fetch, send } from "./http-call.ts";
 import type { MemberIdentity, Members, PeerAddress, Status, UnreachablePeer } from "./types.ts";
 
@@ -154,7 +155,7 @@ export class MemberClient {
   }
 
   #limits(): Pick<Call, "timeoutMs" | "signal" | "fetch"> {
-    const { timeoutMs, signal, fetch } = this.#options;
+    const { timeoutMs, signal, keys, fetch = defaultFetch(keys) } = this.#options;
     return { timeoutMs, signal, fetch };
   }
 }

@@ -123,6 +123,13 @@ export class Operation {
     );
   }
 
+  /** Ends the operation because access was denied. That says nothing about an earlier attempt. */
+  deny(error: SynodError): void {
+    const isUnknown = this.work.op === "write" && this.#possiblyExecuted;
+    this.#lastError = error;
+    this.settle(isUnknown ? this.abandonError("A retry was denied access.") : error);
+  }
+
   #encode(retry: RetryToken): void {
     if (this.work.op !== "write") return;
     // Kinds without a retry token ignore it.

@@ -84,6 +84,13 @@ export class Subscription {
     this.#host.connect(this);
   }
 
+  /** Fails a watch that waits for a connection, because members deny access. */
+  deny(error: SynodError): void {
+    if (this.#state !== "idle") return;
+    this.#state = "stopped";
+    this.#events.failed(error);
+  }
+
   #ended(connection: ClientConnection, error: SynodError): void {
     if (!error.kind.retryable && error.code !== "SYNOD_ERR_FENCED") {
       this.#state = "stopped";

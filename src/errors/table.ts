@@ -102,6 +102,15 @@ export const ERRORS = {
     401,
     "This request needs a token derived from the cluster's key. Nothing was changed. On the command line, name the file with the key: --key-file FILE.",
   ),
+  SYNOD_ERR_TLS_REQUIRED: final(
+    426,
+    "This cluster requires TLS. Use https:// with the cluster's CA and a token. For the CLI and the client library, set SYNOD_CREDENTIALS to a folder with ca.crt and token.",
+  ),
+  SYNOD_ERR_UNAUTHENTICATED: final(
+    401,
+    "This request needs a valid token. Nothing was changed. For the CLI and the client library, set SYNOD_CREDENTIALS to a folder with ca.crt and token.",
+  ),
+  SYNOD_ERR_FORBIDDEN: final(403, "No access rule allows this request. Nothing was changed."),
   SYNOD_ERR_UNREACHABLE: temporary(502, "The address does not respond. The request was not executed."),
   SYNOD_ERR_INTERNAL: unknown(500, "An unexpected error occurred in synod. The member's log has the details."),
 

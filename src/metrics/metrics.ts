@@ -3,6 +3,7 @@ import { collectDefaultMetrics, Histogram, Registry } from "prom-client";
 import type { PaxosEvent, ProposalFailure } from "../paxos/interface.ts";
 import { COMMANDS } from "../state/command-table.ts";
 import type { Result } from "../state/results.ts";
+import { AccessMetrics } from "./access-metrics.ts";
 import { MemberGauges } from "./gauges.ts";
 import { PeerMetrics } from "./peers.ts";
 import type { MemberSample } from "./sample.ts";
@@ -56,6 +57,7 @@ const DELAY_RESOLUTION_MS = 10;
  */
 export class MemberMetrics {
   readonly #registry = new Registry();
+  readonly access = new AccessMetrics(this.#registry);
   readonly #sample: () => MemberSample;
   readonly #gauges: MemberGauges;
   readonly #peers: PeerMetrics;

@@ -22,6 +22,7 @@ import type {
 } from "../api/service.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Fetch } from "../client/http-call.ts";
+import type { SecurityStatus } from "../client/types.ts";
 import { MemberMetrics, type MemberSample } from "../metrics/metrics.ts";
 import { ZERO_BALLOT } from "../paxos/ballot.ts";
 import { allMembers, type Configuration, type MemberInfo } from "../paxos/configuration.ts";
@@ -55,6 +56,7 @@ export interface NodeServiceOptions {
   readonly newestStateVersion: number;
   /** The cluster's keys; null when it has none. */
   readonly keys: KeyRing | null;
+  security(): SecurityStatus;
   readonly cpu: Pick<CpuThrottling, "share">;
   /** Sends an HTTP request to another member. */
   readonly fetch: Fetch;
@@ -223,6 +225,7 @@ export class NodeService implements Service {
       fenced: this.fence?.reason ?? null,
       fence: this.fence,
       keys: this.#options.keys?.fingerprints ?? [],
+      security: this.#options.security(),
       diskFull: this.#member?.diskFull ?? false,
       cpuThrottled: this.#options.cpu.share,
       ...(etcd === null ? {} : { etcd }),

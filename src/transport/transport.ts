@@ -6,7 +6,7 @@ import { assert } from "../codec/assert.ts";
 import type { MemberInfo } from "../paxos/configuration.ts";
 import type { MemberId } from "../paxos/ids.ts";
 import { type Cancel, type Timers, systemClock } from "../clock/clock.ts";
-import { channelId } from "./channel-id.ts";
+import { channelId } from "../auth/channel-id.ts";
 import { Connection, type ConnectionEvents } from "./connection.ts";
 import { Dialer } from "./dialer.ts";
 import { CLOSE, type Rejection, inboundWins, checkHello, checkRecords, runsTwice } from "./handshake.ts";

@@ -5,6 +5,7 @@ import { key } from "../auth/keys.ts";
 import { jsonRoutes } from "../../src/api/server.ts";
 import { FakeService, MEMBER_ID } from "./fake-service.ts";
 import { errorOf, startApi } from "./fixture.ts";
+import { startKeyedApi } from "./key-gate.ts";
 
 const MEMBER = { id: MEMBER_ID, name: "m1", address: "127.0.0.1:7001" };
 const BOOTSTRAP = { cluster: "f".repeat(32), configuration: { voters: [MEMBER], learners: [], removed: [] } };
@@ -44,10 +45,9 @@ function call(
 
 describe("a cluster with a key", () => {
   const ring = new KeyRing([key(2), key(1)]);
-  const authorizes = (header: string | undefined): boolean => ring.authorizes(header);
 
   it.each(GUARDED)("requires a token for %s %s", async (...guarded) => {
-    const { url, service } = await startApi({ authorizes });
+    const { url, service } = await startKeyedApi(ring);
     for (const headers of [{}, { authorization: authorization(key(3)) }, { authorization: "Bearer" }]) {
       const response = call(url, guarded, headers as Record<string, string>);
       expect((await response).headers.get("www-authenticate")).toBe("Bearer");
@@ -62,7 +62,7 @@ describe("a cluster with a key", () => {
   });
 
   it("refuses a request before it reads the body", async () => {
-    const { url } = await startApi({ authorizes });
+    const { url } = await startKeyedApi(ring);
     const refused = fetch(`${url}/v1/members`, {
       method: "POST",
       body: "no JSON",
@@ -72,7 +72,7 @@ describe("a cluster with a key", () => {
   });
 
   it("requires no token for other requests", async () => {
-    const { url } = await startApi({ authorizes });
+    const { url } = await startKeyedApi(ring);
     expect((await fetch(`${url}/v1/kv/a`, { method: "PUT", body: "1" })).status).toBe(200);
     for (const path of ["/v1/kv/a", "/v1/status", "/v1/members", "/v1/bootstrap", "/healthz", "/readyz", "/metrics"]) {
       expect((await fetch(url + path)).status).toBe(200);
@@ -86,7 +86,7 @@ describe("the table of routes", () => {
     const named = (access: string): string[] =>
       changing.filter((route) => route.access === access).map(({ method, path }) => `${method} ${path}`);
     expect(named("clusterKey").toSorted()).toEqual(GUARDED.map(([method, path]) => `${method} ${path}`).toSorted());
-    expect(named("open")).toEqual(OPEN);
+    expect(named("client")).toEqual(OPEN);
     expect(changing).toHaveLength(GUARDED.length + OPEN.length);
   });
 });

@@ -6,6 +6,7 @@ import { download } from "../../src/client/download.ts";
 import { key } from "../auth/keys.ts";
 import { FakeService } from "./fake-service.ts";
 import { errorOf, eventually, rawSocket, startApi } from "./fixture.ts";
+import { startKeyedApi } from "./key-gate.ts";
 
 const REQUEST = "GET /v1/backup HTTP/1.1\r\nhost: x\r\n\r\n";
 
@@ -30,7 +31,7 @@ it("answers with a backup of the whole state, and then frees what it kept for it
 
 it("requires the cluster's key", async () => {
   const ring = new KeyRing([key(1)]);
-  const { url } = await startApi({ authorizes: (header) => ring.authorizes(header) });
+  const { url } = await startKeyedApi(ring);
   expect(await errorOf(fetch(`${url}/v1/backup`))).toMatchObject({ status: 401 });
   const answer = await fetch(`${url}/v1/backup`, { headers: { authorization: authorization(key(1)) } });
   expect([answer.status, (await answer.text()).startsWith("synod backup 1\n")]).toEqual([200, true]);

@@ -1,7 +1,7 @@
 import { WebSocket } from "ws";
 import type { MemberId } from "../../src/paxos/ids.ts";
 import { PEER_PATH } from "../../src/transport/address.ts";
-import { channelId } from "../../src/transport/channel-id.ts";
+import { channelId } from "../../src/auth/channel-id.ts";
 import { type Hello, encodeHello } from "../../src/transport/hello.ts";
 import type { Member } from "./member.ts";
 

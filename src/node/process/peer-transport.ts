@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { isIPv6 } from "node:net";
 import type { Logger } from "pino";
 import type { KeyRing } from "../../auth/key-ring.ts";
-import type { Fetch } from "../../client/http-call.ts";
+import { type Fetch, fetchWith } from "../../client/fetch-with.ts";
 import type { BootstrapRecord, Storage } from "../../storage/interface.ts";
 import { CLOSE } from "../../transport/handshake.ts";
 import type { NameLookup } from "../../transport/name-lookup.ts";
@@ -13,12 +13,13 @@ import type { PeerAddresses } from "../peers/peer-addresses.ts";
 import type { PeerCodec } from "../peers/peer-codec.ts";
 
 /** HTTP calls to other members that resolve host names the same way as links do. */
-export function fetchByName(names: NameLookup): Fetch {
+export function fetchByName(names: NameLookup, keys: KeyRing | null): Fetch {
+  const send = keys === null ? fetch : fetchWith({ keys });
   return async (url, init) => {
     const target = new URL(url);
     const [address = ""] = await names.find(target.hostname.replace(/^\[|\]$/g, ""));
     target.hostname = isIPv6(address) ? `[${address}]` : address;
-    return fetch(target, init);
+    return send(target.href, init);
   };
 }
 

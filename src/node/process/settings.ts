@@ -1,3 +1,4 @@
+import { SecurityFiles } from "../../access/security-files.ts";
 import { readKeyFolder } from "../../auth/key-folder.ts";
 import { KeyRing } from "../../auth/key-ring.ts";
 import { type HostPort, parseListen } from "../../client/host-port.ts";
@@ -14,6 +15,7 @@ export interface Settings {
   readonly timings: Timings;
   /** Null when the cluster has no keys. */
   readonly keys: KeyRing | null;
+  readonly security: SecurityFiles;
   readonly memory: MemoryPlan;
   /** How long history is kept, in milliseconds. */
   readonly keepHistoryMs: number;
@@ -24,16 +26,20 @@ export async function readSettings(options: {
   readonly listen: string;
   readonly timings?: Partial<Timings>;
   readonly keyFolder?: string;
+  readonly secure?: boolean;
   readonly memoryMib?: number;
   readonly historyMinutes?: number;
 }): Promise<Settings> {
   const address = parseListen(options.listen);
   const timings = checkTimings(options.timings ?? {});
   const keys = options.keyFolder === undefined ? null : new KeyRing(await readKeyFolder(options.keyFolder));
+  if (options.secure === true && keys === null)
+    throw invalid("A secure member needs a key folder: --key-folder FOLDER.");
+  const security = await SecurityFiles.read(options.keyFolder, options.secure);
   const memory = planProcessMemory(options.memoryMib === undefined ? undefined : checkMemory(options.memoryMib));
   const { historyMinutes } = options;
   const keepHistoryMs = historyMinutes === undefined ? DEFAULT_KEEP_HISTORY_MS : checkHistory(historyMinutes);
-  return { address, timings, keys, memory, keepHistoryMs };
+  return { address, timings, keys, security, memory, keepHistoryMs };
 }
 
 const MIN_MEMORY_MIB = 192;

@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import { pino, type Logger } from "pino";
+import { Gate } from "../../access/gate.ts";
 import { pollKeyFolder, readKeyFolder } from "../../auth/key-folder.ts";
 import { HostNames } from "../../api/host-names.ts";
 import { selfSigned } from "../../api/self-signed.ts";
@@ -33,6 +34,7 @@ import { CpuThrottling, SAMPLE_MS } from "../health/cpu-throttling.ts";
 import { LimitReports } from "../health/limit-reports.ts";
 import type { EtcdEndpoint, EtcdOptions } from "./etcd-endpoint.ts";
 import { watchFolder } from "./folder-watch.ts";
+import { followAccess } from "./follow-access.ts";
 import { LogOutput } from "./log-output.ts";
 import { connectionLimit, openFilesLimit } from "../health/open-files.ts";
 import { DeferredListener, type Folder, openFolder } from "./open-folder.ts";
@@ -59,6 +61,8 @@ export interface NodeOptions extends EtcdOptions {
   readonly peersFile?: string;
   /** A folder with the cluster's keys, laid out like a mounted Secret. Without it, peers and callers need no key. */
   readonly keyFolder?: string;
+  /** While the key folder has no valid `access.json`, admit only callers with the cluster key. */
+  readonly secure?: boolean;
   /** Host names by which clients may call this member, in addition to the built-in ones. `*` allows every name. */
   readonly allowHost?: readonly string[];
   readonly logLevel?: string;
@@ -131,11 +135,13 @@ class Node {
   readonly #cpu = new CpuThrottling();
   readonly #reset = Promise.withResolvers<void>();
   readonly #service: NodeService;
+  readonly #access: Gate;
   readonly #api: Api;
   /** Null until the member is bootstrapped. */
   #transport: Transport | null = null;
   #etcd: EtcdEndpoint | null = null;
   #stopKeys: () => void = () => {};
+  #stopAccess: () => void = () => {};
   #stopSampling: () => void = () => {};
   #stopWatchingFolder: () => void = () => {};
   #stopCollecting: () => void = () => {};
@@ -151,6 +157,14 @@ class Node {
     );
     this.#service = this.#createService();
     parts.limits.attach(this.#service.memberMetrics);
+    this.#access = new Gate({
+      service: this.#service,
+      keys: parts.settings.keys,
+      files: parts.settings.security,
+      nowMs: Date.now,
+      log: this.#log,
+      metrics: this.#service.memberMetrics.access,
+    });
     this.#api = this.#createApi();
   }
 
@@ -170,6 +184,7 @@ class Node {
     }
     this.#log.info({ url, memberId: folder.identity.id, cluster: folder.bootstrap?.cluster ?? null }, "listening");
     this.#stopKeys = this.#followKeys();
+    this.#stopAccess = followAccess(this.#access, this.#log, this.#service.memberMetrics.access);
     this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
     this.#stopSampling = systemClock.every(SAMPLE_MS, () => void this.#cpu.sample());
     this.#stopWatchingFolder = watchFolder(fileSystem, options.data, systemClock, (error) => disk.onSyncFailed(error));
@@ -191,6 +206,7 @@ class Node {
     const { folder, output } = this.#parts;
     this.#log.info("stopping");
     this.#stopKeys();
+    this.#stopAccess();
     this.#stopSampling();
     this.#stopWatchingFolder();
     await this.#service.handOver();
@@ -212,12 +228,13 @@ class Node {
 
   #createService(): NodeService {
     const { folder, settings } = this.#parts;
-    const fetch = fetchByName(this.#names);
+    const fetch = fetchByName(this.#names, settings.keys);
     return new NodeService({
       storage: folder,
       version: VERSION,
       newestStateVersion: this.#codec.newest,
       keys: settings.keys,
+      security: () => this.#access.status(),
       cpu: this.#cpu,
       fetch,
       etcdUrl: () => this.#etcd?.url ?? null,
@@ -266,7 +283,6 @@ class Node {
   }
 
   #createApi(): Api {
-    const { keys } = this.#parts.settings;
     const names = this.#hostNames();
     return createApi(this.#service, {
       credentials: selfSigned(),
@@ -277,7 +293,7 @@ class Node {
           else this.#transport.handleUpgrade(request, socket, head);
         },
       },
-      ...(keys === null ? {} : { authorizes: (header) => keys.authorizes(header) }),
+      gate: this.#access,
       // Without a cluster there is no data to protect, and the member does not know its names yet.
       allowsHost: (header) => this.#service.identity().cluster === null || names.allows(header),
       maxClientBytes: this.#parts.settings.memory.clientsBytes,

@@ -1,0 +1,106 @@
+import type { Caller, Need } from "../api/gatekeeper.ts";
+import type { Service } from "../api/service.ts";
+import { SynodError } from "../errors/synod-error.ts";
+import type { AuditEntry, AuditLog } from "./audit-log.ts";
+import { type Authority, AuthorizedService } from "./authorized-service.ts";
+import type { Denial } from "./judge.ts";
+import type { Policy } from "./policy.ts";
+import { nameOf, type Principal } from "./principal.ts";
+import { Rights } from "./rights.ts";
+
+/** What the callers of one member share. */
+export interface CallerHost {
+  readonly service: Service;
+  readonly audit: AuditLog;
+  policy: Policy;
+  /** The callers that have a WebSocket, a watch or a stream open. */
+  readonly connected: Set<AdmittedCaller>;
+}
+
+const MAX_LOGGED_KEY_BYTES = 128;
+
+/** A principal with its current rights, and with everything that must end when it loses some. */
+export class AdmittedCaller implements Caller, Authority {
+  readonly principal: Principal;
+  readonly service: Service;
+  readonly scope: string | null;
+  readonly #host: CallerHost;
+  readonly #address: string | undefined;
+  #ends: Set<() => void> | undefined;
+  #policy: Policy;
+  #rights: Rights;
+  /** The rights at the last `review`. */
+  #reviewed: Rights;
+
+  constructor(host: CallerHost, principal: Principal, address: string | undefined) {
+    this.principal = principal;
+    this.scope = "name" in principal ? nameOf(principal) : null;
+    this.#host = host;
+    this.#address = address;
+    this.#policy = host.policy;
+    this.#rights = host.policy.rightsOf(principal);
+    this.#reviewed = this.#rights;
+    this.service = new AuthorizedService(host.service, this);
+  }
+
+  get rights(): Rights {
+    if (this.#policy !== this.#host.policy) {
+      this.#policy = this.#host.policy;
+      this.#rights = this.#policy.rightsOf(this.principal);
+    }
+    return this.#rights;
+  }
+
+  require(need: Need, action: string): void {
+    const { rights } = this;
+    if (need === "client") {
+      if (rights.isEmpty) throw this.deny({ action });
+    } else if (need === "backup" ? rights.backup : rights.administer) {
+      this.#host.audit.privileged(this.#entry(action));
+    } else if (need === "backup" && this.scope !== null) {
+      throw this.deny({ action });
+    } else {
+      this.#host.audit.refused("forbidden", this.#entry(action));
+      throw new SynodError("SYNOD_ERR_UNAUTHORIZED");
+    }
+  }
+
+  deny({ action, key }: Denial): SynodError {
+    const shown = key === undefined ? null : Buffer.from(key.subarray(0, MAX_LOGGED_KEY_BYTES)).toString();
+    const entry = this.#entry(shown === null ? action : `${action} ${JSON.stringify(shown)}`);
+    this.#host.audit.refused("forbidden", entry);
+    return new SynodError(
+      "SYNOD_ERR_FORBIDDEN",
+      `${entry.who} may not ${entry.what}. Nothing was changed. Check the cluster's access rules.`,
+    );
+  }
+
+  onRevoked(end: () => void): () => void {
+    const ends = (this.#ends ??= new Set());
+    if (ends.size === 0) this.#reviewed = this.rights;
+    ends.add(end);
+    this.#host.connected.add(this);
+    return () => {
+      ends.delete(end);
+      if (ends.size === 0) this.#host.connected.delete(this);
+    };
+  }
+
+  /** Ends everything that is open if the token has expired or a rule is gone. New rules end nothing. */
+  review(nowMs: number): void {
+    const { principal } = this;
+    const isExpired = "expiresMs" in principal && principal.expiresMs <= nowMs;
+    this.#policy = this.#host.policy;
+    this.#rights = isExpired ? Rights.NONE : this.#policy.rightsOf(principal);
+    const isIntact = !this.#rights.isEmpty && this.#rights.keeps(this.#reviewed);
+    this.#reviewed = this.#rights;
+    if (isIntact) return;
+    this.#host.connected.delete(this);
+    // One end can cancel others: a WebSocket closes its watches.
+    for (const end of [...(this.#ends ?? [])]) if (this.#ends?.delete(end) === true) end();
+  }
+
+  #entry(what: string): AuditEntry {
+    return { who: nameOf(this.principal), address: this.#address, what };
+  }
+}

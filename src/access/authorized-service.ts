@@ -1,0 +1,181 @@
+import { hash } from "node:crypto";
+import { type Caller, revokedError } from "../api/gatekeeper.ts";
+import type {
+  Backup,
+  Consistency,
+  LeaderNews,
+  MemberIdentity,
+  Membership,
+  PeerAddress,
+  Query,
+  QueryResult,
+  Readiness,
+  Service,
+  ServiceEvent,
+  Status,
+  UnreachablePeer,
+  Watch,
+  WatchReader,
+  WatchRequest,
+  WriteOutcome,
+} from "../api/service.ts";
+import { SynodError } from "../errors/synod-error.ts";
+import type { MemberId } from "../paxos/ids.ts";
+import { RETRY_KEY, traitsOf } from "../state/command-table.ts";
+import { decodeCommand, encodeCommand } from "../state/commands.ts";
+import { oneKey } from "../state/key-range.ts";
+import type { LeaseId } from "../state/records.ts";
+import type { BootstrapRecord } from "../storage/interface.ts";
+import { type Denial, judgeCommand, judgeQuery, judgeRange } from "./judge.ts";
+import type { KeySet, Rights } from "./rights.ts";
+
+/** What `AuthorizedService` needs to know about its caller. */
+export interface Authority extends Omit<Caller, "service"> {
+  /** The rights at this moment. */
+  readonly rights: Rights;
+  /** Separates this caller's idempotency keys from those of others. Null leaves them as they are. */
+  readonly scope: string | null;
+  /** Logs a denial and returns its error. */
+  deny(denial: Denial): SynodError;
+}
+
+const FOREIGN_LEASE: Denial = { action: "use a lease that has keys outside its prefixes, or over 10,000 keys" };
+
+/** The member as one caller may use it. Every API calls this, so no route has to check keys itself. */
+export class AuthorizedService implements Service {
+  readonly #service: Service;
+  readonly #caller: Authority;
+
+  constructor(service: Service, caller: Authority) {
+    this.#service = service;
+    this.#caller = caller;
+  }
+
+  write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
+    const { rights } = this.#caller;
+    if (rights.write.isAll) return this.#service.write(this.#scoped(command), done);
+    const leases = new Set<LeaseId>();
+    const denial = judgeCommand(rights, decodeCommand(command), leases);
+    if (denial !== null) return done(this.#caller.deny(denial));
+    this.#writeWithLeases(this.#scoped(command), [...leases], done);
+  }
+
+  /** Whoever controls a lease controls its keys. So each lease is read first, and its keys must be the caller's. */
+  #writeWithLeases(command: Uint8Array, leases: LeaseId[], done: (outcome: WriteOutcome) => void): void {
+    const id = leases.pop();
+    if (id === undefined) return this.#service.write(command, done);
+    this.#service.read({ type: "lease", id, keys: true }, "linearizable", (outcome) => {
+      if (outcome instanceof SynodError) done(outcome);
+      else if (hasForeignKeys(outcome, this.#caller.rights.write)) done(this.#caller.deny(FOREIGN_LEASE));
+      else this.#writeWithLeases(command, leases, done);
+    });
+  }
+
+  /** Replaces an idempotency key with a hash of it and the caller. A prefix could make the key too long. */
+  #scoped(bytes: Uint8Array): Uint8Array {
+    const { scope } = this.#caller;
+    if (scope === null || bytes[1] !== RETRY_KEY || traitsOf(bytes)?.repeatable !== "withToken") return bytes;
+    const command = decodeCommand(bytes);
+    if (!("retry" in command) || command.retry.kind !== "key") return bytes;
+    const key = hash("sha256", JSON.stringify([scope, command.retry.key]), "base64url");
+    return encodeCommand({ ...command, retry: { kind: "key", key } });
+  }
+
+  read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void): void {
+    const { rights } = this.#caller;
+    const denial = rights.write.isAll ? null : judgeQuery(rights, query);
+    if (denial !== null) return done(this.#caller.deny(denial));
+    if (query.type !== "lease" || rights.read.isAll) return this.#service.read(query, consistency, done);
+    this.#service.read(query, consistency, (outcome) => {
+      const isForeign = !(outcome instanceof SynodError) && hasForeignKeys(outcome, rights.read);
+      done(isForeign ? this.#caller.deny(FOREIGN_LEASE) : outcome);
+    });
+  }
+
+  watch(request: WatchRequest, reader: WatchReader): Watch {
+    const denial = judgeRange(this.#caller.rights, "read", request);
+    if (denial !== null) throw this.#caller.deny(denial);
+    const watch = this.#service.watch(request, {
+      take: (batch) => reader.take(batch),
+      ended: (error) => {
+        forget();
+        reader.ended(error);
+      },
+    });
+    const forget = this.#caller.onRevoked(() => {
+      watch.close();
+      reader.ended(revokedError());
+    });
+    const close = (): void => {
+      forget();
+      watch.close();
+    };
+    return { from: watch.from, resume: () => watch.resume(), close };
+  }
+
+  /** Events are about members and leaders. They have no keys. */
+  events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {
+    const stop = this.#service.events(listener, afterId);
+    const forget = this.#caller.onRevoked(stop);
+    return () => {
+      forget();
+      stop();
+    };
+  }
+
+  async backup(): Promise<Backup> {
+    this.#caller.require("backup", "take a backup");
+    return this.#service.backup();
+  }
+
+  get membership(): Membership {
+    return {
+      members: () => this.#service.membership.members(),
+      add: async (newcomer, plan) => this.#withKey("add a member").membership.add(newcomer, plan),
+      promote: async (id, plan) => this.#withKey("promote a member").membership.promote(id, plan),
+      remove: async (id, plan) => this.#withKey("remove a member").membership.remove(id, plan),
+      transferLeadership: async (id) => this.#withKey("transfer leadership").membership.transferLeadership(id),
+    };
+  }
+
+  async bootstrap(bootstrap: BootstrapRecord, memberId: MemberId): Promise<void> {
+    return this.#withKey("bootstrap a member").bootstrap(bootstrap, memberId);
+  }
+
+  async meet(peers: readonly PeerAddress[]): Promise<readonly UnreachablePeer[]> {
+    return this.#withKey("move peers").meet(peers);
+  }
+
+  async reset(memberId: MemberId): Promise<void> {
+    return this.#withKey("reset a member").reset(memberId);
+  }
+
+  #withKey(action: string): Service {
+    this.#caller.require("clusterKey", action);
+    return this.#service;
+  }
+
+  status(): Status {
+    return this.#service.status();
+  }
+
+  identity(): MemberIdentity {
+    return this.#service.identity();
+  }
+
+  readiness(): Readiness {
+    return this.#service.readiness();
+  }
+
+  leaderNews(): LeaderNews {
+    return this.#service.leaderNews();
+  }
+
+  metrics(): ReturnType<Service["metrics"]> {
+    return this.#service.metrics();
+  }
+}
+
+function hasForeignKeys(result: QueryResult, own: KeySet): boolean {
+  return result.type !== "lease" || result.more || !result.keys.every((key) => own.covers(oneKey(key)));
+}

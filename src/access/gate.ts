@@ -1,0 +1,164 @@
+import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
+import type { Caller, Gatekeeper } from "../api/gatekeeper.ts";
+import type { Service } from "../api/service.ts";
+import { proveKeys, provenKey } from "../auth/call-proof.ts";
+import { channelId } from "../auth/channel-id.ts";
+import type { KeyRing } from "../auth/key-ring.ts";
+import type { CertifiedKey } from "../certificates/pem.ts";
+import type { SecurityStatus } from "../client/types.ts";
+import { SynodError } from "../errors/synod-error.ts";
+import { AdmittedCaller, type CallerHost } from "./admitted-caller.ts";
+import { AuditLog, type AuditOutput } from "./audit-log.ts";
+import { Policy } from "./policy.ts";
+import type { Principal } from "./principal.ts";
+import type { SecurityFiles } from "./security-files.ts";
+
+export interface GateOptions extends AuditOutput {
+  readonly service: Service;
+  /** Null if the cluster has no key. */
+  readonly keys: KeyRing | null;
+  readonly files: SecurityFiles;
+  /** The wall clock, in milliseconds since 1970. */
+  readonly nowMs: () => number;
+}
+
+const ANONYMOUS: Principal = { kind: "anonymous" };
+
+/**
+ * The one way into a member. It finds out who a caller is, and hands out a `Service` with that caller's rights. It
+ * refuses with `SYNOD_ERR_TLS_REQUIRED`, `SYNOD_ERR_UNAUTHENTICATED` or `SYNOD_ERR_FORBIDDEN`.
+ */
+export class Gate implements Gatekeeper {
+  readonly files: SecurityFiles;
+  readonly #keys: KeyRing | null;
+  readonly #nowMs: () => number;
+  readonly #host: CallerHost;
+  /** The connections on which a key was proven, with its fingerprint. */
+  readonly #proven = new WeakMap<Socket, string>();
+
+  constructor({ service, keys, files, nowMs, ...output }: GateOptions) {
+    this.files = files;
+    this.#keys = keys;
+    this.#nowMs = nowMs;
+    this.#host = { service, audit: new AuditLog(output), policy: this.#loadPolicy(), connected: new Set() };
+    files.onChange(() => {
+      if (files.access === this.#host.policy.file) return;
+      this.#host.policy = this.#loadPolicy();
+      this.#review();
+    });
+  }
+
+  get clients(): SecurityStatus["clients"] {
+    return this.#host.policy.clients;
+  }
+
+  get certificate(): CertifiedKey | null {
+    return this.files.tls;
+  }
+
+  status(): SecurityStatus {
+    return { clients: this.clients, ...this.files.status(), lastPlainRequestMs: this.#host.audit.lastPlainMs };
+  }
+
+  /** Call this once a second. It ends the connections whose tokens have expired. */
+  tick(): void {
+    this.#host.audit.tick();
+    this.#review();
+    for (const { principal } of this.#host.connected) if (principal === ANONYMOUS) this.#countPlain();
+  }
+
+  admit(request: IncomingMessage): Caller | Promise<Caller> {
+    const { socket } = request;
+    const { authorization } = request.headers;
+    const address = socket.remoteAddress;
+    const fingerprint = this.#proven.get(socket);
+    if (fingerprint !== undefined) return this.#callerOf({ kind: "clusterKey", fingerprint }, address);
+    // Older releases send a fixed token. Whoever sees it can replay it, so `Require` does not accept it.
+    if (this.clients !== "Require" && this.#keys?.authorizes(authorization) === true)
+      return this.#callerOf({ kind: "clusterKey", fingerprint: null }, address);
+    const encrypted = socket instanceof TLSSocket;
+    if (!encrypted || authorization === undefined || this.clients === "Open")
+      return this.forAnonymous({ encrypted, address });
+    const principal = this.#authenticate(request, address);
+    if (principal instanceof Promise) return principal.then((verified) => this.#callerOf(verified, address));
+    return this.#callerOf(principal, address);
+  }
+
+  /** The caller with a client certificate for this name. The API must have verified the certificate. */
+  forCommonName(name: string, address?: string): Caller {
+    return this.#callerOf({ kind: "commonName", name }, address);
+  }
+
+  forAnonymous({ encrypted, address }: { readonly encrypted: boolean; readonly address?: string | undefined }): Caller {
+    if (this.clients === "Require")
+      this.#refuse(new SynodError(encrypted ? "SYNOD_ERR_UNAUTHENTICATED" : "SYNOD_ERR_TLS_REQUIRED"), address);
+    this.#countPlain();
+    return this.#callerOf(ANONYMOUS, address);
+  }
+
+  proveKey(socket: Socket, proof: string): string {
+    const channel = channelId(socket);
+    if (this.#keys !== null && channel !== null) {
+      const fingerprint = provenKey(this.#keys, "caller", channel, proof);
+      if (fingerprint !== null) {
+        this.#proven.set(socket, fingerprint);
+        return proveKeys(this.#keys, "member", channel);
+      }
+    }
+    // The code tells the caller whether plain HTTP is worth a try.
+    const code = this.clients === "Require" ? "SYNOD_ERR_FORBIDDEN" : "SYNOD_ERR_UNAUTHORIZED";
+    return this.#refuse(new SynodError(code, "The proof matches no key of this member."), socket.remoteAddress);
+  }
+
+  hasKey(socket: Socket): boolean {
+    return this.#proven.has(socket);
+  }
+
+  #authenticate(request: IncomingMessage, address: string | undefined): Principal | Promise<Principal> {
+    const refuse = (error: unknown): never => this.#refuse(error, address);
+    try {
+      const principal = this.#host.policy.authenticator.authenticate(tokenOf(request), address ?? "");
+      return principal instanceof Promise ? principal.catch(refuse) : principal;
+    } catch (error) {
+      return refuse(error);
+    }
+  }
+
+  #callerOf(principal: Principal, address: string | undefined): Caller {
+    const caller = new AdmittedCaller(this.#host, principal, address);
+    caller.require("client", "use this cluster");
+    return caller;
+  }
+
+  #refuse(error: unknown, address: string | undefined): never {
+    if (error instanceof SynodError) {
+      const reason = error.code === "SYNOD_ERR_TLS_REQUIRED" ? "plain" : "unauthenticated";
+      this.#host.audit.refused(reason, { who: "anonymous", address, what: error.message });
+    }
+    throw error;
+  }
+
+  #countPlain(): void {
+    if (this.clients === "Accept") this.#host.audit.servedPlain(this.#nowMs());
+  }
+
+  #loadPolicy(): Policy {
+    const policy = new Policy(this.files.access, this.#keys, this.#nowMs);
+    if (this.#keys !== null) this.#keys.requiresTls = policy.clients === "Require";
+    return policy;
+  }
+
+  #review(): void {
+    const nowMs = this.#nowMs();
+    for (const caller of this.#host.connected) caller.review(nowMs);
+  }
+}
+
+/** Refuses a repeated header: Node keeps the first one, and a proxy may have checked the other. */
+function tokenOf({ headersDistinct }: IncomingMessage): string {
+  const [header = "", second] = headersDistinct["authorization"] ?? [];
+  if (second === undefined && /^bearer /i.test(header)) return header.slice("bearer ".length);
+  throw new SynodError("SYNOD_ERR_UNAUTHENTICATED", 'Send exactly one header "Authorization: Bearer TOKEN".');
+}

@@ -1,0 +1,79 @@
+import type { Command } from "../state/commands.ts";
+import { type KeyRange, oneKey } from "../state/key-range.ts";
+import type { Query } from "../state/queries.ts";
+import { type LeaseId, NO_LEASE } from "../state/records.ts";
+import type { Operation, Transaction } from "../state/transactions/transaction.ts";
+import type { Rights } from "./rights.ts";
+
+/** What a caller tried and may not do. `action` completes "X may not …". `key` is one that the caller sent. */
+export interface Denial {
+  readonly action: string;
+  readonly key?: Uint8Array;
+}
+
+/**
+ * Judges a command of a caller that may not write all keys. Null means allowed, provided that the caller may write the
+ * keys of all leases that this adds to `leases`. Commands that are not listed here are denied.
+ */
+export function judgeCommand(rights: Rights, command: Command, leases: Set<LeaseId>): Denial | null {
+  switch (command.type) {
+    case "put":
+    case "delete":
+      return judgeRange(rights, "write", oneKey(command.key));
+    case "transaction":
+      // Even one that only reads is written to the log, and can push the retry tokens of others out of the state.
+      return judgeTransaction(rights, command.transaction, leases) ?? forWriters(rights, "run transactions");
+    case "openSession":
+    case "closeSession":
+      return forWriters(rights, "write");
+    case "grantLease":
+      return forWriters(rights, "use leases");
+    case "renewLease":
+    case "revokeLease":
+      leases.add(command.id);
+      return forWriters(rights, "use leases");
+    default:
+      return { action: `send the command ${command.type}` };
+  }
+}
+
+/** Judges a query of a caller that may not write all keys. The keys of a lease are judged in the result. */
+export function judgeQuery(rights: Rights, query: Query): Denial | null {
+  const { type } = query;
+  if (query.type === "range") return judgeRange(rights, "read", query);
+  if (type === "lease") return rights.read.isEmpty ? { action: "read leases" } : null;
+  if (type === "leases") return rights.read.isAll ? null : { action: "list all leases" };
+  return { action: `send the query ${type}` };
+}
+
+export function judgeRange(rights: Rights, right: "read" | "write", range: KeyRange): Denial | null {
+  if (rights[right].covers(range)) return null;
+  return { action: range.end.length === 0 ? right : `${right} the whole range from`, key: range.start };
+}
+
+function forWriters(rights: Rights, action: string): Denial | null {
+  return rights.write.isEmpty ? { action } : null;
+}
+
+/** Judges both branches, so that the verdict does not depend on the state. */
+function judgeTransaction(rights: Rights, transaction: Transaction, leases: Set<LeaseId>): Denial | null {
+  let denial: Denial | null = null;
+  for (const compare of transaction.compares) denial ??= judgeRange(rights, "read", compare);
+  for (const step of [...transaction.success, ...transaction.failure]) denial ??= judgeStep(rights, step, leases);
+  return denial;
+}
+
+/** Previous values need no check of their own, because `write` includes `read`. */
+function judgeStep(rights: Rights, step: Operation, leases: Set<LeaseId>): Denial | null {
+  switch (step.type) {
+    case "put":
+      if (step.lease !== null && step.lease !== NO_LEASE) leases.add(step.lease);
+      return judgeRange(rights, "write", oneKey(step.key));
+    case "delete":
+      return judgeRange(rights, "write", step);
+    case "range":
+      return judgeRange(rights, "read", step);
+    case "transaction":
+      return judgeTransaction(rights, step, leases);
+  }
+}

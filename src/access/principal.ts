@@ -1,0 +1,34 @@
+import type { AccessRule } from "./access-file.ts";
+
+/** Who a caller is, wherever the identity came from. */
+export type Principal =
+  | { readonly kind: "anonymous" }
+  /** `fingerprint` is null if the caller sent the fixed token instead of a proof. */
+  | { readonly kind: "clusterKey"; readonly fingerprint: string | null }
+  | { readonly kind: "token"; readonly name: string; readonly sha256: string }
+  | { readonly kind: "commonName"; readonly name: string }
+  | ServiceAccount;
+
+export interface ServiceAccount {
+  readonly kind: "serviceAccount";
+  readonly namespace: string;
+  readonly name: string;
+  /** When its token expires, in milliseconds since 1970. */
+  readonly expiresMs: number;
+  /** The `kid` of its token, and `Authenticator.trustIn` of it when the token was verified. */
+  readonly keyId: string | undefined;
+  readonly trust: string;
+}
+
+/** A unique name for logs and errors, such as `serviceAccount:shop/worker`. It survives the renewal of a token. */
+export function nameOf(principal: Principal): string {
+  if (principal.kind === "serviceAccount") return `serviceAccount:${principal.namespace}/${principal.name}`;
+  return "name" in principal ? `${principal.kind}:${principal.name}` : principal.kind;
+}
+
+export function appliesTo(rule: AccessRule, principal: Principal): boolean {
+  if ("token" in rule) return principal.kind === "token" && rule.token === principal.name;
+  if ("commonName" in rule) return principal.kind === "commonName" && rule.commonName === principal.name;
+  if (principal.kind !== "serviceAccount" || rule.namespace !== principal.namespace) return false;
+  return rule.serviceAccount === undefined || rule.serviceAccount === principal.name;
+}

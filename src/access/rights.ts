@@ -1,0 +1,64 @@
+import { compareKeys, includesKey, isOneKey, isToTheEnd, type KeyRange, keysWithPrefix } from "../state/key-range.ts";
+import type { Right } from "./access-file.ts";
+
+interface Grant {
+  readonly may: Right | "administer";
+  readonly prefix?: string;
+}
+
+/** The keys under some prefixes. */
+export class KeySet {
+  readonly isAll: boolean;
+  readonly isEmpty: boolean;
+  readonly #ranges: readonly KeyRange[];
+
+  constructor(grants: readonly Grant[]) {
+    const prefixes = grants.map(({ prefix = "" }) => prefix);
+    this.isAll = prefixes.includes("");
+    this.isEmpty = prefixes.length === 0;
+    this.#ranges = prefixes.map((prefix) => keysWithPrefix(Buffer.from(prefix)));
+  }
+
+  /** Whether one prefix covers all possible keys of `range`. The stored keys play no part, so this reveals none. */
+  covers(range: KeyRange): boolean {
+    return this.isAll || this.#ranges.some((allowed) => isInside(range, allowed));
+  }
+}
+
+/** UTF-8 has no byte 0xff, so the range of a prefix always has an end. */
+function isInside(range: KeyRange, allowed: KeyRange): boolean {
+  if (isOneKey(range)) return includesKey(allowed, range.start);
+  if (isToTheEnd(range)) return false;
+  return compareKeys(range.start, allowed.start) >= 0 && compareKeys(range.end, allowed.end) <= 0;
+}
+
+/** What a principal may do: the sum of its rules. */
+export class Rights {
+  static readonly NONE = new Rights([]);
+  static readonly ALL_KEYS = new Rights([{ may: "write" }]);
+  static readonly EVERYTHING = new Rights([{ may: "write" }, { may: "backup" }, { may: "administer" }]);
+
+  readonly read: KeySet;
+  readonly write: KeySet;
+  readonly backup: boolean;
+  /** May change members and leadership. No rule grants this. */
+  readonly administer: boolean;
+  readonly #grants: ReadonlySet<string>;
+
+  constructor(grants: readonly Grant[]) {
+    this.read = new KeySet(grants.filter(({ may }) => may === "read" || may === "write"));
+    this.write = new KeySet(grants.filter(({ may }) => may === "write"));
+    this.backup = grants.some(({ may }) => may === "backup");
+    this.administer = grants.some(({ may }) => may === "administer");
+    this.#grants = new Set(grants.map(({ may, prefix = "" }) => `${may} ${prefix}`));
+  }
+
+  get isEmpty(): boolean {
+    return this.#grants.size === 0;
+  }
+
+  /** Whether these rights still have every grant of `earlier`. */
+  keeps(earlier: Rights): boolean {
+    return this === earlier || this.#grants.isSupersetOf(earlier.#grants);
+  }
+}

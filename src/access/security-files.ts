@@ -1,0 +1,135 @@
+import { type KeyObject, X509Certificate } from "node:crypto";
+import { createSecureContext } from "node:tls";
+import { certificatesIn, type CertifiedKey, splitPem } from "../certificates/pem.ts";
+import type { SecurityStatus } from "../client/types.ts";
+import { ACCESS_FILE, type AccessFile, CA_FILE, parseAccessFile, TLS_FILE } from "./access-file.ts";
+import { LastGoodFile } from "./last-good-file.ts";
+
+/** When a certificate is valid, in milliseconds since 1970. */
+export interface Validity {
+  readonly startMs: number;
+  readonly expiresMs: number;
+}
+
+type Certificate = Validity & { readonly pair: CertifiedKey };
+
+/** Only the cluster key gets in. */
+const CLOSED: AccessFile = { clients: "Require", rules: [] };
+/** The limit of a Kubernetes Secret. */
+const MAX_BYTES = 1024 * 1024;
+/** Peers see this certificate too, and OpenSSL refuses a chain of over 100 KiB. */
+const MAX_TLS_BYTES = 64 * 1024;
+const CURVES: readonly unknown[] = ["prime256v1", "secp384r1", "secp521r1"];
+
+/** The files of a key folder that secure clients: `access.json`, `tls.pem` and `ca.crt`. */
+export class SecurityFiles {
+  readonly #folder: string | undefined;
+  readonly #access = new LastGoodFile(ACCESS_FILE, MAX_BYTES, parseAccessFile);
+  readonly #tls: LastGoodFile<Certificate> = new LastGoodFile(TLS_FILE, MAX_TLS_BYTES, (text) => this.#parseTls(text));
+  readonly #ca = new LastGoodFile(CA_FILE, MAX_BYTES, parseCa);
+  readonly #listeners = new Set<() => void>();
+  #failsClosed = false;
+  #refreshing: Promise<void> | null = null;
+
+  private constructor(folder: string | undefined) {
+    this.#folder = folder;
+  }
+
+  /** If `access.json` is broken, or is missing although `secure` is set, only the cluster key gets in. */
+  static async read(folder: string | undefined, secure = false): Promise<SecurityFiles> {
+    const files = new SecurityFiles(folder);
+    await files.refresh();
+    files.#failsClosed = secure || files.#access.problem !== null;
+    return files;
+  }
+
+  /** Null if the member asks no client for an identity. */
+  get access(): AccessFile | null {
+    return this.#access.value ?? (this.#failsClosed ? CLOSED : null);
+  }
+
+  get tls(): CertifiedKey | null {
+    return this.#tls.value?.pair ?? null;
+  }
+
+  get validity(): Validity | null {
+    return this.#tls.value;
+  }
+
+  get ca(): string | null {
+    return this.#ca.value;
+  }
+
+  /** Calls `listener` whenever a new version of a file is in use. Returns a function that stops this. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Reads the files again, unless a read is in progress. */
+  refresh(): Promise<void> {
+    return (this.#refreshing ??= this.#refresh().finally(() => (this.#refreshing = null)));
+  }
+
+  async #refresh(): Promise<void> {
+    if (this.#folder === undefined) return;
+    // The rules come last, because new ones may send clients to TLS.
+    for (const file of [this.#ca, this.#tls, this.#access]) {
+      if (await file.refresh(this.#folder)) for (const listener of this.#listeners) listener();
+    }
+  }
+
+  status(): Omit<SecurityStatus, "clients" | "lastPlainRequestMs"> {
+    const closed = this.access === CLOSED ? `${ACCESS_FILE} is missing, so only the cluster key has access.` : null;
+    const problems = [this.#access.problem ?? closed, this.#tls.problem ?? this.#tlsProblem(), this.#ca.problem];
+    return {
+      access: this.#access.fingerprint,
+      tls: this.#tls.fingerprint,
+      ca: this.#ca.fingerprint,
+      certificateExpiresMs: this.validity?.expiresMs ?? null,
+      problems: problems.filter((problem) => problem !== null),
+    };
+  }
+
+  #tlsProblem(): string | null {
+    if (this.validity !== null) return expiryProblem(this.validity);
+    return this.access === null ? null : `${TLS_FILE} is missing.`;
+  }
+
+  /** An expired certificate is better than none, because clients then say what is wrong. */
+  #parseTls(text: string): Certificate {
+    const certificate = parseCertificate(text);
+    const problem = expiryProblem(certificate);
+    if (problem !== null && this.#tls.value !== null) throw new Error(problem);
+    return certificate;
+  }
+}
+
+function parseCertificate(text: string): Certificate {
+  const pair = splitPem(text);
+  if (pair === null) throw new Error(`${TLS_FILE} must contain a private key and the certificate for that key.`);
+  const { publicKey, validFromDate, validToDate } = new X509Certificate(pair.cert);
+  if (!worksWithTls13(publicKey))
+    throw new Error(`The key in ${TLS_FILE} must be RSA with 2,048 bits or more, P-256, P-384, P-521 or Ed25519.`);
+  try {
+    createSecureContext(pair);
+  } catch (cause) {
+    throw new Error(`OpenSSL refuses ${TLS_FILE} (${(cause as Error).message}).`, { cause });
+  }
+  return { pair, startMs: validFromDate.getTime(), expiresMs: validToDate.getTime() };
+}
+
+/** OpenSSL loads other keys too, but then fails every handshake. That would cut the links between members. */
+function worksWithTls13({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject): boolean {
+  if (type === "rsa") return (details?.modulusLength ?? 0) >= 2048;
+  return type === "ed25519" || CURVES.includes(details?.namedCurve);
+}
+
+function expiryProblem({ expiresMs }: Validity): string | null {
+  return expiresMs > Date.now() ? null : `The certificate in ${TLS_FILE} expired at ${new Date(expiresMs).toJSON()}.`;
+}
+
+function parseCa(text: string): string {
+  if (certificatesIn(text).length === 0) throw new Error(`${CA_FILE} contains no certificate.`);
+  return text;
+}

@@ -1,0 +1,54 @@
+import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import { SynodError } from "../errors/synod-error.ts";
+import type { Credentials } from "./self-signed.ts";
+import type { Service } from "./service.ts";
+
+/**
+ * What a route needs. `client`: any right, because the caller's service checks the keys. `backup`: that right.
+ * `clusterKey`: the route changes members or leadership.
+ */
+export type Need = "client" | "backup" | "clusterKey";
+
+/** The sender of a request, once it is admitted. */
+export interface Caller {
+  /** The member, limited to this caller's rights. */
+  readonly service: Service;
+  /** Throws a `SynodError` unless the caller has this right. `action` names the request in the log. */
+  require(need: Need, action: string): void;
+  /** Calls `end` once, when the caller's token expires or its rights change. Returns a function that cancels this. */
+  onRevoked(end: () => void): () => void;
+}
+
+/** Decides who may use the API. `Gate` in src/access implements it. */
+export interface Gatekeeper {
+  /** The certificate for clients, or null. A new certificate is a new object. */
+  readonly certificate: Credentials | null;
+  /** Throws or rejects with a `SynodError`. Returns a promise only if it has to verify a signature. */
+  admit(request: IncomingMessage): Caller | Promise<Caller>;
+  /** Checks a proof of the cluster key, and returns the member's own. Throws a `SynodError` if it is wrong. */
+  proveKey(socket: Socket, proof: string): string;
+  /** Whether the cluster key was proven on this connection. */
+  hasKey(socket: Socket): boolean;
+}
+
+/** Lets everybody do everything. */
+export function openGate(service: Service): Gatekeeper {
+  const caller: Caller = { service, require: () => {}, onRevoked: () => () => {} };
+  return {
+    certificate: null,
+    admit: () => caller,
+    proveKey: () => {
+      throw new SynodError("SYNOD_ERR_UNAUTHORIZED");
+    },
+    hasKey: () => false,
+  };
+}
+
+/** Ends the connections and watches of a revoked caller. All clients know this code, and reconnect after it. */
+export function revokedError(): SynodError {
+  return new SynodError(
+    "SYNOD_ERR_STOPPING",
+    "The token of this connection expired, or its rights changed. The request was not executed. Connect again.",
+  );
+}

@@ -1,0 +1,29 @@
+import { timingSafeEqual } from "node:crypto";
+import type { KeyRing } from "./key-ring.ts";
+
+/** A caller with the cluster key starts each TLS connection with this request. Both sides send the header. */
+export const PROOF_PATH = "/v1/key-proof";
+export const PROOF_HEADER = "synod-proof";
+
+/** A proof names its author, so that nobody can send it back. */
+export type Side = "caller" | "member";
+
+/** The header with one proof for each key. It is valid only on the TLS connection that has this `channel` id. */
+export function proveKeys(keys: KeyRing, side: Side, channel: Uint8Array): string {
+  return keys.fingerprints.map((fingerprint) => proofOf(keys, fingerprint, side, channel)).join(",");
+}
+
+/** The fingerprint of the newest key for which `header` has a valid proof, or null. */
+export function provenKey(keys: KeyRing, side: Side, channel: Uint8Array, header: string): string | null {
+  const proofs = header.split(",", 8).map((proof) => Buffer.from(proof));
+  const isProven = (fingerprint: string): boolean => {
+    const expected = Buffer.from(proofOf(keys, fingerprint, side, channel));
+    return proofs.some((proof) => proof.length === expected.length && timingSafeEqual(proof, expected));
+  };
+  return keys.fingerprints.find(isProven) ?? null;
+}
+
+function proofOf(keys: KeyRing, fingerprint: string, side: Side, channel: Uint8Array): string {
+  const statement = Buffer.concat([Buffer.from(`synod call ${side} `), channel]);
+  return Buffer.from(keys.proof(fingerprint, statement) as Uint8Array).toString("hex");
+}

@@ -1,0 +1,21 @@
+import type { Command } from "commander";
+import { defaultCredentials, endpointsIn, setDefaultCredentials } from "../client/credentials.ts";
+import { callKeys } from "./endpoint.ts";
+import type { EndpointFlags, KeyFlags } from "./options.ts";
+import { parseEndpoints } from "./values.ts";
+
+/** Chooses the credentials for all connections of a command: a credentials folder, or else the cluster key. */
+export async function useCredentials(command: Command): Promise<void> {
+  const flags = command.opts<EndpointFlags & KeyFlags & { readonly credentials?: string }>();
+  if (flags.credentials !== undefined) setDefaultCredentials(flags.credentials);
+  const credentials = defaultCredentials();
+  if (credentials !== undefined) {
+    const endpoints = flags.endpoint === undefined ? endpointsIn(credentials) : undefined;
+    if (endpoints !== undefined) command.setOptionValue("endpoint", parseEndpoints(endpoints));
+    return;
+  }
+  const keys = await callKeys(flags, flags.endpoint);
+  const isGiven = (flags.keyFolder ?? flags.keyFile ?? process.env["SYNOD_KEY_FOLDER"]) !== undefined;
+  // A local cluster needs its key for reads and writes only with `synod dev --secure`.
+  if (keys !== null && (isGiven || keys.requiresTls)) setDefaultCredentials({ keys });
+}

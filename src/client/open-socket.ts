@@ -1,0 +1,69 @@
+import type { ClientRequest, IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import WebSocket from "ws";
+import { SynodError } from "../errors/synod-error.ts";
+import type { AnyCredentials } from "./credentials.ts";
+import { dial } from "./dial.ts";
+import { answeredError } from "./http-call.ts";
+
+type SocketOptions = WebSocket.ClientOptions & { readonly handshakeTimeout: number };
+
+const ACCESS_STATUSES: ReadonlySet<number | undefined> = new Set([401, 403, 426]);
+const MAX_REFUSAL_BYTES = 16 * 1024;
+
+/** Opens a client's WebSocket. If the member denies access, the event `error` has the member's `SynodError`. */
+export function openSocket(url: string, credentials: AnyCredentials | undefined, options: SocketOptions): WebSocket {
+  const socket = credentials === undefined ? new WebSocket(url, options) : openWith(url, credentials, options);
+  socket.on("unexpected-response", (request, response) => {
+    void refusalOf(url, response)
+      .catch((error: Error) => error)
+      .then((error) => fail(request, error));
+  });
+  return socket;
+}
+
+/** `ws` creates its request at once, so the request waits for its connection and its token. */
+function openWith(url: string, credentials: AnyCredentials, options: SocketOptions): WebSocket {
+  const closed = new AbortController();
+  let connected: (error: null, socket: Socket) => void;
+  const createConnection = (_options: unknown, done: typeof connected): void => void (connected = done);
+  const finishRequest = (request: ClientRequest, webSocket: WebSocket): void => {
+    const late = setTimeout(() => fail(request, new Error("the handshake timed out")), options.handshakeTimeout);
+    webSocket.once("open", () => clearTimeout(late));
+    webSocket.once("close", () => {
+      clearTimeout(late);
+      closed.abort();
+    });
+    dial(new URL(url), credentials, closed.signal)
+      .then(({ socket, headers }) => {
+        if (request.destroyed) return void socket.destroy();
+        for (const [name, value] of Object.entries(headers)) request.setHeader(name, value);
+        connected(null, socket);
+        request.end();
+      })
+      .catch((error: Error) => fail(request, error));
+  };
+  return new WebSocket(url, { ...options, createConnection: createConnection as never, finishRequest });
+}
+
+/** `destroy` alone emits no error while the request has no socket, or after its response is complete. */
+function fail(request: ClientRequest, error: Error): void {
+  request.emit("error", error);
+  request.destroy();
+}
+
+async function refusalOf(url: string, response: IncomingMessage): Promise<Error> {
+  const status = response.statusCode as number;
+  if (!ACCESS_STATUSES.has(status)) return new Error(`Unexpected server response: ${status}`);
+  let body = Buffer.alloc(0);
+  for await (const part of response) {
+    body = Buffer.concat([body, part as Buffer]);
+    if (body.length > MAX_REFUSAL_BYTES) break;
+  }
+  return answeredError(new URL(url), status, body);
+}
+
+/** Whether the error says that the client's credentials or rights are not enough. */
+export function isDenial(error: unknown): error is SynodError {
+  return error instanceof SynodError && ACCESS_STATUSES.has(error.kind.status);
+}

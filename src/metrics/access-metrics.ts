@@ -1,0 +1,47 @@
+import { Gauge, type Registry } from "prom-client";
+import { Tally, type TallySeries } from "./tally.ts";
+
+const REASONS = ["plain", "unauthenticated", "forbidden"] as const;
+
+/** The metrics about clients' identities and the member's certificate. */
+export class AccessMetrics {
+  readonly #plain: TallySeries;
+  readonly #refusals: Tally<"reason">;
+  readonly #start: Gauge;
+  readonly #expiry: Gauge;
+  readonly #problems: Gauge;
+
+  constructor(registry: Registry) {
+    const gauge = (name: string, help: string): Gauge => new Gauge({ name, help, registers: [registry] });
+    this.#plain = new Tally(
+      registry,
+      "synod_plain_requests_total",
+      "Requests served without TLS or without an identity.",
+      [],
+    ).series();
+    this.#refusals = new Tally(
+      registry,
+      "synod_access_refusals_total",
+      "Requests that were denied access, by reason.",
+      ["reason"],
+    );
+    for (const reason of REASONS) this.#refusals.series(reason);
+    this.#start = gauge("synod_certificate_start_timestamp_seconds", "When the certificate became valid, or 0.");
+    this.#expiry = gauge("synod_certificate_expiry_timestamp_seconds", "When the certificate expires, or 0.");
+    this.#problems = gauge("synod_security_problems", "Files in the key folder that are missing, broken or expired.");
+  }
+
+  servedPlain(): void {
+    this.#plain.add();
+  }
+
+  refused(reason: (typeof REASONS)[number]): void {
+    this.#refusals.series(reason).add();
+  }
+
+  filesRead(certificate: { readonly startMs: number; readonly expiresMs: number } | null, problems: number): void {
+    this.#start.set((certificate?.startMs ?? 0) / 1000);
+    this.#expiry.set((certificate?.expiresMs ?? 0) / 1000);
+    this.#problems.set(problems);
+  }
+}

@@ -1,0 +1,26 @@
+import type { Logger } from "pino";
+import type { Gate } from "../../access/gate.ts";
+import type { AccessMetrics } from "../../metrics/access-metrics.ts";
+import { systemClock } from "../clock.ts";
+
+const PERIOD_MS = 1_000;
+
+/** Keeps the gate up to date, and logs each change and each problem once. Returns a function that stops this. */
+export function followAccess(gate: Gate, log: Logger, metrics: AccessMetrics): () => void {
+  let logged = { files: "", problems: [] as readonly string[] };
+  const report = (): void => {
+    const { clients, access, tls, ca, problems } = gate.status();
+    const files = [access, tls, ca].join("");
+    if (files !== logged.files) log.info({ clients, access, tls, ca }, "security files loaded");
+    for (const problem of problems) {
+      if (!logged.problems.includes(problem)) log.warn({ problem }, "a file in the key folder has a problem");
+    }
+    logged = { files, problems };
+    metrics.filesRead(gate.files.validity, problems.length);
+  };
+  report();
+  return systemClock.every(PERIOD_MS, () => {
+    gate.tick();
+    void gate.files.refresh().then(report);
+  });
+}

@@ -1,0 +1,15 @@
+import { Gate } from "../../src/access/gate.ts";
+import { SecurityFiles } from "../../src/access/security-files.ts";
+import type { KeyRing } from "../../src/auth/key-ring.ts";
+import { FakeService } from "./fake-service.ts";
+import { type Running, startApi } from "./fixture.ts";
+
+const ignore = (): void => {};
+
+/** The API of a member that has a cluster key and no `access.json`. */
+export async function startKeyedApi(keys: KeyRing): Promise<Running> {
+  const service = new FakeService();
+  const files = await SecurityFiles.read(undefined);
+  const output = { log: { info: ignore, warn: ignore }, metrics: { refused: ignore, servedPlain: ignore } };
+  return startApi({ gate: new Gate({ service, keys, files, nowMs: Date.now, ...output }) }, service);
+}
