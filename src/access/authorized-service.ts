@@ -110,7 +110,7 @@ export class AuthorizedService implements Service {
       forget();
       watch.close();
     };
-    return { from: watch.from, resume: () => watch.resume(), close };
+    return { from: watch.from, position: () => watch.position(), resume: () => watch.resume(), close };
   }
 
   /** Events are about members and leaders. They have no keys. */

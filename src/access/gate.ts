@@ -12,7 +12,7 @@ import { SynodError } from "../errors/synod-error.ts";
 import { AdmittedCaller, type CallerHost } from "./admitted-caller.ts";
 import { AuditLog, type AuditOutput } from "./audit-log.ts";
 import { Policy } from "./policy.ts";
-import type { Principal } from "./principal.ts";
+import { nameOf, type Principal } from "./principal.ts";
 import type { SecurityFiles } from "./security-files.ts";
 
 export interface GateOptions extends AuditOutput {
@@ -25,6 +25,7 @@ export interface GateOptions extends AuditOutput {
 }
 
 const ANONYMOUS: Principal = { kind: "anonymous" };
+const MAX_SHARED = 4096;
 
 /**
  * The one way into a member. It finds out who a caller is, and hands out a `Service` with that caller's rights. It
@@ -37,6 +38,7 @@ export class Gate implements Gatekeeper {
   readonly #host: CallerHost;
   /** The connections on which a key was proven, with its fingerprint. */
   readonly #proven = new WeakMap<Socket, string>();
+  readonly #shared = new Map<string, Caller>();
 
   constructor({ service, keys, files, nowMs, ...output }: GateOptions) {
     this.files = files;
@@ -46,6 +48,7 @@ export class Gate implements Gatekeeper {
     files.onChange(() => {
       if (files.access === this.#host.policy.file) return;
       this.#host.policy = this.#loadPolicy();
+      this.#shared.clear();
       this.#review();
     });
   }
@@ -80,22 +83,37 @@ export class Gate implements Gatekeeper {
       return this.#callerOf({ kind: "clusterKey", fingerprint: null }, address);
     const encrypted = socket instanceof TLSSocket;
     if (!encrypted || authorization === undefined || this.clients === "Open")
-      return this.forAnonymous({ encrypted, address });
+      return this.#callerOf(this.#anonymous(encrypted, address), address);
     const principal = this.#authenticate(request, address);
     if (principal instanceof Promise) return principal.then((verified) => this.#callerOf(verified, address));
     return this.#callerOf(principal, address);
   }
 
   /** The caller with a client certificate for this name. The API must have verified the certificate. */
-  forCommonName(name: string, address?: string): Caller {
-    return this.#callerOf({ kind: "commonName", name }, address);
+  forCommonName(name: string): Caller {
+    return this.#sharedCaller({ kind: "commonName", name });
   }
 
-  forAnonymous({ encrypted, address }: { readonly encrypted: boolean; readonly address?: string | undefined }): Caller {
+  forAnonymous({ encrypted }: { readonly encrypted: boolean }): Caller {
+    return this.#sharedCaller(this.#anonymous(encrypted, undefined));
+  }
+
+  /** The same object for each request, because the etcd API keeps one session for each service. */
+  #sharedCaller(principal: Principal): Caller {
+    const name = nameOf(principal);
+    const known = this.#shared.get(name);
+    if (known !== undefined) return known;
+    const caller = this.#callerOf(principal, undefined);
+    if (this.#shared.size >= MAX_SHARED) this.#shared.clear();
+    this.#shared.set(name, caller);
+    return caller;
+  }
+
+  #anonymous(encrypted: boolean, address: string | undefined): Principal {
     if (this.clients === "Require")
       this.#refuse(new SynodError(encrypted ? "SYNOD_ERR_UNAUTHENTICATED" : "SYNOD_ERR_TLS_REQUIRED"), address);
     this.#countPlain();
-    return this.#callerOf(ANONYMOUS, address);
+    return ANONYMOUS;
   }
 
   proveKey(socket: Socket, proof: string): string {

@@ -59,6 +59,6 @@ export class Rights {
 
   /** Whether these rights still have every grant of `earlier`. */
   keeps(earlier: Rights): boolean {
-    return this === earlier || this.#grants.isSupersetOf(earlier.#grants);
+    return this === earlier || [...earlier.#grants].every((grant) => this.#grants.has(grant));
   }
 }

@@ -1,12 +1,11 @@
 import { Command } from "commander";
-import { readCallKeys } from "../auth/key-folder.ts";
 import { moveMembers } from "../bootstrap/move-members.ts";
 import { AdminClient, type CatchUpOptions } from "../client/admin.ts";
 import { defaultFetch } from "../client/fetch-with.ts";
 import { membersNamed } from "../client/members-named.ts";
 import type { MemberEntry, Members } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
-import { callKeys, chooseEndpoint } from "./endpoint.ts";
+import { callKeys, chooseEndpoint, givenKeys } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./options.ts";
 import { formatTable } from "./table.ts";
 import { parseAddress, parseCount, parseUrls, parseMs } from "./values.ts";
@@ -196,7 +195,7 @@ async function becomeVoter(client: AdminClient, newcomer: MemberEntry, options: 
 }
 
 async function move(urls: string[], { timeout, ...keyFlags }: KeyFlags & { readonly timeout: number }): Promise<void> {
-  const keys = await readCallKeys(keyFlags);
+  const keys = await givenKeys(keyFlags);
   show(await moveMembers({ urls, fetch: defaultFetch(keys), keys, retry: { forMs: timeout } }));
 }
 

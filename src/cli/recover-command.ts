@@ -1,5 +1,6 @@
 import { createInterface } from "node:readline/promises";
 import { Command } from "commander";
+import { exchange } from "../client/http-call.ts";
 import { fetchStatus } from "../client/member-client.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { drawClusterId } from "../bootstrap/cluster-id.ts";
@@ -70,11 +71,28 @@ async function confirm(plan: RecoveryPlan, yes: boolean): Promise<boolean> {
 async function refuseIfServing({ member, cluster, others }: RecoveryPlan): Promise<void> {
   const answers = await Promise.all(others.map(({ address }) => fetchStatus(`http://${address}`, ASK_MS)));
   const serving = answers.find((status) => status?.cluster === cluster && ![null, member].includes(status.leader));
-  if (serving === undefined || serving === null) return;
+  if (serving === undefined || serving === null)
+    return refuseIfReady(others.filter((_other, index) => answers[index] === null));
   throw new SynodError(
     "SYNOD_ERR_BAD_REQUEST",
     `${serving.name} says that ${serving.leader} leads the old cluster, so that cluster works and has lost nothing. ` +
       "Nothing was changed. Start this member again, or replace it with `synod member replace`.",
+  );
+}
+
+/** Secure members show their status only to known callers, but their readiness to everybody. */
+async function refuseIfReady(others: RecoveryPlan["others"]): Promise<void> {
+  const responses = await Promise.all(
+    others.map(({ address }) =>
+      exchange({ method: "GET", url: new URL(`http://${address}/readyz`), timeoutMs: ASK_MS }).catch(() => null),
+    ),
+  );
+  const ready = others.find((_other, index) => responses[index]?.body.includes('"ready":true'));
+  if (ready === undefined) return;
+  throw new SynodError(
+    "SYNOD_ERR_BAD_REQUEST",
+    `${ready.name} at ${ready.address} is ready, so its cluster still has a quorum. Nothing was changed. ` +
+      "Start this member again, or replace it with `synod member replace`.",
   );
 }
 

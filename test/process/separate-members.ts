@@ -30,20 +30,35 @@ export class SeparateMembers {
     this.folder = folder;
   }
 
+  /** Call `remove` when you are done. */
+  static async create(): Promise<SeparateMembers> {
+    return new SeparateMembers(await mkdtemp(join(tmpdir(), "synod-separate-")));
+  }
+
   /** Runs `body` with members in a new folder, and ends them afterwards. */
   static async use(body: (members: SeparateMembers) => Promise<void>): Promise<void> {
-    const members = new SeparateMembers(await mkdtemp(join(tmpdir(), "synod-separate-")));
+    const members = await SeparateMembers.create();
     try {
       await body(members);
     } finally {
-      await members.stop();
-      await rm(members.folder, { recursive: true, force: true });
+      await members.remove();
     }
+  }
+
+  /** Stops all members and deletes their folder. */
+  async remove(): Promise<void> {
+    await this.stop();
+    await rm(this.folder, { recursive: true, force: true });
   }
 
   /** The current URL of each running member, in the order of their start. */
   get urls(): string[] {
     return [...this.#urls.values()];
+  }
+
+  /** Everything that a running member has printed. */
+  logOf(name: string): string {
+    return this.#running.get(name)?.output ?? "";
   }
 
   /** Starts members, each at a free port unless `ports` has one. Resolves when all listen. */

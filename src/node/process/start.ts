@@ -264,7 +264,7 @@ class Node {
     if (options.etcdListen === undefined) return;
     const { EtcdEndpoint } = await import("./etcd-endpoint.ts");
     const names = this.#hostNames(URL.parse(options.etcdAdvertise ?? "")?.hostname ?? "localhost");
-    const fetch = fetchByName(this.#names);
+    const fetch = fetchByName(this.#names, settings.keys);
     this.#etcd = new EtcdEndpoint(options, {
       service: this.#service,
       memory: settings.memory,
