@@ -21,10 +21,11 @@ import type {
 } from "../api/service.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { MemberId } from "../paxos/ids.ts";
-import { RETRY_KEY, traitsOf } from "../state/command-table.ts";
+import { isClientCommand, RETRY_KEY, traitsOf } from "../state/command-table.ts";
 import { decodeCommand, encodeCommand } from "../state/commands.ts";
 import { oneKey } from "../state/key-range.ts";
 import type { LeaseId } from "../state/records.ts";
+import { withoutCaller } from "../state/users/caller.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { type Denial, judgeCommand, judgeQuery, judgeRange } from "./judge.ts";
 import type { KeySet, Rights } from "./rights.ts";
@@ -55,7 +56,7 @@ export class AuthorizedService implements Service {
     const { rights } = this.#caller;
     if (rights.write.isAll) return this.#service.write(this.#scoped(command), done);
     const leases = new Set<LeaseId>();
-    const denial = judgeCommand(rights, decodeCommand(command), leases);
+    const denial = judgeCommand(rights, decodeCommand(withoutCaller(command)), leases);
     if (denial !== null) return done(this.#caller.deny(denial));
     this.#writeWithLeases(this.#scoped(command), [...leases], done);
   }
@@ -75,6 +76,8 @@ export class AuthorizedService implements Service {
   #scoped(bytes: Uint8Array): Uint8Array {
     const { scope } = this.#caller;
     if (scope === null || bytes[1] !== RETRY_KEY || traitsOf(bytes)?.repeatable !== "withToken") return bytes;
+    // A command from the etcd port starts with its user, and has no idempotency key.
+    if (!isClientCommand(bytes)) return bytes;
     const command = decodeCommand(bytes);
     if (!("retry" in command) || command.retry.kind !== "key") return bytes;
     const key = hash("sha256", JSON.stringify([scope, command.retry.key]), "base64url");

@@ -32,6 +32,9 @@ export function judgeCommand(rights: Rights, command: Command, leases: Set<Lease
     case "revokeLease":
       leases.add(command.id);
       return forWriters(rights, "use leases");
+    case "changeUsers":
+      // Readers must log in too. Any other change could lock clients out of keys that this caller may not write.
+      return command.change.kind === "logIn" ? null : { action: "change etcd's users" };
     default:
       return { action: `send the command ${command.type}` };
   }

@@ -31,7 +31,7 @@ export class WatchGuard {
     const revoke = (): void => {
       if (!this.#reviews.has(review)) return;
       close();
-      reader.ended(new SynodError("SYNOD_ERR_UNAUTHORIZED"));
+      reader.ended(new SynodError("SYNOD_ERR_FORBIDDEN"));
     };
     const review = (): void => (isAllowed() ? undefined : revoke());
     const close = (): void => {
