@@ -1,8 +1,13 @@
+import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
 import type { Logger } from "pino";
+import type { Gate } from "../../access/gate.ts";
+import type { Service } from "../../api/service.ts";
 import { parseHostPort, parseListen } from "../../client/host-port.ts";
 import type { MemberStatus, Status } from "../../client/types.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import type { EtcdHost } from "../../etcd/etcd-member.ts";
+import { commonNameOf } from "../../etcd/port/common-name.ts";
 import { EtcdPort, type EtcdPortOptions } from "../../etcd/port/etcd-port.ts";
 import { followTlsFiles, type PortTls, type TlsFiles } from "../../etcd/port/tls-files.ts";
 import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
@@ -34,6 +39,7 @@ export interface EtcdOptions {
 
 export interface EtcdParts extends Pick<EtcdPortOptions, "allowsHost" | "maxConnections" | "onLimit"> {
   readonly service: NodeService;
+  readonly gate: Gate;
   readonly memory: MemoryPlan;
   readonly log: Logger;
   ownAddress(): string | null;
@@ -57,7 +63,7 @@ export class EtcdEndpoint {
       ...parts,
       maxBufferedBytes: parts.memory.clientsBytes,
       tls: () => this.#tls(),
-      serviceFor: () => parts.service,
+      serviceFor: (socket) => this.#serviceFor(socket),
     });
   }
 
@@ -87,7 +93,16 @@ export class EtcdEndpoint {
   }
 
   #tls(): PortTls | null {
-    return this.#files?.current() ?? null;
+    if (this.#files !== null) return this.#files.current();
+    const { tls, ca } = this.#parts.gate.files;
+    return tls === null ? null : { ...tls, ca: ca ?? undefined };
+  }
+
+  #serviceFor(socket: Socket): Service {
+    const { gate } = this.#parts;
+    const name = commonNameOf(socket);
+    return (name === null ? gate.forAnonymous({ encrypted: socket instanceof TLSSocket }) : gate.forCommonName(name))
+      .service;
   }
 
   #host(): EtcdHost {

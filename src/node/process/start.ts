@@ -267,6 +267,7 @@ class Node {
     const fetch = fetchByName(this.#names, settings.keys);
     this.#etcd = new EtcdEndpoint(options, {
       service: this.#service,
+      gate: this.#access,
       memory: settings.memory,
       log: this.#log,
       ownAddress: () => this.#ownAddress(),
