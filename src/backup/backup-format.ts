@@ -28,7 +28,7 @@ export interface BackupFacts {
   /** The release of synod that wrote it. */
   readonly release: string;
   /** The access rules of the cluster, as in access.json. Absent if it had none. */
-  readonly rules?: readonly unknown[];
+  readonly rules?: readonly unknown[] | undefined;
 }
 
 /** The bytes of a backup. Like the chunks of `state`, each one is valid until the next step. */

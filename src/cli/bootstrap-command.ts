@@ -64,13 +64,10 @@ async function bootstrap(urls: string[], flags: BootstrapFlags): Promise<void> {
 }
 
 async function restore(backup: string, options: BootstrapOptions, flags: BootstrapFlags): Promise<void> {
-  const { keyFile, keyFolder, seedAddress } = flags;
+  const { keyFolder, seedAddress } = flags;
   requireDurableFolders();
-  if (keyFile !== undefined)
-    throw new SynodError(
-      "SYNOD_ERR_BAD_REQUEST",
-      "--from-backup runs a member, so it needs --key-folder instead of --key-file.",
-    );
+  if (options.keys !== null && keyFolder === undefined)
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--from-backup runs a member, so it needs the key in --key-folder.");
   const { bootstrapFromBackup } = await import("./backup/bootstrap-from-backup.ts");
   const cluster = await bootstrapFromBackup({ ...options, backup, keyFolder, seedAddress });
   process.stdout.write(`created cluster ${cluster} from the backup\n`);

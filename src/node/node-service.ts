@@ -57,6 +57,8 @@ export interface NodeServiceOptions {
   /** The cluster's keys; null when it has none. */
   readonly keys: KeyRing | null;
   security(): SecurityStatus;
+  /** The access rules in force, which go into backups. Undefined if the member has none. */
+  accessRules(): readonly unknown[] | undefined;
   readonly cpu: Pick<CpuThrottling, "share">;
   /** Sends an HTTP request to another member. */
   readonly fetch: Fetch;
@@ -197,7 +199,8 @@ export class NodeService implements Service {
       member.read((error) => (error === null ? resolve() : reject(this.#explain(error))));
     });
     const { name } = this.#storage.identity;
-    return takeBackup(member, { cluster: this.#cluster ?? "", member: name, release: this.#options.version });
+    const rules = this.#options.accessRules();
+    return takeBackup(member, { cluster: this.#cluster ?? "", member: name, release: this.#options.version, rules });
   }
 
   watch(request: WatchRequest, reader: WatchReader): Watch {

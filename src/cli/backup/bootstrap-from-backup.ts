@@ -24,7 +24,9 @@ import type { BootstrapRecord } from "../../storage/interface.ts";
 import { installRules } from "./restored-rules.ts";
 
 const SEED = "backup-seed";
-const CALL_MS = 5_000;
+const CALL_MS = 30_000;
+/** A member that shares our key folder reads it once a second. */
+const RULES_MS = 2_500;
 /** How long a member may take to receive the state. */
 const CATCH_UP_MS = 30 * 60_000;
 
@@ -88,9 +90,9 @@ async function createSeed(options: FromBackup): Promise<BootstrapRecord> {
 }
 
 /** Protected data must not end up on a member that is open to everybody. */
-async function requireRules({ keys, now, pause, timeoutMs }: FromBackup, url: string): Promise<void> {
+async function requireRules({ keys, now, pause }: FromBackup, url: string): Promise<void> {
   const member = new MemberClient(url, { timeoutMs: CALL_MS, keys });
-  for (const deadline = now() + timeoutMs; now() < deadline; await pause(100))
+  for (const deadline = now() + RULES_MS; now() < deadline; await pause(100))
     if (((await member.status()).security?.clients ?? "Open") !== "Open") return;
   throw new SynodError(
     "SYNOD_ERR_BAD_REQUEST",

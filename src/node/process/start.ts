@@ -235,6 +235,7 @@ class Node {
       newestStateVersion: this.#codec.newest,
       keys: settings.keys,
       security: () => this.#access.status(),
+      accessRules: () => this.#access.files.access?.rules,
       cpu: this.#cpu,
       fetch,
       etcdUrl: () => this.#etcd?.url ?? null,

@@ -14,7 +14,7 @@ export type BackedUp = Pick<Member, "state" | "refusal" | "memoryFull">;
 /** The member's state as a backup. Throws if the member cannot be read now. */
 export async function takeBackup(
   member: BackedUp,
-  about: Pick<BackupFacts, "cluster" | "member" | "release">,
+  about: Pick<BackupFacts, "cluster" | "member" | "release" | "rules">,
 ): Promise<Backup> {
   for (let waitedMs = 0; member.state.isBusy; waitedMs += APPLYING_PAUSE_MS) {
     if (waitedMs >= APPLYING_WAIT_MS) throw new SynodError("SYNOD_ERR_BUSY");
