@@ -12,6 +12,7 @@ import type {
 import type { ChangeBatch, HistoryPosition, WatchQuery } from "../client/watch-types.ts";
 import type { SynodError } from "../errors/synod-error.ts";
 import type { MemberId } from "../paxos/ids.ts";
+import type { FrozenKeyspace } from "../state/keyspace.ts";
 import type { Result } from "../state/results.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 
@@ -111,6 +112,10 @@ export interface WatchReader {
 /** See src/backup/backup-format.ts for the bytes. Each chunk is valid until the next step. */
 export interface Backup {
   readonly bytes: Iterable<Uint8Array>;
+  /** The same keys and leases, for other formats. Call `checkMemory` now and then while you read them. */
+  readonly keyspace: FrozenKeyspace;
+  /** Throws `SYNOD_ERR_BUSY` if the member needs the memory of this state back. */
+  readonly checkMemory: () => void;
   readonly release: () => void;
 }
 

@@ -11,6 +11,7 @@ import { useCredentials } from "./credentials.ts";
 import { devCommand } from "./dev-command.ts";
 import { acceptEarlyEndpoint, takesEndpoint } from "./early-endpoint.ts";
 import { electCommand } from "./elect-command.ts";
+import { importCommand } from "./import-command.ts";
 import { kvCommand } from "./kv-command.ts";
 import { leaseCommand } from "./lease-command.ts";
 import { lockCommand } from "./lock-command.ts";
@@ -49,7 +50,7 @@ export function buildProgram(): Command {
       checkCommand(),
     ],
     "Develop on this machine:": [devCommand(), completionCommand()],
-    "Run a cluster:": [nodeCommand(), bootstrapCommand(), memberCommand(), backupCommand(), recoverCommand()],
+    "Run a cluster:": [nodeCommand(), bootstrapCommand(), memberCommand(), backupCommand(), importCommand(), recoverCommand()],
     "Run on Kubernetes:": [controllerCommand(), viewCommand(), applyClusterCommand(), deleteClusterCommand()],
   };
   for (const [title, commands] of Object.entries(groups)) {

@@ -1,8 +1,16 @@
 import type { LeasedKeys } from "./leases/leased-keys.ts";
-import type { LeaseTable } from "./leases/lease-table.ts";
+import type { Lease, LeaseTable } from "./leases/lease-table.ts";
 import { type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
 import { KEYS_PER_STEP, type Steps } from "./steps.ts";
+import type { FrozenStore } from "./store/frozen-store.ts";
 import type { KeyStore } from "./store/key-store.ts";
+
+/** The keys and the leases at one moment. Release `store` after use. */
+export interface FrozenKeyspace {
+  readonly store: FrozenStore;
+  /** Sorted by id. */
+  readonly leases: Iterable<Lease>;
+}
 
 /** The keys together with the leases to which they belong. All writes go through here, so that the two always agree. */
 export class Keyspace {

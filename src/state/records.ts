@@ -61,12 +61,24 @@ export interface RangeResult {
   readonly count: number;
 }
 
-/** One change of one key. */
-export interface Change {
+/** Stands in for a record that etcd had compacted before its keys were imported. No reader sees it. */
+export const FORGOTTEN: KeyRecord = { value: new Uint8Array(), createRevision: 0, modRevision: 0, version: 0, lease: NO_LEASE };
+
+/** What a key became at one revision. */
+export interface KeyVersion {
   readonly key: Uint8Array;
   readonly revision: number;
   /** The key's new record; null if the change deleted the key. */
   readonly record: KeyRecord | null;
+}
+
+export interface StoredVersion extends KeyVersion {
+  /** The revision of the key's next change, or `Infinity`. */
+  readonly replacedAt: number;
+}
+
+/** One change of one key. */
+export interface Change extends KeyVersion {
   /** The key's record before the change; null if it did not exist, or if that record was compacted. */
   readonly previous: KeyRecord | null;
 }

@@ -12,7 +12,7 @@ import {
 import { leasesOf, transactionOf } from "./commands.ts";
 import { Digest, mix, mixInteger } from "./digest.ts";
 import { compareKeys } from "./key-range.ts";
-import { Keyspace } from "./keyspace.ts";
+import { type FrozenKeyspace, Keyspace } from "./keyspace.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
 import { continueAfter } from "./new-cluster-numbers.ts";
@@ -268,6 +268,12 @@ export class StateMachine {
     if (result === null) return this.#applyParsed(command);
     this.#digest(bytes, commandStart(bytes));
     return result;
+  }
+
+  /** A frozen copy of the keys and leases, for an export to another format. */
+  freezeKeyspace(): FrozenKeyspace {
+    assert(this.#unfinished === null, "the keyspace is frozen between two commands");
+    return { store: this.#store.freeze(), leases: this.#tables.leases.copy() };
   }
 
   /** Parses into `#fields`. Returns false if the bytes are not a command. */

@@ -14,20 +14,26 @@ export function findEtcd(): string | null {
   return /etcd Version: (\S+)/.exec(stdout ?? "")?.[1] ?? null;
 }
 
+export interface EtcdOptions {
+  readonly scheme?: "http" | "https";
+  /** Further flags, without their dashes. They replace the defaults. */
+  readonly flags?: Readonly<Record<string, string>>;
+}
+
 /** One etcd member with an empty store. It does not sync its disk, because it never restarts. */
 export class EtcdProcess {
   readonly url: string;
   readonly #folder: string;
   readonly #child: ChildProcess;
 
-  static async start(): Promise<EtcdProcess> {
+  static async start({ scheme = "http", flags }: EtcdOptions = {}): Promise<EtcdProcess> {
     const [client, peer] = (await findPorts(HOST, [null, null])) as [number, number];
-    const etcd = new EtcdProcess(`http://${HOST}:${client}`, `http://${HOST}:${peer}`);
+    const etcd = new EtcdProcess(`${scheme}://${HOST}:${client}`, `http://${HOST}:${peer}`, flags);
     await etcd.#isReady();
     return etcd;
   }
 
-  private constructor(url: string, peerUrl: string) {
+  private constructor(url: string, peerUrl: string, moreFlags: EtcdOptions["flags"]) {
     this.url = url;
     this.#folder = mkdtempSync(join(tmpdir(), "synod-etcd-"));
     const flags = {
@@ -39,6 +45,7 @@ export class EtcdProcess {
       "initial-advertise-peer-urls": peerUrl,
       "initial-cluster": `e1=${peerUrl}`,
       "unsafe-no-fsync": "true",
+      ...moreFlags,
     };
     const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
     this.#child = spawn("etcd", args, { stdio: ["ignore", "ignore", "pipe"] });

@@ -61,7 +61,8 @@ export class EtcdStore {
     return new EtcdStore(gateway, Number(header.revision) - 1);
   }
 
-  private constructor(gateway: Gateway, offset: number) {
+  /** Without an offset, the store is used as it is. */
+  constructor(gateway: Gateway, offset = 0) {
     this.#gateway = gateway;
     this.#json = new EtcdJson(offset);
   }

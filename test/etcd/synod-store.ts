@@ -8,10 +8,10 @@ const NO_RETRY: RetryToken = { kind: "none" };
 
 /** Answers requests by synod's state machine alone, checked as a member checks them before it proposes. */
 export class SynodStore {
-  readonly #state = new StateMachine();
+  readonly state = new StateMachine();
 
   get compactRevision(): number {
-    return this.#state.compactRevision;
+    return this.state.compactRevision;
   }
 
   answer(request: Request): Answer {
@@ -31,8 +31,8 @@ export class SynodStore {
       case "lease":
         return this.#read({ type: "lease", id: request.id, keys: true });
       case "watch":
-        if (request.from < this.#state.compactRevision) return refused("SYNOD_ERR_COMPACTED");
-        return { type: "changes", changes: [...this.#state.changes(request.from)] };
+        if (request.from < this.state.compactRevision) return refused("SYNOD_ERR_COMPACTED");
+        return { type: "changes", changes: [...this.state.changes(request.from)] };
       case "put":
       case "delete":
         return this.#write({ ...request, prevRevision: null, retry: NO_RETRY });
@@ -46,7 +46,7 @@ export class SynodStore {
   }
 
   #read(query: Query): Answer {
-    const answer = this.#state.answer(query);
+    const answer = this.state.answer(query);
     if (answer.type === "range") return answer;
     if (answer.type === "leases")
       return { type: "leases", ids: answer.leases.map(({ id }) => id).toSorted(compareIds) };
@@ -56,7 +56,7 @@ export class SynodStore {
   #write(command: Command): Answer {
     const bytes = encodeCommand(command);
     validateCommand(bytes);
-    const result = this.#state.apply(this.#state.slot + 1, bytes);
+    const result = this.state.apply(this.state.slot + 1, bytes);
     switch (result.type) {
       case "written":
       case "deleted":

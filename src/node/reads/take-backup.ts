@@ -25,21 +25,23 @@ export async function takeBackup(
   const snapshot = state.snapshot();
   const { revision, counts } = state;
   const facts = { ...about, revision, keys: counts.keys, takenAt: new Date().toISOString() };
-  const affordable = (): boolean => member.state === state && (wasFull || !member.memoryFull);
-  const bytes = whileAffordable(backupBytes(facts, snapshot.chunks(true)), affordable);
-  return { bytes, release: () => snapshot.release() };
+  const keyspace = state.freezeKeyspace();
+  // A backup keeps its state in memory. It fails if that fills the memory of the members, or if a snapshot replaces the
+  // state, because there may be no memory for two.
+  const checkMemory = (): void => {
+    if (member.state !== state || (member.memoryFull && !wasFull))
+      throw new SynodError("SYNOD_ERR_BUSY", "The member needs the memory that the backup takes.");
+  };
+  const release = (): void => {
+    snapshot.release();
+    keyspace.store.release();
+  };
+  return { bytes: checking(backupBytes(facts, snapshot.chunks(true)), checkMemory), keyspace, checkMemory, release };
 }
 
-/**
- * A backup keeps its state in memory. It fails if that fills the memory of the members, or if a snapshot replaces the
- * state, because two states may not fit in memory.
- */
-function* whileAffordable(
-  bytes: Iterable<Uint8Array>,
-  affordable: () => boolean,
-): Generator<Uint8Array, void, undefined> {
+function* checking(bytes: Iterable<Uint8Array>, check: () => void): Generator<Uint8Array, void, undefined> {
   for (const part of bytes) {
-    if (!affordable()) throw new SynodError("SYNOD_ERR_BUSY", "The member needs the memory that the backup takes.");
+    check();
     yield part;
   }
 }

@@ -11,6 +11,8 @@ import { openIdle, writeSoleMember } from "./sole-member.ts";
 export interface RestoreOptions {
   readonly fileSystem: FileSystem;
   readonly backup: Pick<ReadBackup, "state">;
+  /** For an import: revisions and leases continue as they are. */
+  readonly keepRevisions?: boolean;
   /** The data folder. It must not have any data. */
   readonly folder: string;
   readonly name: string;
@@ -54,14 +56,19 @@ export async function restoreBackup(
   return made;
 }
 
-async function write(options: RestoreOptions): Promise<{ readonly cluster: string; readonly memberId: string }> {
-  const { fileSystem, backup, folder, name, address, drawClusterId, storage } = options;
+/** Throws `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the folder has data. */
+export async function requireEmptyFolder(fileSystem: FileSystem, folder: string): Promise<void> {
   const names = await fileSystem.list(folder);
   if (names.some((file) => !IGNORED.has(file)))
     throw new SynodError(
       "SYNOD_ERR_ALREADY_BOOTSTRAPPED",
-      `There are files in ${folder}. Nothing was changed. Restore the backup to an empty folder.`,
+      `There are files in ${folder}. Nothing was changed. Choose an empty folder.`,
     );
+}
+
+async function write(options: RestoreOptions): Promise<{ readonly cluster: string; readonly memberId: string }> {
+  const { fileSystem, backup, folder, name, address, drawClusterId, storage, keepRevisions } = options;
+  await requireEmptyFolder(fileSystem, folder);
   const { state } = backup;
   const made = await writeSoleMember({
     fileSystem,
@@ -69,6 +76,7 @@ async function write(options: RestoreOptions): Promise<{ readonly cluster: strin
     name,
     address,
     state,
+    keepRevisions,
     start: { slot: slot(state.slot), leaderBallot: ZERO_BALLOT },
     round: 0,
     drawClusterId,

@@ -20,6 +20,8 @@ export interface SoleMember {
   readonly address: string;
   /** The state of an earlier cluster, which this function changes. */
   readonly state: StateMachine;
+  /** Continues with the revisions and leases of `state`. Only safe if the earlier cluster has no later writes. */
+  readonly keepRevisions?: boolean | undefined;
   /** The slot at which the new log begins, and the ballot of the last barrier before it. */
   readonly start: Pick<SnapshotHandle, "slot" | "leaderBallot">;
   /** The ballots of the member are above this round. */
@@ -63,7 +65,7 @@ export async function writeSoleMember(
     const promised = { round, memberId };
     storage.append([{ type: "promised", ballot: promised }], 1);
     await firstRecord.durable;
-    state.beginNewCluster(Date.now());
+    if (options.keepRevisions !== true) state.beginNewCluster(Date.now());
     const { leaderBallot } = start;
     // Also a state without any command needs its snapshot: it has the numbers that must not be handed out again.
     const slot = Math.max(start.slot, 1) as Slot;

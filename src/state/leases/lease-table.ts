@@ -52,6 +52,12 @@ export class LeaseTable implements StateTable {
     return this.#leases.values();
   }
 
+  /** The current leases, sorted by id, in O(1). Later changes do not affect the copy. */
+  copy(): Iterable<Lease> {
+    const leases = this.#leases.clone();
+    return { [Symbol.iterator]: () => leases.values()[Symbol.iterator]() };
+  }
+
   /** Adds a lease with an unused id. */
   grant(id: LeaseId, ttlMs: number, nonce: number, logTimeMs: number): Lease {
     const lease = { id, ttlMs, nonce, endsAtMs: logTimeMs + ttlMs };

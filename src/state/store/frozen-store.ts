@@ -1,10 +1,13 @@
 import { assert } from "../../codec/assert.ts";
 import type { ByteWriter } from "../../codec/byte-writer.ts";
 import { ALL_KEYS } from "../key-range.ts";
+import type { StoredVersion } from "../records.ts";
 import type { FrozenTable } from "../state-table.ts";
+import { KEYS_PER_STEP, type Steps } from "../steps.ts";
 import type { History, Pin } from "./history.ts";
 import { KeyCursor } from "./key-cursor.ts";
 import type { KeyTree } from "./key-tree.ts";
+import { sortInSteps } from "./sort-in-steps.ts";
 import { VersionBlock } from "./version-block.ts";
 import type { Versions } from "./versions.ts";
 
@@ -45,6 +48,10 @@ export class FrozenStore implements FrozenTable {
     dropped.register(this, this.#release, this);
   }
 
+  get compactRevision(): number {
+    return this.#pin.compactRevision;
+  }
+
   /** Lets the store free what only this copy needed. The copy cannot be written after that. */
   release(): void {
     this.#released = true;
@@ -80,6 +87,56 @@ export class FrozenStore implements FrozenTable {
       }
     }
     if (block.length > 0) yield block.flush(writer);
+  }
+
+  /**
+   * All versions, oldest first. The changes of one revision come in the order of their execution, or in key order if
+   * they are older than the compaction. The result can be read many times until `release`. It takes up to 12 bytes for
+   * each version.
+   */
+  *inRevisionOrder(): Steps<Iterable<StoredVersion>> {
+    const versions = this.#versions;
+    const { older, changes } = yield* this.#collectIds();
+    yield* sortInSteps(older, (id) => versions.revision(versions.address(id)), this.compactRevision);
+    return { [Symbol.iterator]: () => this.#read([older, changes]) };
+  }
+
+  /** Unlike addresses, ids stay valid while the store changes. */
+  *#collectIds(): Steps<{ older: Uint32Array; changes: Uint32Array }> {
+    const versions = this.#versions;
+    const changes = new Uint32Array(this.#end - this.#start);
+    const older = new Uint32Array(this.size + changes.length);
+    const cursor = new KeyCursor(this.#tree, ALL_KEYS.start);
+    let [olderCount, seen] = [0, 0];
+    for (let number = cursor.next(); number !== 0; number = cursor.next()) {
+      for (let at = this.#oldest(number); at !== 0 && versions.revision(at) <= this.revision; at = versions.next(at)) {
+        const [id, place] = [versions.id(at), this.#placeOf(at)];
+        if (place === 0) older[olderCount++] = id;
+        else changes[place - 1] = id;
+        if (++seen % KEYS_PER_STEP !== 0) continue;
+        yield;
+        at = versions.address(id);
+        cursor.continueAfter(versions.key(at));
+      }
+    }
+    return { older: older.subarray(0, olderCount), changes };
+  }
+
+  *#read(lists: readonly Uint32Array[]): Generator<StoredVersion, void, undefined> {
+    const versions = this.#versions;
+    for (const ids of lists) {
+      for (const id of ids) {
+        assert(!this.#released, "a frozen store is read before its release");
+        const at = versions.address(id);
+        const next = versions.next(at);
+        yield {
+          key: versions.key(at),
+          revision: versions.revision(at),
+          record: versions.isDeletion(at) ? null : versions.record(at),
+          replacedAt: next === 0 || versions.revision(next) > this.revision ? Infinity : versions.revision(next),
+        };
+      }
+    }
   }
 
   /** The address of the first version of a key to write: the one before the changes, unless the key did not exist. */

@@ -1,7 +1,7 @@
 import { assert } from "../../codec/assert.ts";
 import { type ByteReader, DecodeError } from "../../codec/byte-reader.ts";
 import { includesKey, isOneKey, isToTheEnd, type KeyRange } from "../key-range.ts";
-import { type Change, type KeyRecord, type LeaseId, NO_LEASE, type RangeItem } from "../records.ts";
+import { type Change, FORGOTTEN, type KeyRecord, type KeyVersion, type LeaseId, NO_LEASE, type RangeItem } from "../records.ts";
 import type { StateTable } from "../state-table.ts";
 import { FrozenStore } from "./frozen-store.ts";
 import { History } from "./history.ts";
@@ -185,6 +185,18 @@ export class KeyStore implements StateTable {
     return true;
   }
 
+  /** Adds a change of another store, with the numbers that it has there. It is visible at once. */
+  replay({ key, revision, record }: KeyVersion): void {
+    assert(!this.#writing && revision >= this.#revision, "changes are replayed in order");
+    const number = this.#numberOf(key) || this.#addKey(key, hashOf(key));
+    const before = this.#existing(number);
+    assert(record !== null || before !== 0, "only a key that exists is deleted");
+    const { value = null, createRevision = 0, version = 0, lease = NO_LEASE } = record ?? {};
+    this.#write({ number, key, value, revision, createRevision, version, lease, position: this.#history.end }, before);
+    this.#size = this.#tree.existing;
+    this.#revision = revision;
+  }
+
   /** Ends a write: all its changes become visible. Returns the new revision, or the old one if nothing was written. */
   commit(): number {
     if (!this.#writing) return this.#revision;
@@ -209,7 +221,7 @@ export class KeyStore implements StateTable {
         key: versions.key(at),
         revision: versions.revision(at),
         record: this.#recordOrNull(at),
-        previous: previous === 0 ? null : this.#recordOrNull(previous),
+        previous: previous === 0 || versions.version(previous) === FORGOTTEN.version ? null : this.#recordOrNull(previous),
       };
     }
   }

@@ -1,0 +1,123 @@
+import { readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { createSecureContext } from "node:tls";
+import { drawClusterId } from "../bootstrap/cluster-id.ts";
+import { SynodError } from "../errors/synod-error.ts";
+import type { EtcdCredentials } from "../etcd-import/etcd-connection.ts";
+import { Follower } from "../etcd-import/follower.ts";
+import { type EtcdSnapshot, readSnapshotFile } from "../etcd-snapshot/read-snapshot.ts";
+import { requireEmptyFolder, restoreBackup } from "../node/recovery/restore-backup.ts";
+import { NodeFileSystem } from "../storage/disk/file-system.ts";
+import { requireDurableFolders } from "./platform.ts";
+import { writing } from "../backup/local-files.ts";
+
+const PROGRESS_MS = 1_000;
+/** Not SIGHUP: a lost terminal must not look like the operator's decision. */
+const SWITCH_SIGNALS = ["SIGINT", "SIGTERM"] as const;
+
+export interface ImportFlags {
+  readonly fromEtcd: string;
+  readonly data: string;
+  readonly name: string;
+  readonly address: string;
+  readonly follow?: readonly string[];
+  readonly cacert?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly user?: string;
+  readonly password?: string;
+}
+
+const say = (line: string): void => void process.stdout.write(`${line}\n`);
+const warn = (line: string): void => void process.stderr.write(`Warning: ${line}\n`);
+
+/** Runs `synod import`. The data folder is written last, so it has either all of the import or nothing. */
+export async function importEtcd(flags: ImportFlags): Promise<void> {
+  requireDurableFolders();
+  const { data, name, address, follow: urls } = flags;
+  const [fileSystem, folder] = [new NodeFileSystem(), resolve(data)];
+  // Find out now, not when the clients are already stopped.
+  await writing(data, () => fileSystem.makeFolder(folder).then(() => requireEmptyFolder(fileSystem, folder)));
+  const snapshot = readSnapshotFile(flags.fromEtcd);
+  describe(snapshot);
+
+  const follower = urls === undefined ? null : new Follower(snapshot.keys, { urls, ...credentialsOf(flags), warn });
+  if (follower !== null) await followUntilSwitch(follower, snapshot.keys.store);
+  const state = snapshot.keys.finish((await follower?.leases()) ?? snapshot.leases);
+  const { cluster } = await writing(data, () =>
+    restoreBackup({ fileSystem, folder, name, address, drawClusterId, backup: { state }, keepRevisions: true }),
+  );
+  const { keys, leases } = state.counts;
+  say(`Created cluster ${cluster} in ${data} at revision ${state.revision}, with ${count(keys, "key")} and ${count(leases, "lease")}.`);
+  if (follower !== null) await requireNoLaterWrites(follower, state.revision);
+  say(`Start the member with \`synod node --name ${name} --data ${data} --listen ${address}\`, plus --etcd-listen and --key-folder.`);
+  say("Then add others with `synod member add`.");
+}
+
+function describe({ keys, users, hasChecksum }: EtcdSnapshot): void {
+  say(`The snapshot has ${count(keys.store.size, "key")} at revision ${keys.store.revision}.`);
+  if (!hasChecksum) warn("This file has no checksum, so damaged values go unnoticed. Prefer `etcdctl snapshot save`.");
+  if (users > 0)
+    warn(
+      `etcd has ${count(users, "user")}. Users and roles are NOT imported, so the new cluster asks for no password. ` +
+        "Create them again and run `etcdctl auth enable` before clients can reach it.",
+    );
+}
+
+async function followUntilSwitch(follower: Follower, store: { readonly revision: number }): Promise<void> {
+  await follower.checkOrigin();
+  await follower.catchUp();
+  const signal = switchSignal();
+  let shown = store.revision;
+  say(`Following etcd at revision ${shown}. To switch, stop etcd's clients, then press Ctrl-C or send SIGTERM.`);
+  const progress = setInterval(() => {
+    if (store.revision !== shown) say(`At revision ${store.revision}.`);
+    shown = store.revision;
+  }, PROGRESS_MS);
+  await follower.follow(signal).finally(() => clearInterval(progress));
+  await follower.catchUp();
+}
+
+/** Aborts at the first signal. Later ones are ignored, because `npx` passes on a Ctrl-C that this process gets too. */
+function switchSignal(): AbortSignal {
+  const controller = new AbortController();
+  controller.signal.addEventListener("abort", () => say("Reading etcd's last changes. To give up, press Ctrl-\\."));
+  for (const name of SWITCH_SIGNALS) process.on(name, () => controller.abort());
+  return controller.signal;
+}
+
+async function requireNoLaterWrites(follower: Follower, imported: number): Promise<void> {
+  const revision = await follower.revision().catch((error: Error) => {
+    warn(`Cannot check that etcd is still at revision ${imported}. ${error.message}`);
+    return imported;
+  });
+  if (revision === imported) return;
+  throw new SynodError(
+    "SYNOD_ERR_PRECONDITION",
+    `etcd has moved on to revision ${revision}, and the new cluster lacks those changes. ` +
+      `See them with \`etcdctl watch --prefix "" --rev ${imported + 1}\`. If only leases expired, use the new cluster. ` +
+      "Otherwise stop the remaining clients and import again, into an empty folder.",
+  );
+}
+
+function credentialsOf({ cacert, cert, key, user, password }: ImportFlags): EtcdCredentials {
+  const tls = readTls({ ca: cacert, cert, key });
+  if (user === undefined) return { tls, user: null };
+  if (password !== undefined) return { tls, user: { name: user, password } };
+  const [name = "", ...rest] = user.split(":");
+  return { tls, user: { name, password: rest.join(":") } };
+}
+
+function readTls(files: Record<keyof EtcdCredentials["tls"], string | undefined>): EtcdCredentials["tls"] {
+  try {
+    const tls = Object.fromEntries(Object.entries(files).flatMap(([name, file]) => (file === undefined ? [] : [[name, readFileSync(file)]])));
+    createSecureContext(tls);
+    return tls;
+  } catch (error) {
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot use --cacert, --cert or --key: ${(error as Error).message}`);
+  }
+}
+
+function count(number: number, noun: string): string {
+  return `${number} ${noun}${number === 1 ? "" : "s"}`;
+}

@@ -1,0 +1,104 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type Long from "long";
+import type { Backup } from "../api/service.ts";
+import { hashKeys } from "../etcd-snapshot/hash.ts";
+import { writeSnapshot } from "../etcd-snapshot/write-snapshot.ts";
+import type { Steps } from "../state/steps.ts";
+import { etcdError } from "./errors.ts";
+import { ETCD_STORAGE_VERSION } from "./etcd-member.ts";
+import { fail, type Method, serverStream, unary } from "./method.ts";
+import { toCount } from "./proto/integers.ts";
+import type { Store } from "./store.ts";
+
+/** An export keeps the member from freeing deleted keys, so their number and duration are bounded. */
+const MAX_EXPORTS = 2;
+const EXPORT_MS = 10 * 60_000;
+/** How long an export works before it lets the event loop run (rule 26, bounded work). */
+const TURN_MS = 2;
+
+/** The methods that read all keys with their history. They need the same rights as a backup. */
+export const EXPORT_METHODS: readonly Method[] = [
+  serverStream(["etcdserverpb.Maintenance/Snapshot", "maintenance/snapshot", "Empty", "SnapshotResponse"], snapshot),
+  unary(
+    ["etcdserverpb.Maintenance/HashKV", "maintenance/hashkv", "HashKVRequest", "HashKVResponse"],
+    ({ revision }: { readonly revision: Long }, store) => hash(toCount(revision), store),
+  ),
+  // etcd hashes its whole database file here. The result is only good for comparing members, and so is this one.
+  unary(["etcdserverpb.Maintenance/Hash", "maintenance/hash", "Empty", "HashResponse"], (_, store) => hash(0, store)),
+];
+
+async function* snapshot(_request: unknown, store: Store): AsyncIterable<object> {
+  const job = await Export.start(store);
+  const { size, chunks } = await job.run(writeSnapshot(job.backup.keyspace));
+  let remaining = size;
+  for (const blob of chunks) {
+    remaining -= blob.length;
+    yield { remaining_bytes: remaining, blob, version: ETCD_STORAGE_VERSION };
+    await job.pause();
+  }
+}
+
+/** `wanted` is a revision, or 0 for the current one. */
+async function hash(wanted: number, store: Store): Promise<object> {
+  const job = await Export.start(store);
+  const keys = job.backup.keyspace.store;
+  const revision = wanted || keys.revision;
+  if (revision < keys.compactRevision) throw etcdError("mvcc: required revision has been compacted");
+  if (revision > keys.revision) throw etcdError("mvcc: required revision is a future revision");
+  return {
+    hash: await job.run(hashKeys(keys, revision)),
+    header: store.member.header(keys.revision),
+    compact_revision: keys.compactRevision || -1,
+    hash_revision: revision,
+  };
+}
+
+/** A frozen state that one call reads. It is released when the call is over or its time is up. */
+class Export {
+  readonly backup: Backup;
+  #ended = false;
+
+  /** Throws "too many requests" if the member runs too many exports. */
+  static async start(store: Store): Promise<Export> {
+    const backup = await store.service.backup();
+    if (store.member.exports < MAX_EXPORTS && !store.signal.aborted) return new Export(store, backup);
+    backup.release();
+    throw etcdError("too many requests");
+  }
+
+  private constructor(store: Store, backup: Backup) {
+    this.backup = backup;
+    store.member.exports += 1;
+    const end = (): void => {
+      if (this.#ended) return;
+      this.#ended = true;
+      clearTimeout(timeout);
+      store.member.exports -= 1;
+      backup.release();
+    };
+    // A call stays open until the client has read everything, so the timeout cannot wait for that.
+    const timeout = setTimeout(() => {
+      fail(store, etcdError("request timed out"));
+      end();
+    }, EXPORT_MS).unref();
+    store.signal.addEventListener("abort", end);
+  }
+
+  async run<T>(steps: Steps<T>): Promise<T> {
+    for (;;) {
+      await this.pause();
+      const until = performance.now() + TURN_MS;
+      do {
+        const step = steps.next();
+        if (step.done === true) return step.value;
+      } while (performance.now() < until);
+    }
+  }
+
+  /** Lets other work run. Throws if the state must not be read any longer. */
+  async pause(): Promise<void> {
+    await nextTurn();
+    if (this.#ended) throw etcdError("request timed out");
+    this.backup.checkMemory();
+  }
+}
