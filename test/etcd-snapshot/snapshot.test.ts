@@ -44,7 +44,7 @@ function contents(state: StateMachine): string {
 
 describe("an etcd snapshot", () => {
   it("keeps keys, revisions, history and leases", () => {
-    const survives = (state: StateMachine): void => expect(contents(imported(save(state)))).toBe(contents(state));
+    const survives = (state: StateMachine): void => void expect(contents(imported(save(state)))).toBe(contents(state));
     fc.assert(fc.property(requests, (list) => survives(stateAfter(list))), { numRuns: 25 });
   });
 
