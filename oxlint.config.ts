@@ -25,7 +25,9 @@ const MAY_IMPORT = {
   backup: ["codec", "errors", "state", "storage"],
   access: ["certificates", "codec", "errors", "paxos", "state", "storage", "client", "auth", "api"],
   api: ["codec", "errors", "paxos", "state", "storage", "client", "auth", "backup"],
-  etcd: ["codec", "errors", "state", "client", "api", "grpc"],
+  etcd: ["codec", "errors", "state", "client", "api", "grpc", "etcd-snapshot"],
+  "etcd-snapshot": ["codec", "errors", "state"],
+  "etcd-import": ["codec", "errors", "state", "grpc", "etcd", "etcd-snapshot"],
   node: [
     "etcd",
     "access",
@@ -58,6 +60,8 @@ const MAY_IMPORT = {
     "auth",
     "backup",
     "controller",
+    "etcd-import",
+    "etcd-snapshot",
   ],
   "testing/linearizability": ["codec"],
   "testing/simulator": [

@@ -47,6 +47,8 @@ export class EtcdMember {
   readonly #unfollow: () => void;
   /** How much of `host.largeResponseBytes` is in use. */
   reservedBytes = 0;
+  /** The number of snapshots and hashes in progress. */
+  exports = 0;
   #cluster = Long.UZERO;
   #term = 0;
   #hasLeader = false;

@@ -8,6 +8,7 @@ import { ELECTION_METHODS } from "./concurrency/election.ts";
 import { LOCK_METHODS } from "./concurrency/lock.ts";
 import { EtcdError, etcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
+import { EXPORT_METHODS } from "./export.ts";
 import { KV_METHODS } from "./kv/methods.ts";
 import { LEASE_METHODS } from "./lease.ts";
 import { MAINTENANCE_METHODS } from "./maintenance.ts";
@@ -22,6 +23,7 @@ export const METHODS: readonly Method[] = [
   ...LOCK_METHODS,
   ...ELECTION_METHODS,
   ...AUTH_METHODS,
+  ...EXPORT_METHODS,
   ...CLUSTER_METHODS,
   ...MAINTENANCE_METHODS,
 ];

@@ -15,6 +15,13 @@ message AlarmRequest {
 message AlarmMember { uint64 memberID = 1; AlarmType alarm = 2; }
 message AlarmResponse { ResponseHeader header = 1; repeated AlarmMember alarms = 2; }
 
+message SnapshotResponse { ResponseHeader header = 1; uint64 remaining_bytes = 2; bytes blob = 3; string version = 4; }
+message HashResponse { ResponseHeader header = 1; uint32 hash = 2; }
+message HashKVRequest { int64 revision = 1; }
+message HashKVResponse {
+  ResponseHeader header = 1; uint32 hash = 2; int64 compact_revision = 3; int64 hash_revision = 4;
+}
+
 message HealthCheckResponse {
   enum ServingStatus { UNKNOWN = 0; SERVING = 1; NOT_SERVING = 2; }
   ServingStatus status = 1;
