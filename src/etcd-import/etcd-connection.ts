@@ -61,6 +61,8 @@ export class EtcdConnection {
     let stream;
     try {
       stream = this.#session.request(headers, { signal });
+      // The loop below gets the errors. One that comes after it no longer matters.
+      stream.on("error", () => {});
       // An immediate error comes in the headers.
       for (const event of ["response", "trailers"]) stream.on(event, (fields: IncomingHttpHeaders) => (status = fields));
       stream.end(withPrefix(encodeRequest(method, request)));

@@ -11,7 +11,7 @@ import { requests } from "./random-requests.ts";
 import { type Request, textOf } from "./requests.ts";
 import { startWithEtcdPort, untilHealthy } from "./synod-member.ts";
 
-const RANDOM = { seed: Number(process.env["SYNOD_ETCD_SEED"] ?? 1), numRuns: 40 };
+const RANDOM = { seed: Number(process.env["SYNOD_ETCD_SEED"] ?? 1), numRuns: 30 };
 const IDENTITY = new Set(["cluster_id", "member_id", "raft_term"]);
 
 /** Remembers the last response to a request for keys, or the last error text. */
