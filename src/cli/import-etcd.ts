@@ -48,9 +48,13 @@ export async function importEtcd(flags: ImportFlags): Promise<void> {
     restoreBackup({ fileSystem, folder, name, address, drawClusterId, backup: { state }, keepRevisions: true }),
   );
   const { keys, leases } = state.counts;
-  say(`Created cluster ${cluster} in ${data} at revision ${state.revision}, with ${count(keys, "key")} and ${count(leases, "lease")}.`);
+  say(
+    `Created cluster ${cluster} in ${data} at revision ${state.revision}, with ${count(keys, "key")} and ${count(leases, "lease")}.`,
+  );
   if (follower !== null) await requireNoLaterWrites(follower, state.revision);
-  say(`Start the member with \`synod node --name ${name} --data ${data} --listen ${address}\`, plus --etcd-listen and --key-folder.`);
+  say(
+    `Start the member with \`synod node --name ${name} --data ${data} --listen ${address}\`, plus --etcd-listen and --key-folder.`,
+  );
   say("Then add others with `synod member add`.");
 }
 
@@ -110,7 +114,9 @@ function credentialsOf({ cacert, cert, key, user, password }: ImportFlags): Etcd
 
 function readTls(files: Record<keyof EtcdCredentials["tls"], string | undefined>): EtcdCredentials["tls"] {
   try {
-    const tls = Object.fromEntries(Object.entries(files).flatMap(([name, file]) => (file === undefined ? [] : [[name, readFileSync(file)]])));
+    const tls = Object.fromEntries(
+      Object.entries(files).flatMap(([name, file]) => (file === undefined ? [] : [[name, readFileSync(file)]])),
+    );
     createSecureContext(tls);
     return tls;
   } catch (error) {

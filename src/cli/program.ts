@@ -50,7 +50,14 @@ export function buildProgram(): Command {
       checkCommand(),
     ],
     "Develop on this machine:": [devCommand(), completionCommand()],
-    "Run a cluster:": [nodeCommand(), bootstrapCommand(), memberCommand(), backupCommand(), importCommand(), recoverCommand()],
+    "Run a cluster:": [
+      nodeCommand(),
+      bootstrapCommand(),
+      memberCommand(),
+      backupCommand(),
+      importCommand(),
+      recoverCommand(),
+    ],
     "Run on Kubernetes:": [controllerCommand(), viewCommand(), applyClusterCommand(), deleteClusterCommand()],
   };
   for (const [title, commands] of Object.entries(groups)) {

@@ -56,7 +56,14 @@ export class EtcdConnection {
 
   /** Sends one request and yields the responses. A member without a leader ends the stream. */
   async *stream<M extends Method>(method: M, request: object, signal: AbortSignal): AsyncGenerator<Responses[M], void> {
-    const headers = { ":method": "POST", ":path": `/etcdserverpb.${method}`, "content-type": "application/grpc", te: "trailers", hasleader: "true", ...this.#token };
+    const headers = {
+      ":method": "POST",
+      ":path": `/etcdserverpb.${method}`,
+      "content-type": "application/grpc",
+      te: "trailers",
+      hasleader: "true",
+      ...this.#token,
+    };
     let status: IncomingHttpHeaders = {};
     let stream;
     try {
@@ -64,7 +71,8 @@ export class EtcdConnection {
       // The loop below gets the errors. One that comes after it no longer matters.
       stream.on("error", () => {});
       // An immediate error comes in the headers.
-      for (const event of ["response", "trailers"]) stream.on(event, (fields: IncomingHttpHeaders) => (status = fields));
+      for (const event of ["response", "trailers"])
+        stream.on(event, (fields: IncomingHttpHeaders) => (status = fields));
       stream.end(withPrefix(encodeRequest(method, request)));
       for await (const message of messagesOf(stream)) yield decodeResponse(method, message);
     } catch (error) {

@@ -35,7 +35,13 @@ export interface Responses {
   "KV/Range": { header: { revision: Long }; kvs: KeyValue[]; count: Long };
   "Lease/LeaseLeases": { leases: { ID: Long }[] };
   "Lease/LeaseTimeToLive": { ID: Long; grantedTTL: Long };
-  "Watch/Watch": { events: WatchEvent[]; fragment: boolean; canceled: boolean; cancel_reason: string; compact_revision: Long };
+  "Watch/Watch": {
+    events: WatchEvent[];
+    fragment: boolean;
+    canceled: boolean;
+    cancel_reason: string;
+    compact_revision: Long;
+  };
 }
 
 export function encodeRequest(method: Method, request: object): Uint8Array {
@@ -49,6 +55,12 @@ export function decodeResponse<M extends Method>(method: M, bytes: Uint8Array): 
 export function changeOf({ type, kv }: WatchEvent): KeyVersion {
   const [key, revision] = [kv.key, toCount(kv.mod_revision)];
   if (type === EventType.delete) return { key, revision, record: null };
-  const record = { value: kv.value, createRevision: toCount(kv.create_revision), modRevision: revision, version: toCount(kv.version), lease: toLeaseId(kv.lease) };
+  const record = {
+    value: kv.value,
+    createRevision: toCount(kv.create_revision),
+    modRevision: revision,
+    version: toCount(kv.version),
+    lease: toLeaseId(kv.lease),
+  };
   return { key, revision, record };
 }

@@ -17,7 +17,14 @@ const PARALLEL_LEASE_REQUESTS = 64;
 /** A new connection logs in again, which cures these errors. */
 const STALE_TOKEN = /invalid auth token|revision of auth store is old/;
 const DENIED = /permission denied|authentication|user name is empty/;
-const TRANSIENT: ReadonlySet<number> = new Set([Code.canceled, Code.unknown, Code.deadlineExceeded, Code.resourceExhausted, Code.internal, Code.unavailable]);
+const TRANSIENT: ReadonlySet<number> = new Set([
+  Code.canceled,
+  Code.unknown,
+  Code.deadlineExceeded,
+  Code.resourceExhausted,
+  Code.internal,
+  Code.unavailable,
+]);
 
 export interface FollowOptions extends EtcdCredentials {
   /** Members of the old cluster. After a failure, the next one is tried. */
@@ -53,7 +60,8 @@ export class Follower {
         const ours = store.get(key);
         return ours?.modRevision === Number(mod_revision) && Buffer.compare(ours.value, value) === 0;
       });
-      if (!isSame || Number(count) !== store.size) throw new DecodeError(`it had other keys at revision ${store.revision}`);
+      if (!isSame || Number(count) !== store.size)
+        throw new DecodeError(`it had other keys at revision ${store.revision}`);
     });
   }
 
@@ -89,7 +97,9 @@ export class Follower {
       const found: EtcdLease[] = [];
       for (let at = 0; at < leases.length; at += PARALLEL_LEASE_REQUESTS) {
         const batch = leases.slice(at, at + PARALLEL_LEASE_REQUESTS);
-        for (const { ID, grantedTTL } of await Promise.all(batch.map((lease) => etcd.call("Lease/LeaseTimeToLive", lease))))
+        for (const { ID, grantedTTL } of await Promise.all(
+          batch.map((lease) => etcd.call("Lease/LeaseTimeToLive", lease)),
+        ))
           if (Number(grantedTTL) > 0) found.push({ id: ID.toBigInt(), ttlMs: Number(grantedTTL) * 1_000 });
       }
       return found;
@@ -147,10 +157,16 @@ export class Follower {
     if (!(error instanceof DecodeError || error instanceof EtcdFailure)) return error;
     const { message } = error;
     if (error instanceof DecodeError || message.includes("future revision"))
-      return new SynodError("SYNOD_ERR_BAD_BACKUP", `The snapshot is not from the etcd at ${url}: ${message}. Nothing was changed.`);
+      return new SynodError(
+        "SYNOD_ERR_BAD_BACKUP",
+        `The snapshot is not from the etcd at ${url}: ${message}. Nothing was changed.`,
+      );
     if (message.includes("has been compacted")) return this.#compacted();
     if (DENIED.test(message))
-      return new SynodError("SYNOD_ERR_UNAUTHORIZED", `etcd at ${url} refused the request: ${message}. Check --user or --cert. The user must be allowed to read all keys.`);
+      return new SynodError(
+        "SYNOD_ERR_UNAUTHORIZED",
+        `etcd at ${url} refused the request: ${message}. Check --user or --cert. The user must be allowed to read all keys.`,
+      );
     return new SynodError("SYNOD_ERR_UNREACHABLE", `Cannot read from etcd at ${url}: ${message}.`);
   }
 

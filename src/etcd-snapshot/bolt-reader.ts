@@ -1,5 +1,15 @@
 import { DecodeError } from "../codec/byte-reader.ts";
-import { BUCKET_BYTES, ELEMENT_BYTES, type Entry, FORMAT_VERSION, KIND, MAGIC, META, metaChecksum, NODE } from "./bolt-format.ts";
+import {
+  BUCKET_BYTES,
+  ELEMENT_BYTES,
+  type Entry,
+  FORMAT_VERSION,
+  KIND,
+  MAGIC,
+  META,
+  metaChecksum,
+  NODE,
+} from "./bolt-format.ts";
 
 /** bbolt uses the page size of the machine. */
 const PAGE_SIZES = [4096, 8192, 16384, 32768, 65536];

@@ -1,5 +1,16 @@
 import type { Steps } from "../state/steps.ts";
-import { BUCKET_BYTES, ELEMENT_BYTES, type Entry, FORMAT_VERSION, IS_BUCKET, KIND, MAGIC, META, metaChecksum, NODE } from "./bolt-format.ts";
+import {
+  BUCKET_BYTES,
+  ELEMENT_BYTES,
+  type Entry,
+  FORMAT_VERSION,
+  IS_BUCKET,
+  KIND,
+  MAGIC,
+  META,
+  metaChecksum,
+  NODE,
+} from "./bolt-format.ts";
 
 const PAGE_BYTES = 4096;
 /** Leaves of several pages need little padding. bbolt splits one when it changes it. */
@@ -122,7 +133,8 @@ function encodeNode({ page, pages, kind, elements }: TreeNode): Buffer {
   let at: number = NODE.elements;
   let data = at + elements.length * ELEMENT_BYTES;
   for (const { key, value, child, flags = 0 } of elements) {
-    const words = child === undefined ? [flags, data - at, key.length, value.length] : [data - at, key.length, child, 0];
+    const words =
+      child === undefined ? [flags, data - at, key.length, value.length] : [data - at, key.length, child, 0];
     for (const word of words) at = node.writeUInt32LE(word, at);
     node.set(key, data);
     node.set(value, data + key.length);

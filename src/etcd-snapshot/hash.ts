@@ -44,6 +44,7 @@ function* hasKeysAt(versions: Iterable<StoredVersion>, at: number): Steps<boolea
 
 function crc32c(bytes: Uint8Array, seed: number): number {
   let value = ~seed;
-  for (let at = 0; at < bytes.length; at++) value = (TABLE[(value ^ (bytes[at] as number)) & 0xff] as number) ^ (value >>> 8);
+  for (let at = 0; at < bytes.length; at++)
+    value = (TABLE[(value ^ (bytes[at] as number)) & 0xff] as number) ^ (value >>> 8);
   return ~value >>> 0;
 }

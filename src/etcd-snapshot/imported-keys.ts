@@ -35,8 +35,10 @@ export class ImportedKeys {
     if (revision < 1) throw new DecodeError("a key has revision 0");
     // A watch from the compacted revision must see its deletes, and the store can only delete a key that exists.
     for (const { key, record } of changes)
-      if (record === null && this.store.get(key) === null && revision > 1) this.#replay({ key, revision: revision - 1, record: FORGOTTEN });
-    for (const change of changes) if (change.record !== null || this.store.get(change.key) !== null) this.#replay(change);
+      if (record === null && this.store.get(key) === null && revision > 1)
+        this.#replay({ key, revision: revision - 1, record: FORGOTTEN });
+    for (const change of changes)
+      if (change.record !== null || this.store.get(change.key) !== null) this.#replay(change);
   }
 
   /**
@@ -58,12 +60,15 @@ export class ImportedKeys {
   #follows({ key, revision, record }: KeyVersion): boolean {
     const before = this.store.get(key);
     if (record === null) return before !== null;
-    return record.version === (before?.version ?? 0) + 1 && record.createRevision === (before?.createRevision ?? revision);
+    return (
+      record.version === (before?.version ?? 0) + 1 && record.createRevision === (before?.createRevision ?? revision)
+    );
   }
 
   #replay(change: KeyVersion): void {
     const { key, record } = change;
-    if (key.length > MAX_KEY_BYTES) throw new SynodError("SYNOD_ERR_KEY_LENGTH", tooLarge("key", change, MAX_KEY_BYTES));
+    if (key.length > MAX_KEY_BYTES)
+      throw new SynodError("SYNOD_ERR_KEY_LENGTH", tooLarge("key", change, MAX_KEY_BYTES));
     if (record !== null && record.value.length > MAX_VALUE_BYTES)
       throw new SynodError("SYNOD_ERR_VALUE_TOO_LARGE", tooLarge("value of", change, MAX_VALUE_BYTES));
     this.store.replay(change);

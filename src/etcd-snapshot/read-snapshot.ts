@@ -5,7 +5,14 @@ import { SynodError } from "../errors/synod-error.ts";
 import type { KeyVersion } from "../state/records.ts";
 import { BoltReader, type ByteSource } from "./bolt-reader.ts";
 import { ImportedKeys } from "./imported-keys.ts";
-import { COMPACTION_KEYS, decodeLease, decodeRevision, decodeVersion, DIGEST_BYTES, type EtcdLease } from "./records.ts";
+import {
+  COMPACTION_KEYS,
+  decodeLease,
+  decodeRevision,
+  decodeVersion,
+  DIGEST_BYTES,
+  type EtcdLease,
+} from "./records.ts";
 
 /** The size of a bbolt file is a multiple of this. */
 const SECTOR_BYTES = 512;
@@ -57,7 +64,8 @@ function readKeys(bolt: BoltReader): ImportedKeys {
   const compactRevision = readCompactRevision(bolt);
   const revisions = readRevisions(bolt);
   let next = revisions.next();
-  for (; next.done !== true && next.value[0] <= compactRevision; next = revisions.next()) keys.addCompacted(...next.value);
+  for (; next.done !== true && next.value[0] <= compactRevision; next = revisions.next())
+    keys.addCompacted(...next.value);
   if (compactRevision > 0) keys.store.restartAt(compactRevision);
   for (; next.done !== true; next = revisions.next()) keys.add(...next.value);
   return keys;

@@ -42,7 +42,8 @@ export function decodeRevision(bytes: Buffer): number {
 
 /** An entry of the bucket `key`. Its value is a `mvccpb.KeyValue`, byte for byte as etcd writes it. */
 export function encodeVersion({ key, revision, record }: KeyVersion, index: number): Entry {
-  const fields = record === null ? [key] : [key, record.createRevision, revision, record.version, record.value, record.lease];
+  const fields =
+    record === null ? [key] : [key, record.createRevision, revision, record.version, record.value, record.lease];
   return { key: encodeRevision(revision, index, record === null), value: encodeFields(fields) };
 }
 

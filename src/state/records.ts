@@ -62,7 +62,13 @@ export interface RangeResult {
 }
 
 /** Stands in for a record that etcd had compacted before its keys were imported. No reader sees it. */
-export const FORGOTTEN: KeyRecord = { value: new Uint8Array(), createRevision: 0, modRevision: 0, version: 0, lease: NO_LEASE };
+export const FORGOTTEN: KeyRecord = {
+  value: new Uint8Array(),
+  createRevision: 0,
+  modRevision: 0,
+  version: 0,
+  lease: NO_LEASE,
+};
 
 /** What a key became at one revision. */
 export interface KeyVersion {

@@ -142,7 +142,12 @@ export class FakeService implements Service {
     const snapshot = this.state.snapshot();
     const { revision, counts } = this.state;
     const facts = { cluster: "c", member: "m1", revision, keys: counts.keys, takenAt: "2026-01-01", release: "0.1.0" };
-    return { bytes: backupBytes(facts, snapshot.chunks(true)), keyspace: this.state.freezeKeyspace(), checkMemory: () => {}, release: () => void (this.releasedBackups += 1) };
+    return {
+      bytes: backupBytes(facts, snapshot.chunks(true)),
+      keyspace: this.state.freezeKeyspace(),
+      checkMemory: () => {},
+      release: () => void (this.releasedBackups += 1),
+    };
   }
 
   watch(request: WatchRequest, reader: WatchReader): Watch {

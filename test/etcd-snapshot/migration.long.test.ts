@@ -23,7 +23,9 @@ const PAST = [
 ];
 /** Enough for a tree of three levels, and for a watch response in fragments. */
 const BULK = [
-  ...Array.from({ length: 4 }, (_, batch) => run(...Array.from({ length: 40 }, (_, at) => put(`big/${at}/${batch}`, "x".repeat(17_000))))),
+  ...Array.from({ length: 4 }, (_, batch) =>
+    run(...Array.from({ length: 40 }, (_, at) => put(`big/${at}/${batch}`, "x".repeat(17_000)))),
+  ),
   ...[run(...puts(100)), run(...puts(100, 100)), run(del(prefix("k")))],
 ];
 
@@ -72,7 +74,9 @@ describe.skipIf(!HAS_TOOLS)("a migration (needs etcd, etcdctl and etcdutl)", () 
       const [file, folder] = [join(members.folder, "synod.db"), join(members.folder, "restored")];
       await etcdctl(synod, "snapshot", "save", file);
       // This also runs bbolt's own check of all pages.
-      expect(JSON.parse(await tool("etcdutl", "snapshot", "status", file, "-w", "json"))).toMatchObject({ revision: 17 });
+      expect(JSON.parse(await tool("etcdutl", "snapshot", "status", file, "-w", "json"))).toMatchObject({
+        revision: 17,
+      });
       await tool("etcdutl", "snapshot", "restore", file, "--data-dir", folder);
       const restored = await startEtcd({ flags: { "data-dir": folder } });
       expect(await contents(restored)).toEqual(await contents(old));
@@ -124,27 +128,38 @@ describe.skipIf(!HAS_TOOLS)("a migration (needs etcd, etcdctl and etcdutl)", () 
     }));
 });
 
-it.skipIf(!HAS_TOOLS)("an import uses TLS, a client certificate and a password, and warns about users (needs etcd)", () =>
-  SeparateMembers.use(async ({ folder }) => {
-    const file = (name: string, pem: string): string => (writeFileSync(join(folder, name), pem), join(folder, name));
-    const ca = await createCa("etcd");
-    const [server, client] = [await issueServerCertificate(ca, ["127.0.0.1"]), await issueClientCertificate(ca, "guest")];
-    const caFile = file("ca.crt", ca.cert);
-    const flags = { "cert-file": file("server.crt", server.cert), "key-file": file("server.key", server.key), "trusted-ca-file": caFile, "client-cert-auth": "true" };
-    const url = await startEtcd({ scheme: "https", flags });
-    const identity = ["--cert", file("client.crt", client.cert), "--key", file("client.key", client.key)];
-    const tls = [...identity, "--cacert", caFile];
-    const root = [...tls, "--user", "root:secret"];
-    await etcdctl(url, ...tls, "user", "add", "root:secret");
-    await etcdctl(url, ...tls, "auth", "enable");
-    await etcdctl(url, ...root, "snapshot", "save", join(folder, "etcd.db"));
+it.skipIf(!HAS_TOOLS)(
+  "an import uses TLS, a client certificate and a password, and warns about users (needs etcd)",
+  () =>
+    SeparateMembers.use(async ({ folder }) => {
+      const file = (name: string, pem: string): string => (writeFileSync(join(folder, name), pem), join(folder, name));
+      const ca = await createCa("etcd");
+      const [server, client] = [
+        await issueServerCertificate(ca, ["127.0.0.1"]),
+        await issueClientCertificate(ca, "guest"),
+      ];
+      const caFile = file("ca.crt", ca.cert);
+      const flags = {
+        "cert-file": file("server.crt", server.cert),
+        "key-file": file("server.key", server.key),
+        "trusted-ca-file": caFile,
+        "client-cert-auth": "true",
+      };
+      const url = await startEtcd({ scheme: "https", flags });
+      const identity = ["--cert", file("client.crt", client.cert), "--key", file("client.key", client.key)];
+      const tls = [...identity, "--cacert", caFile];
+      const root = [...tls, "--user", "root:secret"];
+      await etcdctl(url, ...tls, "user", "add", "root:secret");
+      await etcdctl(url, ...tls, "auth", "enable");
+      await etcdctl(url, ...root, "snapshot", "save", join(folder, "etcd.db"));
 
-    await expectEnd(startImport(folder, "--follow", url, ...identity), 1, "certificate");
-    await expectEnd(startImport(folder, "--follow", url, ...tls), 1, "SYNOD_ERR_UNAUTHORIZED");
-    const program = startImport(folder, "--follow", url, ...root);
-    await program.says(/Following/);
-    await etcdctl(url, ...root, "put", "a", "1");
-    program.child.kill("SIGTERM");
-    await expectEnd(program, 0, "at revision 2, with 1 key");
-    expect(program.output).toContain("etcd has 1 user. Users and roles are NOT imported");
-  }));
+      await expectEnd(startImport(folder, "--follow", url, ...identity), 1, "certificate");
+      await expectEnd(startImport(folder, "--follow", url, ...tls), 1, "SYNOD_ERR_UNAUTHORIZED");
+      const program = startImport(folder, "--follow", url, ...root);
+      await program.says(/Following/);
+      await etcdctl(url, ...root, "put", "a", "1");
+      program.child.kill("SIGTERM");
+      await expectEnd(program, 0, "at revision 2, with 1 key");
+      expect(program.output).toContain("etcd has 1 user. Users and roles are NOT imported");
+    }),
+);

@@ -28,13 +28,23 @@ export async function startEtcd(options?: EtcdOptions): Promise<string> {
 /** Imports `etcd.db` in `folder` as the member `a`. */
 export function startImport(folder: string, ...flags: string[]): Program {
   const member = ["--data", join(folder, "a"), "--name", "a", "--address", "127.0.0.1:7400"];
-  const program = new Program([process.execPath, MAIN, "import", "--from-etcd", join(folder, "etcd.db"), ...member, ...flags]);
+  const program = new Program([
+    process.execPath,
+    MAIN,
+    "import",
+    "--from-etcd",
+    join(folder, "etcd.db"),
+    ...member,
+    ...flags,
+  ]);
   onTestFinished(() => void program.child.kill("SIGKILL"));
   return program;
 }
 
 /** A TCP proxy to `target`. It drops all connections while the work given to `outage` runs. */
-export async function startProxy(target: string): Promise<{ url: string; outage(work: () => Promise<void>): Promise<void> }> {
+export async function startProxy(
+  target: string,
+): Promise<{ url: string; outage(work: () => Promise<void>): Promise<void> }> {
   const sockets: Socket[] = [];
   let isDown = false;
   const server = createServer((socket) => {

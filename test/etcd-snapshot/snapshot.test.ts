@@ -22,7 +22,8 @@ function stateAfter(list: readonly Request[]): StateMachine {
 }
 
 const save = (state: StateMachine): Buffer => Buffer.concat([...finish(writeSnapshot(state.freezeKeyspace())).chunks]);
-const read = (file: Buffer): EtcdSnapshot => readSnapshot({ size: file.length, read: (at, length) => file.subarray(at, at + length) });
+const read = (file: Buffer): EtcdSnapshot =>
+  readSnapshot({ size: file.length, read: (at, length) => file.subarray(at, at + length) });
 
 /** The state that a member has when it starts on the imported folder. */
 function imported(file: Buffer): StateMachine {
@@ -45,7 +46,10 @@ function contents(state: StateMachine): string {
 describe("an etcd snapshot", () => {
   it("keeps keys, revisions, history and leases", () => {
     const survives = (state: StateMachine): void => void expect(contents(imported(save(state)))).toBe(contents(state));
-    fc.assert(fc.property(requests, (list) => survives(stateAfter(list))), { numRuns: 25 });
+    fc.assert(
+      fc.property(requests, (list) => survives(stateAfter(list))),
+      { numRuns: 25 },
+    );
   });
 
   it("keeps a delete at the compacted revision, and invents no previous value for it", () => {
@@ -91,7 +95,9 @@ describe("a damaged etcd snapshot", () => {
     ["its end is missing", file.subarray(0, 16384)],
     ["its checksum does not match", flipped(file.indexOf("value"))],
   ])("is refused if %s", (reason, damaged) => {
-    expect(() => read(damaged)).toThrow(expect.objectContaining({ code: "SYNOD_ERR_BAD_BACKUP", message: expect.stringContaining(reason) }));
+    expect(() => read(damaged)).toThrow(
+      expect.objectContaining({ code: "SYNOD_ERR_BAD_BACKUP", message: expect.stringContaining(reason) }),
+    );
   });
 
   it("causes only coded errors, even without its checksum", () => {

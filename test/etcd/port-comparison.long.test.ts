@@ -51,7 +51,9 @@ async function compare(etcd: RecordingGateway, synod: RecordingGateway, list: re
     if (isRefusedOnlyHere(request, answer)) continue;
     sent += `\n  ${textOf(request)}`;
     if (request.type === "compact" && answer.type === "compacted") compactRevision = request.revision;
-    expect(comparable(answer, compactRevision), sent).toEqual(comparable(await theirs.answer(request), compactRevision));
+    expect(comparable(answer, compactRevision), sent).toEqual(
+      comparable(await theirs.answer(request), compactRevision),
+    );
     if (request.type !== "renewLease") expect(synod.last, sent).toEqual(etcd.last);
     // A compaction makes synod forget the order of the changes in a transaction, which is part of the hash.
     if (hasTransactions && compactRevision > 1) continue;
@@ -60,19 +62,25 @@ async function compare(etcd: RecordingGateway, synod: RecordingGateway, list: re
   }
 }
 
-describe.skipIf(findEtcd() === null)("the etcd port has etcd's responses, errors, events and hashes (needs etcd)", () => {
-  const random = fc.sample(requests, RANDOM);
-  test.for([
-    ["the rules that are easy to get wrong", Object.values(CASES)],
-    ["random requests", random],
-    ["random requests without transactions", random.slice(20).map((list) => list.filter(({ type }) => type !== "transaction"))],
-  ] as const)("for %s", ([, lists]) =>
-    SeparateMembers.use(async (members) => {
-      const [etcd, url] = await Promise.all([EtcdProcess.start(), startWithEtcdPort(members)]);
-      onTestFinished(() => etcd.stop());
-      await members.bootstrap();
-      await untilHealthy(url);
-      for (const list of lists) await compare(new RecordingGateway(etcd.url), new RecordingGateway(url), list);
-    }),
-  );
-});
+describe.skipIf(findEtcd() === null)(
+  "the etcd port has etcd's responses, errors, events and hashes (needs etcd)",
+  () => {
+    const random = fc.sample(requests, RANDOM);
+    test.for([
+      ["the rules that are easy to get wrong", Object.values(CASES)],
+      ["random requests", random],
+      [
+        "random requests without transactions",
+        random.slice(20).map((list) => list.filter(({ type }) => type !== "transaction")),
+      ],
+    ] as const)("for %s", ([, lists]) =>
+      SeparateMembers.use(async (members) => {
+        const [etcd, url] = await Promise.all([EtcdProcess.start(), startWithEtcdPort(members)]);
+        onTestFinished(() => etcd.stop());
+        await members.bootstrap();
+        await untilHealthy(url);
+        for (const list of lists) await compare(new RecordingGateway(etcd.url), new RecordingGateway(url), list);
+      }),
+    );
+  },
+);

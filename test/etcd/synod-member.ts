@@ -11,5 +11,7 @@ export async function startWithEtcdPort(members: SeparateMembers): Promise<strin
 
 /** Resolves when the member at this etcd URL has a leader. */
 export async function untilHealthy(url: string): Promise<void> {
-  await expect.poll(async () => (await fetch(`${url}/health`)).json(), { timeout: 120_000 }).toMatchObject({ health: "true" });
+  await expect
+    .poll(async () => (await fetch(`${url}/health`)).json(), { timeout: 120_000 })
+    .toMatchObject({ health: "true" });
 }

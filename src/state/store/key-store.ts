@@ -1,7 +1,15 @@
 import { assert } from "../../codec/assert.ts";
 import { type ByteReader, DecodeError } from "../../codec/byte-reader.ts";
 import { includesKey, isOneKey, isToTheEnd, type KeyRange } from "../key-range.ts";
-import { type Change, FORGOTTEN, type KeyRecord, type KeyVersion, type LeaseId, NO_LEASE, type RangeItem } from "../records.ts";
+import {
+  type Change,
+  FORGOTTEN,
+  type KeyRecord,
+  type KeyVersion,
+  type LeaseId,
+  NO_LEASE,
+  type RangeItem,
+} from "../records.ts";
 import type { StateTable } from "../state-table.ts";
 import { FrozenStore } from "./frozen-store.ts";
 import { History } from "./history.ts";
@@ -221,7 +229,8 @@ export class KeyStore implements StateTable {
         key: versions.key(at),
         revision: versions.revision(at),
         record: this.#recordOrNull(at),
-        previous: previous === 0 || versions.version(previous) === FORGOTTEN.version ? null : this.#recordOrNull(previous),
+        previous:
+          previous === 0 || versions.version(previous) === FORGOTTEN.version ? null : this.#recordOrNull(previous),
       };
     }
   }
