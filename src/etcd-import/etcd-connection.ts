@@ -49,7 +49,8 @@ export class EtcdConnection {
   }
 
   async call<M extends Method>(method: M, request: object): Promise<Responses[M]> {
-    const [response] = await Array.fromAsync(this.stream(method, request, AbortSignal.timeout(REQUEST_MS)));
+    let response: Responses[M] | undefined;
+    for await (const each of this.stream(method, request, AbortSignal.timeout(REQUEST_MS))) response = each;
     if (response === undefined) throw new EtcdFailure(Code.unavailable, "the response is missing");
     return response;
   }

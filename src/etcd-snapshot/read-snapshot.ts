@@ -73,13 +73,14 @@ function readKeys(bolt: BoltReader): ImportedKeys {
 
 /** A compaction that has only begun counts too: some of the history is gone already. */
 function readCompactRevision(bolt: BoltReader): number {
-  const entries = bolt.entries("meta").filter(({ key }) => COMPACTION_KEYS.includes(key.toString()));
+  const entries = [...bolt.entries("meta")].filter(({ key }) => COMPACTION_KEYS.includes(key.toString()));
   return Math.max(0, ...entries.map(({ value }) => decodeRevision(Buffer.from(value))));
 }
 
 function* readRevisions(bolt: BoltReader): Generator<[revision: number, changes: KeyVersion[]], void, undefined> {
   let changes: KeyVersion[] = [];
-  for (const change of bolt.entries("key").map(decodeVersion)) {
+  for (const entry of bolt.entries("key")) {
+    const change = decodeVersion(entry);
     // `etcdutl snapshot restore --bump-revision` leaves an entry without a key.
     if (change.key.length === 0) continue;
     if (changes[0] !== undefined && changes[0].revision !== change.revision) {

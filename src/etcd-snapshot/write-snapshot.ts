@@ -15,7 +15,9 @@ export function* writeSnapshot(keyspace: FrozenKeyspace): Steps<StreamedFile> {
   const versions = yield* keyspace.store.inRevisionOrder();
   const { size, chunks } = yield* writeBolt({
     ...Object.fromEntries(EMPTY_BUCKETS.map((name) => [name, () => []])),
-    key: () => storedVersions(versions, compactRevision).map(([version, index]) => encodeVersion(version, index)),
+    *key() {
+      for (const [version, index] of storedVersions(versions, compactRevision)) yield encodeVersion(version, index);
+    },
     lease: () => leaseEntries(keyspace),
     meta: () => metaEntries(compactRevision),
   });
