@@ -1,5 +1,6 @@
 import type { Service, WriteOutcome } from "../api/service.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import type { ErrorCode } from "../errors/table.ts";
 import { encodeCommand, type RetryToken } from "../state/commands.ts";
 import { DEFAULT_STATE_LIMITS } from "../state/limits.ts";
 
@@ -8,6 +9,12 @@ export const NO_RETRY: RetryToken = Object.freeze({ kind: "none" });
 const WINDOW = DEFAULT_STATE_LIMITS.sessionWindow;
 /** A session is replaced long before the cluster could end it for being idle. */
 const MAX_AGE_MS = DEFAULT_STATE_LIMITS.sessionIdleMs / 2;
+/** With these refusals, the state says that the session has ended, or that somebody else has used it. */
+const BROKEN: ReadonlySet<ErrorCode> = new Set([
+  "SYNOD_ERR_SESSION_EXPIRED",
+  "SYNOD_ERR_OUTCOME_UNKNOWN",
+  "SYNOD_ERR_IDEMPOTENCY_MISMATCH",
+]);
 
 /**
  * A session that the member keeps for etcd's clients, which have none. With it, the member can resend a write to the
@@ -47,7 +54,7 @@ export class WriteSession {
   /** Call it once for each token. */
   end(token: RetryToken, outcome: WriteOutcome): void {
     if (token.kind !== "session") return;
-    if ("code" in outcome && outcome.code === "SYNOD_ERR_SESSION_EXPIRED") this.#retire();
+    if ("type" in outcome && outcome.type === "refused" && BROKEN.has(outcome.code)) this.#retire();
     this.#completed[token.sequence % WINDOW] = 1;
     while (this.#completed[(this.#acknowledged + 1) % WINDOW] === 1) {
       this.#acknowledged += 1;
