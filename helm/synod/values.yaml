@@ -26,7 +26,7 @@ commonAnnotations: {}
 image:
   # A registry, with a path if it needs one: registry.example.com/mirror
   registry: ""
-  # If it begins with a registry itself, that one is used.
+  # If it includes a registry, that registry is used.
   repository: synod
   # Defaults to the chart's appVersion.
   tag: ""
@@ -34,7 +34,7 @@ image:
   digest: ""
   pullPolicy: IfNotPresent
   # How long `helm install` and `helm upgrade` wait for the image before they change the cluster. Null: 60 for an image
-  # without a registry, which cannot be pulled, and 240 for others. Raise the --timeout of Helm, too.
+  # without a registry, which cannot be pulled, and 240 for others. Raise Helm's --timeout, too.
   timeoutSeconds: null
 # Secrets to pull the image with, for members too: [{name: registry}]
 imagePullSecrets: []
@@ -138,13 +138,13 @@ cluster:
     whenScaled: null
     # Retain or Delete all volumes when the PaxosCluster is deleted. Null: Retain.
     whenDeleted: null
-  # The memory limit decides how much data the cluster can hold: about half of what is above 150Mi.
+  # The memory limit decides how much data the cluster can hold: about half of the memory above 150Mi.
   resources:
     requests: { cpu: 100m, memory: 256Mi }
     limits: { memory: 512Mi }
   # Pause reconciliation: while true, the controller does not change this cluster.
   pause: null
-  # DNS domain of the Kubernetes cluster. Null: the controller finds it out.
+  # DNS domain of the Kubernetes cluster. Null: the controller detects it.
   clusterDomain: null
   # Heartbeat interval and election timeout in milliseconds: {heartbeatMs: 80, electionTimeoutMs: 400}
   timings: {}
@@ -153,8 +153,8 @@ cluster:
   memory: {}
   # One of fatal, error, warn, info, debug, trace, silent. Null: info.
   logLevel: null
-  # Set this to the current state version before an update, to be able to go back after it. Null: raise it when all
-  # members are updated.
+  # Set this to the current state version before an update, so that you can roll back. Null: raise it when all members
+  # are updated.
   holdStateVersion: null
   # Change this text to restart the members, one at a time.
   restartedAt: null

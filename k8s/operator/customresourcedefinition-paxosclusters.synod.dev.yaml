@@ -977,7 +977,7 @@ spec:
                     properties:
                       prefix:
                         type: string
-                        description: A text to put before each name.
+                        description: A prefix for each name.
                       configMapRef:
                         type: object
                         description: A ConfigMap in this namespace.
@@ -1211,10 +1211,10 @@ spec:
                           description: The SELinux level.
                     allowPrivilegeEscalation:
                       type: boolean
-                      description: Whether processes may gain more rights than their parent.
+                      description: Whether processes may gain more privileges than their parent.
                     privileged:
                       type: boolean
-                      description: Whether the container has all rights on the node.
+                      description: Whether the container runs in privileged mode.
                     readOnlyRootFilesystem:
                       type: boolean
                       description: Whether the image's files cannot be changed.
@@ -1242,7 +1242,7 @@ spec:
                   minLength: 1
                   maxLength: 63
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
-                  description: The DNS domain of the Kubernetes cluster. By default, the controller finds it out.
+                  description: The DNS domain of the Kubernetes cluster. By default, the controller detects it.
                 timings:
                   type: object
                   description: How fast members notice the loss of their leader. The defaults are for networks with round trips below 10 ms.
@@ -1294,7 +1294,7 @@ spec:
                   type: integer
                   format: int32
                   minimum: 1
-                  description: Keeps the data at this version after an update, so that you can still go back to the previous release. Requests that are new in the release are refused until you remove this field. The members are restarted one at a time when it changes.
+                  description: Keeps the data at this version after an update, so that you can still roll back to the previous release. Requests that are new in the release are refused until you remove this field. The members are restarted one at a time when it changes.
                 restartedAt:
                   type: string
                   maxLength: 256

@@ -18,7 +18,7 @@ export interface TlsEvents {
   secured(socket: Socket, secure: Socket): void;
 }
 
-/** Lets `server` take TLS on the same port as plain HTTP. The first byte of a connection tells the two apart. */
+/** Lets `server` accept TLS on the same port as plain HTTP. The first byte of a connection tells the two apart. */
 export function acceptTls(server: Server, credentials: Credentials, events?: TlsEvents): void {
   const readHttp = takeListener(server);
   const handshakes = new Handshakes(credentials, events, readHttp);
@@ -44,9 +44,9 @@ export function takeListener(server: Server): (socket: Socket) => void {
 class Handshakes {
   readonly #tls: TlsServer;
   readonly #events: TlsEvents | undefined;
-  /** Those that have not begun. */
+  /** Handshakes that have not begun. */
   readonly #waiting: Socket[] = [];
-  /** Those that have begun, by the other end of their connection. */
+  /** Handshakes that have begun, by remote address and port. */
   readonly #begun = new Map<string, Socket>();
 
   #credentials: Credentials;
@@ -89,7 +89,7 @@ class Handshakes {
   }
 }
 
-/** No two open connections to the same address of this machine have the same other end. */
+/** The remote address and port are unique among the open connections to one local address. */
 export function otherEnd({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
 }

@@ -5,7 +5,7 @@ import { refuseParameters } from "./request-fields.ts";
 import type { Route } from "./routes.ts";
 import type { Service } from "./service.ts";
 
-/** How long a client may take for 64 KiB, and for all of a backup. Meanwhile the member keeps what it deletes. */
+/** How long a client may take to read 64 KiB, and the whole backup. Until then the member cannot free deleted data. */
 const CHUNK_MS = 15_000;
 const BACKUP_MS = 10 * 60_000;
 /** 32 MiB a second. A faster backup takes so much CPU time and disk bandwidth that it slows down writes. */
@@ -53,8 +53,8 @@ export class BackupStream {
   }
 
   /**
-   * If the client is too slow or the backup fails, the connection is cut. The backup then lacks its end, and nobody
-   * takes it for whole.
+   * If the client is too slow or the backup fails, the connection is cut. The backup then lacks its end, so it cannot
+   * be mistaken for a complete one.
    */
   async #send(response: ServerResponse, bytes: Iterable<Uint8Array>): Promise<void> {
     const { chunkMs, backupMs } = this.#times;

@@ -3,7 +3,7 @@ import { SynodError } from "../errors/synod-error.ts";
 import { MAX_VALUE_BYTES } from "../state/limits.ts";
 
 /**
- * How much of an oversized body is still read, in bytes. Many clients look for an answer only after they have sent all
+ * How much of an oversized body is still read, in bytes. Many clients read the response only after they have sent all
  * of it.
  */
 const MAX_DISCARDED_BYTES = 8 * 1024 * 1024;

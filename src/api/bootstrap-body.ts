@@ -9,7 +9,7 @@ export function readBootstrapBody(body: unknown): { bootstrap: BootstrapRecord; 
   const { memberId, bootstrap } = fields(body, "The body");
   const { cluster, configuration, configurationSlot } = fields(bootstrap, "bootstrap");
   if (typeof cluster !== "string" || !isClusterId(cluster)) {
-    throw badRequest('bootstrap.cluster must be 32 lowercase hex digits, perhaps with a version such as "-v2".');
+    throw badRequest('bootstrap.cluster must be 32 lowercase hex digits, optionally with a version such as "-v2".');
   }
   const { voters, learners, removed } = fields(configuration, "bootstrap.configuration");
   const read = {
@@ -62,7 +62,7 @@ function readRemoved(value: unknown): readonly MemberId[] {
 function readSlot(value: unknown): Slot {
   if (value === undefined) return slot(0);
   if (typeof value !== "number" || !Number.isSafeInteger(value) || value < 0)
-    throw badRequest("bootstrap.configurationSlot must be an integer from 0 on.");
+    throw badRequest("bootstrap.configurationSlot must be an integer, 0 or more.");
   return slot(value);
 }
 

@@ -44,11 +44,11 @@ export class ClientGateway implements LinkHost {
     return this.#links.size;
   }
 
-  /** Accepts a client's WebSocket handshake. An invalid one gets an error as its answer. */
+  /** Accepts a client's WebSocket handshake. An invalid one gets an error response. */
   accept(request: IncomingMessage, socket: Duplex, head: Buffer, caller: Caller): void {
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
       const link = new ClientLink(webSocket, this.#memory.of(request.socket), this, caller.service);
-      // Before the listener of the WebSocket, which may complete a message with these bytes.
+      // Run before the WebSocket's own listener, which may complete a message with these bytes.
       socket.prependListener("data", (bytes: Buffer) => link.received(bytes.length));
       this.#links.add(link);
       webSocket.once(

@@ -234,7 +234,7 @@ export class ClientLink {
     this.#host.scheduleFlush(this);
   }
 
-  /** Sends the batch, and `tail` behind it in the same message. `tail` is not copied. */
+  /** Sends the batch, and `tail` after it in the same message. `tail` is not copied. */
   #send(tail: Uint8Array | null = null): void {
     const bytes = this.#batch.finish();
     // There can be thousands of links, so none keeps a large buffer.

@@ -1,12 +1,12 @@
 import type { Socket } from "node:net";
 
 /**
- * All memory that clients occupy through their connections: requests that have not arrived completely, and answers that
- * the clients have not read. Each connection has bounds of its own, but thousands of them could still fill the memory.
+ * All memory that clients occupy through their connections: partly received requests and unread responses. Each
+ * connection has bounds of its own, but thousands of them could still fill the memory.
  *
- * Answers may use half of the limit. Beyond that, a connection is refused what exceeds its fair share of that half. The
+ * Responses may use half of the limit. Beyond that, a connection gets no more than its fair share of that half. The
  * rest is for what cannot be refused, such as the results of writes. When that is used up too, the connection that
- * holds most is closed.
+ * holds the most is closed.
  */
 export class ClientMemory {
   readonly #limitBytes: number;
@@ -29,12 +29,12 @@ export class ClientMemory {
     return this.#bytes;
   }
 
-  /** The part of the limit that is for answers. */
+  /** The part of the limit available for responses. */
   get answerBytes(): number {
     return this.#limitBytes / 2;
   }
 
-  /** The account of this connection. It gives everything back when it closes. */
+  /** The account of this connection. It releases all its memory when it closes. */
   of(socket: Socket): Holding {
     let holding = this.#holdings.get(socket);
     if (holding === undefined) {
@@ -44,7 +44,7 @@ export class ClientMemory {
     return holding;
   }
 
-  /** Whether `holding` may have an answer of this size. Answers no if it can be refused and asks for too much. */
+  /** Whether `holding` may queue a response of this size. False if the response can be refused and is too large. */
   admits(holding: Holding, bytes: number): boolean {
     if (this.#bytes + bytes <= this.answerBytes) return true;
     const others = this.#holders.size - (this.#holders.has(holding) ? 1 : 0);
@@ -102,12 +102,12 @@ export class Holding {
     return this.#bytes;
   }
 
-  /** Whether the connection may have an answer of this size. If not, refuse it as busy. */
+  /** Whether the connection may queue a response of this size. If not, refuse it as busy. */
   admits(bytes: number): boolean {
     return this.#memory.admits(this, bytes);
   }
 
-  /** Adds `bytes`, or gives them back if negative. May close this connection or another one. */
+  /** Adds `bytes`, or releases them if negative. May close this connection or another one. */
   add(bytes: number): void {
     if (this.#closed || bytes === 0) return;
     this.#bytes += bytes;
@@ -115,8 +115,8 @@ export class Holding {
   }
 
   /**
-   * Adds an answer until the returned function is called. Other connections may send the same bytes, such as a stored
-   * value or a change that many watch. Their memory counts once.
+   * Counts a response until the returned function is called. Other connections may send the same bytes, such as a
+   * stored value or a change with many watchers. Their memory counts once.
    */
   hold(answer: string | Uint8Array): () => void {
     if (typeof answer === "string") {
@@ -140,7 +140,7 @@ export class Holding {
     this.#memory.changed(this, this.#memory.unshare(buffer));
   }
 
-  /** Closes the connection, and gives back at once what it holds. */
+  /** Closes the connection, and releases its memory at once. */
   close(): void {
     this.#giveAll();
     this.#socket.destroy();

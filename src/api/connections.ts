@@ -1,10 +1,12 @@
 import type { Socket } from "node:net";
 
-/** Room that clients cannot use: for probes, for peers, and for connections that have not said yet what they are. */
+/**
+ * Slots that clients cannot use: they are for probes, peers, and connections that have not identified themselves yet.
+ */
 const RESERVED = 128;
-/** The most requests that one connection may send ahead of their answers. */
+/** The maximum number of pipelined requests on one connection. */
 const MAX_PIPELINED = 64;
-/** TLS takes 50 KB of memory while its handshake is not done. */
+/** A TLS connection uses 50 KB of memory during its handshake. */
 const MAX_TLS_STRANGERS = 256;
 
 type Phase = "silent" | "idle" | "busy";
@@ -19,10 +21,10 @@ interface Entry {
 }
 
 /**
- * All connections to a member's port, of clients, probes and peers. There is always room for a newcomer: at the limit,
- * the connection that has been silent for longest makes way, or else the one that has been idle for longest. Clients
- * with a request or a WebSocket may use all of the room but a reserve. So idle or hostile clients can lock out neither
- * probes nor peers.
+ * All connections to a member's port, from clients, probes and peers. A new connection is always accepted: at the
+ * limit, it evicts the one that has been silent the longest, or else the one that has been idle the longest. Clients
+ * with a request or a WebSocket may use all slots except a reserve. So idle or hostile clients cannot lock out probes
+ * or peers.
  */
 export class Connections {
   readonly #limit: number;
@@ -32,7 +34,7 @@ export class Connections {
   readonly #waiting = { silent: new Set<Socket>(), idle: new Set<Socket>() };
   /** The TLS connections without an admitted request, oldest first, with their IP addresses. */
   readonly #strangers = new Map<Socket, string | undefined>();
-  /** The connection below each decrypted socket. */
+  /** The underlying connection of each decrypted socket. */
   readonly #below = new WeakMap<Socket, Socket>();
 
   /** `onLimit` is called for each connection that is closed or refused because of the limit. */
@@ -41,7 +43,7 @@ export class Connections {
     this.#onLimit = onLimit;
   }
 
-  /** Takes in a new connection, and closes another one if there are too many. */
+  /** Accepts a new connection, and closes another one if there are too many. */
   add(socket: Socket): void {
     this.#entries.set(socket, { phase: "silent", requests: 0, sinceMs: performance.now() });
     this.#waiting.silent.add(socket);
@@ -118,7 +120,7 @@ export class Connections {
     return this.#entries.get(this.#connection(socket))?.phase === "silent";
   }
 
-  /** Whether a client's new request must be refused, because clients use all the room that they may have. */
+  /** Whether a client's new request must be refused, because clients have reached their connection limit. */
   refusesClients(): boolean {
     const busy = this.#entries.size - this.#waiting.silent.size - this.#waiting.idle.size;
     const full = busy > this.#limit - Math.min(RESERVED, Math.ceil(this.#limit / 2));

@@ -42,7 +42,7 @@ export class EventStream {
     });
   }
 
-  /** Sends a comment, so that neither a proxy nor the reader takes a quiet connection for a dead one. */
+  /** Sends a comment, so that neither a proxy nor the reader mistakes an idle connection for a dead one. */
   heartbeat(): void {
     this.#write(": heartbeat\n\n");
   }

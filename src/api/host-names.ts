@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { parseHostPort } from "../client/host-port.ts";
 
-/** Bounds the memory of answers that were given before. */
+/** Bounds the cache of earlier answers. */
 const MAX_KNOWN = 1_000;
 
 export interface HostNamesOptions {
@@ -14,9 +14,9 @@ export interface HostNamesOptions {
 }
 
 /**
- * The host names by which requests may call a member. A web page can let its own name point to an address in its
- * reader's network (DNS rebinding). The browser then takes the member for the page's own server, and lets the page read
- * and write. But its requests still have the page's name in the header `Host`.
+ * The host names by which requests may call a member. A web page can point its own name at an address in its visitor's
+ * network (DNS rebinding). The browser then treats the member as the page's own server, and lets the page read and
+ * write. But its requests still have the page's name in the `Host` header.
  */
 export class HostNames {
   readonly #options: HostNamesOptions;
@@ -27,7 +27,7 @@ export class HostNames {
     this.#options = options;
   }
 
-  /** Whether a request with this header `Host` may be answered. Browsers always send one. */
+  /** Whether a request with this `Host` header may be answered. Browsers always send one. */
   allows(header: string | undefined): boolean {
     if (header === undefined || header === "" || this.#known.has(header)) return true;
     if (!this.#isAllowed(nameIn(header))) return false;
@@ -45,7 +45,7 @@ export class HostNames {
   }
 }
 
-/** The name in a header `Host`: without port, brackets and the dot of a complete name, in lower case. */
+/** The name in a `Host` header, in lower case and without port, brackets or trailing dot. */
 function nameIn(header: string): string {
   const host = parseHostPort(header)?.host ?? header.replace(/^\[(.*)\]$/, "$1");
   return host.replace(/\.$/, "").toLowerCase();

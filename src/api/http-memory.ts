@@ -10,16 +10,16 @@ declare module "fastify" {
 }
 
 const NO_ROOM =
-  "Clients hold all memory that they may have on this member. The request was not executed. Read answers sooner, or ask another member.";
+  "Clients have reached their memory limit on this member. The request was not executed. Read responses faster, or ask another member.";
 
-/** The refusal of a request whose answer or body is too large for the memory that is left. */
+/** The error for a request whose response or body is too large for the memory that is left. */
 export function noRoom(): SynodError {
   return new SynodError("SYNOD_ERR_BUSY", NO_ROOM);
 }
 
 /**
- * Counts the bodies that arrive and the answers that clients have not read yet. Refuses those that are too large for
- * the memory that is left, unless the request may have changed something: then its client must get the answer.
+ * Counts incoming bodies and unread responses. Refuses those that are too large for the memory that is left, unless the
+ * request may have changed something: then its client must get the response.
  */
 export function countMemory(app: FastifyInstance, memory: ClientMemory): void {
   app.decorateRequest("holding", {

@@ -23,7 +23,7 @@ export function acceptJsonBody(app: FastifyInstance): void {
   });
 }
 
-/** Lets a single parser for `*` have all bodies, also those with an invalid content type or none. */
+/** Routes all bodies to a single parser for `*`, including those with an invalid or missing content type. */
 export function ignoreContentType(app: FastifyInstance): void {
   app.removeAllContentTypeParsers();
   app.addHook("onRequest", (request, _reply, done) => {
@@ -67,6 +67,6 @@ export function readBoolean(value: unknown, what: string): boolean {
 /** A lease id in hexadecimal, as answers contain it. */
 export function readLeaseId(value: unknown, what: string): LeaseId {
   const id = typeof value === "string" ? leaseFromText(value) : null;
-  if (id === null) throw badRequest(`${what} must be the id of a lease, a text of up to 16 hex digits.`);
+  if (id === null) throw badRequest(`${what} must be the id of a lease, a string of up to 16 hex digits.`);
   return id;
 }

@@ -8,7 +8,7 @@ import type { Service, Watch } from "./service.ts";
 
 /** The part of a `ClientLink` that its watches use. */
 export interface WatchOutput {
-  /** Whether too much is unsent. The link calls `resume` once that has changed. */
+  /** Whether the send buffer is full. The link calls `resume` once that has changed. */
   isFull(): boolean;
   begun(id: number, from: HistoryPosition): void;
   /** Sends the same changes to some watches. The bytes are shared with other connections. */
@@ -35,7 +35,7 @@ export class LinkWatches {
 
   /** Throws a `SynodError` if the watch is refused at once. */
   open(id: number, options: WatchOptions): void {
-    if (this.#open.has(id)) throw badRequest("Another watch of this connection has the same id.");
+    if (this.#open.has(id)) throw badRequest("Another watch on this connection has the same id.");
     if (this.#open.size >= MAX_WATCHES)
       throw new SynodError("SYNOD_ERR_BUSY", `This connection already has ${MAX_WATCHES} watches.`);
     const watch = this.#service.watch(options, {
@@ -48,7 +48,7 @@ export class LinkWatches {
 
   /** Returns false if there is no such watch: the member may just have ended it. */
   close(id: number): boolean {
-    // The changes that wait may be for this watch, too.
+    // The pending changes may be for this watch, too.
     this.flush();
     this.#open.get(id)?.close();
     return this.#open.delete(id);

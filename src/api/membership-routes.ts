@@ -70,7 +70,7 @@ function readPlan({ configuration, force = false }: Body): ChangePlan {
   if (typeof force !== "boolean") throw badRequest("force must be true or false.");
   if (configuration === undefined) return { force };
   if (typeof configuration !== "number" || !Number.isSafeInteger(configuration) || configuration < 0) {
-    throw badRequest("configuration must be the number from the answer of GET /v1/members.");
+    throw badRequest("configuration must be the number from the response to GET /v1/members.");
   }
   return { force, plannedFrom: configuration };
 }

@@ -11,10 +11,7 @@ const FOLDERS = ["../../dist", ".."].map((path) => join(import.meta.dirname, pat
 /** The page that teaches Paxos, and the slides of the talk about it. */
 export type PageFile = "page.html" | "talk.html";
 
-/**
- * The page has everything inside, talks to nobody but this server, and only its own presenter window may show it in a
- * frame.
- */
+/** The page is self-contained and talks only to this server. Only its own presenter window may show it in a frame. */
 const HEADERS = {
   "content-type": "text/html; charset=utf-8",
   "content-encoding": "gzip",
@@ -46,7 +43,7 @@ export function sendPage(file: PageFile): (request: FastifyRequest, reply: Fasti
   };
 }
 
-/** The page holds no data of the cluster, so everybody may have it. */
+/** The page contains no cluster data, so it needs no authorization. */
 export const PAGE_ROUTE: Route = {
   method: "GET",
   path: "/",

@@ -12,10 +12,10 @@ export function checkQuery(query: Query): void {
   if (query.limit < 1 || query.limit > MAX_RANGE_LIMIT) throw badRequest(`limit must be from 1 to ${MAX_RANGE_LIMIT}.`);
 }
 
-/** The room that each item of an answer takes beside its key and value. */
+/** The overhead of each item in a response, on top of its key and value. */
 const ITEM_BYTES = 64;
 
-/** About how many bytes the answer to a query takes. */
+/** The approximate size of the response to a query, in bytes. */
 export function answerBytes(result: QueryResult): number {
   if (result.type === "range")
     return result.items.reduce((sum, { key, value }) => sum + key.length + value.length + ITEM_BYTES, ITEM_BYTES);

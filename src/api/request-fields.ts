@@ -54,11 +54,11 @@ export class QueryParameters {
       : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
   }
 
-  /** The bytes of a cursor from an earlier answer. */
+  /** The bytes of a cursor from an earlier response. */
   cursor(name: string): Uint8Array | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
-    if (!BASE64URL.test(text)) throw badRequest(`${name} must be the cursor from an earlier answer.`);
+    if (!BASE64URL.test(text)) throw badRequest(`${name} must be the cursor from an earlier response.`);
     return Buffer.from(text, "base64url");
   }
 
@@ -92,8 +92,8 @@ export function parseInteger(text: string, what: string): number {
 }
 
 /**
- * Splits the target of a request. Usually it is a path, but a client that takes this member for a proxy sends a whole
- * URL, whose host then counts instead of the header `Host` (RFC 9112, section 3.2.2).
+ * Splits the target of a request. Usually it is a path, but a client that treats this member as a proxy sends a whole
+ * URL, whose host then overrides the `Host` header (RFC 9112, section 3.2.2).
  */
 export function splitTarget(target: string): { readonly path: string; readonly host: string | null } {
   const match = /^https?:\/\/([^/?#]*)(.*)$/is.exec(target);
@@ -140,7 +140,7 @@ function hexDigit(code: number | undefined): number {
 
 /**
  * Whether a browser sent the request for a web page from another server. Such requests may not write or connect.
- * Otherwise any web page could use a cluster in its reader's own network.
+ * Otherwise any web page could use a cluster in its visitor's own network.
  */
 export function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
   const { origin, host } = headers;

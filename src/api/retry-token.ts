@@ -6,7 +6,7 @@ import { badRequest } from "./request-fields.ts";
 const HEADER_TEXT = /^[\x20-\x7e]+$/;
 
 /**
- * The retry token of a write, from its header `Idempotency-Key`. Refuses a repeated header: Node would join the two
+ * The retry token of a write, from its `Idempotency-Key` header. Refuses a repeated header: Node would join the two
  * values into a key that the client never sent.
  */
 export function readRetryToken(request: FastifyRequest): RetryToken {

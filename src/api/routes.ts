@@ -7,7 +7,7 @@ export interface Route {
   readonly path: string;
   /** A `public` route needs neither TLS nor an identity, and has no `request.caller`. */
   readonly access: "public" | Need;
-  /** Set on routes that must answer even if clients use all connections that they may have. */
+  /** Set on routes that must answer even if clients have reached their connection limit. */
   readonly probe?: true;
   /** Set on GET routes that answer HEAD as well. */
   readonly head?: true;

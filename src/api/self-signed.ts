@@ -22,8 +22,8 @@ const COMMON_NAME = Buffer.from("550403", "hex");
 const ECDSA_WITH_SHA256 = Buffer.from("2a8648ce3d040302", "hex");
 
 /**
- * Makes a new key and a certificate for it. TLS cannot do without a certificate, but nobody checks this one: it names
- * nobody and never expires, so that neither names nor clocks can part members.
+ * Makes a new key and a certificate for it. TLS requires a certificate, but nobody checks this one: it names nobody and
+ * never expires, so that neither names nor clocks can keep members from connecting.
  */
 export function selfSigned(): Credentials {
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });

@@ -49,7 +49,7 @@ const KEEP_ALIVE_TIMEOUT_MS = 65_000;
 const DEFAULT_MAX_CONNECTIONS = 10_000;
 const DEFAULT_MAX_CLIENT_BYTES = 64 * 1024 * 1024;
 const TOO_MANY_CONNECTIONS =
-  "Clients use all connections of this member that they may have. The request was not executed. Ask another member, and close connections that you no longer need.";
+  "Clients have reached their connection limit on this member. The request was not executed. Ask another member, and close connections that you no longer need.";
 const NO_HTTPS = "This member has no certificate for clients. Use http://, or put tls.pem into its key folder.";
 const DEFAULT_CLOSE_GRACE_MS = 1000;
 const DEFAULT_EVENT_HEARTBEAT_MS = 15_000;
@@ -70,13 +70,13 @@ export interface ApiOptions {
   readonly onFault?: (error: unknown, request: { readonly method: string; readonly url: string }) => void;
   /** Decides who may do what. If absent, everybody may do everything. */
   readonly gate?: Gatekeeper;
-  /** Of clients, probes and peers together. A member needs more files than these; see `connectionLimit`. */
+  /** The limit for clients, probes and peers together. A member needs more files than these; see `connectionLimit`. */
   readonly maxConnections?: number;
-  /** Whether requests may call this member by the name in this header `Host`. If absent, by every name. */
+  /** Whether requests may call this member by the name in this `Host` header. If absent, every name is allowed. */
   readonly allowsHost?: (header: string | undefined) => boolean;
   /** Called whenever clients are refused or closed because of a limit. */
   readonly onLimit?: (limit: "connections" | "memory") => void;
-  /** The limit for unread answers and unfinished requests of all clients together, in bytes. */
+  /** The limit for unread responses and unfinished requests of all clients together, in bytes. */
   readonly maxClientBytes?: number;
   /** How long `close` waits for outstanding answers. */
   readonly closeGraceMs?: number;
@@ -361,7 +361,8 @@ class ApiServer implements Api {
       });
     }
     const { peers } = this.#options;
-    // Peers may call this member by a name that it does not know. Browsers always send an origin here, and peers never.
+    // Peers may call this member by a name that it does not know. Browsers always send an origin here, and peers never
+    // do.
     if (peers !== undefined && path === peers.path && request.headers.origin === undefined) {
       this.#connections.admitted(request.socket);
       return peers.accept(request, socket, head);
@@ -371,8 +372,8 @@ class ApiServer implements Api {
 
   /**
    * Answers on a connection that sent invalid HTTP or headers that are too large, or that was too slow. If the
-   * connection had a valid request before, it is cut without an answer: the client could take it for the answer to that
-   * request.
+   * connection had a valid request before, it is closed without a response, which the client could mistake for the
+   * response to that request.
    */
   #refuseConnection(error: NodeJS.ErrnoException, socket: Socket): void {
     if (error.code === "ECONNRESET" || !socket.writable || !this.#connections.isSilent(socket))

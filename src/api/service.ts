@@ -101,9 +101,9 @@ export interface Membership {
   transferLeadership(id: string): Promise<Members>;
 }
 
-/** Receives what happens in one watch. Its methods must not throw. */
+/** Receives the events of one watch. Its methods must not throw. */
 export interface WatchReader {
-  /** Returns false, and takes nothing, while too much is unsent. Call `Watch.resume` later. */
+  /** Returns false, and takes nothing, while the send buffer is full. Call `Watch.resume` later. */
   take(batch: ChangeBatch): boolean;
   /** The member ended the watch. Nothing follows. */
   ended(error: SynodError): void;
@@ -124,7 +124,7 @@ export interface Watch {
   readonly from: HistoryPosition;
   /** The reader has taken all changes before this position. Do not call it from within the reader. */
   position(): HistoryPosition;
-  /** Continues after the reader could take no more. */
+  /** Resumes the watch once the reader can take more. */
   resume(): void;
   close(): void;
 }

@@ -15,7 +15,7 @@ type Reader<T> = (value: unknown, what: string) => T;
 
 /**
  * Reads the JSON of a transaction, which has the form of `TransactionRequest`. Bytes are text or `{"base64": "…"}`, and
- * lease ids are hexadecimal. Throws `SYNOD_ERR_BAD_REQUEST` with the place of what is wrong.
+ * lease ids are hexadecimal. Throws `SYNOD_ERR_BAD_REQUEST` with the path of the invalid field.
  */
 export function readTransactionRequest(value: unknown, what = "The body", depth = 1): TransactionRequest {
   if (depth > MAX_DEPTH) throw badRequest(`The transaction has more than ${MAX_DEPTH} levels.`);

@@ -43,7 +43,7 @@ export class WatchStream implements WatchReader {
     });
   }
 
-  /** Sends the headers, and a first document that says from where on the watch sees everything. */
+  /** Sends the headers, and a first document with the watch's start position. */
   begin(): void {
     const type = this.#options.format === "lines" ? "application/x-ndjson" : "text/event-stream";
     this.#response.writeHead(200, {
@@ -68,7 +68,7 @@ export class WatchStream implements WatchReader {
     this.#response.end(errorText(error.toBody(), this.#options.format));
   }
 
-  /** After a quiet interval, says how far the store has come. This also shows that the connection works. */
+  /** After an idle interval, reports the store's revision. This also shows that the connection works. */
   heartbeat(): void {
     const isQuiet = !this.#isActive && this.#response.writableLength === 0;
     if (isQuiet) this.#response.write(progressText(this.#next, this.#options.format));

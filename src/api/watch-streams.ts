@@ -74,7 +74,7 @@ function rangeOf(parameters: QueryParameters): KeyRange {
   return key === undefined ? keysWithPrefix(prefix ?? new Uint8Array(0)) : oneKey(key);
 }
 
-/** An event stream that reconnects says after which revision it wants to go on. */
+/** A reconnecting event stream names the revision to resume after. */
 function firstRevision(request: FastifyRequest, parameters: QueryParameters): number | null {
   const lastSeen = request.headers["last-event-id"];
   if (lastSeen !== undefined) return parseInteger(String(lastSeen), "Last-Event-ID") + 1;

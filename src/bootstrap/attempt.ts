@@ -6,7 +6,7 @@ import { SynodError } from "../errors/synod-error.ts";
 /** One call to a member that may still be starting: its result, or the error if the same call may succeed later. */
 export type Attempt<T> = { readonly result: T } | { readonly transient: SynodError };
 
-/** Throws errors that a retry would not cure, such as that something other than a synod member answers at `url`. */
+/** Throws errors that a retry would not fix, for example when something other than a synod member answers at `url`. */
 export async function attempt<T>(url: string, call: () => Promise<T>): Promise<Attempt<T>> {
   try {
     return { result: await call() };

@@ -64,7 +64,7 @@ async function identifyAll(urls: readonly string[], fetch: Fetch): Promise<reado
       "SYNOD_ERR_BAD_REQUEST",
       cluster === null
         ? `${name} at ${urls[index]} does not belong to a cluster. Nothing was changed. To add it, use \`synod member add\`.`
-        : `${name} at ${urls[index]} belongs to another cluster than ${found[0]?.name}. Nothing was changed.`,
+        : `${name} at ${urls[index]} belongs to a different cluster than ${found[0]?.name}. Nothing was changed.`,
     );
   }
   return found.map(({ id, name }, index) => ({ id, name, address: addressOf(urls[index] ?? "") }));

@@ -12,7 +12,7 @@ const ATTEMPTS = 3;
 
 /**
  * Tells the member at `url` where its peers are, and returns those that it cannot reach there. Null if it does not
- * answer now. A release that does not know this request reaches all of them, as far as we know.
+ * answer now. A release that does not support this request reaches all of them, as far as we know.
  */
 export async function introduce(
   url: string,
@@ -31,7 +31,7 @@ export async function introduce(
  * Throws `SYNOD_ERR_BAD_REQUEST` if a member cannot reach another one at its address. `introduceAll` returns, for each
  * of the members, the peers that it does not reach. It is called again if there are any, because they may be busy.
  *
- * A typical reason are addresses that only work on the machine of the caller: localhost, or the published ports of
+ * A typical cause is an address that only works on the caller's machine: localhost, or the published ports of
  * containers.
  */
 export async function requireReach(

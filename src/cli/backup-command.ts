@@ -69,7 +69,7 @@ export function backupCommand(): Command {
   );
   backup.addCommand(
     withScratch(new Command("check"))
-      .description("restore a backup in a scratch member, and print what it has")
+      .description("restore a backup in a scratch member, and print a summary")
       .argument("<file>", SOURCE)
       .action(check),
   );
@@ -80,7 +80,7 @@ function restoreCommand(): Command {
   return new Command("restore")
     .description("create a new cluster of one member from a backup; start that member, then add others")
     .argument("<file>", SOURCE)
-    .requiredOption("--data <folder>", "data folder for the member; it must not have any files")
+    .requiredOption("--data <folder>", "data folder for the member; it must be empty")
     .requiredOption("--name <name>", "name of the member", parseMemberName)
     .requiredOption("--address <host:port>", "address of the member, where the others will reach it", parseAddress)
     .option("--key-folder <folder>", "key folder of the member; gets the backup's access rules unless it has its own")

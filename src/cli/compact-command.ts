@@ -22,7 +22,7 @@ async function compact(given: number | undefined, { endpoint }: EndpointFlags): 
   process.stdout.write(`deleted the revisions before ${revision}\n`);
 }
 
-/** Counts no key, but tells the revision of the store as of now. */
+/** Counts no keys, but returns the store's current revision. */
 async function newestRevision(url: string): Promise<number> {
   const { body } = await send({ method: "GET", url: new URL("/v1/kv?only=count&limit=1", url), timeoutMs: CALL_MS });
   return (JSON.parse(body.toString("utf8")) as { readonly revision: number }).revision;

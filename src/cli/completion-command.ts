@@ -3,13 +3,13 @@ import { Argument, Command } from "commander";
 const SHELLS = ["bash", "zsh"] as const;
 
 const HELP = `
-Example: complete the words of synod in this terminal
+Example: enable tab completion in this terminal
   source <(synod completion bash)
 `;
 
 export function completionCommand(): Command {
   return new Command("completion")
-    .description("print a script with which the Tab key completes the words of synod")
+    .description("print a tab completion script for your shell")
     .addArgument(new Argument("<shell>").choices(SHELLS))
     .addHelpText("after", HELP)
     .action((shell: (typeof SHELLS)[number], _flags: object, self: Command) => {
@@ -17,12 +17,12 @@ export function completionCommand(): Command {
     });
 }
 
-/** zsh understands the functions of bash with this module. */
+/** This module lets zsh run bash completion functions. */
 const FOR_ZSH = "autoload -Uz compinit bashcompinit && compinit && bashcompinit\n";
 
 /**
- * The script knows all commands and options. Asking synod at each press of the key would take half a second. Words that
- * are no commands, such as keys and the values of options, do not change what can follow.
+ * The script knows all commands and options. Asking synod on each Tab press would take half a second. Words that are
+ * not commands, such as keys and the values of options, do not change what can follow.
  */
 function completionScript(program: Command): string {
   const cases = wordsOf(program, program.name()).map(([path, words]) => `    "${path}") echo "${words}" ;;`);

@@ -38,7 +38,7 @@ export function devCommand(): Command {
   dev.addCommand(
     withData(new Command("add"))
       .description("start a new node and add it to the cluster")
-      .argument("[name]", "node whose interrupted add is to be completed")
+      .argument("[name]", "resume the interrupted add of this node")
       .action(add),
   );
   dev.addCommand(

@@ -8,8 +8,8 @@ export function takesEndpoint(command: Command): boolean {
 }
 
 /**
- * Accepts --endpoint also before the name of a subcommand, as in `synod --endpoint 10.0.0.1 kv get greeting`. Tools
- * such as etcdctl have it there.
+ * Also accepts --endpoint before the name of a subcommand, as in `synod --endpoint 10.0.0.1 kv get greeting`. Tools
+ * such as etcdctl expect it there.
  */
 export function acceptEarlyEndpoint(group: Command): void {
   group.enablePositionalOptions();

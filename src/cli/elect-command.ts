@@ -33,7 +33,7 @@ export function electCommand(): Command {
     .argument("<name>", "name of the election")
     .argument("[command...]", "the command with its arguments, after --")
     .option("--ttl <seconds>", "time after which another process can lead if the leader dies", parsePeriod, 10)
-    .option("--value <text>", "text that names this process to others while it leads", hostname())
+    .option("--value <text>", "value that identifies this process to others while it leads", hostname())
     .option("--listen <host:port>", "serve the leader, the fencing token and the time left at GET /", parseAddress)
     .option("--health <url>", "lead only while this URL answers with a 2xx status", parsePageUrl)
     .addHelpText("after", HELP + EXIT_HELP)
@@ -44,7 +44,7 @@ export function electCommand(): Command {
     });
 }
 
-/** Leads again and again, until the command exits by itself or this process is asked to end. */
+/** Campaigns again after each loss, until the command exits by itself or this process is asked to stop. */
 async function campaign(
   { client, stop, onRetry }: Contest,
   name: string,

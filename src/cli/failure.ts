@@ -3,7 +3,7 @@ import { SynodError } from "../errors/synod-error.ts";
 import type { ErrorCode } from "../errors/table.ts";
 
 /**
- * For errors of the chart's jobs that a retry cannot cure. The chart (`_job.tpl`) fails the job on this exit code
+ * For errors of the chart's jobs that a retry cannot fix. The chart (`_job.tpl`) fails the job on this exit code
  * instead of starting another pod. It is EX_DATAERR of sysexits.h.
  */
 export const FINAL_EXIT = 65;

@@ -15,7 +15,7 @@ export function importCommand(): Command {
   return new Command("import")
     .description("create a new cluster of one member from an etcd snapshot, with the same revisions")
     .requiredOption("--from-etcd <file>", "file that `etcdctl snapshot save` wrote")
-    .requiredOption("--data <folder>", "data folder for the member; it must not have any files")
+    .requiredOption("--data <folder>", "data folder for the member; it must be empty")
     .requiredOption("--name <name>", "name of the member", parseMemberName)
     .requiredOption("--address <host:port>", "address of the member, where the others will reach it", parseAddress)
     .option("--follow <urls>", "also import later writes from these etcd members, separated by commas", parseEtcdUrls)

@@ -92,7 +92,7 @@ async function getJson(key: string, flags: ReadFlags): Promise<void> {
   }
 }
 
-/** Whether a terminal shows the value as it is. It obeys some control characters. */
+/** Whether a terminal shows the value as it is. Terminals interpret some control characters. */
 function isPrintable(value: Buffer): boolean {
   return isUtf8(value) && !/[^\P{Cc}\t\r\n]/u.test(value.toString("utf8"));
 }

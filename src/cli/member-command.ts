@@ -58,7 +58,7 @@ export function memberCommand(): Command {
   member.addCommand(
     withKeyOptions(new Command("move"))
       .description("tell the members their new addresses; works without a leader")
-      .argument("<url...>", "URLs of all members, at the addresses that they have now", parseUrls)
+      .argument("<url...>", "URLs of all members, at their current addresses", parseUrls)
       .option("--timeout <ms>", "how long to wait for the cluster to elect a leader", parseMs, RETRY_MS)
       .action(move),
   );

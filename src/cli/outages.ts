@@ -2,12 +2,14 @@ import type { SynodClient } from "../client/client.ts";
 import { pause, systemClock } from "../clock/clock.ts";
 import { SynodError } from "../errors/synod-error.ts";
 
-/** How long the cluster may take to answer before it counts as away, and how long to wait between two questions. */
+/**
+ * How long the cluster may take to respond before it counts as unavailable, and how long to wait between two probes.
+ */
 const CHECK_MS = 3_000;
 
 /**
- * Says on standard error when the cluster goes away and when it is back, until `signal` is aborted. A command that
- * waits for changes would otherwise look as if there were none.
+ * Reports on standard error when the cluster becomes unavailable and when it is back, until `signal` is aborted. A
+ * command that waits for changes would otherwise look as if there were none.
  */
 export async function reportOutages(client: Pick<SynodClient, "get">, signal: AbortSignal): Promise<void> {
   let isAway = false;

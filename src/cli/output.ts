@@ -2,8 +2,8 @@ import { SynodError } from "../errors/synod-error.ts";
 import { reportFailure } from "./failure.ts";
 
 /**
- * Ends this process if its output cannot be written, for example to a full disk. It goes on if the output is closed:
- * with `synod … | head` that happens early, and the command must still finish.
+ * Ends this process if its output cannot be written, for example to a full disk. It keeps running if the output is
+ * closed: with `synod … | head` that happens early, and the command must still finish.
  */
 export function endWhenOutputFails(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
@@ -13,7 +13,7 @@ export function endWhenOutputFails(): void {
 }
 
 /**
- * Writes to standard output and waits until it has been taken, so that nothing collects in memory. Resolves with false
+ * Writes to standard output and waits until it has drained, so that nothing piles up in memory. Resolves with false
  * once nobody reads it any more.
  */
 export function writeOutput(part: string | Uint8Array): Promise<boolean> {
@@ -22,7 +22,9 @@ export function writeOutput(part: string | Uint8Array): Promise<boolean> {
   });
 }
 
-/** Throws `SYNOD_ERR_BAD_REQUEST` if bytes that are not text would go to a terminal, which takes them for commands. */
+/**
+ * Throws `SYNOD_ERR_BAD_REQUEST` if binary data would go to a terminal, which could interpret it as control sequences.
+ */
 export function requireNoTerminal(what: string): void {
   if (!process.stdout.isTTY) return;
   throw new SynodError(

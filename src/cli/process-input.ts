@@ -2,12 +2,12 @@ import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { SynodError } from "../errors/synod-error.ts";
 
-/** Node.js puts this character in the place of bytes that are not UTF-8. */
+/** Node.js substitutes this character for bytes that are not UTF-8. */
 const REPLACEMENT = "\uFFFD";
 
 /**
- * Treats a variable such as `SYNOD_ENDPOINT=` as not set. Compose files and scripts pass on variables that they do not
- * have as empty ones.
+ * Treats a variable such as `SYNOD_ENDPOINT=` as not set. Compose files and scripts pass unset variables as empty
+ * strings.
  */
 export function forgetEmptyVariables(): void {
   for (const [name, value] of Object.entries(process.env))
@@ -15,8 +15,8 @@ export function forgetEmptyVariables(): void {
 }
 
 /**
- * Throws `SYNOD_ERR_BAD_REQUEST` if an argument has bytes that are not UTF-8. Node.js has already replaced them, so
- * another key or value would be written than the one that was given.
+ * Throws `SYNOD_ERR_BAD_REQUEST` if an argument has bytes that are not UTF-8. Node.js has already replaced them, so the
+ * wrong key or value would be written.
  */
 export function requireReadableArguments(argv: readonly string[]): void {
   if (!argv.some((argument) => argument.includes(REPLACEMENT)) || isUtf8(givenBytes())) return;
@@ -26,7 +26,7 @@ export function requireReadableArguments(argv: readonly string[]): void {
   );
 }
 
-/** The arguments as they were given, where the system tells them. Elsewhere some that are not UTF-8. */
+/** The raw arguments, if the system exposes them. Otherwise bytes that are not UTF-8. */
 function givenBytes(): Uint8Array {
   try {
     return readFileSync("/proc/self/cmdline");

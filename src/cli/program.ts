@@ -80,7 +80,7 @@ function subcommandTerm(command: Command): string {
 /** How much of an unknown option is printed. It can be a whole key or certificate. */
 const MAX_OPTION_CHARS = 40;
 
-/** Adds what to do next to commander's complaint. */
+/** Adds what to do next to commander's error message. */
 function explain(text: string, command: Command, path: string): string {
   return explainOption(text, command, path) ?? explainCommand(text, command) ?? text;
 }
@@ -96,7 +96,7 @@ function explainOption(text: string, { registeredArguments }: Command, path: str
   return `error: unknown option '${shown}'${rest.trimEnd()}\n${hint}`;
 }
 
-/** People type `synod get` for `synod kv get`, as other tools have it. */
+/** People type `synod get` for `synod kv get`, out of habit from other tools. */
 function explainCommand(text: string, command: Command): string | null {
   const [, name = ""] = /^error: unknown command '(.*)'\n?$/s.exec(text) ?? [];
   const paths = command.parent === null ? pathsTo(name, command) : [];

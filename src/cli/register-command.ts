@@ -24,7 +24,7 @@ export function registerCommand(): Command {
     .argument("<key>", "the key to write")
     .argument("<value>", "its value, for example the address of the process")
     .argument("[command...]", "the command with its arguments, after --")
-    .option("--ttl <seconds>", "time after which the key vanishes if this process dies", parsePeriod, 10)
+    .option("--ttl <seconds>", "time after which the key expires if this process dies", parsePeriod, 10)
     .option("--health <url>", "write the key only while this URL answers with a 2xx status", parsePageUrl)
     .addHelpText("after", EXAMPLE)
     .action((key: string, value: string, command: readonly string[], flags: RegisterFlags) =>

@@ -30,7 +30,7 @@ export function parsePositive(text: string): number {
 
 const UNITS_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** A time in seconds, or with its unit, such as 500ms or 5m. */
+/** A duration in seconds, or with its unit, such as 500ms or 5m. */
 export function parseSeconds(text: string): number {
   const ms = readDuration(text, "s");
   if (ms === null)
@@ -38,24 +38,24 @@ export function parseSeconds(text: string): number {
   return ms / 1_000;
 }
 
-/** A time in milliseconds, or with its unit. Returns milliseconds. */
+/** A duration in milliseconds, or with its unit. Returns milliseconds. */
 export function parseMs(text: string): number {
   const ms = readDuration(text, "ms");
   if (ms === null) throw new InvalidArgumentError("It must be a number of milliseconds, or have a unit: 500, 30s, 5m.");
   return ms;
 }
 
-/** Null if the text is not a time. */
+/** Null if the text is not a duration. */
 function readDuration(text: string, usual: keyof typeof UNITS_MS): number | null {
   const [, number, unit = usual] = /^(\d{1,9}(?:\.\d{1,3})?)(ms|s|m|h|d)?$/.exec(text) ?? [];
   return number === undefined ? null : Math.round(Number(number) * UNITS_MS[unit as keyof typeof UNITS_MS]);
 }
 
-/** A time for which the cluster can remember something: the TTL of a lease. */
+/** A duration that is valid as the TTL of a lease. */
 export function parsePeriod(text: string): number {
   const seconds = parseSeconds(text);
   if (1_000 * seconds < MIN_TTL_MS || 1_000 * seconds > MAX_TTL_MS)
-    throw new InvalidArgumentError("It must be from 1 second to 30 days, which are 2592000 seconds.");
+    throw new InvalidArgumentError("It must be from 1 second to 30 days, or 2592000 seconds.");
   return seconds;
 }
 

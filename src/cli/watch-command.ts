@@ -19,8 +19,8 @@ export function watchCommand(): Command {
   return withEndpoint(new Command("watch"))
     .description("print each change of the keys with a prefix, until Ctrl-C")
     .argument("[prefix]", "print only changes of keys with this prefix", "")
-    .option("--current", "print the keys that exist first")
-    .option("--from <revision>", "print the changes since this revision first", parseCount)
+    .option("--current", "first print the existing keys")
+    .option("--from <revision>", "first print the changes since this revision", parseCount)
     .option("--json", "print one JSON document for each revision")
     .action(watch);
 }

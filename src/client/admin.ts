@@ -35,8 +35,8 @@ export interface AdminClientOptions {
 }
 
 /**
- * Administers a cluster through any of its members: `endpoint` chooses one for each attempt. Retries failures that may
- * pass, which is safe because no change is made twice. Throws the coded errors of `MemberClient`.
+ * Administers a cluster through any of its members: `endpoint` chooses one for each attempt. Retries transient
+ * failures, which is safe because no change is made twice. Throws the coded errors of `MemberClient`.
  */
 export class AdminClient {
   readonly #endpoint: () => string | Promise<string>;

@@ -15,7 +15,7 @@ export type RangeName =
   | { readonly prefix: Bytes }
   | { readonly start: Bytes; readonly end?: Bytes };
 
-/** Throws `SYNOD_ERR_BAD_REQUEST` for anything else, such as a number from a program without types. */
+/** Throws `SYNOD_ERR_BAD_REQUEST` for anything else, such as a number from untyped JavaScript. */
 export function bytesOf(bytes: Bytes): Uint8Array {
   if (typeof bytes === "string") return keyFromText(bytes);
   if (bytes instanceof Uint8Array) return bytes;

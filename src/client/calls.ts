@@ -248,7 +248,7 @@ function errorOf(outcome: Answer | SynodError): SynodError | null {
   return "type" in outcome && outcome.type === "refused" ? refusalError(outcome) : null;
 }
 
-/** A timer with anything else, such as the text "5s", would run out at once. */
+/** A timer with anything else, such as the text "5s", would fire at once. */
 function checkTimeout(timeoutMs: number): number {
   if (typeof timeoutMs === "number" && timeoutMs >= 0) return timeoutMs;
   throw badRequest("timeoutMs must be a number of milliseconds, 0 or more.");

@@ -89,15 +89,15 @@ export type PageOptions = Pick<RangeOptions, "limit" | "revision" | "only" | "co
 
 export interface WatchOptions {
   /**
-   * Begin with all keys that exist, as changes of the type `current`, and continue with every change after that. Not
-   * together with `from`.
+   * Begin with all keys that exist, as changes of the type `current`, and continue with every change after that. Cannot
+   * be combined with `from`.
    */
   readonly current?: boolean;
   /** Begin with the changes of this revision, not with the next change. */
   readonly from?: number;
-  /** Whether each change has the key's record from before. Default: true. */
+  /** Whether each change includes the key's previous record. Default: true. */
   readonly previous?: boolean;
-  /** Ends the watch, and the loop over it without an error. */
+  /** Ends the watch. The loop over it then finishes without an error. */
   readonly signal?: AbortSignal;
 }
 
@@ -265,21 +265,21 @@ export class SynodClient implements AsyncDisposable {
     return (await this.#read({ type: "leases" }, options)).leases;
   }
 
-  /** Forgets the history before `revision`, to free memory. That revision itself can still be read. */
+  /** Deletes the history before `revision`, to free memory. That revision itself can still be read. */
   async compact(revision: number, options: CallOptions = {}): Promise<void> {
     await this.#write({ type: "compact", revision: checkInteger(revision, "revision") }, "compacted", options);
   }
 
   /**
-   * Follows all keys of a range, or with a prefix. It begins at once; see `Watch` for how to read it. It goes on
-   * through restarts of members, without a missed, doubled or reordered change. A client can have 10,000 watches.
+   * Follows all keys of a range, or with a prefix. It begins at once; see `Watch` for how to read it. It survives
+   * member restarts without a missed, duplicated or reordered change. A client can have 10,000 watches.
    */
   watch(range: Bytes | RangeName, { current = false, from, previous = true, signal }: WatchOptions = {}): Watch {
     if (current && from !== undefined)
       throw badRequest("A watch begins either with the current keys or at a revision.");
     if (from !== undefined && (!Number.isSafeInteger(from) || from < 1))
       throw badRequest("from must be an integer, 1 or more.");
-    // The member would refuse more, and each of them would ask again and again.
+    // The member would refuse more, and each of them would keep retrying.
     if (this.#watches.size >= MAX_WATCHES)
       throw new SynodError(
         "SYNOD_ERR_BUSY",
@@ -324,14 +324,16 @@ export class SynodClient implements AsyncDisposable {
   }
 
   /**
-   * Yields who leads, and then each change, until the signal is aborted. Waits out any outage of the cluster. It may
-   * skip changes in quick succession, but never the last one.
+   * Yields the current leader, and then each change, until the signal is aborted. Waits out any outage of the cluster.
+   * It may skip changes in quick succession, but never the last one.
    */
   watchLeader(name: string, { signal }: { readonly signal?: AbortSignal } = {}): AsyncIterable<Leader | null> {
     return this.#coordination.watchLeader(name, signal ?? new AbortController().signal);
   }
 
-  /** Writes a key that exists while this process lives. It comes back after an outage that it did not survive. */
+  /**
+   * Writes a key that exists while this process lives. If it expires during an outage, it is written again afterwards.
+   */
   register(key: string, value: string, options: RegistrationOptions = {}): Promise<Registration> {
     return this.#coordination.register(key, value, options);
   }
@@ -343,7 +345,7 @@ export class SynodClient implements AsyncDisposable {
 
   /**
    * Fails the calls in progress, ends all watches, closes the session and all connections. Takes at most about a
-   * second. Release locks before: those that are still held are free only after their TTL.
+   * second. Release locks first: those that are still held are free only after their TTL.
    */
   close(): Promise<void> {
     this.#coordination.close();

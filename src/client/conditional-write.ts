@@ -102,7 +102,7 @@ export function resultOfGuarded<T extends TransactionResult>(result: T, guard: L
 
 /**
  * The result of the write in the transaction. `SYNOD_ERR_PRECONDITION` has the key's revision, unless this answers a
- * repetition, for which records are not remembered.
+ * retry, for which records are not remembered.
  */
 function resultOfConditional(result: TransactionResult, { guard }: WriteConditions): OperationResult {
   const { succeeded, results } = resultOfGuarded(result, guard);

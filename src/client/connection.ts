@@ -39,9 +39,9 @@ type Pending = (
   | { readonly op: "status"; readonly done: StatusCallback }
 ) & { readonly batch: number };
 
-/** What happens in one watch. The methods must not throw. */
+/** The events of one watch. The methods must not throw. */
 export interface WatchEvents {
-  /** Every change from this position on will come. */
+  /** Every change from this position on will be delivered. */
   begun(from: HistoryPosition): void;
   /** Keys and values are views into the received message. Copy what you keep. */
   changes(batch: ChangeBatch): void;
@@ -150,8 +150,8 @@ export class ClientConnection {
   }
 
   /**
-   * Begins a watch. Returns a function that ends it; no event follows after that. There is none before this method has
-   * returned either.
+   * Begins a watch. Returns a function that ends it; no event follows after that. No event fires before this method
+   * returns.
    */
   watch(options: WatchOptions, events: WatchEvents): () => void {
     const refusal = this.#refusal();
@@ -213,7 +213,7 @@ export class ClientConnection {
     return id;
   }
 
-  /** A watch can be older than four billion requests, and keeps its id. */
+  /** A watch can outlive four billion requests, and keeps its id. */
   #nextId(): number {
     do this.#lastId = this.#lastId === MAX_ID ? 1 : this.#lastId + 1;
     while (this.#watches.has(this.#lastId));

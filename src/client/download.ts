@@ -14,8 +14,8 @@ export interface Download {
 }
 
 /**
- * Fetches an answer of any size, part by part. Throws the error that the member answers with, and
- * `SYNOD_ERR_UNREACHABLE` if there is no answer or it stops before its end.
+ * Streams a response of any size. Throws the error that the member answers with, and `SYNOD_ERR_UNREACHABLE` if there
+ * is no response or it is truncated.
  */
 export async function* download(options: Download): AsyncGenerator<Uint8Array, void, undefined> {
   const { url, timeoutMs, fetch = defaultFetch(options.keys) } = options;

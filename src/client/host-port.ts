@@ -15,8 +15,8 @@ export function parseHostPort(text: string): HostPort | null {
 }
 
 /**
- * The options with which a server of Node listens on an address. `[::]` stands for all addresses, IPv4 and IPv6.
- * Without a host, Node does the same, and uses IPv4 alone where the kernel has no IPv6.
+ * The options with which a Node server listens on an address. `[::]` stands for all addresses, IPv4 and IPv6. Without a
+ * host, Node does the same, and uses IPv4 alone where the kernel has no IPv6.
  */
 export function listenOptions({ host, port }: HostPort): { readonly host?: string; readonly port: number } {
   return host === "::" ? { port } : { host, port };

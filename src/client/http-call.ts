@@ -38,8 +38,8 @@ const NOT_CONNECTED = new Set([
 ]);
 
 /**
- * The end of TLS handshakes with a member, so it has not seen the request: it answered in plain text, or it has only
- * the certificate that members make for the links between them.
+ * Errors of a failed TLS handshake, which mean that the member has not seen the request: it answered in plain text, or
+ * it has only the certificate that members make for the links between them.
  */
 const NO_HTTPS = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "DEPTH_ZERO_SELF_SIGNED_CERT"]);
 

@@ -16,7 +16,7 @@ export interface RetryOptions {
 }
 
 /**
- * Repeats `attempt` until it succeeds, fails for good, or time is up. Use it only for attempts that are safe to repeat.
+ * Retries `attempt` until it succeeds, fails for good, or time is up. Use it only for attempts that are safe to repeat.
  *
  * After the timeout it throws the last error that left the outcome unknown, if there was one: a later "nothing was
  * changed" is only about its own attempt.

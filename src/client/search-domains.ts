@@ -11,7 +11,7 @@ export function readSearchDomains(): string[] {
   }
 }
 
-/** The last of the lines `search` and `domain` counts. */
+/** The last `search` or `domain` line wins. */
 export function searchDomainsIn(text: string): string[] {
   const last = [...text.matchAll(/^(?:search|domain)[ \t]+(.+)$/gm)].at(-1)?.[1] ?? "";
   return last
@@ -21,8 +21,8 @@ export function searchDomainsIn(text: string): string[] {
 }
 
 /**
- * The place of a pod as NAMESPACE.svc.DOMAIN, from its search domains. Null on other machines, and in pods that use the
- * DNS of their node.
+ * The location of a pod as NAMESPACE.svc.DOMAIN, from its search domains. Null on other machines, and in pods that use
+ * the DNS of their node.
  */
 export function podPlaceIn(searchDomains: readonly string[]): string | null {
   return searchDomains.find((domain) => /^[^.]+\.svc\../.test(domain)) ?? null;

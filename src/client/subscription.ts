@@ -6,7 +6,7 @@ import type { ChangeBatch, HistoryPosition } from "./watch-types.ts";
 
 const FIRST_RETRY_MS = 10;
 const MAX_RETRY_MS = 500;
-/** For a member that has too much to do. Asking it often would be more to do. */
+/** The longest retry delay for an overloaded member. Frequent retries would add to its load. */
 const MAX_BUSY_RETRY_MS = 10_000;
 const MAX_DOUBLINGS = 10;
 
@@ -15,7 +15,7 @@ export interface WatchHost {
   readonly clock: Clock;
   /** Calls `subscription.attach` as soon as there is a connection. */
   connect(subscription: Subscription): void;
-  /** A member ended a watch. If it serves nothing now, the client goes to another one. */
+  /** A member ended a watch. If it has stopped serving, the client fails over to another one. */
   endedBy(connection: ClientConnection, error: SynodError): void;
 }
 
@@ -24,7 +24,7 @@ export interface SubscriptionEvents {
   begun(from: HistoryPosition): void;
   /** Keys and values are views into the received message. */
   changes(batch: ChangeBatch): void;
-  /** The watch cannot go on anywhere. */
+  /** The watch cannot continue on any member. */
   failed(error: SynodError): void;
 }
 

@@ -17,7 +17,7 @@ export interface MemberStatus {
 
 export interface PeerStatus extends MemberStatus {
   readonly link: LinkState;
-  /** Whether the link is up and encrypted. Members of older releases do not say so. */
+  /** Whether the link is up and encrypted. Members of older releases do not report this. */
   readonly encrypted?: boolean;
   /** How far the peer's clock is ahead of this member's, in milliseconds. Set only if they differ by over a minute. */
   readonly clockSkewMs?: number;
@@ -130,7 +130,7 @@ export interface Status {
   /** The disk is full except for a reserve, so the member refuses writes that make the state grow. */
   readonly diskFull: boolean;
   /**
-   * The share of the last minute's scheduling periods, from 0 to 1, in which the kernel stopped the member because of
+   * The share of the last minute's scheduling periods, from 0 to 1, in which the kernel throttled the member because of
    * its CPU limit.
    */
   readonly cpuThrottled: number;

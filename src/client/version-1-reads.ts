@@ -5,7 +5,7 @@ import { getQuery, type Query, type QueryResult } from "../state/queries.ts";
 import type { KeyRecord } from "../state/records.ts";
 
 /*
- * Reads as clients of the release before send them. Members still answer them, so that applications can be updated
+ * The read requests of the previous release's clients. Members still answer them, so that applications can be updated
  * after the cluster.
  *
  *     get      local u8, key bytes

@@ -24,9 +24,9 @@ import type { ChangeBatch, HistoryPosition, WatchQuery } from "./watch-types.ts"
  *     position  revision u53, skip u32          see HistoryPosition
  *     change    flags u8 (1 put, 2 has a previous record), revision u53, key bytes, record if put, previous record
  *
- * Everything before the next position has then been sent. Without changes, the message only tells that. The changes of
- * a revision are in one message, unless they are very many or very large: the revision is complete once the next
- * position is in a later one.
+ * Everything before the next position has then been sent. Without changes, the message only reports progress. The
+ * changes of a revision are in one message, unless they are very many or very large: the revision is complete once the
+ * next position is in a later one.
  */
 
 const AT_POSITION = 1;
@@ -41,7 +41,7 @@ const MINIMUM_CHANGE_BYTES = 13;
 /** `from` is null to begin with the next change. */
 export interface WatchOptions extends Omit<WatchQuery, "from"> {
   readonly from: HistoryPosition | null;
-  /** Whether changes carry the record from before the change. */
+  /** Whether changes carry the previous record. */
   readonly previous: boolean;
 }
 

@@ -16,7 +16,7 @@ export function isBefore(left: HistoryPosition, right: HistoryPosition): boolean
 }
 
 export interface WatchQuery extends KeyRange {
-  /** Where the watch begins. A position that the store has not reached yet is waited for. */
+  /** Where the watch begins. If the store has not reached that position yet, the watch waits. */
   readonly from: HistoryPosition;
   /** Leaves out all other changes. */
   readonly only?: "puts" | "deletes";
@@ -24,7 +24,7 @@ export interface WatchQuery extends KeyRange {
 
 /**
  * The next changes of a watch, oldest first. Everything before `next` has then been sent. Without changes, it only
- * tells how far the watch has come.
+ * reports progress.
  *
  * The changes of one revision are in one batch, unless they are very many or very large. So a revision is complete once
  * `next.revision` is above it.

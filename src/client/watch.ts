@@ -31,7 +31,7 @@ export type WatchedChange =
       readonly previous: KeyRecord | null;
     };
 
-/** All changes of one revision to the watched keys. Without changes, there were none up to this revision. */
+/** All changes of one revision to the watched keys. An empty list means that there were none up to this revision. */
 export interface WatchedRevision {
   readonly revision: number;
   readonly changes: readonly WatchedChange[];
@@ -45,14 +45,14 @@ interface Received {
   readonly bytes: number;
 }
 
-/** When this much waits for the loop, nothing more is received until half of it is gone. */
+/** Receiving pauses when this much is buffered, until the loop has consumed half of it. */
 const MAX_WAITING_BYTES = 1024 * 1024;
 /** Roughly the memory for a change, without its key and values. */
 const CHANGE_BYTES = 256;
 
 /**
  * The changes of some keys, from oldest to newest, each once. Use it in a `for await` loop, which throws a `SynodError`
- * if the watch cannot go on. Leaving the loop ends the watch.
+ * if the watch cannot continue. Leaving the loop ends the watch.
  *
  * If the loop is slow, the cluster keeps the changes, not this process. If the loop is so slow that they are compacted
  * before it has seen them, it throws `SYNOD_ERR_COMPACTED`.
@@ -60,7 +60,7 @@ const CHANGE_BYTES = 256;
 export class Watch implements AsyncIterable<WatchedChange> {
   /**
    * Resolves once every later change is certain to be seen, even one made through another member. Rejects if the watch
-   * cannot go on. With `current`, the loop must have read those keys first.
+   * cannot continue. With `current`, the loop must have read those keys first.
    */
   readonly begun: Promise<void>;
   readonly #subscribe: (from: HistoryPosition | null) => Subscription;
@@ -76,7 +76,7 @@ export class Watch implements AsyncIterable<WatchedChange> {
   #wake: () => void = () => {};
   readonly #begunFailed: (error: SynodError) => void;
 
-  /** With `current`, the pages of a range at one revision, the loop gets those keys first, and then what follows. */
+  /** `current` yields the pages of a range at one revision. The loop gets those keys first, and then later changes. */
   constructor(host: WatchHost, options: WatchOptions, current: AsyncIterable<RangeResult> | null, onClose: () => void) {
     this.#onClose = onClose;
     this.#current = current;
@@ -106,7 +106,7 @@ export class Watch implements AsyncIterable<WatchedChange> {
     return this.#revision;
   }
 
-  /** Ends the watch, and the loop over it without an error. */
+  /** Ends the watch. The loop over it then finishes without an error. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -126,15 +126,15 @@ export class Watch implements AsyncIterable<WatchedChange> {
   }
 
   /**
-   * Loops over whole revisions instead of single changes. Also says how far the store has come while the watched keys
-   * are quiet. A revision is kept in memory until it is complete, so use the other loop where one transaction can
-   * change millions of keys.
+   * Loops over whole revisions instead of single changes. Also reports progress while the watched keys do not change. A
+   * revision is kept in memory until it is complete, so use the other loop where one transaction can change millions of
+   * keys.
    */
   async *revisions(): AsyncGenerator<WatchedRevision, void> {
     let changes: WatchedChange[] = [];
     let revision = 0;
     for await (const part of this.#parts()) {
-      // Nothing more may come of a revision, although that was not certain before.
+      // A revision that looked incomplete may turn out to have no more changes.
       if (changes.length > 0 && revision < part.revision) {
         yield { revision, changes };
         changes = [];

@@ -11,7 +11,7 @@ export interface Timers {
   schedule(delayMs: number, callback: () => void): Cancel;
 }
 
-/** All of time, and randomness. */
+/** Monotonic time, wall-clock time and randomness. */
 export interface Clock extends Timers {
   /** Wall-clock time in milliseconds since 1970. For display only, never to measure durations. */
   wallMs(): number;

@@ -1,4 +1,4 @@
-/** An invariant of synod's own code does not hold. The process must stop, because going on could break agreement. */
+/** An invariant of synod's own code does not hold. The process must stop, because continuing could break agreement. */
 export class InvariantError extends Error {
   override name = "InvariantError";
 }

@@ -115,8 +115,8 @@ export class ByteWriter {
 
   /**
    * The bytes written so far, without a copy. They belong to the caller: the writer never touches them again and
-   * continues behind them. Arrays taken one after the other share a buffer, which stays in memory as long as any of
-   * them does.
+   * continues after them. Arrays taken one after the other share a buffer, which stays in memory as long as any of them
+   * does.
    */
   take(): Uint8Array {
     const taken = this.view();

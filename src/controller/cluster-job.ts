@@ -131,8 +131,8 @@ export type Deletion =
   | "notUninstalled";
 
 /**
- * The tools that run a chart's hooks, by their field managers: Helm, those that contain it, and Argo CD. All others,
- * such as kubectl, take the job that deletes the cluster for an ordinary object, and would start it at once.
+ * The tools that run a chart's hooks, by their field managers: Helm, tools that embed it, and Argo CD. All others, such
+ * as kubectl, treat the job that deletes the cluster as an ordinary object, and would start it at once.
  */
 const RUNS_HOOKS = /helm|argocd/i;
 
@@ -173,7 +173,7 @@ async function isHook(
   return live?.metadata?.managedFields?.some(({ manager = "" }) => RUNS_HOOKS.test(manager)) === true;
 }
 
-/** Polls until the condition holds or the time is up. An API server that is unavailable is asked again. */
+/** Polls until the condition holds or the time is up. Retries while the API server is unavailable. */
 async function poll({ clock, timeoutMs }: JobOptions, holds: () => Promise<boolean>): Promise<boolean> {
   const until = clock.now() + timeoutMs;
   for (;;) {

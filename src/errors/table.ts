@@ -51,7 +51,7 @@ export const ERRORS = {
   SYNOD_ERR_BUSY: temporary(503, "Too many requests are waiting. This one was not executed. Retry with a delay."),
   SYNOD_ERR_NO_SPACE: temporary(
     507,
-    "The disks or the memory of the members are full. Nothing was changed. Deleting keys still works, and makes room.",
+    "The members are out of disk space or memory. Nothing was changed. Deleting keys still works, and makes room.",
   ),
 
   // Transactions, leases and history
@@ -70,7 +70,7 @@ export const ERRORS = {
   SYNOD_ERR_LEASE_EXISTS: final(409, "Another lease has this id. Leave the id out to get a free one."),
   SYNOD_ERR_TOO_MANY_LEASES: temporary(
     503,
-    "The cluster has as many leases as it allows. Nothing was changed. Put several keys on one lease, or revoke some.",
+    "The cluster has reached its lease limit. Nothing was changed. Put several keys on one lease, or revoke some.",
   ),
   SYNOD_ERR_TTL: final(400, "The TTL of a lease must be from 1 second to 30 days."),
   SYNOD_ERR_LOCK_LOST: final(
@@ -88,7 +88,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_UPDATING: temporary(
     503,
-    "Some members still run a version of synod that does not know this request. Nothing was changed. Update them first.",
+    "Some members still run a version of synod that does not support this request. Nothing was changed. Update them first.",
   ),
 
   // Any request

@@ -19,7 +19,7 @@ const NUMBERS: Readonly<Record<NumberField, readonly [name: string, help: string
   diskFull: ["synod_disk_full", "1 while the disk has no free space except the reserve."],
   cpuThrottled: [
     "synod_cpu_throttled_ratio",
-    "The share of scheduling periods in the last minute, from 0 to 1, in which the CPU limit stopped the member.",
+    "The share of scheduling periods in the last minute, from 0 to 1, in which the CPU limit throttled the member.",
   ],
   ballotRound: [
     "synod_ballot_round",

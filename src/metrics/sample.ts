@@ -35,7 +35,7 @@ export interface MemberSample extends StateCounts {
   /** The member's state differs from the majority's, or no majority agrees on one state. */
   readonly diverged: boolean;
   readonly diskFull: boolean;
-  /** The share of the last minute's scheduling periods in which the CPU limit stopped the member. */
+  /** The share of the last minute's scheduling periods in which the CPU limit throttled the member. */
   readonly cpuThrottled: number;
   readonly ballotRound: number;
   /** Highest slot known to be chosen. */

@@ -56,8 +56,8 @@ export class CommandFields {
   version = 0;
 
   /**
-   * Reads `bytes`, in time that does not depend on the value's size. Of a transaction it reads only the retry fields,
-   * and of several renewals only their number. Throws `DecodeError`.
+   * Reads `bytes`, in time that does not depend on the value's size. For a transaction it reads only the retry fields,
+   * and for several renewals only their number. Throws `DecodeError`.
    */
   parse(bytes: Uint8Array): void {
     this.code = (bytes[0] ?? 0) as CommandCode;

@@ -49,7 +49,7 @@ export type Command =
   | { readonly type: "advanceTime"; readonly timeMs: number; readonly ballot?: Uint8Array }
   | { readonly type: "transaction"; readonly transaction: Transaction; readonly retry: RetryToken }
   /**
-   * Creates a lease with an unused id. `nonce` is a random number from 0 to 2^53 - 1. By it, a retry recognises the
+   * Creates a lease with an unused id. `nonce` is a random number from 0 to 2^53 - 1. It lets a retry recognise the
    * lease that the first attempt created, even if another client has reused the id since.
    */
   | {
@@ -64,7 +64,7 @@ export type Command =
   | { readonly type: "renewLeases"; readonly ids: readonly LeaseId[] }
   /** Ends a lease and deletes its keys. */
   | { readonly type: "revokeLease"; readonly id: LeaseId }
-  /** Forgets the history before `revision`. */
+  /** Deletes the history before `revision`. */
   | { readonly type: "compact"; readonly revision: number }
   | { readonly type: "changeUsers"; readonly change: UserChange }
   /** See `NEWEST_STATE_VERSION`. Does nothing if the state has this version or a later one. */

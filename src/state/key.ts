@@ -21,7 +21,7 @@ export function byteStringOf(bytes: Uint8Array, start = 0, end = bytes.length): 
   return text;
 }
 
-/** Keys of eight bytes are common, for example generated ids. This takes a quarter of the time of the general way. */
+/** Keys of eight bytes are common, for example generated ids. This takes a quarter of the time of the general path. */
 function eightBytes(bytes: Uint8Array, at: number): ByteString {
   return String.fromCharCode(
     bytes[at] as number,

@@ -45,7 +45,7 @@ export class Keyspace {
   }
 
   #detach(key: Uint8Array): void {
-    // Most states have no such keys, and then a write need not look.
+    // Most states have no such keys, so writes can skip the lookup.
     if (this.#leasedKeys.size === 0) return;
     const lease = this.current(key)?.lease ?? NO_LEASE;
     if (lease !== NO_LEASE) this.#leasedKeys.delete(lease, key);

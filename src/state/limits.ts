@@ -21,11 +21,14 @@ export const MAX_SESSION_WINDOW = 8192;
  * the same limits. Otherwise their states diverge.
  */
 export interface StateLimits {
-  /** The maximum number of idempotency keys. More remove the oldest. Each step of a transaction counts as one, too. */
+  /**
+   * The maximum number of idempotency keys. Beyond it, the oldest are evicted. Each step of a transaction counts as
+   * one, too.
+   */
   readonly maxIdempotencyKeys: number;
   /** An idempotency key expires after this many milliseconds of log time. */
   readonly idempotencyWindowMs: number;
-  /** The maximum number of open sessions. One more ends the least recently used one. */
+  /** The maximum number of open sessions. Opening another ends the least recently used one. */
   readonly maxSessions: number;
   /** A session ends after this many milliseconds of log time without use. */
   readonly sessionIdleMs: number;
@@ -35,11 +38,11 @@ export interface StateLimits {
    */
   readonly sessionWindow: number;
   /**
-   * The maximum number of results of all sessions together. More end the least recently used sessions. At least
+   * The maximum number of results of all sessions together. Beyond it, the least recently used sessions end. At least
    * `sessionWindow`. Each step of a transaction counts as one, too.
    */
   readonly maxSessionResults: number;
-  /** The maximum number of leases. One more is refused. */
+  /** The maximum number of leases. Further grants are refused. */
   readonly maxLeases: number;
 }
 

@@ -1,7 +1,7 @@
 import { oneKey } from "./key-range.ts";
 import type { LeaseId, RangeQuery, RangeResult } from "./records.ts";
 
-/** A question about the state that changes nothing. */
+/** A read-only query of the state. */
 export type Query =
   | ({ readonly type: "range" } & RangeQuery)
   /** A lease with its time left. With `keys`, also the keys that belong to it. */

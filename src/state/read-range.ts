@@ -27,7 +27,7 @@ export function* readRange(
     return readKey(store, query.start, revision);
   if (only === "count") return { items: [], more: false, count: store.count(query, revision) };
   const limit = Math.min(query.limit === 0 ? Infinity : query.limit, Math.ceil(maxBytes / ITEM_BYTES));
-  // A value that only serves to sort must be read, too.
+  // Sorting by value needs the values, even if they are not returned.
   const fields = only === "keys" && order?.by !== "value" ? ({ only } as const) : {};
   // One item beyond the limit shows that there are more.
   const pageSize = filter === undefined && order === undefined ? Math.min(limit + 1, KEYS_PER_STEP) : KEYS_PER_STEP;
@@ -69,7 +69,7 @@ function* readPages(store: KeyStore, query: PageQuery, first: Page): Generator<r
   }
 }
 
-/** The first `limit` items in this order. Items that are equal in it stay in the order of their keys. */
+/** The first `limit` items in this order. Ties stay in key order. */
 export function best(items: readonly RangeItem[], order: RangeOrder, limit: number): RangeItem[] {
   return items.toSorted((a, b) => compareBy(a, b, order)).slice(0, limit);
 }

@@ -45,14 +45,14 @@ export interface RangeQuery extends KeyRange {
   readonly limit: number;
   /** `keys` leaves out the values, `count` all items. */
   readonly only?: "keys" | "count";
-  /** Is applied before `order`, and that before `limit`. Neither changes `count`. */
+  /** Applied first, followed by `order` and `limit`. Neither changes `count`. */
   readonly filter?: RevisionFilter;
   /** Without it, items are sorted by key. */
   readonly order?: RangeOrder;
 }
 
 export interface RangeResult {
-  /** The store's revision, also when an older one was read. */
+  /** The store's revision, even when an older one was read. */
   readonly revision: number;
   readonly items: readonly RangeItem[];
   /** Whether `limit` cut off further items. */

@@ -18,8 +18,8 @@ export type Result =
   | { readonly type: "sessionClosed" }
   | { readonly type: "timeAdvanced" }
   /**
-   * `repeated`: this is the answer to a repetition. Branch, revisions and counts are those of the first execution, but
-   * the records that it read are not returned again.
+   * `repeated`: this is the answer to a retry. Branch, revisions and counts are those of the first execution, but the
+   * records that it read are not returned again.
    */
   | ({ readonly type: "transaction"; readonly repeated: boolean } & TransactionResult)
   /** A repeated grant is answered with the time that is left now. */

@@ -20,8 +20,8 @@ export const END = 5;
 const MAGIC = 0x534e5953;
 
 /**
- * Bounds every record, so that a corrupt length cannot make a reader wait or allocate without end. A record of keys is
- * complete with the first key that brings it to 64 KiB.
+ * Bounds every record, so that a corrupt length cannot make a reader wait or allocate without bound. A record of keys
+ * is complete with the first key that brings it to 64 KiB.
  */
 export const MAX_RECORD_BYTES = 64 * 1024 + MAX_KEY_BYTES + MAX_VALUE_BYTES + 128;
 

@@ -14,7 +14,7 @@ export class StateSnapshot {
     this.#tables = tables;
   }
 
-  /** Lets the state forget what it kept for this snapshot. Call it once the snapshot will not be read again. */
+  /** Lets the state free what it kept for this snapshot. Call it once the snapshot will not be read again. */
   release(): void {
     for (const table of this.#tables) table.release?.();
   }
@@ -35,7 +35,7 @@ export class StateSnapshot {
   /**
    * The snapshot's bytes in chunks of 64 KiB, plus the rest of the record that crosses that bound. Each step serialises
    * one chunk only, so the caller can do other work between two steps. With `lend`, a chunk is valid until the next
-   * step: a copy of each would leave as much garbage as the state is large.
+   * step: copying each would create garbage the size of the whole state.
    */
   *chunks(lend = false): Generator<Uint8Array, void, undefined> {
     const writer = new ByteWriter();

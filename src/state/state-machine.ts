@@ -154,7 +154,7 @@ export class StateMachine {
     return commands.map((command) => this.apply(slot, command));
   }
 
-  /** Applies one command to its end. See `begin`. */
+  /** Applies one command to completion. See `begin`. */
   apply(slot: number, command: Uint8Array): Result {
     let result = this.begin(slot, command);
     while (result === null) result = this.resume();
@@ -284,7 +284,7 @@ export class StateMachine {
       if (error instanceof DecodeError) return false;
       throw error;
     }
-    // Members of the version before did not know the later commands and refused them.
+    // Members of the previous version did not know the later commands and refused them.
     return stateVersionOf(command) <= this.#version;
   }
 
@@ -426,8 +426,8 @@ export class StateMachine {
   }
 
   /**
-   * A repeated grant is answered with what holds now, never with its first result. It must not bring back a lease that
-   * has ended either: its holder would take it for the old one, whose keys are gone (rule 25, leases).
+   * A repeated grant is answered with the lease's current status, never with its first result. It must not bring back a
+   * lease that has ended either: its holder would mistake it for the old one, whose keys are gone (rule 25, leases).
    */
   #leaseNow(): Result {
     const lease = this.#tables.leases.get(this.#fields.lease);

@@ -31,13 +31,13 @@ export type StateTables = ReturnType<typeof createTables>;
 /** The number of entries in each table, except those for etcd's users. */
 export type StateCounts = Readonly<Record<Exclude<keyof StateTables, "users" | "tokens">, number>>;
 
-/** About the memory that the state takes, in bytes. */
+/** The state's approximate memory use, in bytes. */
 export interface StateBytes {
   /** The keys that exist. */
   readonly current: number;
   /** Older versions of keys, and deletions, until their memory is free. */
   readonly history: number;
-  /** All memory of keys and history, with the room between them. */
+  /** All memory of keys and history, including the gaps between them. */
   readonly store: number;
   /** Sessions, idempotency keys, leases and users. They are objects on the JavaScript heap. */
   readonly heap: number;

@@ -7,7 +7,7 @@ export type Steps<T> = Generator<void, T, undefined>;
 /** The number of keys that one step reads or writes. */
 export const KEYS_PER_STEP = 256;
 
-/** Takes all steps at once. */
+/** Runs all steps at once. */
 export function finish<T>(steps: Steps<T>): T {
   for (;;) {
     const step = steps.next();

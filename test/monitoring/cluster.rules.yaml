@@ -418,7 +418,7 @@ tests:
                 {
                   summary: "Cluster n/c has no memory left for its state",
                   description:
-                    "The state is as large as the memory of the smallest member allows. Writes that grow it fail with
+                    "The state has reached the memory quota of the smallest member. Writes that grow it fail with
                     SYNOD_ERR_NO_SPACE.",
                   runbook_url: "https://synod.dev/runbooks/SynodMemoryFull",
                 },
@@ -487,8 +487,8 @@ tests:
                 {
                   summary: "The CPU limit of c-0 of n/c is too low",
                   description:
-                    "The kernel stops it in 60% of its scheduling periods. Members that are stopped answer late, so
-                    writes are slow and leaders change.",
+                    "The kernel throttles it in 60% of its scheduling periods. Throttled members respond late, so writes
+                    are slow and leaders change.",
                   runbook_url: "https://synod.dev/runbooks/SynodCpuThrottled",
                 },
             },

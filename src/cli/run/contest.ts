@@ -8,7 +8,7 @@ import { exitCodeOf, onStopSignal, type StopSignal } from "./stop-signals.ts";
 export const EXIT = {
   /** `--no-wait`: somebody else holds the lock. */
   held: 113,
-  /** `--wait`: the time is over. */
+  /** `--wait`: the wait timed out. */
   timedOut: 114,
   /** The lock was lost while the command ran. */
   lost: 115,
@@ -42,7 +42,7 @@ export async function runContest(
   const stop = new AbortController();
   const forget = onStopSignal((signal) => stop.abort(signal));
   let client: SynodClient | null = null;
-  // Calls of synod in the command reach the same cluster.
+  // If the command calls synod, it reaches the same cluster.
   if (endpoint !== undefined) process.env["SYNOD_ENDPOINT"] = endpoint;
   try {
     client = new SynodClient({ endpoints: clientEndpoints(endpoint) });

@@ -1,4 +1,4 @@
-/** A check takes at most this part of the TTL, so that two can fail before the lease ends. */
+/** A check takes at most this fraction of the TTL, so that two can fail before the lease ends. */
 const TIMEOUT = 1 / 6;
 
 /** Returns a function that asks the URL, and resolves with whether it answers with a 2xx status. */

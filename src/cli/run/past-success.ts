@@ -8,7 +8,7 @@ function keyOf(name: string): string {
   return `${name}.done`;
 }
 
-/** Where and when a command under this lock last succeeded; null if the time for which that counts is over. */
+/** Where and when a command under this lock last succeeded; null if that record has expired. */
 export async function findSuccess(client: SynodClient, name: string): Promise<string | null> {
   const record = await client.get(keyOf(name));
   return record === null ? null : new TextDecoder().decode(record.value);

@@ -11,7 +11,7 @@ const NOT_EXECUTABLE = 126;
 const NOT_FOUND = 127;
 
 const SHELL = "/bin/sh";
-/** Becomes the command once it reads a line from file 3, and ends if synod dies before. */
+/** Execs the command once it reads a line from file descriptor 3. Exits if synod dies first. */
 const GATE = 'read -r go <&3 && exec 3<&- && exec "$@"';
 
 /**
@@ -42,7 +42,7 @@ export class ProcessGroup {
     });
   }
 
-  /** Lets a command that waits begin. */
+  /** Lets a waiting command begin. */
   go(): void {
     const gate = this.#child.stdio[3] as Writable | null | undefined;
     gate?.on("error", () => {});
@@ -86,8 +86,8 @@ export function signalGroup(id: number, signal: NodeJS.Signals | 0): boolean {
 }
 
 /**
- * Whether all processes of the group have ended, and only wait for their parent to notice. Process 1 of a container
- * often never does. Such processes still count for the signal 0.
+ * Whether all processes of the group are zombies. Process 1 of a container often never reaps them, and signal 0 still
+ * finds them.
  */
 function isDefunct(group: number): boolean {
   if (process.platform !== "linux") return false;

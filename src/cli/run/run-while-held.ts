@@ -6,8 +6,8 @@ import { onStopSignal } from "./stop-signals.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /**
- * The processes are killed when this part of the TTL is over since the last renewal was sent. With the fractions of
- * `KeptLease`, that is half-way between the loss and the time at which somebody else can take the lock.
+ * The processes are killed when this fraction of the TTL has passed since the last renewal was sent. With the fractions
+ * of `KeptLease`, that is half-way between the loss and the time at which somebody else can take the lock.
  */
 const KILL_AFTER = 0.925;
 const END_WITHIN = 1 / 2;
@@ -18,8 +18,8 @@ export type HeldLock = Pick<Lock, "key" | "token" | "graceMs" | "lost" | "confir
 export type Outcome = number | null;
 
 /**
- * Runs a command while the lock is held. Resolves once none of its processes is left; the lock is then still to be
- * released.
+ * Runs a command while the lock is held. Resolves once none of its processes is left; the caller must still release the
+ * lock.
  *
  * If the lock is lost, the processes get SIGTERM, and SIGKILL before anybody else can take it. Signals that would end
  * this process go to the command.

@@ -14,8 +14,8 @@ export function onStopSignal(listener: (signal: StopSignal) => void): () => void
 }
 
 /**
- * Lets signals end this process if it is process 1 of a container. Linux ignores them there unless somebody listens, so
- * Ctrl-C would do nothing, and Kubernetes would wait for 30 s until it kills the container.
+ * Lets signals end this process if it is process 1 of a container. Linux ignores them there unless there is a handler,
+ * so Ctrl-C would do nothing, and Kubernetes would wait for 30 s before it kills the container.
  */
 export function endOnSignalsAsProcess1(): void {
   if (process.pid !== 1) return;

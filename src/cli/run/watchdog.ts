@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { signalGroup } from "./process-group.ts";
 
 /**
- * Reads a number of seconds from each line, and kills the process group when they are over before the next line comes.
- * Writes a line once the time runs. At the end of its input, which means that synod has died, it asks the group to end
- * at once.
+ * Reads a number of seconds from each line, and kills the process group if they elapse before the next line arrives.
+ * Writes a line once the timer is running. At the end of its input, which means that synod has died, it asks the group
+ * to end at once.
  */
 const SCRIPT = `
 trap '' PIPE
@@ -23,11 +23,11 @@ wait`;
  */
 export class Watchdog {
   readonly #shell: ChildProcess;
-  /** Resolves once the time of the first `extend` runs, or if there is no shell. */
+  /** Resolves once the timer of the first `extend` is running, or if there is no shell. */
   readonly ready: Promise<void>;
 
   constructor(group: number) {
-    // In a group of its own, a signal to synod's group does not reach it.
+    // It runs in its own group, so a signal to synod's group does not reach it.
     this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "synod-watchdog", String(group)], {
       detached: true,
       stdio: ["pipe", "pipe", "ignore"],

@@ -10,7 +10,7 @@ import { SynodError } from "../../errors/synod-error.ts";
 
 const POLL_MS = 1_000;
 
-/** What can be done to a member's pod. Kubernetes starts another one at once. */
+/** The actions on a member's pod. Kubernetes starts another one at once. */
 export const POD_ACTIONS = ["kill", "stop"] as const;
 
 interface Member {
@@ -36,7 +36,7 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
     this.#cluster = cluster;
   }
 
-  /** Throws what the API server answers, and `SYNOD_ERR_BAD_REQUEST` if the cluster has no pods. */
+  /** Throws the API server's error, and `SYNOD_ERR_BAD_REQUEST` if the cluster has no pods. */
   async open(): Promise<void> {
     await this.#poll();
     if (this.#members.size === 0)
@@ -60,7 +60,7 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
     return this.list().filter(({ state }) => state === "running");
   }
 
-  /** Deletes the pod: at once, or after it has handed over. Needs the right to delete pods. */
+  /** Deletes the pod: at once, or after it has handed over. Needs permission to delete pods. */
   async act(name: string, action: (typeof POD_ACTIONS)[number]): Promise<void> {
     const member = this.#members.get(name);
     if (member === undefined) throw new SynodError("SYNOD_ERR_NO_ROUTE", `There is no pod ${name}.`);

@@ -32,7 +32,7 @@ async function view({ kubernetes, namespace }: Flags): Promise<void> {
         });
     },
   });
-  process.stdout.write(`${server.link}\nCtrl-C ends it. The cluster goes on.\n`);
+  process.stdout.write(`${server.link}\nPress Ctrl-C to quit. The cluster keeps running.\n`);
   await new Promise<void>((resolve) => {
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => resolve());
   });

@@ -8,7 +8,7 @@ import { untilSuccess, type RetryOptions } from "./until-success.ts";
 
 /** Pause before a contender that lost its place enters again, in milliseconds. */
 const AGAIN_MS = 100;
-/** Without a wait for others, how long to wait for the cluster, in milliseconds. */
+/** How long to wait for the cluster when the caller does not wait for the lock, in milliseconds. */
 const ANSWER_MS = 10_000;
 
 export interface LockOptions extends LeaseOptions {
@@ -110,12 +110,12 @@ function isLoss(error: unknown): boolean {
   return error instanceof SynodError && ["SYNOD_ERR_LOCK_LOST", "SYNOD_ERR_NO_SUCH_LEASE"].includes(error.code);
 }
 
-/** The time limit of an acquisition, and what it says when that is over. */
+/** The timeout of an acquisition, and the error to throw when it expires. */
 class Wait {
   readonly retries: RetryOptions;
   readonly #timeout = new AbortController();
   readonly #cancelTimeout: () => void;
-  /** An error is created only when it is needed: its stack trace takes longer than the rest of a free lock. */
+  /** An error is created only when it is needed: capturing its stack trace takes longer than acquiring a free lock. */
   #failure: SynodError | ErrorCode = "SYNOD_ERR_TIMEOUT";
 
   constructor({ clock, closed }: LeaseContext, { waitMs, signal, onRetry }: LockOptions) {
@@ -144,7 +144,7 @@ class Wait {
     this.#failure = "SYNOD_ERR_LOCK_HELD";
   }
 
-  /** Another key holds the lock, and nothing but a person will ever delete it. */
+  /** Another key holds the lock, and stays until somebody deletes it by hand. */
   blocked(key: Uint8Array): void {
     const name = JSON.stringify(new TextDecoder().decode(key));
     this.retries.onRetry?.(

@@ -27,13 +27,13 @@ interface Ahead {
   readonly key: Uint8Array | null;
   /** Whether the key has no lease. It then stays until somebody deletes it. */
   readonly lasts: boolean;
-  /** The revision of the store in which this was so. */
+  /** The store revision at which this was read. */
   readonly revision: number;
 }
 
 /**
  * One contender for a lock or an election: a key under `name/` with a lease. The key with the lowest create revision
- * holds. etcd's clients use the same keys, so theirs and ours exclude each other.
+ * holds the lock. etcd's clients use the same keys, so theirs and ours exclude each other.
  *
  * All calls are safe to repeat. None of them mistakes the recorded result of an earlier attempt for the current state.
  */
@@ -91,7 +91,7 @@ export class Contender {
     }
   }
 
-  /** Whether the key still exists. A key that somebody else creates at its place has another revision. */
+  /** Whether the key still exists. A key that somebody else creates in its place has a different revision. */
   async exists(): Promise<boolean> {
     return (await this.#client.get(this.key))?.createRevision === this.#revision;
   }

@@ -22,7 +22,7 @@ export class Coordination {
     this.#context = { client, clock, pauses: new PauseDetector(clock), closed: this.#closed.signal };
   }
 
-  /** Ends everything that waits or renews. What is held is lost, and free after its TTL. */
+  /** Stops all waits and renewals. Held locks are lost, and become free after their TTL. */
   close(): void {
     this.#closed.abort(new SynodError("SYNOD_ERR_UNREACHABLE", "The client is closed."));
   }

@@ -1,5 +1,5 @@
 /**
- * A signal that is aborted with the first of two others. Unlike `AbortSignal.any`, it leaves nothing behind for the
+ * A signal that is aborted when either of two others is. Unlike `AbortSignal.any`, it leaves nothing behind for the
  * garbage collector when it ends, which makes it several times as fast for short use.
  */
 export class EitherSignal {

@@ -8,7 +8,7 @@ import type { PauseDetector } from "./pause-detector.ts";
 const DEFAULT_TTL_MS = 10_000;
 
 /**
- * Fractions of the TTL, counted from the sending of the last acknowledged renewal. The cluster does not end the lease
+ * Fractions of the TTL, counted from when the last acknowledged renewal was sent. The cluster does not end the lease
  * before the whole TTL is over, and its keeper must hear of the loss a tenth of the TTL earlier. The rest of the margin
  * is for late timers and for clocks that run at different speeds.
  */
@@ -49,7 +49,7 @@ interface Sending {
  * A lease that this process keeps alive (rule 25, leases). Keys written with its `id` vanish when the process dies, or
  * when it calls `end`.
  *
- * Time counts from the first sending of the last acknowledged renewal, on the monotonic clock. After a pause of the
+ * Time counts from when the last acknowledged renewal was first sent, on the monotonic clock. After a pause of the
  * process or its machine, the lease is in doubt until a renewal that was sent afterwards is acknowledged.
  */
 export class KeptLease implements AsyncDisposable {

@@ -14,7 +14,7 @@ export interface Leader {
   readonly token: number;
 }
 
-/** The office of a leader, held by this process until it resigns or `lost` is aborted. It is a lock with a value. */
+/** Leadership of an election, held by this process until it resigns or `lost` is aborted. It is a lock with a value. */
 export class Leadership extends Lock {
   readonly #place: Place;
 
@@ -55,8 +55,8 @@ export async function findLeader(
 }
 
 /**
- * Yields who leads, and then each change, until the signal is aborted. Waits out any outage of the cluster. It may skip
- * changes in quick succession, but never the last one.
+ * Yields the current leader, and then each change, until the signal is aborted. Waits out any outage of the cluster. It
+ * may skip changes in quick succession, but never the last one.
  */
 export async function* watchLeader(
   { client, clock, closed }: LeaseContext,

@@ -7,7 +7,7 @@ import type { LeaseContext } from "./kept-lease.ts";
  * A lock that this process holds, or has lost.
  *
  * A running process hears of the loss before anybody else can take the lock. But a process that was paused hears of it
- * too late, and a write can still be on its way. Only the fencing token stops those (rule 23, fencing tokens): pass
+ * too late, and a write can still be in flight. Only the fencing token stops those (rule 23, fencing tokens): pass
  * `guard` with each write to synod, and give `token` to other systems that can refuse a lower one.
  */
 export class Lock implements AsyncDisposable {
@@ -99,7 +99,7 @@ export class Lock implements AsyncDisposable {
     return this.release();
   }
 
-  /** Somebody can delete the key while the lease goes on. */
+  /** Somebody can delete the key while the lease is still alive. */
   async #check(): Promise<void> {
     if (!this.held || (await this.#place.contender.exists().catch(() => true)) || !this.held) return;
     this.#deleted = true;

@@ -14,7 +14,7 @@ export interface RetryOptions {
 }
 
 /**
- * Repeats a call until it succeeds, waiting out any outage of the cluster. Use it only for calls that are safe to
+ * Retries a call until it succeeds, waiting out any outage of the cluster. Use it only for calls that are safe to
  * repeat. Rejects with the signal's reason, or with an error that a retry cannot fix.
  */
 export async function untilSuccess<T>({ clock, signal, onRetry }: RetryOptions, call: () => Promise<T>): Promise<T> {

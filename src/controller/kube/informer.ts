@@ -24,8 +24,8 @@ const RELIST_MS = 5 * 60_000;
 const WATCH_SECONDS = 60;
 const BACK_OFF = { firstMs: 200, mostMs: 10_000 };
 /**
- * A watch that ends sooner than this counts as a failure. Otherwise a server that closes watches at once would be asked
- * without a pause.
+ * A watch that ends sooner than this counts as a failure. Otherwise a server that closes watches at once would be
+ * polled in a tight loop.
  */
 const SHORT_WATCH_MS = 1_000;
 

@@ -26,7 +26,7 @@ export interface LeaseElectionOptions {
   readonly clock: Clock;
   readonly namespace: string;
   readonly name: string;
-  /** Unique to this process, also across restarts. */
+  /** Unique to this process, even across restarts. */
   readonly identity: string;
   /** Written to the Lease by its holder, for others to read. */
   readonly annotations?: Readonly<Record<string, string>>;

@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 
 /**
- * A port of this machine that leads to a port of a pod, as `kubectl port-forward` makes it: through the API server,
- * with the rights of the person in the kubeconfig.
+ * A local port that is forwarded to a pod, as with `kubectl port-forward`: through the API server, with the permissions
+ * of the kubeconfig's user.
  */
 export class PodTunnel {
   readonly #server: Server;
@@ -19,7 +19,7 @@ export class PodTunnel {
           if (socket.closed) upstream?.terminate();
           else socket.once("close", () => upstream?.terminate());
         },
-        // The pod can be gone, or the person may not do this. The caller notices that the connection ends.
+        // The pod may be gone, or the user may lack permission. The caller notices that the connection ends.
         () => void socket.destroy(),
       );
     });

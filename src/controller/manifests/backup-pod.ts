@@ -29,7 +29,7 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateS
       annotations: { ...OUTSIDE_MESHES.annotations, ...spec.commonAnnotations },
     },
     spec: {
-      // A failed pod stays, and with it its log.
+      // Keep a failed pod, so that its log can be read.
       restartPolicy: "Never",
       serviceAccountName: namesOf(metadata.name).backupServiceAccount,
       automountServiceAccountToken: false,

@@ -6,9 +6,9 @@ import { memberLabels, objectLabels } from "./labels.ts";
  * The labels and annotations of the objects that outlive their PaxosCluster: the claims, the bootstrap record and the
  * key. They have no owner.
  *
- * Argo CD can take an object without an owner for one of its own if the label `app.kubernetes.io/instance` has the name
- * of an Application. If the object is not in the Application's repository either, it is deleted. So these objects name
- * their cluster in another label. The annotations protect them even if somebody adds the label again.
+ * Argo CD can mistake an object without an owner for one of its own if the label `app.kubernetes.io/instance` has the
+ * name of an Application. If the object is not in the Application's repository either, it is deleted. So these objects
+ * name their cluster in another label. The annotations protect them even if somebody adds the label again.
  */
 export function keptMetadata(cluster: string): Required<Pick<V1ObjectMeta, "labels" | "annotations">> {
   const { [INSTANCE_LABEL]: _, ...labels } = objectLabels(cluster);
@@ -22,8 +22,8 @@ export function keptMetadata(cluster: string): Required<Pick<V1ObjectMeta, "labe
 }
 
 /**
- * Whether such an object still has the label that Argo CD goes by. A new claim has it, because Kubernetes copies the
- * selector of the StatefulSet, and so have the objects of earlier releases.
+ * Whether such an object still has the label that Argo CD tracks. A new claim has it, because Kubernetes copies the
+ * selector of the StatefulSet, and so do the objects of earlier releases.
  */
 export function isExposed(cluster: string, { metadata }: KubernetesObject): boolean {
   const { labels = {} } = metadata ?? {};

@@ -9,7 +9,7 @@ export type Owned = Readonly<Record<string, unknown>>;
 
 /**
  * The managers that own the field at `steps`. A manager that changes a field takes it from the others. Admission
- * webhooks and defaults of the API server are no managers: what they change still belongs to the sender of the
+ * webhooks and defaults of the API server are not managers: what they change still belongs to the sender of the
  * request.
  */
 export function ownersOf({ metadata }: KubernetesObject, steps: readonly Step[]): readonly V1ManagedFieldsEntry[] {

@@ -74,12 +74,14 @@ function controller(): V1NetworkPolicyPeer {
   return { namespaceSelector: {}, podSelector: { matchLabels: controllerLabels() } };
 }
 
-/** The pod of `helm test`, in the cluster's namespace. It has to connect whoever the clients are. */
+/** The pod of `helm test`, in the cluster's namespace. It must be able to connect regardless of the allowed clients. */
 function chartTest(): V1NetworkPolicyPeer {
   return { podSelector: { matchLabels: testLabels() } };
 }
 
-/** The pods that save backups. Like the chart's test, they have to connect whoever the clients are. */
+/**
+ * The pods that save backups. Like the chart's test, they must be able to connect regardless of the allowed clients.
+ */
 function backups({ metadata, spec }: PaxosCluster): V1NetworkPolicyPeer[] {
   return spec.backup === undefined ? [] : [{ podSelector: { matchLabels: backupLabels(metadata.name) } }];
 }

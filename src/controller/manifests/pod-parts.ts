@@ -24,9 +24,9 @@ export function keyVolume({ metadata }: PaxosCluster): V1Volume {
 }
 
 /**
- * Names no user: it is that of the image, unless the platform or an admission policy chooses another one. Any user can
- * write to the volumes through their group. Kubernetes sets the group on all files at each start, because an earlier
- * pod may have had another user, and there are few files.
+ * Sets no user, so the image's user applies, unless the platform or an admission policy chooses another one. Any user
+ * can write to the volumes through their group. Kubernetes sets the group on all files at each start, because an
+ * earlier pod may have had another user, and there are few files.
  */
 export function podSecurity({ spec }: PaxosCluster, assignsUsers: boolean): V1PodSecurityContext {
   return {

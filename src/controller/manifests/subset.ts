@@ -38,8 +38,8 @@ export function isSubset(desired: unknown, live: unknown): boolean {
 }
 
 /**
- * The desired fields that the live object lacks or has with another value, in the order of the desired object. Empty
- * exactly if `isSubset` holds.
+ * The desired fields that the live object lacks or has with another value, in the order of the desired object. Empty if
+ * and only if `isSubset` holds.
  */
 export function differences(desired: unknown, live: unknown): Generator<Difference, void> {
   return compare(desired, live, "", []);

@@ -6,11 +6,11 @@ import { type ClusterKeys, ringOf } from "./cluster-keys.ts";
 
 /** Timeout for a member's status. A slower member may be frozen and counts as unreachable. */
 const STATUS_MS = 1_000;
-/** Timeout for the list of members. The member forwards the question to the leader before it answers. */
+/** Timeout for the list of members. The member forwards the request to the leader before it answers. */
 const MEMBERS_MS = 2_500;
 /**
  * Timeout for a change, which is answered once it is complete. Usually that takes milliseconds. After a timeout the
- * member goes on with the change, and the next pass sees how far it is; a change is never made twice.
+ * member continues the change, and the next pass sees its progress; a change is never made twice.
  */
 const CHANGE_MS = 5_000;
 

@@ -10,7 +10,7 @@ import { parseRfc3339 } from "./time.ts";
 export function lastBackupAt(situation: Situation): string | undefined {
   const { cluster } = situation.observed;
   if (cluster.spec.backup === undefined) return undefined;
-  // A new CronJob knows nothing of the jobs of the one before.
+  // A new CronJob does not know its predecessor's jobs.
   return textOrNothing(cronJobOf(situation)?.status?.lastSuccessfulTime) ?? cluster.status?.lastBackupAt;
 }
 
@@ -47,7 +47,7 @@ function cronJobOf({ observed, name }: Situation): V1CronJob | undefined {
   return observed.objects.get(`CronJob/${namesOf(name).backupCronJob}`) as V1CronJob | undefined;
 }
 
-/** The client library's type is a `Date`, but the API server's answer has text. */
+/** The client library's type is a `Date`, but the API server's response has a string. */
 function textOrNothing(time: unknown): string | undefined {
   return time === undefined || time === null ? undefined : String(time);
 }

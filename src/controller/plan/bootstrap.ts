@@ -68,7 +68,7 @@ export function confirmBootstrap(situation: Situation): Step | null {
   const missing = [...members.values()].filter((member) => isBlank(member) && isInitialMember(situation, member.id));
   if (missing.length === 0) return null;
   const names = (members: readonly ObservedMember[]): string => members.map(({ name }) => name).join(", ");
-  // The others were taken back to an older release after the record was made (rule 25a, rolling updates).
+  // The others were rolled back to an older release after the record was made (rule 25a, rolling updates).
   const able = missing.filter(({ newestStateVersion }) => newestStateVersion >= firstStateVersion(bootstrap.cluster));
   if (able.length === 0) {
     return wait(

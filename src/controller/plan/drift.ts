@@ -8,12 +8,12 @@ import { DESIRED_ANNOTATION } from "../resource/names.ts";
 import type { Remark } from "./step.ts";
 import { parseRfc3339 } from "./time.ts";
 
-/** A manager that changes a field this soon after the controller has set it reacts to the controller. */
+/** A manager that changes a field this soon after the controller has set it is reacting to the controller. */
 const REACTION_MS = 2_000;
 /** How often the controller sets such a field. */
 const TRUCE_MS = 60_000;
 
-/** How a live object differs from the desired one, by what to do about it. */
+/** How a live object differs from the desired one, grouped by remedy. */
 export interface Drift {
   /** Applying the desired object removes these differences. */
   readonly curable: readonly Difference[];

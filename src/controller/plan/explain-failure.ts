@@ -3,12 +3,12 @@ import { claimName } from "../resource/names.ts";
 import type { ObservedPod } from "./observed.ts";
 import type { Situation } from "./situation.ts";
 
-/** Reasons of the kubelet for having no image. */
+/** The kubelet's reasons for a missing image. */
 const WITHOUT_IMAGE = new Set(["ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull"]);
 
 /**
  * Why a pod fails, in one or two sentences: as the scheduler, the kubelet, the volume's provisioner or the crashed
- * member reports it. If nobody says anything, where to look.
+ * member reports it. If there is no report, says where to look.
  */
 export function explainFailure({ observed: { reports }, name: cluster }: Situation, pod: ObservedPod): string {
   const { name, ordinal, image, waiting, explanation } = pod;
@@ -28,6 +28,6 @@ function missingImage(image: string): string {
   return (
     `The nodes do not have the image ${image} and cannot pull it; "kubectl describe pod" says why. Load it, for ` +
     `example with "kind load docker-image ${image}" or "minikube image load ${image}", or push it to a registry that ` +
-    `they can reach. If that asks for a login, set imagePullSecrets.`
+    `they can reach. If the registry needs a login, set imagePullSecrets.`
   );
 }

@@ -20,7 +20,7 @@ export interface ObjectsPlan {
   readonly statefulSetUsable: boolean;
   /** In addition, its pod template does not change in this pass. */
   readonly templateUnchanged: boolean;
-  /** A backup is being restored. The StatefulSet is created afterwards. Null if that is not so. */
+  /** A backup is being restored. The StatefulSet is created afterwards. Null otherwise. */
   readonly restoring: Remark | null;
   readonly problems: readonly Remark[];
   /** Kubernetes is still deleting objects of an earlier PaxosCluster of this name. They are recreated afterwards. */
@@ -101,7 +101,7 @@ function compareWithLive(situation: Situation, desired: KubernetesObject): Compa
 
 function applyIfChanged({ desired, state, live, drift }: Comparison): Action[] {
   if (state === "terminating" || state === "taken") return [];
-  // The fields of a job cannot change, so another spec needs a new job.
+  // The fields of a job cannot change, so a changed spec needs a new job.
   if (desired.kind === "Job" && live !== null) return stampOf(live) === stampOf(desired) ? [] : deletionOf(live);
   if (drift?.curable.length === 0) return [];
   if (desired.kind === "StatefulSet" && drift?.curable.some(isImmutable) === true) return recreate(live);

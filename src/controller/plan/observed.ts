@@ -23,7 +23,7 @@ export interface ObservedPod {
   readonly image: string;
   /** Why the container is not running, such as ImagePullBackOff or CrashLoopBackOff; null while it runs. */
   readonly waiting: string | null;
-  /** The same in a sentence: by the scheduler, the kubelet or the member that crashed. Null if nobody says anything. */
+  /** The same in a sentence, from the scheduler, the kubelet or the member that crashed. Null if there is no report. */
   readonly explanation: string | null;
   /** Kubernetes did not schedule the pod, because its volume was not bound when it last tried. */
   readonly unscheduledForVolume: boolean;
@@ -61,7 +61,7 @@ export interface ObservedMember {
   readonly fence: { readonly kind: "corrupt" | "copied" | "disk"; readonly reason: string } | null;
   /** Fingerprints of the keys that the member accepts. The first is the one it signs its own calls with. */
   readonly keys: readonly string[];
-  /** The share of the last minute's scheduling periods in which the CPU limit stopped the member, from 0 to 1. */
+  /** The share of the last minute's scheduling periods in which the CPU limit throttled the member, from 0 to 1. */
   readonly cpuThrottled: number;
   /** The newest version of the state that the member understands. */
   readonly newestStateVersion: number;
@@ -154,7 +154,7 @@ export interface Observed {
   readonly exposed: readonly ExposedObject[];
   /** What Kubernetes last reported about objects that have not started for a while, by "Kind/name". */
   readonly reports: ReadonlyMap<string, string>;
-  /** The platform gives pods their user and group ids, and refuses those that choose them. So does OpenShift. */
+  /** The platform gives pods their user and group ids, and refuses those that choose them. OpenShift does this. */
   readonly assignsUsers: boolean;
   /** The API server's message for the last action that it rejected permanently; null once a pass has succeeded. */
   readonly rejection: string | null;

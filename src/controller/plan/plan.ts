@@ -71,7 +71,7 @@ export function plan(observed: Observed): Plan {
 function reportOnly(situation: Situation, halted: Remark): Plan {
   const problems = problemsOf(situation);
   return {
-    // A pause must not be what deletes data later.
+    // Pausing must not cause data to be deleted later.
     actions: [...planProtection(situation), ...planOwners(situation), ...planLeaderLabel(situation)],
     notices: warnings(problems),
     status: planStatus(situation, { halted, progress: null, problems }, situation.clusterId),

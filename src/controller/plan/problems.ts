@@ -21,7 +21,7 @@ import { heldBackVolumes, isGrowing } from "./volumes.ts";
 const SLOW_MS = 120_000;
 /** How long a pod may take to be created and to start before it is reported. */
 const UNSTARTED_MS = 30_000;
-/** Members that the kernel stops in more than this share of its scheduling periods are reported. */
+/** Members that the kernel throttles in more than this share of its scheduling periods are reported. */
 const THROTTLED = 0.25;
 /** How long members may take to elect a leader before it is reported. */
 const LEADERLESS_MS = 30_000;
@@ -171,7 +171,7 @@ function throttledMembers({ members }: Situation): Remark | null {
   return {
     reason: "CpuThrottled",
     message:
-      `The kernel keeps stopping ${throttled.join(", ")}, because a CPU limit is too low. So writes are slow, and ` +
+      `The kernel keeps throttling ${throttled.join(", ")}, because a CPU limit is too low. So writes are slow, and ` +
       "leaders may change often. Raise or remove the CPU limit in spec.resources. If there is none, a LimitRange of the " +
       "namespace sets one.",
   };

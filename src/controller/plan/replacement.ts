@@ -14,8 +14,8 @@ interface LostVoter {
 }
 
 /**
- * Replaces a voter whose volume was lost by the new member in its pod. The swap is one membership change, so a majority
- * is never harder to reach than before. One replacement at a time, and one that has begun continues first.
+ * When a voter has lost its volume, replaces it with the new member in its pod. The swap is one membership change, so a
+ * majority is never harder to reach than before. One replacement at a time, and one that has begun continues first.
  */
 export function planReplacement(situation: Situation): Step | null {
   const { stable } = situation;

@@ -6,7 +6,7 @@ import { namesOf } from "../resource/names.ts";
 import type { Situation } from "./situation.ts";
 import type { Remark } from "./step.ts";
 
-/** What takes the place of the StatefulSet until the backup is restored. */
+/** The objects that stand in for the StatefulSet until the backup is restored. */
 export interface RestorePlan {
   readonly job: V1Job;
   /** The volume to which the job restores it. */

@@ -57,7 +57,7 @@ function mayAsk(situation: Situation, claim: ObservedClaim): boolean {
   return !isHeldBack(situation, claim) || situation.observed.nowMs - askedMs >= ASK_AGAIN_MS;
 }
 
-/** The volumes whose size somebody else decides. */
+/** The volumes whose requested size somebody else overrides. */
 export function heldBackVolumes(situation: Situation): Remark | null {
   const { size } = situation.observed.cluster.spec.storage;
   const claims = tooSmall(situation).filter((claim) => isHeldBack(situation, claim));

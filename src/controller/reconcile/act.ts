@@ -40,7 +40,7 @@ export interface ActorOptions {
 
 /**
  * Carries out the actions of a plan that was made from `observed`. Each action names what it was planned for. Objects
- * are changed and deleted by uid or version, and members refuse a change that names another configuration than theirs.
+ * are changed and deleted by uid or version, and members refuse a change that names a configuration other than theirs.
  * So an outdated action fails with `conflict` or a coded error and changes nothing, and the next pass makes a new
  * plan.
  */

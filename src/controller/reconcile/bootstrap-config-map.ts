@@ -28,7 +28,7 @@ export function makeBootstrap({ metadata }: PaxosCluster, cluster: string, voter
   };
 }
 
-/** Throws `SYNOD_ERR_CORRUPT` if the record is malformed, which must not be taken for a missing record. */
+/** Throws `SYNOD_ERR_CORRUPT` if the record is malformed, which must not be mistaken for a missing record. */
 export function readBootstrap({ metadata, data }: V1ConfigMap): ObservedBootstrap {
   const cluster = data?.["cluster"] ?? "";
   const voters = parseVoters(data?.["voters"] ?? "");

@@ -55,8 +55,8 @@ function describeMember({ pod, status }: Answer): ObservedMember {
 }
 
 /**
- * Asks the leader first: only the leader knows who is alive and whether a change is complete. If it does not say, asks
- * all others at once, so that slow members do not add up.
+ * Asks the leader first: only the leader knows who is alive and whether a change is complete. If it does not respond,
+ * asks all others at once, so that their timeouts do not add up.
  */
 async function askConfiguration(
   calls: MemberCalls,

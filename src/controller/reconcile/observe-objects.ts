@@ -202,7 +202,7 @@ function whyNotRunning(status: V1Pod["status"]): string | null {
   return state?.waiting?.reason ?? state?.terminated?.reason ?? unscheduled(status)?.reason ?? null;
 }
 
-/** The last words of a crashed member say more than the kubelet, which only counts the seconds to the next attempt. */
+/** A crashed member's last log lines say more than the kubelet, which only reports the back-off. */
 function explain(status: V1Pod["status"]): string | null {
   const container = memberStatus(status);
   const crashed = container?.state?.terminated ?? container?.lastState?.terminated;

@@ -4,7 +4,7 @@ import { isOutcome } from "../kube/kube-error.ts";
 import type { Lease } from "../kube/lease-election.ts";
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "../resource/names.ts";
 
-/** How long the Leases that were read last are used. */
+/** How long to cache the list of Leases. */
 const READ_MS = 5_000;
 /**
  * A controller that has not renewed its Lease for this long is gone. Restarts take less. Machines whose clocks differ
@@ -20,9 +20,9 @@ export interface OtherControllersOptions {
 }
 
 /**
- * Finds the controllers that go before one for all namespaces. Two controllers of different versions would undo each
- * other's changes forever. The one that manages only the cluster's namespace goes first, and of several for all
- * namespaces the oldest.
+ * Finds the controllers that take precedence over a cluster-wide one. Two controllers of different versions would undo
+ * each other's changes forever. The one that manages only the cluster's namespace wins. Among cluster-wide controllers,
+ * the oldest wins.
  */
 export class OtherControllers {
   readonly #options: OtherControllersOptions;
@@ -48,7 +48,7 @@ export class OtherControllers {
     return first === undefined || isOwn(first) ? null : (first.metadata?.namespace ?? null);
   }
 
-  /** Empty without the right to list Leases, as with the ClusterRole of an earlier release. */
+  /** Empty without permission to list Leases, as with the ClusterRole of an earlier release. */
   async #read(): Promise<readonly Lease[]> {
     const { client, own } = this.#options;
     try {

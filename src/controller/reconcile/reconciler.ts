@@ -38,7 +38,7 @@ export interface ReconcilerOptions {
 /** Maximum time between two passes for a cluster. Secrets are not watched, and members do not report every change. */
 const RESYNC_MS = 15_000;
 
-/** Time until the status has the reason why the API server rejects a changed spec. */
+/** Time until the status shows why the API server rejects a changed spec. */
 const NEW_REJECTION_MS = 250;
 
 /**

@@ -69,7 +69,7 @@ export interface PaxosClusterSpec {
   readonly timings?: { readonly heartbeatMs?: number; readonly electionTimeoutMs?: number };
   readonly memory?: MemorySpec;
   readonly logLevel?: string;
-  /** The members keep the state at this version, so that they can go back to the release before. */
+  /** The members keep the state at this version, so that they can roll back to the previous release. */
   readonly holdStateVersion?: number;
   /** Any text. Members are restarted one at a time when it changes. */
   readonly restartedAt?: string;
@@ -139,7 +139,7 @@ export interface NetworkPolicySpec {
 export interface SecuritySpec {
   /** Any text. The cluster's key is rotated when it changes. */
   readonly keyRotatedAt?: string;
-  /** Host names by which clients may call the members, beside those of the Services and pods. */
+  /** Host names by which clients may call the members, besides those of the Services and pods. */
   readonly allowedHosts?: readonly string[];
 }
 

@@ -6,11 +6,11 @@ const QUIET_MS = 10_000;
 
 const MESSAGES: Readonly<Record<ClientLimit, string>> = {
   connections:
-    "clients use all connections that this member accepts; silent and idle ones are closed, and new requests refused",
+    "clients have reached this member's connection limit; silent and idle ones are closed, and new requests refused",
   memory:
-    "clients hold all memory that they may have, with answers that they do not read or requests that they do not finish; the largest are closed",
+    "clients have reached their memory limit with responses that they do not read or requests that they do not finish; the largest are closed",
   files:
-    "too many open files; the log waits until one is closed. Raise the limit of open files, or close connections of clients",
+    "too many open files; the log waits until one is closed. Raise the limit of open files, or close client connections",
 };
 
 /** Counts how often a limit is reached, and logs it: the first time, and then at most every ten seconds. */

@@ -133,7 +133,7 @@ export class StateRaise {
     if (this.#newest === this.#port.stateVersion() && this.#newest < NEWEST_STATE_VERSION)
       return new SynodError(
         "SYNOD_ERR_UPDATING",
-        "The setting holdStateVersion keeps the cluster's state at an earlier version, which does not know this request. Nothing was changed. Remove that setting first.",
+        "The setting holdStateVersion keeps the cluster's state at an earlier version, which does not support this request. Nothing was changed. Remove that setting first.",
       );
     const awaited = this.#port
       .peers()
@@ -142,7 +142,7 @@ export class StateRaise {
     const names = awaited.map(({ name }) => name).join(", ");
     return new SynodError(
       "SYNOD_ERR_UPDATING",
-      `The cluster cannot do this until all members run a release that knows how. Waiting for ${names}: update or start them, or remove them from the cluster. Nothing was changed.`,
+      `The cluster cannot do this until all members run a release that supports it. Waiting for ${names}: update or start them, or remove them from the cluster. Nothing was changed.`,
     );
   }
 }

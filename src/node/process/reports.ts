@@ -20,7 +20,7 @@ export function memberObserver(service: NodeService, log: Logger): Omit<MemberOb
     dropped: (reason) => metrics.messagesDropped(reason),
     brokeRules: (peer, fault) => {
       metrics.messagesDropped("fault");
-      log.warn({ peer, fault }, "a peer broke the rules of the protocol; the link to it is closed");
+      log.warn({ peer, fault }, "a peer violated the protocol; the link to it is closed");
     },
     watchEnded: (code) => metrics.watchEnded(code),
     diskSpace: (full) => {
@@ -31,10 +31,8 @@ export function memberObserver(service: NodeService, log: Logger): Omit<MemberOb
     },
     memorySpace: (full) => {
       if (full)
-        log.warn(
-          "SYNOD_ERR_NO_SPACE: the state is as large as the memory of a member allows; writes that grow it are refused",
-        );
-      else log.info("the state has room in memory again");
+        log.warn("SYNOD_ERR_NO_SPACE: the state has reached a member's memory quota; writes that grow it are refused");
+      else log.info("the state is below its memory quota again");
     },
     warning: (message, error) => log.warn({ err: error }, message),
   };

@@ -79,7 +79,7 @@ const NOT_SERVED: ReadonlySet<ErrorCode> = new Set([
 
 /** More specific than the error's default message, which also covers disks. */
 const NO_MEMORY =
-  "The state is as large as the memory of the members allows. Nothing was changed. Delete keys, or give the members more memory.";
+  "The state has reached the members' memory quota. Nothing was changed. Delete keys, or give the members more memory.";
 
 interface Write {
   /** The order of arrival. Writes that are sent together keep it. */

@@ -5,7 +5,7 @@ interface End {
   readonly endsAtMs: number;
 }
 
-/** Leases by the time at which they may end, the earliest first: a binary heap. */
+/** Leases by expiry time, earliest first: a binary heap. */
 export class EndQueue {
   readonly #heap: End[] = [];
 

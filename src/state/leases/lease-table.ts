@@ -18,7 +18,7 @@ export interface Lease {
 const RECORD_KIND = 7;
 const RECORD_BYTES = 1 + 4 * 8;
 const MIN_STALE_ENDS = 64;
-/** About the memory of a lease, in bytes. */
+/** The approximate size of a lease, in bytes. */
 const LEASE_BYTES = 256;
 
 /**
@@ -35,7 +35,7 @@ export class LeaseTable implements StateTable {
     return this.#leases.size;
   }
 
-  /** About the memory that the table takes, in bytes. */
+  /** The table's approximate memory use, in bytes. */
   get bytes(): number {
     return this.size * LEASE_BYTES;
   }
@@ -65,9 +65,9 @@ export class LeaseTable implements StateTable {
     return lease;
   }
 
-  /** Gives the lease its full time again. */
+  /** Resets the lease to its full TTL. */
   renew(lease: Lease, logTimeMs: number): void {
-    // The queue notices the later end when it comes to the old one.
+    // The queue notices the new expiry time when it reaches the old one.
     this.#leases.set(lease.id, { ...lease, endsAtMs: logTimeMs + lease.ttlMs });
   }
 
@@ -76,7 +76,7 @@ export class LeaseTable implements StateTable {
     if (this.#ends.size > 2 * this.#leases.size + MIN_STALE_ENDS) this.#tidy();
   }
 
-  /** Forgets the ends of leases that no longer exist. Otherwise revoked leases with long TTLs would pile up. */
+  /** Drops the queue entries of leases that no longer exist. Otherwise revoked leases with long TTLs would pile up. */
   #tidy(): void {
     this.#ends = new EndQueue();
     for (const { id, endsAtMs } of this.#leases.values()) this.#ends.add(id, endsAtMs);

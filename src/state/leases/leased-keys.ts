@@ -6,7 +6,7 @@ import type { FrozenTable, StateTable } from "../state-table.ts";
 
 const RECORD_KIND = 8;
 const ID_LENGTH = 8;
-/** About the memory of an entry without its key, in bytes. */
+/** The approximate size of an entry without its key, in bytes. */
 const ENTRY_BYTES = 64;
 
 /** Which keys belong to which lease. Each entry is the lease's id and the key, so a lease's keys are neighbours. */
@@ -22,7 +22,7 @@ export class LeasedKeys implements StateTable {
     return this.#entries.size;
   }
 
-  /** About the memory that the table takes, in bytes. */
+  /** The table's approximate memory use, in bytes. */
   get bytes(): number {
     return this.size * ENTRY_BYTES + this.#keyBytes;
   }

@@ -26,7 +26,7 @@ interface IdempotencyEntry {
 const RECORD_KIND = 3;
 /** The maximum number of entries removed per command, so that a jump in log time does not make one command slow. */
 const EXPIRED_PER_COMMAND = 8;
-/** About the memory of an entry without its key and its result, in bytes. */
+/** The approximate size of an entry without its key and its result, in bytes. */
 const ENTRY_BYTES = 192;
 
 /**
@@ -54,7 +54,7 @@ export class IdempotencyTable implements ExpiringTable {
     return this.#byAge.size;
   }
 
-  /** About the memory that the table takes, in bytes. */
+  /** The table's approximate memory use, in bytes. */
   get bytes(): number {
     return this.size * ENTRY_BYTES + this.#keyBytes + this.#parts * RESULT_PART_BYTES;
   }

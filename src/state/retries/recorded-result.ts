@@ -4,7 +4,7 @@ import type { Digest } from "../digest.ts";
 import { readResult, writeResult, type Result } from "../results.ts";
 import type { TransactionResult } from "../transactions/transaction.ts";
 
-/** About the memory of a recorded result, and of each part of it, in bytes. */
+/** The approximate size of a recorded result, and of each part of it, in bytes. */
 export const RESULT_PART_BYTES = 112;
 
 /** The result of an executed request, and the digest of its body (`low` and `high`). */

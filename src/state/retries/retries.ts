@@ -14,7 +14,7 @@ import type { SessionTable } from "./session-table.ts";
 export class Retries {
   readonly #idempotencyKeys: IdempotencyTable;
   readonly #sessions: SessionTable;
-  /** The idempotency key and the session of the write that `answer` let pass last, for `record`. */
+  /** The idempotency key and the session of the write that `answer` last let through, for `record`. */
   #idempotencyKey: ByteString = "";
   #session: Session | null = null;
 
@@ -24,7 +24,7 @@ export class Retries {
   }
 
   /**
-   * Returns the answer to a write that must not be executed: a repetition, or a refusal. Null means that it must be
+   * Returns the answer to a write that must not be executed: a duplicate, or a refusal. Null means that it must be
    * executed, and its result recorded. `body` is the digest of the command's body, which identifies the request.
    */
   answer(command: Uint8Array, fields: CommandFields, body: Digest, logTimeMs: number): Result | null {
@@ -60,7 +60,7 @@ export class Retries {
     return this.#sessions.isBeyondWindow(session, sequence) ? refused("SYNOD_ERR_BUSY") : null;
   }
 
-  /** Records the result of the write that `answer` let pass last. */
+  /** Records the result of the write that `answer` last let through. */
   record({ retry, sequence }: CommandFields, body: Digest, result: Result, logTimeMs: number): void {
     if (retry === RETRY_NONE) return;
     // The same request can succeed as soon as there is room.

@@ -10,7 +10,7 @@ import type { ExpiringTable, FrozenTable } from "../state-table.ts";
 const RECORD_KIND = 4;
 /** The maximum number of sessions ended per command, so that a jump in log time does not make one command slow. */
 const ENDED_PER_COMMAND = 8;
-/** About the memory of a session without its results, in bytes. */
+/** The approximate size of a session without its results, in bytes. */
 const SESSION_BYTES = 512;
 
 /**
@@ -44,7 +44,7 @@ export class SessionTable implements ExpiringTable {
     return this.#byId.size;
   }
 
-  /** About the memory that the table takes, in bytes. */
+  /** The table's approximate memory use, in bytes. */
   get bytes(): number {
     return this.size * SESSION_BYTES + this.#parts * RESULT_PART_BYTES;
   }

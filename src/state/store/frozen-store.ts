@@ -13,7 +13,7 @@ import type { Versions } from "./versions.ts";
 
 /**
  * Frees the versions of frozen stores that were dropped without `release`, after a garbage collection. That changes
- * when memory is free, but no answer.
+ * when memory is freed, but never a result.
  */
 const dropped = new FinalizationRegistry<() => void>((release) => release());
 
@@ -30,7 +30,7 @@ export class FrozenStore implements FrozenTable {
   readonly #tree: KeyTree;
   readonly #pin: Pin;
   readonly #release: () => void;
-  /** The positions of the first change, and behind the last. */
+  /** The position of the first change, and the position after the last. */
   readonly #start: number;
   readonly #end: number;
   #released = false;

@@ -14,7 +14,7 @@ export interface Pin {
 /**
  * The log of changes since the last compaction, and the removal of the versions that nobody needs any more.
  *
- * A change stays in the log while its revision is at or above `compactRevision`. With it stays the version before it,
+ * A change stays in the log while its revision is at or above `compactRevision`. The previous version stays with it,
  * for watches that start there. Once a change leaves the log, that older version goes. If a frozen store still needs
  * it, it is kept until the frozen store is released.
  */
@@ -123,7 +123,7 @@ export class History {
   /** Removes a version that nobody needs except, perhaps, a frozen store. */
   #discard(at: number): void {
     const versions = this.#versions;
-    // A deletion hides the versions before it, so it goes after them.
+    // A deletion hides the versions before it, so it is removed after them.
     if (versions.isDeletion(at) && versions.previous(at) !== 0) return;
     if (this.#isPinned(at)) {
       if (versions.isKept(at)) return;

@@ -16,12 +16,12 @@ export class KeyCursor {
     return this.#next(false);
   }
 
-  /** The same, but passes over keys that do not exist now. */
+  /** The same, but skips keys that do not exist now. */
   nextExisting(): number {
     return this.#next(true);
   }
 
-  /** Has to be called when the tree may have changed. Goes on after `key`, the last one. */
+  /** Call this when the tree may have changed. Continues after `key`, the last key returned. */
   continueAfter(key: Uint8Array): void {
     if (this.#place.epoch !== this.#tree.epoch) this.#tree.seek(keyAfter(key), this.#place);
   }

@@ -48,9 +48,9 @@ export interface Page {
 export interface StoreBytes {
   /** The current versions of the keys that exist. */
   readonly current: number;
-  /** All other versions, also those that wait for `reclaim`. */
+  /** All other versions, including those waiting for `reclaim`. */
   readonly history: number;
-  /** All memory that the store holds, with the room between versions. */
+  /** All memory that the store holds, including the gaps between versions. */
   readonly allocated: number;
 }
 
@@ -344,7 +344,7 @@ export class KeyStore implements StateTable {
     return number;
   }
 
-  /** Adds a key that the tree has just looked for in vain. */
+  /** Adds a key right after a failed lookup in the tree. */
   #addKey(key: Uint8Array, hash: number): number {
     const number = this.#versions.addKey();
     this.#tree.insert(key, number);
@@ -399,7 +399,7 @@ export class KeyStore implements StateTable {
     return isToTheEnd(range) || this.#versions.compareKey(number, range.end, 0) < 0;
   }
 
-  /** By how many keys the changes from a position on made the range grow. */
+  /** The net number of keys that the changes since a position added to the range. */
   #growth(range: KeyRange, since: number): number {
     let growth = 0;
     for (let position = since; position < this.#history.end; position++) {

@@ -84,7 +84,7 @@ export class KeyTree {
     this.#root = this.#leaf;
   }
 
-  /** About the memory that the tree takes. */
+  /** The tree's approximate memory use, in bytes. */
   get allocatedBytes(): number {
     return this.#leaves * this.#options.leafKeys * 8;
   }
@@ -170,7 +170,7 @@ export class KeyTree {
   rank(key: Uint8Array): number {
     this.#search(key);
     let rank = 0;
-    // The path is longer than the tree is high, if that had more levels once.
+    // The path can be longer than the tree's height if the tree has shrunk.
     for (let level = 0; level < this.#height; level++) {
       const { children } = this.#path[level] as Branch;
       for (let slot = 0; slot < (this.#slots[level] as number); slot++)
@@ -191,7 +191,7 @@ export class KeyTree {
   }
 
   /**
-   * Finds the place of the first key that is not before `key`. It may be behind the last key of the leaf. Keys that are
+   * Finds the place of the first key that is not before `key`. It may be past the last key of the leaf. Keys that are
    * used one after the other are often neighbours, so this looks first in the leaf where the last search ended.
    */
   #search(key: Uint8Array): void {
@@ -222,7 +222,7 @@ export class KeyTree {
 
   /**
    * The child in which `key` belongs. Keys have long common prefixes. So the search remembers how many bytes `key` has
-   * in common with the closest bounds on both sides: all bounds between them start with the fewer of these.
+   * in common with the closest bounds on both sides: all bounds between them share the shorter of these two prefixes.
    */
   #slotOf(bounds: readonly Uint8Array[], key: Uint8Array): number {
     let low = 0;

@@ -1,6 +1,6 @@
 import { NumberQueue } from "./number-queue.ts";
 
-/** Hands out small numbers, starting with 1, and reuses the ones that were given back. */
+/** Hands out small numbers, starting with 1, and reuses released ones. */
 export class NumberPool {
   readonly #free = new NumberQueue();
   #next = 1;

@@ -3,7 +3,7 @@ import { assert } from "../../codec/assert.ts";
 const CHUNK_SHIFT = 12;
 const CHUNK_LENGTH = 1 << CHUNK_SHIFT;
 const CHUNK_MASK = CHUNK_LENGTH - 1;
-/** A chunk of which no number was set yet. */
+/** A chunk in which no number is set yet. */
 const NOTHING = new Uint32Array(0);
 
 /**
@@ -44,13 +44,13 @@ export class NumberQueue {
     return position >= this.#start && position < this.#end && this.at(position) > 0;
   }
 
-  /** The number at a position from `start` to before `end`. */
+  /** The number at a position from `start` up to `end` (exclusive). */
   at(position: number): number {
     const offset = position - this.#base;
     return (this.#chunks[offset >>> CHUNK_SHIFT] as Uint32Array)[offset & CHUNK_MASK] as number;
   }
 
-  /** Sets the number at a position. The queue ends behind it or later; numbers in between are 0 until they are set. */
+  /** Sets the number at a position. The queue grows to include it; numbers in between are 0 until they are set. */
   set(position: number, value: number): void {
     assert(position >= this.#start, "a queue changes only where it is");
     const offset = position - this.#base;

@@ -4,17 +4,17 @@ import { assert } from "../../codec/assert.ts";
 const SLAB_WORDS = 16 * 1024;
 /** Larger items get a slab of their own. */
 const SHARED_PART = 4;
-/** Slabs are emptied while more than a quarter of what is in use lies unused. */
+/** Slabs are emptied while unused memory exceeds a quarter of the memory in use. */
 const MAX_UNUSED_PART = 4;
-/** What can be read at address 0. */
+/** The contents of address 0. */
 const ZEROS = 16;
 const ADDRESSES = 2 ** 32;
 const NOTHING = new Uint32Array(0);
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * Memory for many small items, in slabs that are filled once from front to back. Nothing is written over an item, so
- * views of it stay valid. The owner of the items moves them out of slabs of which little is in use.
+ * Memory for many small items, in slabs that are filled once from front to back. An item is never overwritten, so views
+ * of it stay valid. The owner of the items moves them out of sparse slabs.
  *
  * An address counts 32-bit words, and each slab starts at a multiple of `slabWords`. That gives 16 GiB of addresses.
  * Address 0 belongs to no item; reading there gives zeros.
@@ -28,7 +28,7 @@ export class Slabs {
   readonly bytes: Uint8Array[] = [];
   readonly #used: number[] = [];
   readonly #held: number[] = [];
-  /** Numbers of slabs that were given back. */
+  /** Numbers of slabs that were freed. */
   readonly #free: number[] = [];
   /** Full slabs of which less than three quarters are in use. */
   readonly #thin = new Set<number>();
@@ -66,7 +66,7 @@ export class Slabs {
     return ((slab << this.shift) | offset) >>> 0;
   }
 
-  /** Gives up the words of an item. Their memory is free once nothing else in the slab is in use. */
+  /** Releases the words of an item. Their memory is free once nothing else in the slab is in use. */
   release(address: number, length: number): void {
     const slab = address >>> this.shift;
     const held = (this.#held[slab] as number) - length;
@@ -89,7 +89,7 @@ export class Slabs {
     return this.#used[slab] as number;
   }
 
-  /** Notes whether a full slab is thin, and gives it back if it is empty. */
+  /** Notes whether a full slab is thin, and frees it if it is empty. */
   #checkUse(slab: number): void {
     const held = this.#held[slab] as number;
     if (held * 4 < (this.#used[slab] as number) * 3) this.#thin.add(slab);

@@ -8,10 +8,10 @@ export const VERSION_RECORD = 6;
  * Many versions in one record of a snapshot: a u32 length, the kind as a u8, and the words of the versions. They come
  * sorted by key, and those of a key from old to new.
  *
- * The words are those in memory (`version-layout.ts`), because to copy them takes a fraction of the time that fields
- * would take. They are little-endian, as on every machine that runs synod. Ids and numbers mean nothing in another
- * store, so a version begins with its position: its place among the changes since the compaction, counted from 1, or 0
- * if it is older.
+ * The words are those in memory (`version-layout.ts`), because copying them is much faster than encoding each field.
+ * They are little-endian, as on every machine that runs synod. Ids and numbers mean nothing in another store, so a
+ * version begins with its position: its place among the changes since the compaction, counted from 1, or 0 if it is
+ * older.
  */
 export class VersionBlock {
   words: Uint32Array;
@@ -50,7 +50,7 @@ export class VersionBlock {
     this.end = 0;
   }
 
-  /** Replaces the contents with the rest of a record, from behind its kind. */
+  /** Replaces the contents with the rest of a record, starting after its kind. */
   fill(reader: ByteReader): void {
     const bytes = reader.raw(reader.remaining);
     if (bytes.length % 4 !== 0) throw new DecodeError("the store has a part of a version");

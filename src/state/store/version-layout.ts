@@ -12,7 +12,7 @@ import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
  *
  * Then come the bytes of the key and the value, up to a full word. If the flag `DETAILED` is set, create revision and
  * version follow with two words each, and the ids of the previous version and the last landmark. If `LEASED` is set,
- * the lease follows with two words. So a key that was written once takes 28 bytes beside its key and value.
+ * the lease follows with two words. So a key that was written once takes 28 bytes on top of its key and value.
  */
 export const ID = 0;
 export const KEY = 1;

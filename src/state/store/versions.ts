@@ -34,8 +34,8 @@ import {
 } from "./version-layout.ts";
 
 /**
- * One in so many versions is a landmark, on average. All versions after it, up to the next one, link to it, so that a
- * search need not pass over each version of a key that changes all the time.
+ * One in this many versions is a landmark, on average. All versions after it, up to the next one, link to it, so that a
+ * search need not visit each version of a key that changes all the time.
  */
 const LANDMARK_EVERY = 512;
 
@@ -44,7 +44,7 @@ const NO_VALUE = new Uint8Array(0);
 export interface VersionsOptions {
   /** The size of shared slabs in words of 4 bytes: a power of two. */
   readonly slabWords?: number | undefined;
-  /** One in so many versions is a landmark. */
+  /** One in this many versions is a landmark. */
   readonly landmarkEvery?: number | undefined;
 }
 
@@ -78,7 +78,7 @@ export class Versions implements KeyNames {
   readonly #addresses = new Column();
   /** The address of the newest version of each key, by the key's number. */
   readonly #newest = new Column();
-  /** The words of the slab that is being emptied, and how far that is. The slab's number may be used again. */
+  /** The words of the slab that is being emptied, and the progress so far. The slab's number may be used again. */
   #emptying: Uint32Array | null = null;
   #emptied = 0;
 
@@ -91,7 +91,7 @@ export class Versions implements KeyNames {
     this.#newest.set(0, 0);
   }
 
-  /** All memory that versions take, also what is not in use. */
+  /** All memory that versions take, including unused space. */
   get allocatedBytes(): number {
     return this.#slabs.allocatedBytes + this.#addresses.bytes + this.#newest.bytes;
   }
@@ -154,7 +154,7 @@ export class Versions implements KeyNames {
     this.#setWord(at, FLAGS, kept ? flags | KEPT : flags & ~KEPT);
   }
 
-  /** Whether it has a create revision and a version of its own. That is so if its key had an older version. */
+  /** Whether it has a create revision and a version of its own. It does if its key had an older version. */
   isDetailed(at: number): boolean {
     return (this.#word(at, FLAGS) & DETAILED) !== 0;
   }
@@ -199,7 +199,7 @@ export class Versions implements KeyNames {
     };
   }
 
-  /** The record with its key. Without its value, that is empty. */
+  /** The record with its key. The value is empty unless requested. */
   item(at: number, withValue: boolean): RangeItem {
     return {
       key: this.key(at),
@@ -335,7 +335,7 @@ export class Versions implements KeyNames {
     return id;
   }
 
-  /** Appends a copy of a version to `block`. `place` is its place among the changes, see there. */
+  /** Appends a copy of a version to `block`. `place` is its place among the changes (see `VersionBlock`). */
   pack(at: number, place: number, block: VersionBlock): void {
     const length = this.#length(at) - POSITION;
     const start = block.extend(length);
@@ -363,7 +363,7 @@ export class Versions implements KeyNames {
     return at;
   }
 
-  /** Removes a version. The versions before and after it are neighbours then. */
+  /** Removes a version. The versions before and after it become neighbours. */
   remove(at: number): void {
     const next = this.next(at);
     const previous = this.previous(at);
@@ -382,8 +382,7 @@ export class Versions implements KeyNames {
   }
 
   /**
-   * Goes on with emptying slabs of which little is in use, by one version. Returns false if there is none. Views of a
-   * version that moved stay valid.
+   * Moves one version out of a sparse slab. Returns false if there is none. Views of a version that moved stay valid.
    */
   moveOne(): boolean {
     const slab = this.#slabs.slabToEmpty;
@@ -450,8 +449,8 @@ export class Versions implements KeyNames {
   }
 
   /**
-   * The last landmark before a version; 0 if it was removed. Its id may belong to another version since: only an older
-   * one of the same key is of use.
+   * The last landmark before a version; 0 if it was removed. Its id may have been reused since: only an older one of
+   * the same key is of use.
    */
   #landmark(at: number): number {
     const landmark = this.#addresses.get(this.#landmarkId(at));

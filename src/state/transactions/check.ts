@@ -4,12 +4,14 @@ import { includesKey, type KeyRange } from "../key-range.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
 import type { Operation, Transaction } from "./transaction.ts";
 
-/** The maximum number of compares, and of steps in a branch. A nested transaction gets what those around it leave. */
+/**
+ * The maximum number of compares, and of steps in a branch. A nested transaction gets what its parents leave unused.
+ */
 export const MAX_OPERATIONS = 128;
 
 /**
- * The maximum number of steps in all branches together, also those of nested transactions. Each put is compared with
- * each delete, which must not hold up the event loop (rule 26, bounded work).
+ * The maximum number of steps in all branches together, including those of nested transactions. Each put is compared
+ * with each delete, which must not hold up the event loop (rule 26, bounded work).
  */
 export const MAX_TOTAL_OPERATIONS = 1_024;
 

@@ -19,8 +19,8 @@ const NO_VALUE = new Uint8Array(0);
 /**
  * Runs a transaction and commits it, or returns the code of an error without having changed anything.
  *
- * Every compare, also of nested transactions, is evaluated before the first step runs. So is everything that could
- * fail, because a transaction that stopped half-way would have to be undone.
+ * Every compare, including those of nested transactions, is evaluated before the first step runs. So is everything that
+ * could fail, because a transaction that stopped half-way would have to be undone.
  */
 export function* runTransaction(keys: Keyspace, transaction: Transaction): Steps<TransactionResult | ErrorCode> {
   const branch = yield* choose(keys, transaction);

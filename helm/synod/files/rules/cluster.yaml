@@ -96,7 +96,7 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} has no memory left for its state"
           description: >-
-            The state is as large as the memory of the smallest member allows. Writes that grow it fail with
+            The state has reached the memory quota of the smallest member. Writes that grow it fail with
             SYNOD_ERR_NO_SPACE.
           runbook_url: https://synod.dev/runbooks/SynodMemoryFull
       - alert: SynodMemoryLow
@@ -167,8 +167,7 @@ groups:
         annotations:
           summary: "The CPU limit of {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} is too low"
           description: >-
-            The kernel stops it in {{ $value | humanizePercentage }} of its scheduling periods. Members that are stopped
-            answer late, so writes are slow and leaders change.
+            The kernel throttles it in {{ $value | humanizePercentage }} of its scheduling periods. Throttled members respond late, so writes are slow and leaders change.
           runbook_url: https://synod.dev/runbooks/SynodCpuThrottled
       - alert: SynodMemberLags
         expr: max by (namespace, app_kubernetes_io_instance, peer) (synod_peer_lag_slots) > 10000

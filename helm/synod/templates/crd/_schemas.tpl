@@ -61,7 +61,7 @@ properties:
 {{- define "synod.schema.envFromSource" -}}
 type: object
 properties:
-  prefix: {type: string, description: A text to put before each name.}
+  prefix: {type: string, description: A prefix for each name.}
   {{- range $name, $kind := dict "configMapRef" "ConfigMap" "secretRef" "Secret" }}
   {{ $name }}:
     type: object
@@ -139,8 +139,8 @@ properties:
 type: object
 properties:
   {{- include "synod.schema.securityContext" . | nindent 2 }}
-  allowPrivilegeEscalation: {type: boolean, description: Whether processes may gain more rights than their parent.}
-  privileged: {type: boolean, description: Whether the container has all rights on the node.}
+  allowPrivilegeEscalation: {type: boolean, description: Whether processes may gain more privileges than their parent.}
+  privileged: {type: boolean, description: Whether the container runs in privileged mode.}
   readOnlyRootFilesystem: {type: boolean, description: Whether the image's files cannot be changed.}
   procMount: {type: string, description: Default or Unmasked.}
   capabilities:

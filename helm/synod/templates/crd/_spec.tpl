@@ -144,7 +144,7 @@ properties:
     minLength: 1
     maxLength: 63
     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
-    description: The DNS domain of the Kubernetes cluster. By default, the controller finds it out.
+    description: The DNS domain of the Kubernetes cluster. By default, the controller detects it.
   timings:
     type: object
     description: How fast members notice the loss of their leader. The defaults are for networks with round trips below 10 ms.
@@ -195,7 +195,7 @@ properties:
     format: int32
     minimum: 1
     description: >-
-      Keeps the data at this version after an update, so that you can still go back to the previous release. Requests that are new in the release are
+      Keeps the data at this version after an update, so that you can still roll back to the previous release. Requests that are new in the release are
       refused until you remove this field. The members are restarted one at a time when it changes.
   restartedAt:
     type: string
