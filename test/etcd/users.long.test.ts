@@ -4,9 +4,9 @@ import type { SecureClientSessionOptions } from "node:http2";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { createCa, issueClientCertificate, issueServerCertificate } from "../../src/certificates/issue.ts";
-import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
+import { issueClientCertificate } from "../../src/certificates/issue.ts";
 import { MAX_QUEUED_PASSWORDS, Passwords } from "../../src/etcd/auth/passwords.ts";
+import { ACCESS, ca, FILES, SecureCluster } from "../access/secure-cluster.ts";
 import { unpackPreviousRelease } from "../e2e/support/previous-release.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../process/cluster.ts";
 import { call as http, get, put } from "../process/http.ts";
@@ -200,23 +200,18 @@ test("a token works in the JSON gateway, opens no root call, and ends with its p
     await expect(client.call("KV/Put", OWN, root)).rejects.toThrow(INVALID_TOKEN);
   }));
 
-test("the common name of a client certificate is the user", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "synod-users-"));
-  const ca = await createCa("test");
-  const files = { ...(await issueServerCertificate(ca, ["127.0.0.1"])), "trusted-ca": ca.cert };
-  for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
-  const nodeOptions = Object.keys(files).flatMap((name) => [`--etcd-${name}-file`, join(folder, name)]);
-  const options = { nodes: 1, fresh: true, keyless: true, etcd: true, readyTimeoutMs: STEP_TIMEOUT_MS, nodeOptions };
-  const cluster = new LocalCluster({ ...options, folder: join(folder, "cluster") });
-  onTestFinished(async () => {
-    await cluster.shutdown();
-    await rm(folder, { recursive: true });
-  });
-  await cluster.startAll();
-  await cluster.waitForLeader(STEP_TIMEOUT_MS);
-  const url = cluster.list()[0]?.etcd?.replace("http:", "https:");
+test("the common name of a client certificate is the user, within the access rules of its connection", async () => {
+  const rules = [
+    ...["root", "alice", "stranger"].map((commonName) => ({ commonName, may: "write" })),
+    { commonName: "x", prefix: "a/", may: "write" },
+  ];
+  const cluster = await SecureCluster.create({ ...FILES, "access.json": JSON.stringify({ ...ACCESS, rules }) });
+  onTestFinished(() => cluster.members.remove());
+  await cluster.members.start(["n1"], { flags: ["--key-folder", cluster.keyFolder, "--etcd-listen", "127.0.0.1:0"] });
+  await cluster.bootstrap();
+  const url = (await cluster.admin().status()).etcd ?? "";
   const as = async (name: string): Promise<GrpcClient> =>
-    connect(url, { ca: ca.cert, ...(await issueClientCertificate(ca, name)) });
+    connect(url, { ca: ca.cert, servername: "localhost", ...(await issueClientCertificate(ca, name)) });
   const [root, alice, stranger] = [await as("root"), await as("alice"), await as("stranger")];
   await stranger.call("KV/Put", OWN);
   await protect(root);
@@ -224,6 +219,17 @@ test("the common name of a client certificate is the user", async () => {
   await expect(alice.call("KV/Put", FOREIGN)).rejects.toThrow(DENIED);
   await expect(stranger.call("KV/Range", OWN)).rejects.toThrow(DENIED);
   await expect(root.call("KV/Put", FOREIGN, await logIn(root, "alice"))).rejects.toThrow(DENIED);
+
+  const limited = await as("x");
+  await root.call("Auth/UserAdd", { name: "x", options: { no_password: true } });
+  await root.call("Auth/UserGrantRole", { user: "x", role: "root" });
+  await expect(root.call("Auth/Authenticate", { name: "x" })).rejects.toThrow("authentication failed");
+  for (const metadata of [{}, await logIn(limited, "root")]) {
+    await limited.call("KV/Put", OWN, metadata);
+    for (const name of ["KV/Put", "KV/Range", "Auth/RoleList", "Auth/AuthDisable"])
+      await expect(limited.call(name, FOREIGN, metadata)).rejects.toThrow(DENIED);
+  }
+
   await root.call("Auth/UserChangePassword", { name: "root", password: "new" });
   await root.call("KV/Put", FOREIGN);
 });

@@ -3,6 +3,8 @@ import { backupBytes } from "../../../src/backup/backup-format.ts";
 import { BackupReader, type ReadBackup } from "../../../src/backup/backup-reader.ts";
 import { restoreState } from "../../../src/node/apply/restore-state.ts";
 import { restoreBackup } from "../../../src/node/recovery/restore-backup.ts";
+import { encodeCommand } from "../../../src/state/commands.ts";
+import { withCaller } from "../../../src/state/users/caller.ts";
 import type { FileSystem, Storage } from "../../../src/storage/interface.ts";
 import { openStorage } from "../../../src/storage/open.ts";
 import { Machine, put } from "../../state/helpers.ts";
@@ -29,7 +31,7 @@ function restore(fileSystem: FileSystem, machine: Machine): Promise<unknown> {
     folder: FOLDER,
     name: "a",
     address: "a:1",
-    drawClusterId: () => CLUSTER,
+    drawClusterId: (version) => CLUSTER.replace("-v2", `-v${version}`),
     storage: SMALL,
   });
 }
@@ -82,4 +84,25 @@ it("gives new revisions even to a cluster that was never written to", async () =
   const storage = await open(files);
   expect((await restoreState(storage)).revision).toBeGreaterThan(10 ** 12);
   await storage.close();
+});
+
+it("restores etcd's users, but not their tokens", async () => {
+  const machine = new Machine();
+  machine.apply(encodeCommand({ type: "raiseStateVersion", version: 3 }));
+  for (const change of [
+    { kind: "addUser", user: "root", passwordHash: "hash" },
+    { kind: "grantRole", user: "root", role: "root" },
+    { kind: "enable" },
+    { kind: "logIn", tokenHash: "token", expiresAtMs: 1 },
+  ] as const) {
+    const command = withCaller({ user: "root", revision: 3 }, encodeCommand({ type: "changeUsers", change }));
+    expect(machine.apply(command)).toEqual({ type: "usersChanged" });
+  }
+  const files = new FlippedFiles(new Map());
+  await restore(files.fileSystem(), machine);
+  const storage = await open(files.fileSystem());
+  const { users, tokens } = await restoreState(storage);
+  await storage.close();
+  expect([storage.stateVersion, users.enabled, tokens.get("token")]).toEqual([3, true, undefined]);
+  expect(users.allUsers()).toEqual(machine.state.users.allUsers());
 });
