@@ -23,6 +23,8 @@ export interface BenchOptions {
   readonly profileFolder: string | null;
   /** Whether synod's members encrypt the links between them. */
   readonly encrypted: boolean;
+  /** Measure the cost of TLS and tokens, instead of the other measurements. */
+  readonly secure: boolean;
 }
 
 interface Flags {
@@ -38,6 +40,7 @@ interface Flags {
   readonly backup?: number;
   readonly profile?: string;
   readonly encrypted?: true;
+  readonly secure?: true;
 }
 
 const IDS = [...WORKLOADS, ...TRIALS, ...LARGE_STORE_TRIALS, ...LEADER_FAILURES].map(({ id }) => id);
@@ -69,6 +72,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     )
     .option("--join", "measure instead how a joining member slows down writes (200 MiB of state)")
     .option("--encrypted", "encrypt the links between synod's members; they are plain otherwise, as etcd's are")
+    .option("--secure", "compare synod with TLS and a token against plain synod and etcd with TLS instead")
     .option("--profile <folder>", "write CPU profiles of the members to this folder");
   const flags = program.parse([...argv], { from: "user" }).opts<Flags>();
   const quick = flags.quick === true;
@@ -84,6 +88,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     backupMib: flags.backup ?? null,
     join: flags.join === true,
     profileFolder: flags.profile ?? null,
+    secure: flags.secure === true,
     encrypted: flags.encrypted === true,
   };
 }

@@ -8,6 +8,7 @@ import { measureGaps, measureLargeStores, measureThroughput, measureTrials, prog
 import { parseOptions } from "./options.ts";
 import type { Results, TrialSeries } from "./report/results.ts";
 import { formatResults } from "./report/report.ts";
+import { SecureComparison } from "./secure.ts";
 import { runStability } from "./stability.ts";
 import { EtcdSystem } from "./systems/etcd.ts";
 import { findEtcd } from "./systems/etcd-benchmark.ts";
@@ -35,7 +36,8 @@ let ending: Promise<void> | null = null;
 for (const signal of ["SIGINT", "SIGTERM"] as const)
   process.once(signal, () => void end().then(() => process.exit(130)));
 try {
-  if (options.join) say(await runJoin(await startSynod(), load, folder));
+  if (options.secure) say(await compareSecure());
+  else if (options.join) say(await runJoin(await startSynod(), load, folder));
   else if (options.backupMib !== null) say(await runBackup(await startSynod(), load, folder, options.backupMib));
   else if (options.stabilityMinutes !== null)
     say(await runStability(await startSynod(), load, options.stabilityMinutes));
@@ -52,6 +54,13 @@ async function startSynod(etcdLoad: EtcdLoad | null = null): Promise<SynodSystem
   systems = etcdLoad === null ? [synod] : [synod, new EtcdSystem(join(clusters, "etcd"), etcdLoad)];
   for (const system of systems) await system.start();
   return synod;
+}
+
+async function compareSecure(): Promise<string> {
+  const etcdLoad = options.etcd && (await findEtcd()) ? await EtcdLoad.build(folder) : null;
+  const comparison = new SecureComparison(folder, load, etcdLoad);
+  systems = comparison.systems;
+  return comparison.run(options);
 }
 
 async function compare(): Promise<void> {

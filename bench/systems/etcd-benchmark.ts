@@ -22,10 +22,11 @@ export async function runEtcdBenchmark(
   workload: Workload,
   ops: number,
   urls: readonly string[],
+  caFile: string | null = null,
 ): Promise<LoadMeasurement> {
   const common = [
     "--endpoints",
-    urls.join(","),
+    ...(caFile === null ? [urls.join(",")] : [urls.join(",").replaceAll("http:", "https:"), "--cacert", caFile]),
     "--conns",
     String(workload.connections),
     "--clients",

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
+import { CA_FILE, TLS_FILE } from "../../src/access/access-file.ts";
 import { findPorts } from "../../src/dev-cluster/ports.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import { LARGE_STORE_KEY_BYTES, LARGE_STORE_VALUE_BYTES, VALUE_BYTES, type Workload } from "../workloads.ts";
@@ -34,12 +35,15 @@ export class EtcdSystem implements System {
   readonly members: readonly string[] = ["e1", "e2", "e3"];
   readonly #folder: string;
   readonly #load: EtcdLoad;
+  readonly #tls: { readonly pem: string; readonly ca: string } | null;
   readonly #ports = new Map<string, Ports>();
   readonly #processes = new Map<string, ChildProcess>();
   #paused: string | null = null;
   #puts = 0;
 
-  constructor(folder: string, load: EtcdLoad) {
+  /** With a key folder, peers and the `benchmark` tool use TLS. Status requests stay plain, on the same port. */
+  constructor(folder: string, load: EtcdLoad, keyFolder: string | null = null) {
+    this.#tls = keyFolder === null ? null : { pem: join(keyFolder, TLS_FILE), ca: join(keyFolder, CA_FILE) };
     this.#folder = folder;
     this.#load = load;
     process.on("exit", () => this.#killAll());
@@ -59,9 +63,11 @@ export class EtcdSystem implements System {
 
   #spawn(member: string): void {
     const { client, peer } = this.#ports.get(member) as Ports;
-    const clientUrl = `http://${HOST}:${client}`;
-    const peerUrl = `http://${HOST}:${peer}`;
-    const cluster = this.members.map((name) => `${name}=http://${HOST}:${this.#ports.get(name)?.peer}`).join(",");
+    const tls = this.#tls;
+    const scheme = tls === null ? "http" : "https";
+    const clientUrl = `${scheme}://${HOST}:${client}`;
+    const peerUrl = `${scheme}://${HOST}:${peer}`;
+    const cluster = this.members.map((name) => `${name}=${scheme}://${HOST}:${this.#ports.get(name)?.peer}`).join(",");
     const child = spawn(
       "etcd",
       [
@@ -72,7 +78,7 @@ export class EtcdSystem implements System {
         "--log-level",
         "fatal",
         "--listen-client-urls",
-        clientUrl,
+        tls === null ? clientUrl : `${clientUrl},${this.#urlOf(member)}`,
         "--advertise-client-urls",
         clientUrl,
         "--listen-peer-urls",
@@ -83,6 +89,7 @@ export class EtcdSystem implements System {
         cluster,
         "--initial-cluster-state",
         "new",
+        ...(tls === null ? [] : ["--peer-auto-tls", "--cert-file", tls.pem, "--key-file", tls.pem]),
       ],
       { stdio: "ignore" },
     );
@@ -117,7 +124,7 @@ export class EtcdSystem implements System {
     const result =
       workload.op === "transaction"
         ? await this.#transact(workload, ops)
-        : await runEtcdBenchmark(workload, ops, this.#urls());
+        : await runEtcdBenchmark(workload, ops, this.#urls(), this.#tls?.ca);
     return {
       ...result,
       syncsPerSecond: ((await this.#syncs()) - syncs) / (ops / result.opsPerSecond) / this.members.length,

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
+import { fetchWith } from "../../src/client/fetch-with.ts";
 import type { Status } from "../../src/client/types.ts";
 import { MEMBER_NODE_FLAGS } from "../../src/dev-cluster/node-flags.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
@@ -19,6 +20,8 @@ export interface SynodOptions {
   readonly profileFolder: string | null;
   /** Whether the members encrypt the links between them. */
   readonly encrypted?: boolean;
+  /** Whether clients need TLS and a token. The load generator must have the credentials. */
+  readonly secure?: boolean;
   /** The size of the state for a backup, in MiB. The members get the memory for it. */
   readonly backupMib?: number | null;
   /** Extra flags for Node, for experiments. */
@@ -33,7 +36,15 @@ export class SynodSystem implements System {
   readonly #profiled: boolean;
   #paused: string | null = null;
 
-  constructor({ folder, load, profileFolder, encrypted = false, backupMib, nodeFlags = [] }: SynodOptions) {
+  constructor({
+    folder,
+    load,
+    profileFolder,
+    secure = false,
+    encrypted = secure,
+    backupMib,
+    nodeFlags = [],
+  }: SynodOptions) {
     this.#load = load;
     this.#profiled = profileFolder !== null;
     const profile = profileFolder === null ? [] : ["--cpu-prof", "--cpu-prof-dir", profileFolder];
@@ -43,6 +54,7 @@ export class SynodSystem implements System {
     this.#cluster = new LocalCluster({
       nodes: 3,
       keyless: !encrypted,
+      secure,
       folder,
       entry: [
         process.execPath,
@@ -146,7 +158,9 @@ export class SynodSystem implements System {
   }
 
   #statuses(): Promise<Status[]> {
-    return Promise.all(this.urls().map(async (url) => (await fetch(`${url}/v1/status`)).json() as Promise<Status>));
+    const { credentials } = this.#cluster;
+    const get = credentials === undefined ? fetch : fetchWith(credentials);
+    return Promise.all(this.urls().map(async (url) => (await get(`${url}/v1/status`)).json() as Promise<Status>));
   }
 
   writer(member: string): Promise<Writer> {
