@@ -19,6 +19,7 @@ interface UpFlags {
   readonly nodes?: number;
   readonly data: string;
   readonly fresh?: true;
+  readonly secure?: true;
   readonly talk?: true;
   readonly logLevel: string;
 }
@@ -62,6 +63,7 @@ function upCommand(): Command {
     .description("start the cluster and watch it until Ctrl-C (the default command)")
     .option("--nodes <count>", "number of nodes, 1 to 9 (default: as in the last run, or 5)", parseNodeCount)
     .option("--fresh", "delete the data of the last run first")
+    .option("--secure", "require TLS and a token from clients, and create a CA and a token for that")
     .option("--talk", "print the address of the one-hour talk about Paxos")
     .option("--log-level <level>", `level of the node logs in the folder: ${LOG_LEVELS}`, "info")
     .allowExcessArguments()
@@ -79,6 +81,8 @@ function withData(command: Command): Command {
 
 async function up(flags: UpFlags): Promise<void> {
   requireDurableFolders();
+  // Credentials for another cluster would keep this process from its own nodes.
+  delete process.env["SYNOD_CREDENTIALS"];
   const stop = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => stop.abort());
   // A closed terminal or pipe also means stop.
@@ -89,6 +93,7 @@ async function up(flags: UpFlags): Promise<void> {
     folder: flags.data,
     fresh: flags.fresh === true,
     etcd: true,
+    secure: flags.secure === true,
     talk: flags.talk === true,
     logLevel: flags.logLevel,
     terminal: process.stdout,
@@ -124,7 +129,7 @@ async function callManager(
   timeoutMs = ACTION_MS,
 ): Promise<string> {
   const { url, headers } = requestTo(readClusterFile(folder).manager, path);
-  const answer = await exchange({ method, url, headers, timeoutMs }).catch((error: unknown) => {
+  const answer = await exchange({ method, url, headers, timeoutMs, fetch }).catch((error: unknown) => {
     if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_UNREACHABLE") throw error;
     throw new SynodError(
       "SYNOD_ERR_UNREACHABLE",

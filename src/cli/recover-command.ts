@@ -84,7 +84,7 @@ async function refuseIfServing({ member, cluster, others }: RecoveryPlan): Promi
 async function refuseIfReady(others: RecoveryPlan["others"]): Promise<void> {
   const responses = await Promise.all(
     others.map(({ address }) =>
-      exchange({ method: "GET", url: new URL(`http://${address}/readyz`), timeoutMs: ASK_MS }).catch(() => null),
+      exchange({ method: "GET", url: new URL(`http://${address}/readyz`), timeoutMs: ASK_MS, fetch }).catch(() => null),
     ),
   );
   const ready = others.find((_other, index) => responses[index]?.body.includes('"ready":true'));

@@ -32,7 +32,17 @@ async function showStatus(flags: EndpointFlags & { readonly json?: true }): Prom
   );
   rows.push(statusRow(status.name, status, new URL(endpoint).host, ""));
   rows.sort(([a = ""], [b = ""]) => a.localeCompare(b, "en", { numeric: true }));
-  process.stdout.write(formatTable(HEAD, rows) + updateNote(status, others) + lostNote(status));
+  process.stdout.write(formatTable(HEAD, rows) + updateNote(status, others) + lostNote(status) + securityNote(status));
+}
+
+/** The member's unusable security files, and the peers whose clocks differ from its own. Usually empty. */
+function securityNote({ name, security, peers }: Status): string {
+  const clocks = peers.flatMap(({ name: peer, clockSkewMs: skewMs }) =>
+    skewMs === undefined
+      ? []
+      : [`The clock of ${peer} is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? "ahead" : "behind"}.`],
+  );
+  return [...(security?.problems ?? []), ...clocks].map((problem) => `\n${name} reports: ${problem}\n`).join("");
 }
 
 /** Without a leader: which voters are missing. Otherwise empty. */

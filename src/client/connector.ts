@@ -33,6 +33,7 @@ export class Connector {
   readonly #access: ConnectorAccess;
   /** Since the last connection opened. */
   #denials = 0;
+  #wasAdmitted = false;
   #next = 0;
   #attempts = 0;
   /** The connection in use. It may just have closed. */
@@ -114,6 +115,7 @@ export class Connector {
     if (this.#closed) return;
     this.#cancelDelay();
     this.#denials = 0;
+    this.#wasAdmitted = true;
     this.#chosen = connection;
     const slower = [...this.#opening];
     this.#opening.clear();
@@ -144,10 +146,16 @@ export class Connector {
       this.lastFailure = `${connection.url}: ${reason}`;
       if (wasChosen) this.#chosen = null;
       if (this.#chosen === null) this.#connectLater();
-      if (connection.denial !== null && ++this.#denials >= this.#urls.length + EXTRA_DENIALS)
-        this.#access.onDenied(connection.denial);
+      if (connection.denial !== null) this.#denied(connection.denial);
     }
     if (this.#all.size === 0) this.#onDrained();
+  }
+
+  /** A token that worked before may only be late for its renewal. Watches and locks wait that out like any outage. */
+  #denied(error: SynodError): void {
+    if (this.#wasAdmitted && error.code === "SYNOD_ERR_UNAUTHENTICATED") return;
+    this.#denials += 1;
+    if (this.#denials >= this.#urls.length + EXTRA_DENIALS) this.#access.onDenied(error);
   }
 
   #probe(): void {

@@ -1,4 +1,5 @@
 import type { ServiceEvent } from "../api/service.ts";
+import { setDefaultCredentials } from "../client/credentials.ts";
 import { DevFollower } from "./dev-follower.ts";
 import {
   coloured,
@@ -48,6 +49,7 @@ export async function runDevSession(options: DevSessionOptions): Promise<void> {
   void stopped.then(end);
   try {
     await cluster.open();
+    setDefaultCredentials(cluster.credentials);
     closeManager = await serveManager(cluster);
     screen.print([`${paint("bold", "synod")} ${cluster.list().length} nodes in ${cluster.folder}`]);
     view.follow();
@@ -123,9 +125,11 @@ class View {
     const nodes = this.#cluster.list();
     const leader = nodes.find((node) => node.name === ready.memberName);
     const other = nodes.find((node) => node.state === "running" && node.name !== ready.memberName) ?? leader;
-    const { managerLink } = this.#cluster;
+    const { managerLink, credentials } = this.#cluster;
     if (leader !== undefined && other !== undefined && managerLink !== null)
-      this.#screen.print(usageLines(leader, other.url, linkTo(this.#page, managerLink), this.#flags, this.#paint));
+      this.#screen.print(
+        usageLines(leader, other.url, linkTo(this.#page, managerLink), this.#flags, this.#paint, credentials),
+      );
     this.showStatus();
   }
 

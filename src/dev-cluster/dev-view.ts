@@ -200,6 +200,10 @@ function clock(timeMs: number): string {
   return `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}.${String(date.getMilliseconds()).padStart(3, "0")}`;
 }
 
+const CA_FLAG = '--cacert "$SYNOD_CREDENTIALS/ca.crt"';
+const SECURE_CURL = `curl ${CA_FLAG} --oauth2-bearer "$(cat "$SYNOD_CREDENTIALS/token")"`;
+const SECURE_ETCDCTL = `etcdctl ${CA_FLAG} --cert "$SYNOD_CREDENTIALS/tls.crt" --key "$SYNOD_CREDENTIALS/tls.key"`;
+
 /** First steps with the new cluster. `flags` lets the printed commands find it, such as ` --data DIR`. */
 export function usageLines(
   leader: { readonly name: string; readonly url: string; readonly etcd?: string },
@@ -207,19 +211,24 @@ export function usageLines(
   page: string,
   flags: string,
   paint: Paint,
+  credentials?: string,
 ): string[] {
+  const isSecure = credentials !== undefined;
+  const [curl, etcdctl] = isSecure ? [SECURE_CURL, SECURE_ETCDCTL] : ["curl", "etcdctl"];
+  const at = (url: string): string => (isSecure ? url.replace(/^(http:\/\/)?/, "https://") : url);
   return [
     "",
     `${paint("bold", "Watch the cluster, and learn how it works")}, in a browser:`,
     `  ${page}`,
     `${paint("bold", "Write and read a key")}, through any node:`,
-    `  curl -X PUT --data 'hello' ${other}/v1/kv/greeting`,
-    `  curl ${leader.url}/v1/kv/greeting`,
+    ...(isSecure ? [`  export SYNOD_CREDENTIALS=${JSON.stringify(credentials)}`] : []),
+    `  ${curl} -X PUT --data 'hello' ${at(other)}/v1/kv/greeting`,
+    `  ${curl} ${at(leader.url)}/v1/kv/greeting`,
     ...(leader.etcd === undefined
       ? []
       : [
           `${paint("bold", "Use etcd's tools")} on the same keys:`,
-          `  etcdctl --endpoints ${leader.etcd} get greeting`,
+          `  ${etcdctl} --endpoints ${at(leader.etcd)} get greeting`,
         ]),
     `${paint("bold", "Kill the leader")}, from another terminal:`,
     `  npx synod dev kill ${leader.name}${flags}`,

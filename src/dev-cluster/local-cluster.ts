@@ -7,9 +7,11 @@ import { KeyRing } from "../auth/key-ring.ts";
 import { asSentence, SynodError } from "../errors/synod-error.ts";
 import type { ErrorCode } from "../errors/table.ts";
 import { drawClusterId } from "../bootstrap/cluster-id.ts";
+import { defaultFetch } from "../client/fetch-with.ts";
 import { bootstrapCluster } from "../bootstrap/bootstrap-cluster.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
 import { ChildNode } from "./child-node.ts";
+import { credentialsIn, openKeyFolder, secureKeyFolder } from "./dev-credentials.ts";
 import { DevFolder, type DevNode, type DevSettings, MAX_NODES } from "./dev-folder.ts";
 import type { Leader, LocalNode } from "./local-node.ts";
 import { awaitLeader } from "./await-leader.ts";
@@ -33,6 +35,8 @@ export interface LocalClusterOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Runs the members without a key. Then anybody who reaches their ports can change the cluster. */
   readonly keyless?: boolean;
+  /** Requires TLS and an identity from clients; see `credentials`. It needs a key. */
+  readonly secure?: boolean;
   /** Lets every node serve etcd's API on a second port. */
   readonly etcd?: boolean;
   readonly host?: string;
@@ -78,6 +82,11 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
     this.#folder = new DevFolder(options.folder);
   }
 
+  /** The credentials folder for clients, if the cluster is secure. */
+  get credentials(): string | undefined {
+    return this.#options.secure === true ? credentialsIn(this.#folder.keyFolder) : undefined;
+  }
+
   get folder(): string {
     return this.#folder.path;
   }
@@ -115,6 +124,8 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
       const settings = this.#folder.settings(this.#options.nodes);
       if (this.#options.keyless !== true) {
         this.#folder.ensureKey();
+        if (this.#options.secure === true) await secureKeyFolder(this.#folder.keyFolder, this.#host);
+        else openKeyFolder(this.#folder.keyFolder);
         this.#keys = new KeyRing(await readKeyFolder(this.#folder.keyFolder));
       }
       const nodes = await this.#withFreePorts(settings.nodes);
@@ -359,6 +370,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
   async #bootstrap(): Promise<void> {
     if (this.#requireSettings().bootstrapped) return;
     const { signal } = this.#ending;
+    const fetch = defaultFetch(this.#keys);
     await bootstrapCluster({
       record: this.#folder.bootstrapFile,
       urls: this.list().map((node) => node.url),

@@ -41,6 +41,7 @@ import { MembershipService } from "./members/membership-service.ts";
 import type { Member } from "./member.ts";
 import { explainLostVoters } from "./health/lost-voters.ts";
 import type { CpuThrottling } from "./health/cpu-throttling.ts";
+import { PeerClocks } from "./health/peer-clocks.ts";
 import { sampleMember } from "./health/member-sample.ts";
 import { judgeReadiness } from "./health/readiness.ts";
 import { checkReset } from "./members/reset.ts";
@@ -82,6 +83,7 @@ export class NodeService implements Service {
   readonly eventHistory: EventHistory;
   readonly memberMetrics: MemberMetrics;
   readonly membership: MembershipService;
+  readonly peerClocks: PeerClocks;
   readonly #options: NodeServiceOptions;
   readonly #storage: MemberFolder;
   readonly #answers = new AnswersInTurns();
@@ -95,6 +97,7 @@ export class NodeService implements Service {
     this.#storage = options.storage;
     this.eventHistory = new EventHistory(options.storage.identity.name, () => Date.now());
     this.memberMetrics = new MemberMetrics(() => this.#sample());
+    this.peerClocks = new PeerClocks(options.fetch);
     this.membership = new MembershipService({
       member: () => this.#runningMember(),
       cluster: () => this.#cluster ?? "",
@@ -257,6 +260,7 @@ export class NodeService implements Service {
           link: link?.state ?? "down",
           encrypted: link?.encrypted ?? false,
           refused: link?.refused ?? null,
+          ...this.peerClocks.statusOf(id),
         };
       });
   }

@@ -78,6 +78,10 @@ export class Connection {
     this.#listen();
   }
 
+  get remoteAddress(): string | undefined {
+    return this.#socket.remoteAddress;
+  }
+
   get encrypted(): boolean {
     return this.#socket instanceof TLSSocket;
   }

@@ -15,7 +15,7 @@ export interface TransportLimits {
   readonly bulkLowWaterBytes: number;
   /** The maximum number of links to members that are not in our list. */
   readonly unknownLinks: number;
-  /** The maximum number of inbound connections that have not sent a hello yet. */
+  /** The limit on inbound connections without a hello yet. As many again are reserved for other addresses. */
   readonly pendingHandshakes: number;
   /** The timeout for resolving the address, connecting and upgrading, all together. */
   readonly dialTimeoutMs: number;

@@ -132,12 +132,19 @@ export class Transport {
    */
   handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
     socket.on("error", () => {});
-    const pending = [...this.#connections.values()].filter((peer) => peer === null).length;
-    if (this.#state !== "started" || pending >= this.#limits.pendingHandshakes) {
+    if (this.#state !== "started" || !this.#hasRoomFor(request.socket.remoteAddress)) {
       socket.destroy();
       return;
     }
     this.#ws.accept(request, socket, head, (ws) => this.#connection(ws, socket as Socket, null).begin());
+  }
+
+  /** Above the limit, each address gets one handshake. So a stranger who never finishes any cannot keep peers out. */
+  #hasRoomFor(address: string | undefined): boolean {
+    const { pendingHandshakes } = this.#limits;
+    const pending = [...this.#connections].filter(([, peer]) => peer === null);
+    if (pending.length < pendingHandshakes) return true;
+    return pending.length < 2 * pendingHandshakes && pending.every(([{ remoteAddress }]) => remoteAddress !== address);
   }
 
   /**

@@ -24,9 +24,9 @@ beforeAll(async () => {
   cluster = await SecureCluster.create(FILES);
   await cluster.start(["a", "b"]);
   await cluster.bootstrap();
-}, 120_000);
-afterEach(() => cluster.setAccess(), 60_000);
-afterAll(() => cluster.members.remove(), 60_000);
+});
+afterEach(() => cluster.setAccess());
+afterAll(() => cluster.members.remove());
 
 const port = (): number => Number(new URL(cluster.url).port);
 
@@ -97,15 +97,18 @@ describe("a ServiceAccount token", () => {
     expect(await get(await openTls(), "/v1/status", `${header}\r\n${header}`)).toMatch(/^HTTP\/1.1 401 /);
   });
 
-  it("works only while its signing key is listed", async () => {
+  it("works only while its signing key is listed, and a client waits for the next token", async () => {
     const second = new Issuer("second");
     const [old, next] = [await issuer.token("shop:worker"), await second.token("shop:worker")];
-    const client = cluster.client(old);
+    let attempts = 0;
+    const client = cluster.client(() => (++attempts < 9 ? old : next));
     await client.status();
     expect(await cluster.call(next, "GET /v1/status")).toMatch(/^401 /);
     await cluster.setAccess({ tokenKeys: { keys: [second.jwk] } });
     expect(await cluster.call(next, "GET /v1/status")).toMatch(/^200 /);
-    await expect(client.status()).rejects.toMatchObject({ code: "SYNOD_ERR_UNAUTHENTICATED" });
+    expect(await cluster.call(old, "GET /v1/status")).toMatch(/^401 /);
+    await client.status();
+    expect(attempts).toBeGreaterThanOrEqual(9);
   });
 
   it("can expire under load without a lost or repeated write, and without a gap in a watch", async () => {

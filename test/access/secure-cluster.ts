@@ -44,7 +44,7 @@ export const ACCESS: AccessFile = {
 };
 
 /** No test here is about failover, and a busy machine must not cause an election. */
-const PATIENT = ["--election-timeout-ms", "3000"];
+const PATIENT = ["--election-timeout-ms", "1500"];
 
 /** Member processes that share one key folder, as pods share a Secret. */
 export class SecureCluster {

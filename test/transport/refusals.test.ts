@@ -1,6 +1,8 @@
+import { once } from "node:events";
 import { connect } from "node:net";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { WebSocket } from "ws";
 import { PEER_PATH } from "../../src/transport/address.ts";
 import { CLOSE } from "../../src/transport/handshake.ts";
 import { encodeHello } from "../../src/transport/hello.ts";
@@ -72,6 +74,15 @@ describe("a transport refuses a link", () => {
     const a = await member({ number: 1, limits: { pendingHandshakes: 1 } });
     await RawPeer.dial(a);
     await expect(RawPeer.dial(a)).rejects.toThrow();
+  });
+
+  // Only Linux has more than one loopback address.
+  it.skipIf(process.platform !== "linux")("unless those connections come from another address", async () => {
+    const a = await member({ number: 1, limits: { pendingHandshakes: 1 } });
+    const stranger = new WebSocket(`ws://${a.address}${PEER_PATH}`, { localAddress: "127.0.0.2" });
+    await once(stranger, "open");
+    await RawPeer.dial(a);
+    stranger.terminate();
   });
 
   it("and the dialler is told", async () => {

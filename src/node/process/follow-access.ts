@@ -1,12 +1,12 @@
 import type { Logger } from "pino";
 import type { Gate } from "../../access/gate.ts";
-import type { AccessMetrics } from "../../metrics/access-metrics.ts";
 import { systemClock } from "../clock.ts";
+import type { NodeService } from "../node-service.ts";
 
 const PERIOD_MS = 1_000;
 
 /** Keeps the gate up to date, and logs each change and each problem once. Returns a function that stops this. */
-export function followAccess(gate: Gate, log: Logger, metrics: AccessMetrics): () => void {
+export function followAccess(gate: Gate, log: Logger, service: NodeService): () => void {
   let logged = { files: "", problems: [] as readonly string[] };
   const report = (): void => {
     const { clients, access, tls, ca, problems } = gate.status();
@@ -16,11 +16,16 @@ export function followAccess(gate: Gate, log: Logger, metrics: AccessMetrics): (
       if (!logged.problems.includes(problem)) log.warn({ problem }, "a file in the key folder has a problem");
     }
     logged = { files, problems };
-    metrics.filesRead(gate.files.validity, problems.length);
+    service.memberMetrics.access.filesRead(gate.files.validity, problems.length);
   };
   report();
-  return systemClock.every(PERIOD_MS, () => {
+  const stop = systemClock.every(PERIOD_MS, () => {
     gate.tick();
     void gate.files.refresh().then(report);
+    if (gate.clients !== "Open") service.peerClocks.update(service.status().peers);
   });
+  return () => {
+    stop();
+    service.peerClocks.close();
+  };
 }

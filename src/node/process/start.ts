@@ -184,7 +184,7 @@ class Node {
     }
     this.#log.info({ url, memberId: folder.identity.id, cluster: folder.bootstrap?.cluster ?? null }, "listening");
     this.#stopKeys = this.#followKeys();
-    this.#stopAccess = followAccess(this.#access, this.#log, this.#service.memberMetrics.access);
+    this.#stopAccess = followAccess(this.#access, this.#log, this.#service);
     this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
     this.#stopSampling = systemClock.every(SAMPLE_MS, () => void this.#cpu.sample());
     this.#stopWatchingFolder = watchFolder(fileSystem, options.data, systemClock, (error) => disk.onSyncFailed(error));

@@ -1,0 +1,49 @@
+import { exchange, type Fetch } from "../../client/http-call.ts";
+import type { PeerStatus } from "../../client/types.ts";
+
+const ASK_EVERY_MS = 20_000;
+const TIMEOUT_MS = 5_000;
+/** Tokens tolerate a smaller difference. */
+const REPORTED_SKEW_MS = 60_000;
+
+/**
+ * Compares the peers' clocks with this member's, by the `Date` header of a response. Consensus needs no clock, but a
+ * member with a wrong one refuses valid tokens.
+ */
+export class PeerClocks {
+  readonly #fetch: Fetch;
+  readonly #peers = new Map<string, { askedMs: number; skewMs: number }>();
+  readonly #closed = new AbortController();
+
+  constructor(fetch: Fetch) {
+    this.#fetch = fetch;
+  }
+
+  /** The field for a peer's status. */
+  statusOf(id: string): Pick<PeerStatus, "clockSkewMs"> {
+    const clockSkewMs = this.#peers.get(id)?.skewMs ?? 0;
+    return Math.abs(clockSkewMs) > REPORTED_SKEW_MS ? { clockSkewMs } : {};
+  }
+
+  /** Asks the linked peers that are due, and forgets all others. */
+  update(peers: readonly PeerStatus[]): void {
+    const linked = peers.filter(({ link }) => link === "up");
+    for (const id of this.#peers.keys()) if (!linked.some((peer) => peer.id === id)) this.#peers.delete(id);
+    for (const peer of linked) this.#ask(peer).catch(() => {});
+  }
+
+  close(): void {
+    this.#closed.abort();
+  }
+
+  async #ask({ id, address }: PeerStatus): Promise<void> {
+    const peer = this.#peers.get(id) ?? { askedMs: -Infinity, skewMs: 0 };
+    if (performance.now() - peer.askedMs < ASK_EVERY_MS) return;
+    this.#peers.set(id, peer);
+    peer.askedMs = performance.now();
+    const url = new URL(`https://${address}/healthz`);
+    const { signal } = this.#closed;
+    const { headers } = await exchange({ method: "GET", url, timeoutMs: TIMEOUT_MS, signal, fetch: this.#fetch });
+    peer.skewMs = Date.parse(headers.get("date") ?? "") - Date.now();
+  }
+}
