@@ -38,6 +38,8 @@ import { WatchStreams } from "./watch-streams.ts";
 /** Methods that change nothing. Web pages of any origin may use them. */
 const READS: ReadonlySet<string> = new Set(["GET", "HEAD"]);
 const MAX_URL_PART_LENGTH = 8192;
+/** Node silently drops headers beyond its own limit, and an idempotency key could be among them. */
+const MAX_HEADERS = 256;
 const DEFAULT_HEADERS_TIMEOUT_MS = 10_000;
 /**
  * A connection is closed if the headers of its first request are not complete after this many times the timeout for
@@ -285,7 +287,8 @@ class ApiServer implements Api {
   }
 
   /** Why a request that is not a peer's is refused; null if it is not. */
-  #refuseClient({ socket, headers, url }: IncomingMessage, isProbe: boolean): SynodError | null {
+  #refuseClient({ socket, headers, rawHeaders, url }: IncomingMessage, isProbe: boolean): SynodError | null {
+    if (rawHeaders.length > 2 * MAX_HEADERS) return badRequest(`A request can have at most ${MAX_HEADERS} headers.`);
     const lacksCertificate = socket instanceof TLSSocket && this.#gate.certificate === null;
     if (lacksCertificate && url !== PROOF_PATH && !this.#gate.hasKey(socket)) return badRequest(NO_HTTPS);
     if (isProbe) return null;

@@ -50,6 +50,11 @@ describe("an invalid request", () => {
     ["not HTTP", "hello\r\n\r\n"],
     ["a method that does not exist", "BREW /v1/status HTTP/1.1\r\nHost: x\r\n\r\n"],
     ["headers that are too large", `GET /v1/status HTTP/1.1\r\nHost: x\r\nX: ${"x".repeat(20_000)}\r\n\r\n`],
+    ["3,000 headers", `GET /v1/status HTTP/1.1\r\nHost: x\r\n${"a:b\r\n".repeat(3_000)}\r\n`],
+    [
+      "a length and chunks",
+      "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n",
+    ],
     ["two lengths", "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nx"],
     ["an invalid length", "PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: -1\r\n\r\nx"],
   ])("gets an answer with an error code: %s", async (_what, bytes) => {

@@ -79,7 +79,7 @@ describe("a transport refuses a link", () => {
   // Only Linux has more than one loopback address.
   it.skipIf(process.platform !== "linux")("unless those connections come from another address", async () => {
     const a = await member({ number: 1, limits: { pendingHandshakes: 1 } });
-    const stranger = new WebSocket(`ws://${a.address}${PEER_PATH}`, { localAddress: "127.0.0.2" });
+    const stranger = new WebSocket(`ws://${a.info.address}${PEER_PATH}`, { localAddress: "127.0.0.2" });
     await once(stranger, "open");
     await RawPeer.dial(a);
     stranger.terminate();
