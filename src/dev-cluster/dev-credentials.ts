@@ -11,7 +11,7 @@ export function credentialsIn(keyFolder: string): string {
   return join(keyFolder, "credentials");
 }
 
-/** Writes a new CA, a certificate and access rules, and for clients a token and a certificate that may do everything. */
+/** Writes a new CA, a certificate and access rules. Clients get a token and a certificate with all rights. */
 export async function secureKeyFolder(keyFolder: string, host: string): Promise<void> {
   const { createCa, issueClientCertificate, issueServerCertificate } = await import("../certificates/issue.ts");
   const ca = await createCa("synod dev");

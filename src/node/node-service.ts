@@ -41,7 +41,7 @@ import { MembershipService } from "./members/membership-service.ts";
 import type { Member } from "./member.ts";
 import { explainLostVoters } from "./health/lost-voters.ts";
 import type { CpuThrottling } from "./health/cpu-throttling.ts";
-import { PeerClocks } from "./health/peer-clocks.ts";
+import { PeerClocks } from "./peers/peer-clocks.ts";
 import { sampleMember } from "./health/member-sample.ts";
 import { judgeReadiness } from "./health/readiness.ts";
 import { checkReset } from "./members/reset.ts";

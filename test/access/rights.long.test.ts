@@ -80,7 +80,7 @@ describe("the table of rights", () => {
     expect(ROUTES.map(([route]) => route)).toEqual(expect.arrayContaining(routes));
   });
 
-  it.each(ROUTES)("holds for %s at the leader and the follower", async (...[route, allowed, body]) => {
+  it.for(ROUTES)("holds for %s at the leader and the follower", async ([route, allowed, body]) => {
     const [method = "", path] = route.replace("*", "locks/a").replace(":id", "1".repeat(16)).split(" ");
     for (const url of cluster.members.urls) {
       const passed = await whoPasses(async (token) => {
@@ -140,7 +140,7 @@ describe("a client with the prefix locks/", () => {
 
   it("cannot use a lease that has the keys of others", async () => {
     const [locks, jobs] = [cluster.client(secret("locks")), cluster.client(secret("jobs"))];
-    const { id } = await jobs.grantLease(600_000);
+    const { id } = await jobs.grantLease({ ttlMs: 600_000 });
     await jobs.put("jobs/leased", "1", { lease: id });
     await expect(locks.renewLease(id)).rejects.toMatchObject(FORBIDDEN);
     await expect(locks.revokeLease(id)).rejects.toMatchObject(FORBIDDEN);
