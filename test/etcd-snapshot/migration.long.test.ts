@@ -36,7 +36,7 @@ async function send(url: string, list: readonly Request[]): Promise<string[]> {
   return answers.map((text) => (text.length > 2_000 ? hash("sha256", text) : text));
 }
 
-/** What clients can see of a server that began with `PAST`. */
+/** The hash, keys, history and leases of a server that began with `PAST`. */
 async function contents(url: string): Promise<unknown[]> {
   const reads = [0, 5, 6].map((revision) => get(ALL_KEYS, { revision }));
   const leases = [LEASE, -5n, 9n].map((id) => ({ type: "lease", id, keys: true }) as const);
