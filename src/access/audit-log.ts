@@ -13,7 +13,7 @@ export interface AuditOutput {
   readonly metrics: { refused(reason: RefusalReason): void; servedPlain(): void };
 }
 
-/** Each reason has its own budget, so that strangers cannot hide what known clients try. */
+/** Each reason has its own budget, so that anonymous callers cannot drown out what known clients try. */
 const LINES_PER_SECOND = 10;
 
 /** Logs and counts refusals. It never sees tokens or values. */

@@ -19,7 +19,7 @@ export class Authenticator {
   readonly #file: AccessFile;
   readonly #nowMs: () => number;
   readonly #staticNames: ReadonlyMap<string, string>;
-  /** By the hash of the token. Only valid tokens get in, so strangers cannot push any out. */
+  /** By the hash of the token. Only valid tokens get in, so an attacker cannot evict any. */
   readonly #verified = new Map<string, ServiceAccount>();
   readonly #checks = new Map<string, { readonly address: string; readonly result: Promise<Principal> }>();
   readonly #trust = new Map<string | undefined, string>();

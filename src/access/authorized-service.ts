@@ -42,7 +42,10 @@ export interface Authority extends Omit<Caller, "service"> {
 
 const FOREIGN_LEASE: Denial = { action: "use a lease that has keys outside its prefixes, or over 10,000 keys" };
 
-/** The member as one caller may use it. Every API calls this, so no route has to check keys itself. */
+/**
+ * The member's `Service`, restricted to one caller's rights. Every API calls this, so no route has to check keys
+ * itself.
+ */
 export class AuthorizedService implements Service {
   readonly #service: Service;
   readonly #caller: Authority;

@@ -2,12 +2,12 @@ import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fileFingerprint } from "./access-file.ts";
 
-/** A file that is read again and again. If it breaks or disappears, its last good content stays in use. */
+/** A file that is reloaded periodically. If it breaks or disappears, its last good content stays in use. */
 export class LastGoodFile<T> {
   value: T | null = null;
-  /** Of the text that `value` came from. */
+  /** The fingerprint of the text that `value` came from. */
   fingerprint: string | null = null;
-  /** Why the file on disk is not in use. A file that never existed is no problem. */
+  /** Why the file on disk is not in use. A file that never existed is not a problem. */
   problem: string | null = null;
   readonly #name: string;
   readonly #maxBytes: number;

@@ -64,7 +64,7 @@ export class BackupBucket implements BackupStore {
     if (sent.bytes > MAX_UPLOAD_BYTES)
       throw new SynodError("SYNOD_ERR_BUCKET", "The backup is over 5 GiB, the limit of an upload. Save it to a file.");
     const created = await this.#upload(name, staged, sent);
-    // If a response was lost, the retry finds our own upload. Only its bytes tell it from somebody else's.
+    // If a response was lost, the retry finds our own upload. Only its bytes distinguish it from somebody else's.
     const kept = await this.read(name, (parts) => measure(parts, sent.bytes));
     if (kept.sha256 === sent.sha256) return;
     if (!created) throw nameTaken(this.locate(name));

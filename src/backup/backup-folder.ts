@@ -9,7 +9,7 @@ import { reading, writing } from "./local-files.ts";
 
 /** A backup that is not complete or not checked yet. Earlier releases named it after its time. */
 const STAGED = /^(synod-[0-9a-f-]{36}|[\dT-]{19}Z)\.backup\.tmp$/;
-/** A member gives up a backup after ten minutes, so a file that has not changed for this long is abandoned. */
+/** A member aborts a backup after ten minutes, so a file that has not changed for this long is abandoned. */
 const LEFTOVER_AFTER_MS = 60 * 60_000;
 const READ_BYTES = 1024 * 1024;
 

@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { SynodError } from "../errors/synod-error.ts";
 
 export interface BucketLimits {
-  /** How often to try a request, the first time included. */
+  /** The maximum number of attempts for a request, including the first. */
   readonly attempts: number;
   /** The pause before the first retry, in milliseconds. It doubles with each retry. */
   readonly backOffMs: number;

@@ -78,7 +78,7 @@ async function issue(
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      // During a rotation, clients trust two CAs of the same name. This says which one has signed.
+      // During a rotation, clients trust two CAs of the same name. This says which one signed the certificate.
       await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
       ...extensions,
     ],

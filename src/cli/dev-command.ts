@@ -81,7 +81,7 @@ function withData(command: Command): Command {
 
 async function up(flags: UpFlags): Promise<void> {
   requireDurableFolders();
-  // Credentials for another cluster would keep this process from its own nodes.
+  // Credentials for another cluster would keep this process from reaching its own nodes.
   delete process.env["SYNOD_CREDENTIALS"];
   const stop = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => stop.abort());

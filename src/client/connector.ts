@@ -31,7 +31,7 @@ export class Connector {
   readonly #onUp: () => void;
   readonly #all = new Set<ClientConnection>();
   readonly #access: ConnectorAccess;
-  /** Since the last connection opened. */
+  /** The number of denials since the last connection opened. */
   #denials = 0;
   #wasAdmitted = false;
   #next = 0;

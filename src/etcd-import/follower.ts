@@ -14,7 +14,7 @@ const RETRY_MS = 1_000;
 /** How much the history may grow while following. Then its older half is compacted. */
 const MAX_NEW_HISTORY_BYTES = 128 * 1024 * 1024;
 const PARALLEL_LEASE_REQUESTS = 64;
-/** A new connection logs in again, which cures these errors. */
+/** A new connection logs in again, which fixes these errors. */
 const STALE_TOKEN = /invalid auth token|revision of auth store is old/;
 const DENIED = /permission denied|authentication|user name is empty/;
 const TRANSIENT: ReadonlySet<number> = new Set([
@@ -34,7 +34,7 @@ export interface FollowOptions extends EtcdCredentials {
 }
 
 /**
- * Keeps imported keys up to date with a running etcd. It only reads there.
+ * Keeps imported keys up to date with a running etcd. It never writes to etcd.
  *
  * Its methods throw `SYNOD_ERR_COMPACTED` if etcd no longer has the changes, `SYNOD_ERR_BAD_BACKUP` if they do not fit
  * the snapshot, `SYNOD_ERR_UNAUTHORIZED` and `SYNOD_ERR_UNREACHABLE`.

@@ -110,7 +110,8 @@ export class EtcdMember {
     this.#hasLeader = leader !== null;
     this.#stale = !this.#hasLeader;
     if (cluster !== null) this.#cluster = shortId(cluster);
-    // The ballot of a failed campaign is no term: clients distrust members that report a lower term than another did.
+    // The ballot of a failed campaign does not count as a term: clients distrust members that report a lower term than
+    // another did.
     if (this.#hasLeader) this.#term = Math.max(this.#term, ballot.round);
   }
 }

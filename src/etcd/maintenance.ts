@@ -23,7 +23,7 @@ export const MAINTENANCE_METHODS: readonly Method[] = [
   serverStream(["grpc.health.v1.Health/Watch", null, "Empty", "HealthCheckResponse"], followHealth),
 ];
 
-/** Whether this member's disk or memory is full. The alarm ends by itself when there is room again. */
+/** Whether this member's disk or memory is full. The alarm clears by itself when there is room again. */
 export function hasNoSpace({ host }: EtcdMember): boolean {
   const { usedBytes, quotaBytes } = host.memory();
   return usedBytes >= quotaBytes || host.service.status().diskFull;

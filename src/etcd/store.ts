@@ -14,7 +14,10 @@ import { NO_RETRY, WriteSession } from "./write-session.ts";
 type ResultOf<C extends Command> = Extract<Result, { type: (typeof COMMANDS)[C["type"]]["result"] }>;
 type AnswerTo<Q extends Query> = Extract<QueryResult, { type: Q["type"] }>;
 
-/** The replicated state as one call may use it. Its methods fail with a `SynodError` or an `EtcdError`. */
+/**
+ * One call's view of the replicated state, restricted to its rights. Its methods fail with a `SynodError` or an
+ * `EtcdError`.
+ */
 export class Store {
   readonly member: EtcdMember;
   /** It checks the access rules for the call's connection. */

@@ -172,7 +172,7 @@ export class ServerCall implements Call, StreamListener {
     const max = this.#context.maxMessageBytes;
     if (bytes[at] !== 0)
       this.end(Code.unimplemented, "Compressed requests are not supported. Turn off compression in the client.");
-    // Programs look for this text of grpc-go.
+    // Programs look for this text from grpc-go.
     else if (length > max)
       this.end(Code.resourceExhausted, `grpc: received message larger than max (${length} vs. ${max})`);
     else this.#expected = PREFIX_BYTES + length;

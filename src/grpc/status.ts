@@ -1,7 +1,9 @@
 import { Code } from "./call.ts";
 import { encodeHeaders } from "./http2/hpack.ts";
 
-/** Longer status messages are cut. Many clients accept only 8 KiB of headers, and encoding can triple the size. */
+/**
+ * Longer status messages are truncated. Many clients accept only 8 KiB of headers, and encoding can triple the size.
+ */
 const MAX_MESSAGE_BYTES = 2048;
 
 const HEADERS = { ":status": "200", "content-type": "application/grpc" };

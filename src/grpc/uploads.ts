@@ -10,7 +10,7 @@ export interface Upload {
 
 /**
  * Lets only as many large messages arrive at once as the budget has room for. Clients interleave their streams, so
- * otherwise the memory would fill up with halves of messages. Connections take turns.
+ * otherwise the memory would fill up with partial messages. Connections take turns.
  */
 export class Uploads {
   readonly #budget: Budget;

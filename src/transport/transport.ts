@@ -139,7 +139,7 @@ export class Transport {
     this.#ws.accept(request, socket, head, (ws) => this.#connection(ws, socket as Socket, null).begin());
   }
 
-  /** Above the limit, each address gets one handshake. So a stranger who never finishes any cannot keep peers out. */
+  /** Above the limit, each address gets one handshake. So an attacker who never finishes any cannot keep peers out. */
   #hasRoomFor(address: string | undefined): boolean {
     const { pendingHandshakes } = this.#limits;
     const pending = [...this.#connections].filter(([, peer]) => peer === null);

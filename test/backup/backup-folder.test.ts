@@ -24,7 +24,7 @@ describe("a folder of backups", () => {
     return keepNewest(new BackupFolder(folder), keep, name);
   };
 
-  it("keeps the newest backups, and all files that are none", async () => {
+  it("keeps the newest backups, and all files that are not backups", async () => {
     await writeFile(join(folder, "by-hand.backup"), "");
     // Earlier releases wrote names without a digest.
     await writeFile(join(folder, "2026-01-01T00-00-00Z.backup"), "");

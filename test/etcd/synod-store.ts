@@ -6,7 +6,7 @@ import { type Answer, compareIds, refused, type Request } from "./requests.ts";
 
 const NO_RETRY: RetryToken = { kind: "none" };
 
-/** Answers requests by synod's state machine alone, checked as a member checks them before it proposes. */
+/** Answers requests with synod's state machine alone, checked as a member checks them before it proposes. */
 export class SynodStore {
   readonly state = new StateMachine();
 

@@ -29,7 +29,7 @@ const AUDIENCES: readonly (readonly [prefix: string, Audience])[] = [
 
 /**
  * Restricts a method to its audience. A follower may not have applied a login or grant that the client already knows
- * about, so it catches up before it rejects a call. It also does before it lets anyone act as root.
+ * about, so it catches up before it rejects a call. It also catches up before it lets anyone act as root.
  */
 export function restricted(method: Method): Method {
   const audience = AUDIENCES.find(([prefix]) => method.path.startsWith(prefix))?.[1] ?? "root";

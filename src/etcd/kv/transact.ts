@@ -25,7 +25,7 @@ export async function transact(store: Store, transaction: Transaction): Promise<
   return addRecords(store, transaction, outcome, outcome.repeated).catch(failAfterWrite);
 }
 
-/** The transaction ran. A timeout is the only error of etcd that does not claim the opposite. */
+/** The transaction ran. A timeout is the only etcd error that does not imply otherwise. */
 function failAfterWrite(error: unknown): never {
   throw toEtcdError(error) === null ? error : etcdError("request timed out");
 }

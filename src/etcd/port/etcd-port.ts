@@ -25,7 +25,9 @@ const TCP_KEEPALIVE_MS = 30_000;
 export interface EtcdPortOptions extends GatewayOptions {
   /** The settings for the next connection. Null means plain TCP. */
   tls(): PortTls | null;
-  /** The member as the client on this connection may use it. Throws if the client has no access. */
+  /**
+   * The member's `Service`, restricted to the rights of this connection's client. Throws if the client has no access.
+   */
   serviceFor(socket: Socket): Service;
   readonly maxConnections: number;
   /** A connection was closed because of `maxConnections`. */
@@ -42,7 +44,7 @@ export class EtcdPort {
   readonly #server: HttpServer;
   readonly #readHttp: (socket: Socket) => void;
   readonly #sweep = setInterval(() => this.#connections.closeSilent(SILENT_MS), SWEEP_MS).unref();
-  /** The connections below TLS, by their other end. */
+  /** The TCP connections underneath TLS, by remote address and port. */
   readonly #encrypted = new Map<string, Socket>();
   #tls: { readonly settings: PortTls; readonly server: TlsServer } | null = null;
 
@@ -77,7 +79,7 @@ export class EtcdPort {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Ends all calls so that their clients turn to another member, and closes all connections. */
+  /** Ends all calls so that their clients fail over to another member, and closes all connections. */
   async close(): Promise<void> {
     clearInterval(this.#sweep);
     this.#server.close();

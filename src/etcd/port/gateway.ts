@@ -54,13 +54,13 @@ export class Gateway {
     call.start(this.#handler);
   }
 
-  /** Ends all calls, so that their clients turn to another member. */
+  /** Ends all calls, so that their clients fail over to another member. */
   close(): void {
     const { code, message } = etcdError("server stopped");
     for (const call of this.#calls.keys()) call.end(code, message);
   }
 
-  /** Above the limit, the other calls that hold most lose their connections. */
+  /** Above the limit, the other calls that hold the most memory lose their connections. */
   #grew(call: GatewayCall): void {
     this.#measure(call);
     if (this.#bytes <= this.#options.maxBufferedBytes) return;

@@ -9,7 +9,7 @@ export interface Page {
 
 const VERSIONS = { etcdserver: ETCD_VERSION, etcdcluster: ETCD_STORAGE_VERSION, storage: ETCD_STORAGE_VERSION };
 
-/** What etcd serves beside its API, by path. None of it holds stored data. */
+/** The pages that etcd serves besides its API, by path. None of them holds stored data. */
 export const PAGES = new Map<string, (member: EtcdMember, query: URLSearchParams) => Promise<Page>>([
   ["/version", async () => json(200, VERSIONS)],
   ["/health", health],

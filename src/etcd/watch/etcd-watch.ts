@@ -75,7 +75,7 @@ export class EtcdWatch implements WatchReader {
     this.#idle = true;
   }
 
-  /** Some clients resume after the header's revision. So it is how far this watch has come, not the store's. */
+  /** Some clients resume after the header's revision. So it is this watch's position, not the store's. */
   #sendHeld(revision: number): void {
     const { call } = this.#store;
     const held = this.#held;

@@ -17,7 +17,7 @@ export const WATCH_METHOD: Method = duplexStream(
   (store) => new WatchStream(store),
 );
 
-/** The watches of one call. They go on after the client has sent its last request. */
+/** The watches of one call. They continue after the client has sent its last request. */
 class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
   readonly #store: Store;
   readonly #watches = new Map<bigint, EtcdWatch>();

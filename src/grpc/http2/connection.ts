@@ -61,7 +61,7 @@ export class Connection implements StreamHost {
   readonly #flood = new FloodGuard();
   #state: "new" | "open" | "closed" = "new";
   #lastStreamId = 0;
-  /** Frames for streams up to this one may have crossed our reset, so they are no error. */
+  /** Frames for streams up to this one may have crossed our reset, so they are not an error. */
   #lastResetId = 0;
   #usedReceiveWindow = 0;
   #flushRequested = false;

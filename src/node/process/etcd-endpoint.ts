@@ -31,7 +31,7 @@ export interface EtcdOptions {
   readonly etcdAdvertise?: string;
   readonly etcdCertFile?: string;
   readonly etcdKeyFile?: string;
-  /** Clients need a certificate of a CA in this file. */
+  /** Clients need a certificate from a CA in this file. */
   readonly etcdTrustedCaFile?: string;
   /** How often idle watches get a progress notification, in milliseconds. */
   readonly etcdProgressMs?: number;

@@ -33,7 +33,7 @@ import { codecUpTo, type PeerCodec } from "../peers/peer-codec.ts";
 import { CpuThrottling, SAMPLE_MS } from "../health/cpu-throttling.ts";
 import { LimitReports } from "../health/limit-reports.ts";
 import type { EtcdEndpoint, EtcdOptions } from "./etcd-endpoint.ts";
-import { watchFolder } from "./folder-watch.ts";
+import { monitorFolder } from "./folder-monitor.ts";
 import { followAccess } from "./follow-access.ts";
 import { LogOutput } from "./log-output.ts";
 import { connectionLimit, openFilesLimit } from "../health/open-files.ts";
@@ -143,7 +143,7 @@ class Node {
   #stopKeys: () => void = () => {};
   #stopAccess: () => void = () => {};
   #stopSampling: () => void = () => {};
-  #stopWatchingFolder: () => void = () => {};
+  #stopFolderMonitor: () => void = () => {};
   #stopCollecting: () => void = () => {};
   #stopping: Promise<void> | null = null;
 
@@ -187,7 +187,7 @@ class Node {
     this.#stopAccess = followAccess(this.#access, this.#log, this.#service);
     this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
     this.#stopSampling = systemClock.every(SAMPLE_MS, () => void this.#cpu.sample());
-    this.#stopWatchingFolder = watchFolder(fileSystem, options.data, systemClock, (error) => disk.onSyncFailed(error));
+    this.#stopFolderMonitor = monitorFolder(fileSystem, options.data, systemClock, (error) => disk.onSyncFailed(error));
     return {
       url,
       service: this.#service,
@@ -208,7 +208,7 @@ class Node {
     this.#stopKeys();
     this.#stopAccess();
     this.#stopSampling();
-    this.#stopWatchingFolder();
+    this.#stopFolderMonitor();
     await this.#service.handOver();
     // The API now refuses new requests and waits for open ones. Those may need the next leader, so the links stay up
     // until they are answered.

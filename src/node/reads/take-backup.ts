@@ -27,7 +27,7 @@ export async function takeBackup(
   const facts = { ...about, revision, keys: counts.keys, takenAt: new Date().toISOString() };
   const keyspace = state.freezeKeyspace();
   // A backup keeps its state in memory. It fails if that fills the memory of the members, or if a snapshot replaces the
-  // state, because there may be no memory for two.
+  // state, because two states may not fit in memory.
   const checkMemory = (): void => {
     if (member.state !== state || (member.memoryFull && !wasFull))
       throw new SynodError("SYNOD_ERR_BUSY", "The member needs the memory that the backup takes.");

@@ -40,7 +40,7 @@ export interface DrillOptions {
   readonly fileSystem: FileSystem;
   /** An empty data folder for the scratch member. The caller deletes it. */
   readonly folder: string;
-  /** Reads the backup. The caller must not keep the state: there may be no memory for two. */
+  /** Reads the backup. The caller must not keep the state: two states may not fit in memory. */
   readonly read: () => Promise<ReadBackup>;
 }
 

@@ -16,7 +16,7 @@ export interface Token extends Caller {
 export const MAX_TOKENS = 10_000;
 
 const RECORD_KIND = 10;
-/** About the memory of a token, in bytes. */
+/** The approximate size of a token, in bytes. */
 const TOKEN_BYTES = 256;
 
 /** The tokens of etcd's users. They are replicated, so a token is valid at every member and after a restart. */
@@ -30,7 +30,7 @@ export class TokenTable implements StateTable {
     return this.#byAge.size;
   }
 
-  /** About the memory that the table takes, in bytes. */
+  /** The table's approximate memory use, in bytes. */
   get bytes(): number {
     return this.size * TOKEN_BYTES;
   }

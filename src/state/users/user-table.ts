@@ -40,7 +40,7 @@ const RECORD_KIND = 9;
 /** Bounds on the estimated memory of the table and of one user or role, in bytes. All members must agree on them. */
 const MAX_TABLE_BYTES = 4 * 1024 * 1024;
 const MAX_ENTRY_BYTES = 256 * 1024;
-/** About the memory of an object without its strings, in bytes. */
+/** The approximate size of an object without its strings, in bytes. */
 const OBJECT_BYTES = 128;
 /** The cache of rights starts over when it holds this many permissions. */
 const MAX_CACHED_PERMISSIONS = 100_000;
@@ -66,7 +66,7 @@ export class UserTable implements StateTable {
     return this.#users.size + this.#roles.size;
   }
 
-  /** About the memory that the table takes, in bytes. */
+  /** The table's approximate memory use, in bytes. */
   get bytes(): number {
     return this.#bytes;
   }

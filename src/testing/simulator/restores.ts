@@ -17,9 +17,9 @@ const STALE = Uint8Array.of(1);
 
 /**
  * Loses the cluster of a run and restores it, on a single state machine. The backup is from a random point of the
- * decided log, and the commands after it are the lost time. After each restore, new clients send those same commands,
- * which is the surest way to get the same revisions and sessions again. Then the old clients return, and every request
- * that relies on the lost time must be refused.
+ * decided log, and the commands after it are lost. After each restore, new clients send those same commands, which is
+ * the surest way to get the same revisions and sessions again. Then the old clients return, and every request that
+ * relies on a lost command must be refused.
  *
  * `state` is the one before the first slot.
  */

@@ -10,7 +10,7 @@ const LOOK_MS = 1_000;
  * the log's file is still open, so writes succeed, and are lost when the process ends. Returns a function that stops
  * the checks.
  */
-export function watchFolder(
+export function monitorFolder(
   fileSystem: Pick<FileSystem, "list">,
   folder: string,
   clock: Pick<NodeClock, "every">,
