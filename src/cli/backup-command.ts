@@ -27,7 +27,7 @@ const SOURCE = "file or s3:// URL of a backup, a folder for its newest scheduled
 const BUCKETS = `
 Buckets:
   Write s3://BUCKET/PATH in place of a file or folder. Set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION.
-  For other servers than Amazon's, also set AWS_ENDPOINT_URL_S3.
+  For servers other than Amazon S3, also set AWS_ENDPOINT_URL_S3.
 `;
 
 interface SaveFlags extends EndpointFlags, KeyFlags, ScratchFlags {}

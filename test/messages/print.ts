@@ -90,7 +90,7 @@ print(within("controller/"));
 heading("Metrics");
 print(within("metrics/"));
 heading("Other texts of members");
-print(within("node/", "api/", "storage/", "transport/", "auth/", "client/"));
+print(within("node/", "api/", "storage/", "transport/", "auth/", "client/", "access/", "backup/", "etcd", "grpc/"));
 heading("Log messages");
 print(logged);
 heading("Alerts");
