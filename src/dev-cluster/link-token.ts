@@ -24,11 +24,14 @@ export class LinkToken {
     // Cookies are shared across ports, and several clusters can run on this machine.
     const cookie = `synod-${socket.localPort}=`;
     const kept = headers.cookie?.split("; ").find((one) => one.startsWith(cookie));
-    if (this.#isToken(kept?.slice(cookie.length)) || this.#isToken(headers.authorization?.replace(/^Bearer /, "")))
-      return undefined;
+    const isKnown =
+      this.#isToken(kept?.slice(cookie.length)) || this.#isToken(headers.authorization?.replace(/^Bearer /, ""));
     const address = new URL(url, "http://localhost");
-    if (method !== "GET" || !this.#isToken(address.searchParams.get("token") ?? undefined))
-      throw new SynodError("SYNOD_ERR_UNAUTHORIZED", "Open the whole link that the command has printed.");
+    const inLink = method === "GET" ? address.searchParams.get("token") : null;
+    if (!isKnown && !this.#isToken(inLink ?? undefined))
+      throw new SynodError("SYNOD_ERR_UNAUTHORIZED", "Open the full link that the command printed, with its token.");
+    // Redirect even if the browser already has the cookie, or the token would stay in the address bar.
+    if (inLink === null) return undefined;
     address.searchParams.delete("token");
     // Not `Strict`, because the terminal with the link can itself be a web page.
     void reply.header("set-cookie", `${cookie}${this.#token}; Path=/; HttpOnly; SameSite=Lax`);

@@ -7,46 +7,49 @@ import type { Frame, UnderWay } from "./recording.ts";
 
 interface Props {
   frame: Frame;
+  /** The value for the next write. */
+  value: string;
   /** Continues the script with this command. */
   act(command: string): void;
 }
 
-/** Buttons for everything that can be done to the members and the messages at this moment. */
-export function Actions({ frame, act }: Props) {
+/** A button for every move that the player can make now. */
+export function Actions({ frame, value, act }: Props) {
   return (
     <div class="actions">
-      <h2>What happens next?</h2>
-      <Messages frame={frame} act={act} />
-      <Members frame={frame} act={act} />
+      <h2 tabIndex={-1}>Your move</h2>
+      <Members frame={frame} value={value} act={act} />
       <div class="row">
-        <button type="button" onClick={() => act("run")}>
+        <Do command="run" act={act}>
           Deliver everything
-        </button>
-        <button type="button" onClick={() => act("run 100")}>
-          100 ms pass
-        </button>
-        <button type="button" onClick={() => act("run 1000")}>
-          1 s passes
-        </button>
-        <button type="button" onClick={() => act("heal")}>
+        </Do>
+        <Do command="run 100" act={act}>
+          Run 100 ms
+        </Do>
+        <Do command="run 1000" act={act}>
+          Run 1 s
+        </Do>
+        <Do command="heal" act={act}>
           Heal the network
-        </button>
+        </Do>
       </div>
+      {/* Last, because this list changes its length with every move. */}
+      <Messages frame={frame} act={act} />
     </div>
   );
 }
 
-function Messages({ frame, act }: Props) {
+function Messages({ frame, act }: Omit<Props, "value">) {
   const messages = oldestOfEachKind(frame.underWay);
   const heartbeats = messages.filter(({ envelope }) => isHeartbeat(envelope.payload));
   const others = messages.filter((message) => !heartbeats.includes(message));
-  if (messages.length === 0) return <p>No message is on its way.</p>;
+  if (messages.length === 0) return <p>No messages are in flight.</p>;
   return (
     <>
       <MessageList messages={others} act={act} />
       {heartbeats.length > 0 && (
         <details>
-          <summary>{heartbeats.length} heartbeats</summary>
+          <summary>Heartbeats ({heartbeats.length})</summary>
           <MessageList messages={heartbeats} act={act} />
         </details>
       )}
@@ -66,18 +69,16 @@ function MessageList({ messages, act }: { messages: readonly UnderWay[]; act: Pr
               Deliver
             </button>
             <button type="button" onClick={() => act(`drop ${selector}`)}>
-              Lose
+              Drop
             </button>
             <button type="button" onClick={() => act(`duplicate ${selector}`)}>
               Duplicate
             </button>
             <button
               type="button"
-              onClick={() =>
-                act(`${held ? "release" : "hold"} ${envelope.payload.type} ${envelope.from}>${envelope.to}`)
-              }
+              onClick={() => act(held ? "release" : `hold ${envelope.payload.type} ${envelope.from}>${envelope.to}`)}
             >
-              {held ? "Release" : "Hold"}
+              {held ? "Release all" : "Hold"}
             </button>
           </div>
         );
@@ -97,19 +98,11 @@ function oldestOfEachKind(underWay: readonly UnderWay[]): UnderWay[] {
   });
 }
 
-const LETTERS = "abcdefghijklmnopqrstuvwxyz";
-
-/** Names the next write by a letter that no member holds, so that it can be told from the others. */
-function nextWrite({ members }: Frame): string {
-  const held = new Set(members.flatMap(({ cells }) => [...cells.values()].map(({ value }) => value)));
-  return [...LETTERS].find((letter) => !held.has(letter)) ?? "a";
-}
-
-/** Longer than a member waits for promises. */
+/** Long enough for a campaign to time out. */
 const PATIENCE_MS = 400;
 
-/** Three buttons for each member. The others are folded, or five members would fill the screen with buttons. */
-function Members({ frame, act }: Props) {
+/** Three buttons for each member. The rest are collapsed, or five members would fill the screen. */
+function Members({ frame, value, act }: Props) {
   return (
     <div class="member-actions">
       {frame.members.map((member) => (
@@ -120,7 +113,7 @@ function Members({ frame, act }: Props) {
               Restart
             </Do>
           ) : (
-            <MemberActions member={member} frame={frame} act={act} />
+            <MemberActions member={member} frame={frame} value={value} act={act} />
           )}
         </div>
       ))}
@@ -128,16 +121,21 @@ function Members({ frame, act }: Props) {
   );
 }
 
-function MemberActions({ member: { number, unsynced, hasSlowDisk }, frame, act }: Props & { member: MemberView }) {
+function MemberActions({
+  member: { number, unsynced, hasSlowDisk },
+  frame,
+  value,
+  act,
+}: Props & { member: MemberView }) {
   return (
     <>
       <Do command={`campaign ${number}`} act={act}>
         Try to lead
       </Do>
-      <Do command={`propose ${number} ${nextWrite(frame)}`} act={act}>
-        Write {nextWrite(frame)}
+      <Do command={`propose ${number} ${value}`} act={act}>
+        Write {value}
       </Do>
-      <Do command={`crash ${number}`} act={act}>
+      <Do command={`kill ${number}`} act={act}>
         Kill
       </Do>
       {unsynced > 0 && (
@@ -147,15 +145,23 @@ function MemberActions({ member: { number, unsynced, hasSlowDisk }, frame, act }
       )}
       <details>
         <summary>More</summary>
+        <Do command={`crash ${number}`} act={act}>
+          Cut power
+        </Do>
         <Do command={`read ${number}`} act={act}>
           Read
         </Do>
         <Do command={`tick ${number} ${PATIENCE_MS}`} act={act}>
           Wait {PATIENCE_MS} ms
         </Do>
-        <Do command={cutOff(frame, number)} act={act}>
+        <Do command={`partition ${number}|${othersOf(frame, number).join()}`} act={act}>
           Cut off
         </Do>
+        {othersOf(frame, number).map((other) => (
+          <Do key={other} command={`cut ${number}>${other}`} act={act}>
+            Cut {number}→{other}
+          </Do>
+        ))}
         <Do command={`disk ${number} ${hasSlowDisk ? "automatic" : "manual"}`} act={act}>
           {hasSlowDisk ? "Fast disk" : "Slow disk"}
         </Do>
@@ -172,7 +178,6 @@ function Do({ command, act, children }: { command: string; act: Props["act"]; ch
   );
 }
 
-function cutOff(frame: Frame, member: number): string {
-  const others = frame.members.map(({ number }) => number).filter((number) => number !== member);
-  return `partition ${member}|${others.join()}`;
+function othersOf(frame: Frame, member: number): number[] {
+  return frame.members.map(({ number }) => number).filter((number) => number !== member);
 }

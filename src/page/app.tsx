@@ -5,16 +5,17 @@ import type { Engine } from "./load-engine.ts";
 import { MissionScreen } from "./mission-screen.tsx";
 import { ScriptScreen } from "./script-screen.tsx";
 import type { Place } from "./share.ts";
+import { END } from "./use-time.ts";
 
-/** Where free play begins. */
+/** The initial script for free play. */
 const FREE_PLAY = "cluster 3\n";
 
 interface Props {
   library: Library;
-  /** The place that the link names; null if it names none. */
+  /** The state from a shared link, or null. */
   place: Place | null;
   hasCluster: boolean;
-  /** This page as it was before anything was drawn. */
+  /** The page's HTML before the first render. */
   html: string;
   engine: Engine;
   /** Loads the protocol without one of its rules. */
@@ -32,7 +33,7 @@ export function App({ library, place, hasCluster, html, engine, loadWithout }: P
     setName(chosen);
   };
   const play = (script: string): void => {
-    setStart(Number.MAX_SAFE_INTEGER);
+    setStart(END);
     setOwn(script);
     setName(null);
   };
@@ -66,21 +67,22 @@ export function App({ library, place, hasCluster, html, engine, loadWithout }: P
   const isLesson = name !== null && name in library.lessons;
   const next = Object.keys(library.lessons)[Object.keys(library.lessons).indexOf(name ?? "") + 1];
   return (
-    // A new script starts with its own time and answers.
+    // The key resets the position and the answers when the reader opens another script.
     <ScriptScreen
-      key={text}
+      key={name}
       engine={engine}
       html={html}
       name={name}
       text={text}
       start={start}
+      answers={name === place?.name && start === place.at ? place.answers : []}
       isLesson={isLesson}
       play={play}
       chooser={chooser}
       end={
         isLesson && (
           <button type="button" class="main" onClick={() => open(next ?? null)}>
-            {next === undefined ? "Now play yourself" : "Next lesson"}
+            {next === undefined ? "Try free play" : "Next lesson"}
           </button>
         )
       }

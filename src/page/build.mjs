@@ -1,5 +1,5 @@
-// Builds the page and the talk: two HTML files with everything inside. They work from a disk, from any web server and
-// from a member, and ask nobody for anything. `node src/page/build.mjs [FOLDER]` writes them, by default to `dist`.
+// Builds the page and the talk: two self-contained HTML files. They work from disk, from any web server and
+// from a member, and load nothing else. `node src/page/build.mjs [FOLDER]` writes them, by default to `dist`.
 // This is plain JavaScript, for the Node.js that npm runs with.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -9,10 +9,10 @@ import { stills } from "./stills.mjs";
 
 const PAGE = import.meta.dirname;
 const ROOT = join(PAGE, "../..");
-/** Where everybody can open the page; empty if nowhere. */
+/** The public URL of the page, or empty if it has none. */
 const ADDRESS = (process.env.SYNOD_PAGE_URL ?? "").replaceAll('"', "%22").replaceAll("<", "%3C");
 
-/** Scripts by the names of their files. */
+/** The scripts in a folder, by file name. */
 function scriptsIn(folder) {
   const files = readdirSync(join(ROOT, folder)).filter((file) => file.endsWith(".txt"));
   return Object.fromEntries(
@@ -41,7 +41,7 @@ async function compile(entry, { minify = true, plugins = [] } = {}) {
 /** Keeps all names, so that the engine without a rule differs from the real one in a few places only. */
 const KEEP_NAMES = { mangle: false, compress: false, codegen: { removeWhitespace: true } };
 
-/** The engine, and what differs when a rule is missing: the planted bugs that the tests of the simulator use, too. */
+/** Compiles the engine, plus a diff for each disabled rule. The diffs come from the simulator's planted bugs. */
 async function compileEngines(missions) {
   const plants = join(ROOT, "test/simulator/plants");
   const { module: bugs } = await runnerImport(join(plants, "plants.ts"));
@@ -60,7 +60,7 @@ async function compileEngines(missions) {
   return { code, variants };
 }
 
-/** As `EngineCode` in `load-engine.ts` describes it. */
+/** See `EngineCode` in `load-engine.ts` for the format. */
 function difference(base, other) {
   let from = 0;
   while (base[from] === other[from]) from++;
@@ -70,7 +70,7 @@ function difference(base, other) {
   return { from, rest, code: other.slice(from, other.length - rest) };
 }
 
-/** Text inside a `<script>` must not end it. */
+/** Escapes text so that it cannot close its `<script>` element. */
 function inScript(text) {
   return text.replaceAll(/<\/(script)/gi, "<\\/$1");
 }
@@ -90,6 +90,7 @@ function html({ title, css, body, code }) {
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="synod-address" content="${ADDRESS}">
+<link rel="icon" href="data:,">
 <title>${title}</title>
 <style>${css}</style>
 ${body}
@@ -113,7 +114,7 @@ function image(svg, look, alt) {
   return `<img class="${look}" alt="${alt}" src="data:image/svg+xml;base64,${Buffer.from(svg).toString("base64")}">`;
 }
 
-/** The picture that a slide shows until its demo runs, if that fails, and on paper. */
+/** Adds the still picture that replaces a demo while it loads, if it fails, and in print. */
 function withStill(tag, name, steps) {
   const script = library.lessons[name] ?? library.missions[name] ?? library.scenarios[name];
   const title = script.split("\n", 1)[0].slice(2);
@@ -126,7 +127,7 @@ function addressText() {
   return `${image(renderSVG(ADDRESS), "code", "The address as a QR code")} <a href="${ADDRESS}">${ADDRESS}</a>`;
 }
 
-/** The slides, as reveal.js reads Markdown. */
+/** The slides as Markdown, escaped for reveal.js. */
 const slides = readFileSync(join(ROOT, "docs/talk/talk.md"), "utf8")
   .replaceAll(/<synod-\w+ name="([^"]*)" steps="([^"]*)">/g, withStill)
   .replace("<synod-address></synod-address>", addressText)

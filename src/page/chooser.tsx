@@ -1,11 +1,13 @@
-/** The scripts that the page has, by name. */
+import { useLayoutEffect, useRef } from "preact/hooks";
+
+/** The built-in scripts, by name. */
 export interface Library {
   readonly lessons: Readonly<Record<string, string>>;
   readonly missions: Readonly<Record<string, string>>;
   readonly scenarios: Readonly<Record<string, string>>;
 }
 
-/** Chosen for the cluster behind the page. */
+/** The menu value for the live cluster. */
 export const LIVE = "live";
 
 interface Props {
@@ -15,12 +17,24 @@ interface Props {
   open(name: string | null): void;
 }
 
+/** Each screen renders its own menu. After a choice, the new menu takes over the focus from the old one. */
+let hadFocus = false;
+
 export function Chooser({ library, name, open, hasCluster }: Props & { hasCluster: boolean }) {
   const titleOf = (script: string): string => script.split("\n", 1)[0]?.replace(/^# /, "") ?? "";
+  const menu = useRef<HTMLSelectElement>(null);
+  useLayoutEffect(() => {
+    if (hadFocus) menu.current?.focus();
+    hadFocus = false;
+  });
+  const choose = (value: string): void => {
+    hadFocus = true;
+    open(value || null);
+  };
   return (
     <label>
       <span class="hidden">Lesson or scenario</span>
-      <select value={name ?? ""} onChange={({ currentTarget }) => open(currentTarget.value || null)}>
+      <select ref={menu} value={name ?? ""} onChange={({ currentTarget }) => choose(currentTarget.value)}>
         {hasCluster && <option value={LIVE}>The live cluster</option>}
         <optgroup label="Lessons">
           {Object.entries(library.lessons).map(([key, script], index) => (

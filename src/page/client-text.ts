@@ -1,15 +1,15 @@
 import { describeChange, describeProposal } from "../scenario/describe.ts";
 import type { Note } from "../scenario/notes.ts";
 
-/** The news for a client or an operator; null if the note is about something else. */
+/** Describes the response to a client or an operator. Returns null for other notes. */
 export function clientText(note: Note): string | null {
   switch (note.type) {
     case "proposalEnded": {
       const { member, texts, outcome } = note.proposal;
       const written = texts.join(" and ");
       if (outcome === "acknowledged") return `The client hears that ${written} is done.`;
-      if (outcome === "crashed" || outcome === "unknown") return `The client of ${written} gets no answer.`;
-      if (outcome === "notLeader") return `Member ${member} refuses the write: it does not lead.`;
+      if (outcome === "crashed" || outcome === "unknown") return `Write ${written} gets no response.`;
+      if (outcome === "notLeader") return `Member ${member} refuses the write: it is not the leader.`;
       return `Member ${member} ${describeProposal(note.proposal)}.`;
     }
     case "readEnded": {

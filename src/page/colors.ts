@@ -1,7 +1,6 @@
 /**
- * One color for each member, and so for its ballots, on light and on dark ground. They follow those of Okabe and Ito,
- * which people with any kind of color vision can tell apart, and are dark or light enough to read. The number is always
- * beside them.
+ * One color per member and its ballots, in a light and a dark variant. They are based on the color-blind-safe Okabe-Ito
+ * palette, adjusted for contrast. The member's number always appears next to its color.
  */
 const MEMBER_COLORS = [
   "light-dark(#0067a3, #5fb8f0)",
@@ -19,7 +18,7 @@ export function colorOf(member: number): string {
   return MEMBER_COLORS[(member - 1) % MEMBER_COLORS.length] as string;
 }
 
-/** The color of a ballot such as "2.1" is that of its member. */
+/** A ballot such as "2.1" has its owner's color. */
 export function ballotColor(ballot: string | null): string {
   const member = Number(ballot?.split(".")[1] ?? 0);
   return member === 0 ? "currentColor" : colorOf(member);

@@ -1,5 +1,5 @@
 import { type RefObject } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { stepsUntil } from "./lanes.ts";
 import type { Recording } from "./recording.ts";
 import type { Time } from "./use-time.ts";
@@ -36,7 +36,7 @@ export function Controls({ time, recording }: { time: Time; recording: Recording
         </button>
       </nav>
       <label class="time">
-        {isAsked ? "Answer to go on" : `Step ${stepsUntil(recording, at)} of ${stepsUntil(recording, last)}`}
+        {isAsked ? "Answer to continue" : `Step ${stepsUntil(recording, at)} of ${stepsUntil(recording, last)}`}
         <input
           type="range"
           min={0}
@@ -51,20 +51,24 @@ export function Controls({ time, recording }: { time: Time; recording: Recording
 
 /** On a slide with a demo, only keys pressed inside the demo move it. */
 function useKeys(root: RefObject<HTMLElement | null>, keys: Readonly<Record<string, () => void>>): void {
-  useEffect(() => {
+  useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
       const action = keys[event.key];
       if (action === undefined || event.ctrlKey || event.metaKey || event.altKey) return;
-      // A focused control uses these keys itself.
       const { target } = event;
       const demo = root.current?.closest("synod-lesson");
       if (demo !== null && demo !== undefined && !(target instanceof Node && demo.contains(target))) return;
-      if (target instanceof HTMLInputElement || target instanceof HTMLSelectElement) return;
-      if (target instanceof HTMLButtonElement && event.key === " ") return;
+      if (target instanceof Element && needsKey(target, event.key)) return;
       event.preventDefault();
       action();
     };
     document.addEventListener("keydown", onKey);
     return () => document.removeEventListener("keydown", onKey);
   });
+}
+
+/** Whether the focused control uses this key itself. The menu keeps ↑ and ↓, so ← and → can still move time. */
+function needsKey(control: Element, key: string): boolean {
+  if (key === " ") return control.matches("button, summary, select, [type=checkbox]");
+  return control.matches(key.startsWith("Arrow") ? "[type=range]" : "select");
 }

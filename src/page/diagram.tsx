@@ -4,24 +4,28 @@ interface Props {
   members: number;
   rows: number;
   arrows: readonly Arrow[];
-  /** What is written in a row. */
+  /** The text of each row that has no arrow. */
   texts: ReadonlyMap<number, string>;
   /** Whether a member was down after this row. */
   isDown(member: number, row: number): boolean;
-  /** Whether a line below the rows divides what has happened from what is under way. */
+  /** Whether to draw the line between the past and the messages in flight. */
   hasNow: boolean;
-  /** By default all that there is. */
+  /** In pixels. Defaults to the full width. */
   width?: number | undefined;
   look?: string;
 }
 
 export const ROW = 38;
-const TOP = 14;
+const TOP = 4;
+/** Two lines of text. */
+const TEXT_HEIGHT = 30;
 
-/** Time runs down. Each member has a lane, and arrows run from the row of sending to the row of arrival. */
+/** Time runs down. Each member has a lane, and an arrow runs from the row where it was sent to where it arrives. */
 export function Diagram({ members, rows, arrows, texts, isDown, hasNow, width, look = "lanes" }: Props) {
   const now = TOP + rows * ROW;
-  const height = now + (hasNow ? ROW : 8);
+  const height = now + (hasNow ? 20 : 8);
+  // Each row has one label, so labels cannot overlap. Arrows that share a row also share a name.
+  const labeled = new Map(arrows.filter(({ arrivesIn }) => arrivesIn < rows).map((arrow) => [arrow.arrivesIn, arrow]));
   return (
     <svg class={look} width={width} height={height} role="img" aria-label="Messages between the members">
       {Array.from({ length: members }, (_, index) => (
@@ -33,29 +37,31 @@ export function Diagram({ members, rows, arrows, texts, isDown, hasNow, width, l
           isDown={(row) => isDown(index + 1, row)}
         />
       ))}
-      {[...texts].map(([row, text]) => (
-        <text key={row} class="step" x={4} y={yOf(row) + 4}>
-          {text}
-        </text>
-      ))}
-      {hasNow && <line class="now" x1={0} x2="100%" y1={now} y2={now} />}
+      {hasNow && <line class="now" x1={0} x2="100%" y1={now + 4} y2={now + 4} />}
       {arrows.map((arrow) => (
         <Line key={arrow.key} arrow={arrow} members={members} />
       ))}
-      {/* Names come last, so that no arrow crosses them out. */}
-      {arrows.map((arrow) => (
+      {/* Text comes last, so that no arrow crosses it out. */}
+      {[...texts].map(([row, text]) => (
+        <foreignObject key={row} y={yOf(row) - TEXT_HEIGHT / 2} width="100%" height={TEXT_HEIGHT}>
+          <div class="event">
+            <span>{text}</span>
+          </div>
+        </foreignObject>
+      ))}
+      {[...labeled.values()].map((arrow) => (
         <Name key={arrow.key} arrow={arrow} members={members} />
       ))}
     </svg>
   );
 }
 
-/** The height at which a row ends. */
+/** The vertical center of a row, in pixels. */
 export function yOf(row: number): number {
   return row < 0 ? 0 : TOP + row * ROW + ROW / 2;
 }
 
-/** A share of the width in percent, so that text has the same size on every screen. */
+/** A lane's position in percent. Scaling the whole drawing instead would shrink the text on phones. */
 function xOf(member: number, members: number): number {
   return ((member - 0.5) / members) * 100;
 }
@@ -67,7 +73,7 @@ interface LaneParts {
   isDown(row: number): boolean;
 }
 
-/** The life of one member. */
+/** One member's timeline, dotted while it is down. */
 function Lane({ x, rows, height, isDown }: LaneParts) {
   return (
     <>
@@ -90,24 +96,23 @@ interface ArrowParts {
   members: number;
 }
 
-/** A lost message gets this far. */
+/** The fraction of the distance that a lost message travels. */
 const LOST_AT = 0.7;
 
-/** The point where an arrow has covered this share of its way. */
-function pointAt({ from, to, sentIn, arrivesIn }: Arrow, members: number, share: number): { x: string; y: number } {
-  const [start, end] = [xOf(from, members), xOf(to, members)];
-  return { x: `${start + (end - start) * share}%`, y: yOf(sentIn) + (yOf(arrivesIn) - yOf(sentIn)) * share };
+/** Where an arrow ends: `x` in percent, `y` in pixels. */
+function endOf({ from, to, arrivesIn, isLost }: Arrow, members: number): { x: number; y: number } {
+  const start = xOf(from, members);
+  return { x: start + (xOf(to, members) - start) * (isLost ? LOST_AT : 1), y: yOf(arrivesIn) };
 }
 
 function Line({ arrow, members }: ArrowParts) {
   const { isLost, color, title, look, from, to } = arrow;
-  const start = pointAt(arrow, members, 0);
-  const end = pointAt(arrow, members, isLost ? LOST_AT : 1);
+  const end = endOf(arrow, members);
   return (
     <g class={look} style={{ color }}>
       <title>{title}</title>
-      <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
-      <svg x={end.x} y={end.y} overflow="visible">
+      <line x1={`${xOf(from, members)}%`} y1={yOf(arrow.sentIn)} x2={`${end.x}%`} y2={end.y} />
+      <svg x={`${end.x}%`} y={end.y} overflow="visible">
         {isLost ? (
           <path class="cross" d="M-6 -6 l12 12 m0 -12 l-12 12" />
         ) : (
@@ -119,12 +124,14 @@ function Line({ arrow, members }: ArrowParts) {
 }
 
 function Name({ arrow, members }: ArrowParts) {
-  const { isLost, color, name, look, from, to } = arrow;
-  // It stands between the last two lanes, where the fewest arrows run.
-  const { x, y } = pointAt(arrow, members, isLost ? LOST_AT / 2 : 1 - 0.5 / Math.abs(to - from));
+  const { color, name, look } = arrow;
+  const { x, y } = endOf(arrow, members);
+  // Near an edge, the label starts in the margin and extends inward, so that it is never clipped.
+  const anchor = x < 20 ? "start" : x > 80 ? "end" : "middle";
+  const position = { start: Math.max(0, x - 9), middle: x, end: Math.min(100, x + 9) }[anchor];
   return (
     <g class={look} style={{ color }}>
-      <text x={x} y={y - 5} text-anchor="middle">
+      <text x={`${position}%`} y={y + 18} text-anchor={anchor}>
         {name}
       </text>
     </g>

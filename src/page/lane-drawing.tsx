@@ -9,9 +9,9 @@ import { messageText } from "./message-text.ts";
 interface Props {
   lanes: Lanes;
   members: number;
-  /** By default all that there is. */
+  /** In pixels. Defaults to the full width. */
   width?: number;
-  /** A picture has its texts beside the lanes, and no latest step. */
+  /** A still picture puts its text beside the lanes and highlights no step. */
   isStill?: boolean;
 }
 
@@ -23,17 +23,20 @@ export function LaneDrawing({ lanes: { rows, underWay }, members, width, isStill
     const isLost = fate !== "delivered";
     return [{ ...arrowOf(message), key: index, sentIn: sentInRow, arrivesIn: row, isLost, look }];
   });
-  const coming = underWay.map(({ envelope, sentInRow, held }): Arrow => {
-    const look = held ? "under-way held" : "under-way";
-    return {
-      ...arrowOf(envelope),
-      key: -envelope.id,
-      sentIn: sentInRow,
-      arrivesIn: rows.length,
-      isLost: false,
-      look,
-    };
-  });
+  // Lines for older messages would bury the picture. `InFlight` lists them instead.
+  const coming = underWay
+    .filter(({ sentInRow }) => sentInRow === rows.length - 1)
+    .map(({ envelope, sentInRow, held }): Arrow => {
+      const look = held ? "under-way held" : "under-way";
+      return {
+        ...arrowOf(envelope),
+        key: -envelope.id,
+        sentIn: sentInRow,
+        arrivesIn: rows.length,
+        isLost: false,
+        look,
+      };
+    });
   const texts = rows.flatMap(({ frame }, row): [number, string][] =>
     frame.message === null && !isStill ? [[row, frame.why]] : [],
   );
@@ -51,7 +54,8 @@ export function LaneDrawing({ lanes: { rows, underWay }, members, width, isStill
   );
 }
 
-function arrowOf(envelope: Envelope): Pick<Arrow, "from" | "to" | "color" | "name" | "title"> {
+/** The color and label of a message. */
+export function arrowOf(envelope: Envelope): Pick<Arrow, "from" | "to" | "color" | "name" | "title"> {
   const { from, to } = envelope;
   return { from, to, color: colorOfMessage(envelope), name: shortName(envelope), title: messageText(envelope) };
 }

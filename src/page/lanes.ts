@@ -1,11 +1,11 @@
 import type { Frame, Recording, UnderWay } from "./recording.ts";
 
-/** The newest steps are shown. Beyond some fifteen rows with crossing arrows the eye gives up. */
-export const MAX_ROWS = 9;
-/** On a phone and on a slide, so that the log below them can be seen, too. */
-export const FEW_ROWS = 5;
+/** How many recent steps to show. More would push the log off a laptop screen. */
+export const MAX_ROWS = 7;
+/** The same limit for phones and slides. */
+export const FEW_ROWS = 4;
 
-/** One row of the drawing: a step that somebody can follow. */
+/** One row of the drawing: a visible step. */
 export interface Row {
   readonly index: number;
   readonly frame: Frame;
@@ -18,7 +18,7 @@ export interface Lanes {
   readonly underWay: readonly (UnderWay & { readonly sentInRow: number })[];
 }
 
-/** Everything that the lanes show after the frame `at`: the steps up to there, and the messages that are under way. */
+/** The recent steps and the messages in flight at frame `at`. */
 export function lanesAt({ frames }: Recording, at: number, maxRows: number): Lanes {
   const shown: number[] = [];
   for (let index = at; index >= 0 && shown.length < maxRows; index--)
@@ -27,7 +27,7 @@ export function lanesAt({ frames }: Recording, at: number, maxRows: number): Lan
     rows: rowsOf(frames, shown),
     underWay: (frames[at]?.underWay ?? []).map((message) => ({
       ...message,
-      sentInRow: rowSending(shown, message.sentIn),
+      sentInRow: rowSending(frames, shown, message.sentIn),
     })),
   };
 }
@@ -37,27 +37,31 @@ export function rowsOf(frames: readonly Frame[], shown: readonly number[]): Row[
   return shown.map((index) => {
     const frame = frames[index];
     if (frame === undefined) throw new RangeError(`the recording has no frame ${index}`);
-    return { index, frame, sentInRow: rowSending(shown, frame.sentIn) };
+    return { index, frame, sentInRow: rowSending(frames, shown, frame.sentIn) };
   });
 }
 
 /** A message leaves when the members have reacted to a step, so its arrow begins in the row of that step. */
-function rowSending(shown: readonly number[], sentIn: number): number {
-  return shown.findLastIndex((index) => index <= sentIn);
+function rowSending(frames: readonly Frame[], shown: readonly number[], sentIn: number): number {
+  const row = shown.findLastIndex((index) => index <= sentIn);
+  // A folded command is shown by its last frame, which comes after the frames that sent its messages.
+  const [sender, next] = [frames[sentIn], frames[shown[row + 1] ?? -1]];
+  const isFolded = sender?.isQuiet === true && next?.message === null && next.command === sender.command;
+  return isFolded ? row + 1 : row;
 }
 
-/** The next frame in which something can be seen to happen; the last one if there is none. */
+/** The next visible frame, or the last frame if there is none. */
 export function nextFrame({ frames }: Recording, at: number): number {
   const next = frames.findIndex((frame, index) => index > at && !frame.isQuiet);
   return next === -1 ? frames.length - 1 : next;
 }
 
-/** Counts the frames up to `at` in which something can be seen to happen. */
+/** Counts the visible frames up to `at`. */
 export function stepsUntil({ frames }: Recording, at: number): number {
   return frames.filter(({ isQuiet }, index) => index <= at && !isQuiet).length;
 }
 
-/** The frame before in which something could be seen to happen; the first one if there is none. */
+/** The previous visible frame, or the first frame if there is none. */
 export function previousFrame({ frames }: Recording, at: number): number {
   return Math.max(
     0,

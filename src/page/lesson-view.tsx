@@ -7,17 +7,17 @@ interface Props {
   lesson: Lesson;
   /** The frame that is shown. */
   at: number;
-  /** The chosen answer of each question, by its place in the lesson; -1: "show me". */
+  /** The reader's choice for each question, by part index. -1 means "show me". */
   answers: ReadonlyMap<number, number>;
   onAnswer(part: number, choice: number): void;
 }
 
-/** The words of the lesson at this point, and its question. */
+/** The lesson's current text and question. */
 export function LessonView({ lesson, at, answers, onAnswer }: Props) {
   const heard = lesson.parts.map((part, index) => ({ part, index })).filter(({ part }) => part.after <= at);
   const passage = heard.findLast(({ part }) => part.type === "passage")?.part;
   const questions = heard.flatMap(({ part, index }) => (part.type === "question" ? [{ ...part, index }] : []));
-  // An answer stays until the lesson has something new to say. Its step can ask the next question already.
+  // An answer stays until the lesson has something new to say. The same step may already ask the next question.
   const shown = questions.filter(
     ({ index, answeredIn }) => !answers.has(index) || (passage?.after ?? -1) <= answeredIn,
   );
@@ -55,7 +55,7 @@ function QuestionView({ question: { text, choices }, answer, isShown, onAnswer }
   // Until the answer is shown, only the guess stays, so that there is room for what happens.
   const shown = [...choices.entries()].filter(([index]) => isOpen || isShown || index === answer);
   return (
-    <fieldset class="question">
+    <fieldset class={isOpen ? "question open" : "question"} tabIndex={-1}>
       <legend>{text}</legend>
       {shown.map(([index, choice]) => (
         <button

@@ -3,12 +3,12 @@ import type { Frame, Recording } from "./recording.ts";
 
 export interface Choice {
   readonly text: string;
-  /** Said once the answer is shown. */
+  /** The explanation, shown with the answer. */
   readonly why: string;
   readonly isRight: boolean;
 }
 
-/** Something that a lesson says after a frame; -1: before the first one. */
+/** Text that appears after a frame. -1 means before the first frame. */
 export interface Passage {
   readonly type: "passage";
   readonly after: number;
@@ -38,11 +38,11 @@ const TOLD = "> ";
 /**
  * Reads the lesson in the comments of a scenario:
  *
- * - `# text`: said at this point. The comment at the top has the title, and the introduction behind an empty line.
+ * - `# text`: shown at this point. The first comment holds the title, an empty line, and the introduction.
  * - `#? text`: a question. `#- text | why` below it is a wrong answer, and `#+ text | why` the right one.
- * - `#> text`: what the page tells of the next command, instead of showing each of its steps.
+ * - `#> text`: a summary that replaces the steps of the next command.
  *
- * The commands behind a question must show its answer, and an `expect` there must prove it.
+ * The commands after a question must show its answer, and an `expect` there must prove it.
  */
 export function lessonOf({ script, frames }: Recording): Lesson {
   const [title = "", ...intro] = script.about;
@@ -100,13 +100,21 @@ function lastFrameBefore(frames: readonly Frame[], command: number): number {
   return frames.findLastIndex((frame) => frame.command < command);
 }
 
-/** The first question that has no answer yet. The lesson does not go on behind it. */
+/** The first question without an answer. The lesson stops there. */
 export function openQuestion({ parts }: Lesson, answers: ReadonlyMap<number, number>): Question | null {
   const open = parts.find((part, index) => part.type === "question" && !answers.has(index));
   return open?.type === "question" ? open : null;
 }
 
-/** Whether there is something new to read after this frame. */
-export function stopsAt({ parts }: Lesson, frame: number): boolean {
-  return parts.some((part) => part.after === frame || (part.type === "question" && part.answeredIn === frame));
+/** The first frame after `at` that has something new to read, or Infinity. A step must not skip it. */
+export function nextStop(lesson: Lesson | null, at: number): number {
+  const stops = (lesson?.parts ?? []).flatMap((part) =>
+    part.type === "question" ? [part.after, part.answeredIn] : [part.after],
+  );
+  return Math.min(...stops.filter((frame) => frame > at));
+}
+
+/** Whether this frame has something new to read. */
+export function stopsAt(lesson: Lesson, frame: number): boolean {
+  return nextStop(lesson, frame - 1) === frame;
 }

@@ -28,7 +28,7 @@ const TURNS: readonly string[] = [
 
 /**
  * Infers the messages of elections from what the nodes report. A promise to a ballot, for example, shows that its owner
- * has asked for it. Events of one kind that follow each other share a row. `events` has the newest one first.
+ * has asked for it. Consecutive events of one kind share a row. `events` is sorted newest first.
  */
 export function liveLanes(events: readonly LiveEvent[], names: readonly string[], maxRows = MAX_ROWS): LiveLanes {
   const groups: LiveEvent[][] = [];
@@ -36,7 +36,7 @@ export function liveLanes(events: readonly LiveEvent[], names: readonly string[]
     if (!(event.type in ARRIVALS) && !TURNS.includes(event.type)) continue;
     if (event.type in ARRIVALS && senderOf(event) === null) continue;
     const [first] = groups.at(-1) ?? [];
-    // A node that hears nobody starts one after another.
+    // An isolated node starts pre-votes over and over.
     if (event.type === "preVoteStarted" && first?.type === event.type && first.node === event.node) continue;
     const isSame = event.type in ARRIVALS && first?.type === event.type && first.ballot === event.ballot;
     if (isSame) groups.at(-1)?.push(event);

@@ -1,17 +1,26 @@
-import { useContext, useEffect, useState } from "preact/hooks";
+import { useContext, useLayoutEffect, useState } from "preact/hooks";
 import { colorOf } from "./colors.ts";
 import { Diagram } from "./diagram.tsx";
 import { FEW_ROWS } from "./lanes.ts";
 import { liveLanes } from "./live-lanes.ts";
 import type { LiveEvent, LiveNode } from "./live-state.ts";
 import { Mirror } from "./mirror.ts";
+import { LOOPBACK } from "./share.ts";
+import { useVisible } from "./use-visible.ts";
 import { WriteStrip } from "./write-strip.tsx";
 
 const MAX_EVENTS = 60;
+const CLOCK = new Intl.DateTimeFormat("en-GB", {
+  hour: "2-digit",
+  minute: "2-digit",
+  second: "2-digit",
+  fractionalSecondDigits: 3,
+});
 
-/** Whether a live cluster is behind this page: a local one, or one that `synod view` shows. */
+/** Whether a live cluster serves this page: a local one, or one that `synod view` shows. */
 export async function hasLiveCluster(): Promise<boolean> {
-  if (!location.protocol.startsWith("http")) return false;
+  // Live clusters are only served on loopback. Anywhere else, the page sends no request at all.
+  if (!LOOPBACK.test(location.hostname)) return false;
   // Some web servers answer every path with the page itself.
   const answer: unknown = await fetch("/nodes")
     .then(
@@ -22,7 +31,7 @@ export async function hasLiveCluster(): Promise<boolean> {
   return Array.isArray((answer as { nodes?: unknown } | null)?.nodes);
 }
 
-/** The cluster as it is now. `learn` opens the lessons, where the page has them. */
+/** The cluster as it is now. `learn` opens the lessons, if there are any. */
 export function Live({ learn }: { learn?: () => void }) {
   const { nodes, events, isConnected } = useCluster();
   return (
@@ -35,12 +44,12 @@ export function Live({ learn }: { learn?: () => void }) {
           <p>
             New to Paxos? Nine short lessons explain what happens here.{" "}
             <button type="button" onClick={learn}>
-              Begin with lesson 1
+              Start lesson 1
             </button>
           </p>
         )}
         {!isConnected && (
-          <p role="alert">The cluster does not answer. Is the command that printed this address still running?</p>
+          <p role="alert">The cluster is not responding. Is the command that printed this address still running?</p>
         )}
       </div>
       <div class="stage">
@@ -49,13 +58,13 @@ export function Live({ learn }: { learn?: () => void }) {
             <NodeCard key={node.name} node={node} color={colorOf(index + 1)} />
           ))}
         </ul>
-        <h3>The last elections</h3>
+        <h3>Recent elections</h3>
         <Elections events={events} names={nodes.map(({ name }) => name)} />
         <h3>What happened</h3>
-        <ol class="events" aria-live="polite">
+        <ol class="events" tabIndex={0} aria-label="Events" aria-live="polite">
           {events.map(({ node, timeMs, text }) => (
             <li key={`${node} ${timeMs} ${text}`}>
-              <time>{new Date(timeMs).toISOString().slice(14, 23)}</time> <b>{node}</b> {text}
+              <time>{CLOCK.format(timeMs)}</time> <b>{node}</b> {text}
             </li>
           ))}
         </ol>
@@ -79,7 +88,7 @@ function Elections({ events, names }: { events: readonly LiveEvent[]; names: rea
         ))}
       </ol>
       <Diagram members={names.length} rows={rows} arrows={arrows} texts={texts} isDown={() => false} hasNow={false} />
-      <figcaption>The arrows follow from what the nodes report. Other messages are not shown.</figcaption>
+      <figcaption>The arrows are inferred from the members' events. Other messages are not shown.</figcaption>
     </figure>
   );
 }
@@ -88,38 +97,24 @@ function useCluster(): { nodes: readonly LiveNode[]; events: readonly LiveEvent[
   const [nodes, setNodes] = useState<readonly LiveNode[]>([]);
   const [events, setEvents] = useState<readonly LiveEvent[]>([]);
   const [isConnected, setConnected] = useState(true);
-  useEffect(() => {
-    let source: EventSource | null = null;
-    const open = (): EventSource => {
-      const opened = new EventSource("/live");
-      opened.addEventListener("open", () => {
-        setConnected(true);
-        // The server tells again what has happened so far.
-        setEvents([]);
-      });
-      opened.addEventListener("error", () => setConnected(false));
-      opened.addEventListener("nodes", ({ data }) => setNodes(JSON.parse(data as string) as LiveNode[]));
-      opened.addEventListener("events", ({ data }) => {
-        const news = (JSON.parse(data as string) as LiveEvent[]).toReversed();
-        setEvents((known) => [...news, ...known].slice(0, MAX_EVENTS));
-      });
-      return opened;
-    };
-    // Browsers open six connections to one address. A window that nobody sees must not keep one of them.
-    const follow = (): void => {
-      if (!document.hidden) source ??= open();
-      else {
-        source?.close();
-        source = null;
-      }
-    };
-    follow();
-    document.addEventListener("visibilitychange", follow);
-    return () => {
-      document.removeEventListener("visibilitychange", follow);
-      source?.close();
-    };
-  }, []);
+  const isVisible = useVisible();
+  useLayoutEffect(() => {
+    // Browsers allow six connections per origin. A hidden tab must not hold one of them.
+    if (!isVisible) return;
+    const source = new EventSource("/live");
+    source.addEventListener("open", () => {
+      setConnected(true);
+      // The server replays recent events.
+      setEvents([]);
+    });
+    source.addEventListener("error", () => setConnected(false));
+    source.addEventListener("nodes", ({ data }) => setNodes(JSON.parse(data as string) as LiveNode[]));
+    source.addEventListener("events", ({ data }) => {
+      const news = (JSON.parse(data as string) as LiveEvent[]).toReversed();
+      setEvents((known) => [...news, ...known].slice(0, MAX_EVENTS));
+    });
+    return () => source.close();
+  }, [isVisible]);
   return { nodes, events, isConnected };
 }
 
@@ -128,17 +123,18 @@ function NodeCard({ node, color }: { node: LiveNode; color: string }) {
   const act = async (action: string): Promise<void> => {
     const answer = await fetch(`/nodes/${node.name}/${action}`, { method: "POST" }).catch(() => null);
     const body = (await answer?.json().catch(() => null)) as { message?: string } | null;
-    setFailure(answer?.ok === true ? "" : (body?.message ?? "The manager does not answer."));
+    setFailure(answer?.ok === true ? "" : (body?.message ?? "The manager is not responding."));
   };
   return (
     <li class={`member ${node.role} ${node.state}`} style={{ "--own": color }}>
       <b>{node.name}</b>
       <span class="role">{node.state === "running" ? node.role : node.state}</span>
       <span>ballot {node.ballot}</span>
-      <span>applied {node.applied ?? "–"}</span>
+      <span>applied slot {node.applied ?? "–"}</span>
       <div class="row">
-        {node.actions.map((action) => (
-          <button key={action} type="button" aria-label={`${action} ${node.name}`} onClick={() => void act(action)}>
+        {/* Keyed by position, so that the focus stays when "kill" turns into "start". */}
+        {node.actions.map((action, index) => (
+          <button key={index} type="button" aria-label={`${action} ${node.name}`} onClick={() => void act(action)}>
             {action}
           </button>
         ))}

@@ -5,11 +5,11 @@ export interface Engine {
   record(text: string): Recording;
 }
 
-/** The code of the engine, as the page carries it. */
+/** The engine's source code, as embedded in the page. */
 export interface EngineCode {
   readonly code: string;
   /**
-   * By the name of a missing rule: what differs. The code is the same up to `from` and for the last `rest` characters.
+   * A diff for each disabled rule. It replaces all but the first `from` and the last `rest` characters.
    */
   readonly variants: Readonly<Record<string, { readonly from: number; readonly rest: number; readonly code: string }>>;
 }

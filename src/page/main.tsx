@@ -5,7 +5,7 @@ import { loadEngine } from "./load-engine.ts";
 import { engines, library } from "./page-data.ts";
 import { fromHash } from "./share.ts";
 
-// Before anything is drawn, so that it can be saved as a file.
+// Capture the HTML before the first render, so that Share can save it as a file.
 const html = `<!doctype html>\n${document.documentElement.outerHTML}`;
 const root = document.getElementById("app") as HTMLElement;
 const [place, hasCluster, engine] = await Promise.all([
@@ -13,7 +13,7 @@ const [place, hasCluster, engine] = await Promise.all([
   hasLiveCluster(),
   loadEngine(engines, null),
 ]);
-// A link that somebody opens where the page is open already changes only the part behind `#`.
+// Opening a shared link in this tab changes only the fragment, which does not load the page again.
 addEventListener("hashchange", () => location.reload());
 root.replaceChildren();
 render(

@@ -1,6 +1,6 @@
 import type { ComponentChildren, FunctionComponent, VNode } from "preact";
 
-/** Writes what components without state draw as text, so that a drawing can be a file. */
+/** Renders stateless components to a string, so that a drawing can be saved as a file. */
 export function markupText(node: ComponentChildren): string {
   if (node === null || node === undefined || typeof node === "boolean") return "";
   if (Array.isArray(node)) return node.map(markupText).join("");

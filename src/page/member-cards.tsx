@@ -2,7 +2,7 @@ import { ballotColor, colorOf } from "./colors.ts";
 import type { MemberView } from "./member-view.ts";
 
 const ROLES: Readonly<Record<MemberView["role"], string>> = {
-  leader: "leads",
+  leader: "leader",
   candidate: "candidate",
   follower: "follower",
   learner: "learner",

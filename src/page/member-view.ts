@@ -3,7 +3,7 @@ import type { Role } from "../paxos/interface.ts";
 import type { SimulatedMember } from "../scenario/member.ts";
 import { ballotName, valueName } from "../scenario/names.ts";
 
-/** A view has only the slots around the end of what its member knows to be chosen. Logs can be long. */
+/** Logs can be long, so a view holds only the slots near the member's last chosen slot. */
 const SLOTS_BELOW = 16;
 const SLOTS_ABOVE = 16;
 
@@ -32,14 +32,14 @@ export interface MemberView {
   readonly cells: ReadonlyMap<number, Cell>;
   /** Slots up to here are covered by its snapshot. */
   readonly snapshotSlot: number;
-  /** It knows the slots up to here to be chosen. */
+  /** It knows that all slots up to here are chosen. */
   readonly chosenThrough: number;
   readonly appliedThrough: number;
   /** Records that are not on disk yet. */
   readonly unsynced: number;
   /** Its disk writes only when it is told to. */
   readonly hasSlowDisk: boolean;
-  /** Identifies what the other fields are made of. */
+  /** Changes whenever any other field changes. */
   readonly version: string;
 }
 

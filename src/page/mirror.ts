@@ -1,5 +1,5 @@
 import { createContext } from "preact";
-import { useContext, useEffect, useState } from "preact/hooks";
+import { useContext, useLayoutEffect, useState } from "preact/hooks";
 
 /** During the talk: connects the slides on the wall with the presenter's window. */
 export const Mirror = createContext<BroadcastChannel | null>(null);
@@ -13,7 +13,7 @@ interface Change {
 export function useMirrored<Value>(key: string, initial: Value): [Value, (value: Value) => void] {
   const channel = useContext(Mirror);
   const [value, setValue] = useState(initial);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (channel === null) return;
     const hear = ({ data }: MessageEvent<Change>): void => {
       if (data.key === key) setValue(() => data.value as Value);

@@ -5,12 +5,13 @@ import { useMirrored } from "./mirror.ts";
 import { missionOf } from "./mission.ts";
 import { ScriptScreen } from "./script-screen.tsx";
 import type { Place } from "./share.ts";
+import { END } from "./use-time.ts";
 
 interface Props {
-  /** In the library. */
+  /** The mission's name in the library. */
   name: string;
   text: string;
-  /** The state that somebody shared. */
+  /** The state from a shared link. */
   place?: Place | null;
   html: string;
   engine: Engine;
@@ -18,7 +19,7 @@ interface Props {
   children: ComponentChildren;
 }
 
-/** Free play with a goal. Against the real protocol it cannot be reached. */
+/** Free play with a goal that is impossible against the real protocol. */
 export function MissionScreen({ name, text, place = null, html, engine, loadWithout, children }: Props) {
   const mission = useMemo(() => missionOf(text), [text]);
   const [script, setScript] = useMirrored(`${mission.title}: script`, place?.script ?? mission.start);
@@ -30,15 +31,14 @@ export function MissionScreen({ name, text, place = null, html, engine, loadWith
   const played = isRuleOff && broken !== null ? broken : engine;
   return (
     <ScriptScreen
-      key={`${played === engine} ${script}`}
       engine={played}
       html={html}
       name={null}
       text={script}
       title={mission.title}
-      start={script === place?.script ? place.at : Number.MAX_SAFE_INTEGER}
+      start={script === place?.script ? place.at : END}
       isLesson={false}
-      mission={{ name, isRuleOff }}
+      attempt={{ name, mission, isRuleOff: played !== engine }}
       play={setScript}
       chooser={children}
     >
@@ -49,7 +49,7 @@ export function MissionScreen({ name, text, place = null, html, engine, loadWith
           checked={!isRuleOff}
           onChange={({ currentTarget }) => setRuleOff(!currentTarget.checked)}
         />{" "}
-        The rule holds: {mission.rule}
+        Enforce the rule: {mission.rule}
       </label>
       <p>
         <button type="button" onClick={() => setScript(mission.solution)}>
@@ -61,7 +61,7 @@ export function MissionScreen({ name, text, place = null, html, engine, loadWith
       </p>
       {script === mission.solution && (
         <p>
-          {mission.hint} {played === engine && "With the rule, nothing comes of it. Switch the rule off."}
+          {mission.hint} {played === engine && "You lose: the rule stops this attack. Now switch the rule off."}
         </p>
       )}
     </ScriptScreen>

@@ -1,4 +1,6 @@
-/** A task that nobody can solve, until a rule of the protocol is switched off. */
+import type { Recording } from "./recording.ts";
+
+/** A task that is impossible until one rule of the protocol is switched off. */
 export interface Mission {
   readonly title: string;
   readonly task: string;
@@ -6,6 +8,8 @@ export interface Mission {
   readonly rule: string;
   /** The planted bug that switches the rule off. */
   readonly withoutRule: string;
+  /** Matches the finding of the checker that wins the mission. */
+  readonly goal: RegExp;
   /** Where the player begins. */
   readonly start: string;
   readonly hint: string;
@@ -14,8 +18,8 @@ export interface Mission {
 }
 
 /**
- * Reads a mission: a scenario that wins without the rule. Its first comment has the title, the task and the rule. The
- * comment `#!` has the hint, and stands between the start and the solution.
+ * Reads a mission: a scenario that wins without the rule. The first comment holds the title, task, rule and goal. The
+ * `#!` comment holds the hint, and separates the setup from the solution.
  */
 export function missionOf(text: string): Mission {
   const [start = "", rest = ""] = text.split(/^#! /m);
@@ -35,8 +39,14 @@ export function missionOf(text: string): Mission {
       .trim(),
     rule: after("Rule: "),
     withoutRule: after("Without it: "),
+    goal: new RegExp(`^${after("Goal: ")}`),
     start: begin,
     hint,
     solution: begin + commands.join("\n"),
   };
+}
+
+/** Only the mission's own violation wins, and only with the rule off. A script error never does. */
+export function isWon({ goal }: Mission, { violation }: Recording, isRuleOff: boolean): boolean {
+  return isRuleOff && violation !== null && goal.test(violation);
 }

@@ -5,12 +5,13 @@ import { type Envelope, isHeartbeat } from "../scenario/network.ts";
 import type { Note } from "../scenario/notes.ts";
 import { Player } from "../scenario/player.ts";
 import { type Command, ScenarioError, type Script } from "../scenario/script.ts";
+import { Violation } from "../scenario/violation.ts";
 import { clientText } from "./client-text.ts";
 import { commandText } from "./command-text.ts";
 import { type MemberView, viewMember } from "./member-view.ts";
 import { type Fate, ofTime, why } from "./why.ts";
 
-/** A message that is under way at the end of a frame. */
+/** A message that is in flight at the end of a frame. */
 export interface UnderWay {
   readonly envelope: Envelope;
   /** The frame in which it was sent. */
@@ -19,7 +20,7 @@ export interface UnderWay {
 }
 
 /**
- * One step of a recording, and what is the case after it. It shows one message that arrived or was lost, or else what a
+ * One step of a recording, and the state after it. It shows one message that arrived or was lost, or else what a
  * command did by itself. Plain data. Parts that did not change are shared with the frame before.
  */
 export interface Frame {
@@ -31,11 +32,11 @@ export interface Frame {
   readonly fate: Fate | null;
   /** One sentence: why the member did what it did. */
   readonly why: string;
-  /** Not worth a look, such as a heartbeat that changed nobody. */
+  /** Skipped when stepping, such as a heartbeat that changed nothing. */
   readonly isQuiet: boolean;
   readonly members: readonly MemberView[];
   readonly underWay: readonly UnderWay[];
-  /** The values chosen in slots 1, 2, 3, …, as seen by somebody who knows all disks. */
+  /** The values chosen in slots 1, 2, 3, …, according to the checker, which sees every disk. */
   readonly chosen: readonly string[];
 }
 
@@ -43,16 +44,33 @@ export interface Recording {
   readonly script: Script;
   readonly frames: readonly Frame[];
   readonly failure: ScenarioError | null;
+  /** The checker's finding if the members broke a guarantee. Null for any other failure, such as a script error. */
+  readonly violation: string | null;
+  /** The values that clients have tried to write, including refused ones. */
+  readonly written: readonly string[];
 }
 
-/** These commands are for scenarios about something else. */
+/** Setup commands, shown as a single step. */
 const QUICK: readonly string[] = ["elect", "enrol"];
 
-/** These commands change no member and send nothing, but somebody must see that they happened. */
+/** These commands change no member and send nothing, but the reader still needs to see them. */
 const SILENT: readonly string[] = ["partition", "heal", "disk"];
+
+/** These commands may have no visible effect. As the player's latest move, they still get a step as feedback. */
+const MOVES: readonly string[] = ["campaign", "cut", "hold", "read", "release", "run", "tick"];
 
 /** A longer recording would take too much memory in a browser. */
 const MAX_FRAMES = 20_000;
+/** Limits simulated time, so that a script from a link cannot keep the tab busy forever. */
+const MAX_DURATION_MS = 3_600_000;
+
+/** A rough upper bound on simulated time. It treats every number in a command as milliseconds. */
+function durationOf(commands: readonly Command[]): number {
+  return commands.reduce((total, { name, words, body }) => {
+    const largest = words.reduce((most, word) => Math.max(most, Number(word) || 0), 1);
+    return total + (name === "repeat" ? largest * durationOf(body) : largest);
+  }, 0);
+}
 
 /** Plays a whole script and records every step. Never throws: errors are part of the recording. */
 export function record(text: string): Recording {
@@ -60,11 +78,11 @@ export function record(text: string): Recording {
     return new Recorder(text).play();
   } catch (error) {
     if (!(error instanceof ScenarioError)) throw error;
-    return { script: { about: [], commands: [] }, frames: [], failure: error };
+    return { script: { about: [], commands: [] }, frames: [], failure: error, violation: null, written: [] };
   }
 }
 
-/** By these events an attempt to lead begins or ends. */
+/** These events start or end an attempt to lead. */
 const TURNS: readonly PaxosEvent["type"][] = ["campaignStarted", "electionLost", "steppedDown"];
 
 /** The text of a comment such as `#> Member 1 leads again.`, which is all that the page shows of the next command. */
@@ -78,6 +96,7 @@ class Recorder {
   readonly #frames: Frame[] = [];
   /** The frame in which each message was sent, by its envelope's id. */
   readonly #sentIn = new Map<number, number>();
+  readonly #written: string[] = [];
   #command = -1;
   /** The message that the members are reacting to. */
   #current: { readonly envelope: Envelope; readonly fate: Fate } | null = null;
@@ -93,6 +112,8 @@ class Recorder {
   }
 
   play(): Recording {
+    if (durationOf(this.#player.script.commands) > MAX_DURATION_MS)
+      throw new ScenarioError(1, "the script runs too long for this page");
     while (!this.#player.done) {
       this.#command += 1;
       this.#player.step();
@@ -100,10 +121,19 @@ class Recorder {
       this.#close();
       this.#fold();
     }
-    return { script: this.#player.script, frames: this.#frames, failure: this.#player.failure };
+    const { script, failure } = this.#player;
+    return { script, frames: this.#frames, failure, violation: this.#violation(), written: this.#written };
   }
 
-  /** Shows a quick command such as `elect` as one step, and so each command below a comment that tells it. */
+  #violation(): string | null {
+    const cause = this.#player.failure?.cause;
+    if (!(cause instanceof Violation)) return null;
+    // The checker identifies a write by its value. If a script reuses the value of a refused write, it is a false alarm.
+    const [value = ""] = cause.message.split(" ", 1);
+    return this.#written.indexOf(value) === this.#written.lastIndexOf(value) ? cause.message : null;
+  }
+
+  /** Collapses a setup command, or a command below a `#>` summary, into one step. */
   #fold(): void {
     const { commands } = this.#player.script;
     const command = commands[this.#command];
@@ -126,13 +156,15 @@ class Recorder {
       this.#events.push(note.event);
       const text = this.#current === null ? ofTime(note.member, note.event) : null;
       if (text !== null) this.#told.push(text);
+    } else if (note.type === "proposed") {
+      this.#written.push(...note.proposal.texts);
     } else {
       const text = clientText(note);
       if (text !== null) this.#answers.push(text);
     }
   }
 
-  /** Ends the present frame. Commands that did nothing visible, such as `expect`, get none. */
+  /** Ends the current frame. Commands that did nothing visible, such as `expect`, get none. */
   #close(arriving: Envelope | null = null): void {
     const { cluster } = this.#player.stage;
     const before = this.#frames.at(-1);
@@ -145,19 +177,27 @@ class Recorder {
       this.#sentIn.set(envelope.id, sentIn);
       return { envelope, sentIn, held: cluster.network.isHeld(envelope) };
     });
-    const command = this.#player.script.commands[this.#command];
     const hasChanged =
       this.#current !== null ||
       this.#answers.length > 0 ||
-      (arriving === null && SILENT.includes(command?.name ?? "")) ||
+      (arriving === null && this.#needsFrame()) ||
       before === undefined ||
       members.some((member, at) => member !== before.members[at]) ||
       underWay.some(({ sentIn }) => sentIn === index);
     if (hasChanged) this.#add(members, underWay);
+    // `hold` and `release` get no frame of their own, but the buttons must know which messages are held.
+    else if (arriving === null) this.#frames[index - 1] = { ...before, underWay };
     this.#current = null;
     this.#events = [];
     this.#told = [];
     this.#answers = [];
+  }
+
+  /** Whether the current command gets a frame even if it changed nothing. */
+  #needsFrame(): boolean {
+    const { name } = this.#player.script.commands[this.#command] as Command;
+    const isLatestMove = this.#player.done && MOVES.includes(name) && this.#frames.at(-1)?.command !== this.#command;
+    return isLatestMove || SILENT.includes(name);
   }
 
   #add(members: readonly MemberView[], underWay: readonly UnderWay[]): void {
@@ -172,11 +212,18 @@ class Recorder {
       sentIn: (envelope === null ? undefined : this.#sentIn.get(envelope.id)) ?? index,
       fate,
       why: [this.#reason(members, sent), ...this.#answers].join(" "),
-      isQuiet: envelope !== null && this.#isQuiet(envelope, fate, members),
+      isQuiet: envelope === null ? this.#isIdleTick(members) : this.#isQuiet(envelope, fate, members),
       members,
       underWay,
       chosen: this.#chosen(before?.chosen ?? []),
     });
+  }
+
+  /** One "Time passes" per command is enough, unless something happens. */
+  #isIdleTick(members: readonly MemberView[]): boolean {
+    const before = this.#frames.at(-1);
+    if (before?.command !== this.#command || this.#told.length + this.#answers.length > 0) return false;
+    return members.every((member, at) => member === before.members[at]);
   }
 
   #isQuiet({ payload }: Envelope, fate: Fate | null, members: readonly MemberView[]): boolean {
@@ -190,10 +237,9 @@ class Recorder {
     return isAboutTrying && this.#events.every(({ type }) => !TURNS.includes(type));
   }
 
-  /** One sentence about the present frame. */
+  /** One sentence about the current frame. */
   #reason(members: readonly MemberView[], sent: readonly Envelope[]): string {
-    if (this.#player.failure?.message.includes("Violation") === true)
-      return "Here the members break what Paxos guarantees.";
+    if (this.#violation() !== null) return "This step breaks a guarantee of Paxos.";
     if (this.#current === null)
       return [commandText(this.#player.script.commands[this.#command] as Command), ...this.#told].join(" ");
     const { envelope, fate } = this.#current;

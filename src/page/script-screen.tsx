@@ -1,8 +1,9 @@
 import type { ComponentChildren } from "preact";
-import { useContext, useMemo } from "preact/hooks";
+import { useContext, useMemo, useRef } from "preact/hooks";
 import { Actions } from "./actions.tsx";
 import { Controls } from "./controls.tsx";
-import { continueFrom } from "./edit.ts";
+import { continueFrom, unusedValue } from "./edit.ts";
+import { InFlight } from "./in-flight.tsx";
 import { LaneDrawing } from "./lane-drawing.tsx";
 import { FEW_ROWS, lanesAt, MAX_ROWS } from "./lanes.ts";
 import { lessonOf } from "./lesson.ts";
@@ -11,11 +12,13 @@ import type { Engine } from "./load-engine.ts";
 import { MemberCards } from "./member-cards.tsx";
 import { messageText } from "./message-text.ts";
 import { Mirror, useMirrored } from "./mirror.ts";
+import { type Attempt, Outcome } from "./outcome.tsx";
 import type { Frame, Recording } from "./recording.ts";
 import { ShareButton } from "./share-button.tsx";
 import type { Place } from "./share.ts";
 import { Slots } from "./slots.tsx";
-import { useTime } from "./use-time.ts";
+import { useFocusRecovery } from "./use-focus.ts";
+import { END, useTime } from "./use-time.ts";
 
 interface Props {
   engine: Engine;
@@ -29,9 +32,10 @@ interface Props {
   /** The frame to begin with. */
   start: number;
   isLesson: boolean;
-  /** The mission that is played. */
-  mission?: Pick<Place, "name" | "isRuleOff">;
-  /** Goes on with a script of one's own, at its end. */
+  /** The answers that came with a shared link. */
+  answers?: Place["answers"];
+  attempt?: Attempt;
+  /** Switches to the player's own script, and jumps to its end. */
   play(script: string): void;
   chooser: ComponentChildren;
   /** Shown below the title. */
@@ -40,19 +44,28 @@ interface Props {
   end?: ComponentChildren;
 }
 
-/** Plays one script: a lesson, a scenario, or what somebody tries out. */
+/** Plays one script: a lesson, a scenario, a mission, or free play. */
 export function ScriptScreen(props: Props) {
-  const { engine, html, name, text, start, isLesson, play, chooser, children, end } = props;
-  const recording = useMemo(() => engine.record(text), [text]);
+  const { engine, html, name, text, start, isLesson, attempt, play, chooser, children, end } = props;
+  const recording = useMemo(() => engine.record(text), [engine, text]);
   const lesson = useMemo(() => (isLesson ? lessonOf(recording) : null), [recording]);
   const title = props.title ?? (name === null ? "Free play" : (recording.script.about[0] ?? name));
-  const [answers, setAnswers] = useMirrored<ReadonlyMap<number, number>>(`${title}: answers`, new Map());
-  const time = useTime({ recording, lesson, answers, start, title });
+  const [answers, setAnswers] = useMirrored<ReadonlyMap<number, number>>(`${title}: answers`, new Map(props.answers));
+  const isRuleOff = attempt?.isRuleOff ?? false;
+  const time = useTime({ recording, lesson, answers, start, title, version: `${isRuleOff} ${text}` });
   const { at, isAtEnd } = time;
   const frame = recording.frames[at];
-  /** The last step that is worth telling. */
+  /** The latest visible step. */
   const happened = recording.frames.findLast(({ isQuiet }, index) => index <= at && !isQuiet);
   const answer = (part: number, choice: number): void => setAnswers(new Map(answers).set(part, choice));
+  const act = (command: string): void => {
+    // Repeating the move that was just undone gives the same script, so time would not jump by itself.
+    time.go(END);
+    play(continueFrom(recording, at, command));
+  };
+  const canAct = lesson === null && !(isAtEnd && recording.failure !== null);
+  const main = useRef<HTMLElement>(null);
+  useFocusRecovery(main);
 
   return (
     <>
@@ -61,30 +74,29 @@ export function ScriptScreen(props: Props) {
         {chooser}
         <ShareButton
           html={html}
-          place={{ name, script: name === null ? text : null, isRuleOff: false, ...props.mission, at }}
+          place={{
+            name: attempt?.name ?? name,
+            script: name === null ? text : null,
+            isRuleOff,
+            answers: [...answers],
+            at,
+          }}
         />
       </header>
-      <main>
+      <main ref={main}>
         <div class="words">
           <h2>{title}</h2>
           {children}
           {lesson !== null && <LessonView lesson={lesson} at={at} answers={answers} onAnswer={answer} />}
           {happened !== undefined && <Why frame={happened} />}
-          {isAtEnd && end}
-          {lesson === null && frame !== undefined && (
-            <Actions frame={frame} act={(command) => play(continueFrom(recording, at, command))} />
-          )}
+          {isAtEnd && <Outcome recording={recording} attempt={attempt} />}
+          {isAtEnd && !time.isAsked && end}
+          {canAct && frame !== undefined && <Actions frame={frame} value={unusedValue(recording)} act={act} />}
           {lesson === null && <ScriptText text={text} />}
         </div>
         <div class="stage">
           {frame !== undefined && (
             <Stage recording={recording} at={at} frame={frame} touched={happened?.message?.to ?? null} />
-          )}
-          {recording.failure !== null && (isAtEnd || frame === undefined) && (
-            <p role="alert" class="failure">
-              {props.title !== undefined && "You win: without this rule, the members break a guarantee. "}
-              {recording.failure.message.replace(/^line \d+: (Violation: )?/, "")}
-            </p>
           )}
         </div>
       </main>
@@ -118,16 +130,17 @@ function Stage({ recording, at, frame, touched }: StageParts) {
     <>
       <MemberCards members={frame.members} touched={touched} />
       <LaneDrawing lanes={lanesAt(recording, at, rows)} members={frame.members.length} />
+      <InFlight frame={frame} />
       <Slots frame={frame} />
     </>
   );
 }
 
-/** The same history as text. It can be saved as a scenario of the repository. */
+/** The same history as text. It can be saved as a scenario file. */
 function ScriptText({ text }: { text: string }) {
   return (
     <details class="script">
-      <summary>The same as a script</summary>
+      <summary>Show as a script</summary>
       <pre>{text}</pre>
     </details>
   );

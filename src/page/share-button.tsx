@@ -5,7 +5,7 @@ const SAID_MS = 3_000;
 
 interface Props {
   place: Place;
-  /** This page as it was before anything was drawn. */
+  /** The page's HTML before the first render. */
   html: string;
 }
 
@@ -17,21 +17,23 @@ export function ShareButton({ place, html }: Props) {
     const address = publicAddress(document, location);
     if (address === null || hash.length > MAX_LINK_LENGTH) {
       save(withPlace(html, hash));
-      return "Saved as a file to send";
+      return "Saved as a file";
     }
-    history.replaceState(null, "", hash);
     const isCopied = await navigator.clipboard?.writeText(address + hash).then(
       () => true,
       () => false,
     );
-    return isCopied === true ? "Link copied" : "The link is in the address bar";
+    if (isCopied === true) return "Link copied";
+    // The address bar may show a local address, so offer the public link itself.
+    prompt("Copy this link:", address + hash);
+    return "Share";
   };
   const onClick = async (): Promise<void> => {
     setLabel(await share());
     setTimeout(() => setLabel("Share"), SAID_MS);
   };
   return (
-    <button type="button" onClick={() => void onClick()}>
+    <button type="button" aria-live="polite" onClick={() => void onClick()}>
       {label}
     </button>
   );

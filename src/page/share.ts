@@ -8,23 +8,28 @@ export interface Place {
   readonly script: string | null;
   /** Whether a mission is played without its rule. */
   readonly isRuleOff: boolean;
+  /** The answers given in a lesson. Without them, the link would stop at the first question. */
+  readonly answers: readonly (readonly [part: number, choice: number])[];
   readonly at: number;
 }
 
-/** A longer script does not fit into a link that every program passes on. */
+/** Some programs truncate longer links. */
 export const MAX_LINK_LENGTH = 8_000;
+/** A saved file can hold a longer script than a link can. In characters, after compression. */
+const MAX_PACKED_LENGTH = 100_000;
 
-/** The part of a link behind `#`. */
-export async function toHash({ name, script, isRuleOff, at }: Place): Promise<string> {
+/** Encodes a place as a URL fragment. */
+export async function toHash({ name, script, isRuleOff, answers, at }: Place): Promise<string> {
   const parts = new URLSearchParams();
   if (name !== null) parts.set("s", name);
   if (script !== null) parts.set("script", await deflate(script));
   if (isRuleOff) parts.set("rule", "off");
+  for (const answer of answers) parts.append("a", answer.join("."));
   parts.set("at", String(at));
   return `#${parts.toString()}`;
 }
 
-/** Reads what `toHash` wrote. Null if the link names nothing that the page has, or is damaged. */
+/** Reads what `toHash` wrote. Returns null if the link is damaged or names an unknown script. */
 export async function fromHash(hash: string, library: Library): Promise<Place | null> {
   const parts = new URLSearchParams(hash.replace(/^#/, ""));
   const [name, packed, at] = [parts.get("s"), parts.get("script"), Number(parts.get("at") ?? 0)];
@@ -33,7 +38,12 @@ export async function fromHash(hash: string, library: Library): Promise<Place | 
   if (name === null ? script === null : !isKnown) return null;
   return {
     name,
-    script,
+    // A comment can replace the explanation of a step, so a link must not supply any.
+    script: script?.replaceAll(/^#.*/gm, "") ?? null,
+    answers: parts.getAll("a").flatMap((answer) => {
+      const [, part, choice] = /^(\d+)\.(-1|\d)$/.exec(answer) ?? [];
+      return part === undefined ? [] : [[Number(part), Number(choice)] as const];
+    }),
     isRuleOff: parts.get("rule") === "off",
     at: Number.isSafeInteger(at) && at >= 0 ? at : 0,
   };
@@ -49,13 +59,14 @@ async function deflate(text: string): Promise<string> {
 }
 
 async function inflate(packed: string): Promise<string> {
-  if (packed.length > MAX_LINK_LENGTH) throw new RangeError("the link is too long");
+  if (packed.length > MAX_PACKED_LENGTH) throw new RangeError("the link is too long");
   const bytes = Uint8Array.from(atob(packed.replaceAll("-", "+").replaceAll("_", "/")), (char) => char.charCodeAt(0));
   const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate-raw"));
   return new Response(stream).text();
 }
 
-const LOOPBACK = /^(localhost|127\..*|\[::1\])$/;
+/** Host names that only this machine can reach. */
+export const LOOPBACK: RegExp = /^((.+\.)?localhost|127\.[\d.]+|\[::1\])$/;
 
 /**
  * Where others can open this page: the address that it was built with, or where it is now. Null if only this machine
@@ -64,7 +75,7 @@ const LOOPBACK = /^(localhost|127\..*|\[::1\])$/;
 export function publicAddress(page: Document, { protocol, hostname, href }: Location): string | null {
   const given = page.querySelector<HTMLMetaElement>("meta[name=synod-address]")?.content ?? "";
   if (given !== "") return given;
-  return protocol.startsWith("http") && !LOOPBACK.test(hostname) ? href.replace(/#.*$/s, "") : null;
+  return protocol.startsWith("http") && !LOOPBACK.test(hostname) ? href.replace(/[?#].*$/s, "") : null;
 }
 
 /** The page as a file that opens at a place. */

@@ -5,16 +5,14 @@ import type { Frame } from "./recording.ts";
 /** More columns do not fit on a phone. */
 const COLUMNS = 5;
 
-/** The newest slots of each member, below those that are chosen. */
+/** Each member's newest slots, below a row with the chosen values. */
 export function Slots({ frame }: { frame: Frame }) {
   const newest = Math.max(frame.chosen.length, ...frame.members.flatMap(({ cells }) => [...cells.keys()]), 1);
   const first = Math.max(1, newest - COLUMNS + 1);
   const slots = Array.from({ length: newest - first + 1 }, (_, index) => first + index);
   return (
     <table class="slots">
-      <caption>
-        The log, with the ballot of each value. Dotted: only in memory. ✓: the member knows that it is chosen.
-      </caption>
+      <caption>The log: each value with its ballot. Dotted: not on disk yet. ✓: the member knows it is chosen.</caption>
       <thead>
         <tr>
           <th scope="row">slot</th>
@@ -34,7 +32,7 @@ export function Slots({ frame }: { frame: Frame }) {
       <tbody>
         {frame.members.map((member) => (
           <tr key={member.number} class={member.role}>
-            <th scope="row">{member.number}</th>
+            <th scope="row">member {member.number}</th>
             {slots.map((slot) => (
               <SlotCell key={slot} member={member} slot={slot} />
             ))}
@@ -50,7 +48,7 @@ function SlotCell({ member, slot }: { member: MemberView; slot: number }) {
   if (cell === undefined) return <td>{slot <= member.snapshotSlot ? "snapshot" : ""}</td>;
   return (
     <td class={cell.durable ? "cell" : "cell unsynced"}>
-      {/* The ballot behind it says the rest. */}
+      {/* The ballot is shown next to it, so do not repeat it. */}
       {cell.value.replace(`barrier(${cell.ballot})`, "barrier")}
       {cell.ballot !== null && (
         <small>
@@ -58,7 +56,13 @@ function SlotCell({ member, slot }: { member: MemberView; slot: number }) {
           <Ballot name={cell.ballot} />
         </small>
       )}
-      {slot <= member.chosenThrough && <span aria-label="known to be chosen"> ✓</span>}
+      {!cell.durable && <span class="hidden"> not on disk yet</span>}
+      {slot <= member.chosenThrough && (
+        <span role="img" aria-label="known to be chosen">
+          {" "}
+          ✓
+        </span>
+      )}
     </td>
   );
 }

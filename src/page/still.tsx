@@ -15,7 +15,7 @@ export interface Still {
 const HEAD = 40;
 const LANE = 110;
 const TEXT_WIDTH = 500;
-/** So many letters fit beside the lanes. */
+/** The number of characters that fit beside the lanes. */
 const LINE_LENGTH = 68;
 const LINE_HEIGHT = 16;
 /** More would run into the next row. */
@@ -89,7 +89,7 @@ function linesOf(text: string): string[] {
   return lines;
 }
 
-/** Not every program that shows pictures knows `light-dark()`, so colors become variables with two values. */
+/** Not every image viewer supports `light-dark()`, so colors become variables with two values. */
 function withColors(svg: string): string {
   const pairs = new Map<string, string>();
   const text = svg.replaceAll(/light-dark\((#\w+), (#\w+)\)/g, (pair) => {

@@ -22,12 +22,12 @@ function showDemos(engine: Engine): void {
   for (const place of document.querySelectorAll<HTMLElement>("synod-lesson")) {
     const name = place.getAttribute("name") ?? "";
     const mission = library.missions[name];
-    // With a focus inside, the keys move the demo. Esc gives them back to the slides.
+    // While the demo has the focus, the keys control it. Esc gives them back to the slides.
     place.tabIndex = 0;
     place.addEventListener("keydown", (event) => {
       if (event.key === "Escape") (document.activeElement as HTMLElement | null)?.blur();
     });
-    // A button that somebody has answered with loses the focus.
+    // Answering disables the button, which would drop the focus.
     place.addEventListener("click", ({ target }) => {
       if (target instanceof Element && target.closest("fieldset") !== null) place.focus();
     });
@@ -49,7 +49,7 @@ function showDemos(engine: Engine): void {
   }
 }
 
-/** Shows the live cluster on the present slide only: each view of it needs a connection, and browsers have few. */
+/** Shows the live cluster on the current slide only: each view of it needs a connection, and browsers have few. */
 function showCluster(): void {
   for (const place of document.querySelectorAll<HTMLElement>("synod-live")) {
     if (place.closest("section") !== deck.getCurrentSlide()) render(null, place);
@@ -89,7 +89,7 @@ const deck = new Reveal({
   keyboardCondition: isForSlides,
 });
 await deck.initialize();
-// Paper shows the still pictures.
+// Print uses the still pictures.
 if (deck.getConfig().view !== "print") {
   showDemos(await loadEngine(engines, null));
   if (await hasLiveCluster()) {

@@ -1,8 +1,12 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { nextFrame, previousFrame } from "./lanes.ts";
-import { type Lesson, openQuestion, stopsAt } from "./lesson.ts";
+import { type Lesson, nextStop, openQuestion, stopsAt } from "./lesson.ts";
 import { useMirrored } from "./mirror.ts";
 import type { Recording } from "./recording.ts";
+import { useVisible } from "./use-visible.ts";
+
+/** Stands for the last frame of any recording. */
+export const END: number = Number.MAX_SAFE_INTEGER;
 
 /** People need about this long to read a step. */
 const STEP_MS = 1_100;
@@ -12,16 +16,18 @@ interface Played {
   readonly lesson: Lesson | null;
   readonly answers: ReadonlyMap<number, number>;
   readonly start: number;
+  /** Identifies the recording. When it changes, time jumps to `start`. */
+  readonly version: string;
   /** Names the script among the demos of the talk. */
   readonly title: string;
 }
 
-/** The place in a recording that is shown, and the ways to move it. */
+/** The current position in a recording, and its controls. */
 export interface Time {
   readonly at: number;
   readonly isPlaying: boolean;
   readonly isAtEnd: boolean;
-  /** A question must be answered before time goes on. */
+  /** A question must be answered before the lesson continues. */
   readonly isAsked: boolean;
   step(): void;
   back(): void;
@@ -29,33 +35,35 @@ export interface Time {
   play(isPlaying: boolean): void;
 }
 
-export function useTime({ recording, lesson, answers, start, title }: Played): Time {
-  const [wanted, setWanted] = useMirrored(`${title}: time`, start);
+export function useTime({ recording, lesson, answers, start, version, title }: Played): Time {
+  const [moved, setMoved] = useMirrored<{ version: string; to: number } | null>(`${title}: time`, null);
+  const wanted = moved?.version === version ? moved.to : start;
+  const isVisible = useVisible();
   const [isPlaying, setPlaying] = useState(false);
   const question = lesson === null ? null : openQuestion(lesson, answers);
   // Time stops at the first question without an answer.
   const limit = Math.max(0, Math.min(recording.frames.length - 1, question?.after ?? Infinity));
-  // Several keys can arrive before the next drawing, so the place is not taken from the last one.
+  // Several key presses can arrive between two renders, so keep the position in a ref.
   const place = useRef({ at: 0, limit });
   place.current = { at: Math.min(wanted, limit), limit };
   const { at } = place.current;
 
   const go = (frame: number): void => {
-    place.current.at = frame;
-    setWanted(frame);
+    place.current.at = Math.min(frame, place.current.limit);
+    setMoved({ version, to: place.current.at });
   };
-  const step = (): void => go(Math.min(nextFrame(recording, place.current.at), place.current.limit));
+  const step = (): void => go(Math.min(nextFrame(recording, place.current.at), nextStop(lesson, place.current.at)));
   const back = (): void => go(previousFrame(recording, place.current.at));
 
-  useEffect(() => {
-    if (!isPlaying) return;
+  useLayoutEffect(() => {
+    if (!isPlaying || !isVisible) return;
     if (at >= limit) return setPlaying(false);
     const timer = setTimeout(() => {
       step();
       if (lesson !== null && stopsAt(lesson, place.current.at)) setPlaying(false);
     }, STEP_MS);
     return () => clearTimeout(timer);
-  }, [isPlaying, at, limit]);
+  }, [isPlaying, isVisible, at, limit, version]);
 
   const isAsked = question !== null && at >= question.after;
   return { at, isPlaying, isAtEnd: at >= recording.frames.length - 1, isAsked, step, back, go, play: setPlaying };

@@ -5,7 +5,7 @@ import { range } from "../scenario/describe.ts";
 import type { Envelope } from "../scenario/network.ts";
 import type { MemberView } from "./member-view.ts";
 
-/** The end of a message. */
+/** What happened to a message. */
 export type Fate = "delivered" | "dropped" | "cut" | "down";
 
 /** A message and the reaction of its receiver. */
@@ -20,14 +20,14 @@ export interface Reaction {
 }
 
 const LOST = {
-  dropped: "The message gets lost. Paxos does not rely on any single message.",
-  cut: "The message gets lost, because the network between the two is cut. Neither of them notices.",
+  dropped: "The message is lost. Paxos does not rely on any single message.",
+  cut: "The message is lost because the network is cut. Neither member notices.",
 } as const;
 
 /** One sentence that says why the receiver of a message did what it did. */
 export function why(reaction: Reaction): string {
   const { envelope, fate } = reaction;
-  if (fate === "down") return `The message gets lost, because ${envelope.to} is down.`;
+  if (fate === "down") return `The message is lost because member ${envelope.to} is down.`;
   if (fate !== "delivered") return LOST[fate];
   return reasonOf(reaction);
 }
@@ -52,19 +52,19 @@ function reasonOf(reaction: Reaction): string {
     case "accepted":
       return ofAccepted(reaction, payload);
     case "acceptGap":
-      return `Member ${from} lacks slot ${payload.expected}, so ${to} sends again from there.`;
+      return `Member ${from} is missing slot ${payload.expected}, so ${to} resends from there.`;
     case "heartbeat":
       return ofHeartbeat(reaction, ballotName(payload.ballot));
     case "heartbeatReply":
       return after.role === "leader"
-        ? `Member ${from} still follows ${to}. Once a majority has answered, ${to} may answer the reads that wait.`
+        ? `Member ${from} still follows ${to}. Once a majority has answered, ${to} may answer pending reads.`
         : `Member ${to} no longer leads, so this changes nothing.`;
     case "catchUp":
-      return `Member ${from} knows of chosen slots that it does not have. ${to} sends what it has of them.`;
+      return `Member ${from} is missing some chosen slots, so ${to} sends the ones it has.`;
     case "chosenEntries":
       return before.chosenThrough === after.chosenThrough
-        ? `Member ${to} knows all of this already.`
-        : `Member ${to} takes these values, because they are chosen: nobody can change them any more.`;
+        ? `Member ${to} already has these values.`
+        : `Member ${to} takes these values because they are chosen and can never change.`;
     case "needsSnapshot":
       return `Member ${from} has deleted these slots from its log, so ${to} needs a snapshot of the state instead.`;
     case "readIndexRequest":
@@ -75,8 +75,8 @@ function reasonOf(reaction: Reaction): string {
       return `Member ${from} asks ${to} to take over. ${to} does not wait for a timeout, but asks for pre-votes first.`;
     case "snapshot":
       return before.appliedThrough === after.appliedThrough
-        ? `Member ${to} ignores the snapshot: its own state is as new.`
-        : `Member ${to} replaces its state by the snapshot, and continues after slot ${after.appliedThrough}.`;
+        ? `Member ${to} ignores the snapshot: its own state is at least as recent.`
+        : `Member ${to} replaces its state with the snapshot and continues after slot ${after.appliedThrough}.`;
     default:
       return payload satisfies never;
   }
@@ -97,12 +97,11 @@ function hasEvent({ events }: Reaction, type: PaxosEvent["type"]): boolean {
 function ofPreVote(reaction: Reaction): string {
   const { from, to } = reaction.envelope;
   const answer = answerOf(reaction, "preVoteReply");
-  if (answer === undefined)
-    return `Member ${to} does not answer: with a disk that hangs it could not promise anything.`;
+  if (answer === undefined) return `Member ${to} does not answer: its disk is stuck, so it could not promise anything.`;
   return answer.granted
-    ? `Member ${to} would support ${from}: it hears no other leader.`
+    ? `Member ${to} would support ${from}: it has not heard from another leader.`
     : reaction.before.role === "leader"
-      ? `Member ${to} says no: it leads itself.`
+      ? `Member ${to} says no: it is the leader.`
       : `Member ${to} says no for now: there may still be a leader, or it supports another candidate.`;
 }
 
@@ -113,8 +112,8 @@ function ofPreVoteReply(reaction: Reaction, granted: boolean): string {
     return `A majority would support ${to}, so it opens ballot ${ballotName(campaign.ballot)} and asks for promises.`;
   if (!granted) return `Member ${from} would not support ${to}. ${to} has changed nothing, so this does no harm.`;
   return reaction.after.role === "candidate" && !reaction.after.campaigns
-    ? `Member ${from} would support ${to}. ${to} still waits for a majority of answers to its latest request.`
-    : `Member ${to} does not need this yes any more.`;
+    ? `Member ${from} would support ${to}. ${to} is still waiting for a majority.`
+    : `Member ${to} is no longer collecting support, so this reply changes nothing.`;
 }
 
 function ofPrepare(reaction: Reaction, ballot: string): string {
@@ -125,11 +124,10 @@ function ofPrepare(reaction: Reaction, ballot: string): string {
   if (answerOf(reaction, "promiseNeedsSnapshot") !== undefined)
     return `Member ${to} promises ${ballot}, but has deleted slots that ${from} asks for. ${from} needs a snapshot first.`;
   const report = answerOf(reaction, "promise");
-  if (report === undefined)
-    return `Member ${to} promises ${ballot}. The answer waits until the promise is on its disk.`;
-  const found = report.entries.length === 0 ? "It has accepted nothing" : "It reports what it has accepted";
+  if (report === undefined) return `Member ${to} promises ${ballot}. It will reply once the promise is on its disk.`;
+  const found = report.entries.length === 0 ? "It has no values to report" : "It reports what it has accepted";
   const end = hasEvent(reaction, "steppedDown") ? " So it no longer leads." : "";
-  return `Member ${to} promises ${ballot}: it will accept nothing lower from now on. ${found} in these slots.${end}`;
+  return `Member ${to} promises ${ballot}: it will accept nothing lower from now on. ${found}.${end}`;
 }
 
 function ofPromise(reaction: Reaction, ballot: string): string {
@@ -138,13 +136,17 @@ function ofPromise(reaction: Reaction, ballot: string): string {
     const first = reaction.answers.find(({ payload }) => payload.type === "accept")?.payload;
     const isFree = first?.type === "accept" && first.values.length === 1;
     const proposed = isFree ? "its barrier, an empty entry" : "what they reported, then its barrier";
-    return `Member ${to} has the promises of a majority for ${ballot}. It leads, and proposes ${proposed}.`;
+    return `Member ${to} has a majority of promises for ${ballot}. It now leads and proposes ${proposed}.`;
   }
   if (hasEvent(reaction, "promiseReceived"))
-    return `Member ${to} has the promise of ${from}, but no majority yet. Each member counts once.`;
-  return reaction.after.promised === ballot
-    ? `Member ${to} does not need this promise: it has a majority already.`
-    : `Member ${to} ignores the promise: it is for ${ballot}, and counts for no other ballot.`;
+    return `Member ${to} has a promise from ${from}, but no majority yet. Each member counts once.`;
+  const { promised, role, campaigns } = reaction.after;
+  if (promised !== ballot)
+    return `Member ${to} ignores the promise: it is for ${ballot} and counts for no other ballot.`;
+  if (role === "leader") return `Member ${to} does not need this promise: it already has a majority.`;
+  return campaigns
+    ? `Member ${to} is no closer to a majority: each voter counts once, and only with its full report.`
+    : `Member ${to} ignores the promise: it has given up ballot ${ballot}.`;
 }
 
 function ofReject(reaction: Reaction, promised: string): string {
@@ -153,7 +155,7 @@ function ofReject(reaction: Reaction, promised: string): string {
   if (hasEvent(reaction, "electionLost")) return `Member ${to} gives up: ${from} has promised ${promised}.`;
   return hasEvent(reaction, "preVoteStarted")
     ? `Member ${from} has promised ${promised}, so ${to} must try again with a higher ballot.`
-    : `Member ${to} has moved on since. The refusal changes nothing.`;
+    : `Member ${to} has already moved on, so the refusal changes nothing.`;
 }
 
 function ofAccept(reaction: Reaction, { ballot, values, chosenThrough }: Extract<Message, { type: "accept" }>): string {
@@ -163,10 +165,10 @@ function ofAccept(reaction: Reaction, { ballot, values, chosenThrough }: Extract
   if (refusal !== undefined)
     return `Member ${to} refuses: it has promised ${ballotName(refusal.promised)}, which is higher than ${name}.`;
   if (answerOf(reaction, "acceptGap") !== undefined)
-    return `Member ${to} lacks the slots before these, and asks ${from} to begin earlier.`;
+    return `Member ${to} is missing earlier slots, so it asks ${from} to send those first.`;
   if (answerOf(reaction, "accepted") !== undefined)
     return `Member ${to} accepts: it has promised nothing higher than ${name}. The values are on its disk.`;
-  if (reaction.after.unsynced > 0) return `Member ${to} accepts. The answer waits until the values are on its disk.`;
+  if (reaction.after.unsynced > 0) return `Member ${to} accepts. It will reply once the values are on its disk.`;
   return values.length === 0 && chosenThrough > 0
     ? `Member ${to} learns that everything up to slot ${chosenThrough} is chosen.`
     : `Member ${to} does not answer: it belongs to no configuration that could vote on this, or is out of date.`;
@@ -177,12 +179,12 @@ function ofAccepted(reaction: Reaction, { ballot, from, through }: Extract<Messa
   const name = ballotName(ballot);
   if (after.chosenThrough > before.chosenThrough) {
     const slots = range(before.chosenThrough + 1, after.chosenThrough);
-    return `A majority has ${slots} on disk at ${name}: chosen.`;
+    return `Member ${envelope.to} marks ${slots} as chosen: a majority has the data on disk.`;
   }
   if (after.promised !== name || after.role !== "leader") return `Member ${envelope.to} no longer leads in ${name}.`;
   return through <= after.chosenThrough
-    ? `Member ${envelope.to} knows already that ${range(from, through)} ${from === through ? "is" : "are"} chosen.`
-    : `Member ${envelope.to} notes that ${envelope.from} has it on disk. That is no majority yet.`;
+    ? `Member ${envelope.to} already knows that ${range(from, through)} ${from === through ? "is" : "are"} chosen.`
+    : `Member ${envelope.to} notes that ${envelope.from} has it on disk. That is not a majority yet.`;
 }
 
 function ofHeartbeat(reaction: Reaction, ballot: string): string {
@@ -195,15 +197,15 @@ function ofHeartbeat(reaction: Reaction, ballot: string): string {
   const follows = reaction.events.find((event) => event.type === "leaderChanged");
   if (follows !== undefined && follows.leader !== null)
     return `Member ${envelope.to} follows ${memberNumber(follows.leader)} from now on.`;
-  return `Member ${envelope.to} hears its leader, so it does not campaign.`;
+  return `Member ${envelope.to} hears from its leader, so it does not campaign.`;
 }
 
 /** Why a member did something although no message arrived; null if the command itself explains it. */
 export function ofTime(member: number, event: PaxosEvent): string | null {
-  if (event.type === "preVoteStarted") return `Member ${member} hears no leader, so it asks for support.`;
+  if (event.type === "preVoteStarted") return `Member ${member} has not heard from a leader, so it asks for support.`;
   if (event.type === "steppedDown" && event.reason === "quorumLost")
-    return `Member ${member} steps down: it has heard from no majority for a while.`;
+    return `Member ${member} steps down: it has not heard from a majority for a while.`;
   if (event.type === "electionLost" && event.reason === "timeout")
-    return `Member ${member} gives up its ballot: too few promises came.`;
+    return `Member ${member} gives up its ballot: too few promises arrived in time.`;
   return null;
 }

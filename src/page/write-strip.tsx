@@ -1,10 +1,12 @@
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { useMirrored } from "./mirror.ts";
-import { GAP_MS, lastGap, type Write } from "./write-gaps.ts";
+import { useVisible } from "./use-visible.ts";
+import { gapText, type Write, writesSince } from "./write-gaps.ts";
 
 const EVERY_MS = 100;
 /** The strip shows this much time. */
 const SHOWN_MS = 15_000;
+
 /** Ten writes a second, as bars. A leader that dies leaves a gap, with its length. */
 export function WriteStrip() {
   const [isOn, setOn] = useMirrored("writes", false);
@@ -15,7 +17,7 @@ export function WriteStrip() {
     <figure class="strip">
       <svg height={64} width="100%" role="img" aria-label="Writes of the last 15 seconds">
         {writes.map(({ sentMs, endedMs, failed }) => {
-          const height = Math.min(60, 4 + ((endedMs ?? nowMs) - sentMs) / 20);
+          const height = failed ? 60 : Math.min(60, 4 + ((endedMs ?? nowMs) - sentMs) / 20);
           return (
             <rect
               key={sentMs}
@@ -28,7 +30,10 @@ export function WriteStrip() {
           );
         })}
       </svg>
-      <figcaption aria-live="polite">{isOn ? textOf(lastGap(writes, nowMs)) : "No writes at the moment."}</figcaption>
+      <figcaption>
+        <b>{writes.length > 0 ? gapText(writes, nowMs) : "No writes yet."}</b>
+        Each bar is one write, and a taller bar took longer. The normal gap is about {EVERY_MS} ms.
+      </figcaption>
       <button type="button" class="main" onClick={() => setOn(!isOn)} aria-pressed={isOn}>
         {isOn ? "Stop writing" : "Write ten times a second"}
       </button>
@@ -37,36 +42,31 @@ export function WriteStrip() {
 }
 
 function useWrites(isOn: boolean): { writes: readonly Write[]; nowMs: number } {
-  const [writes] = useState<Write[]>([]);
-  const [nowMs, setNow] = useState(() => performance.now());
-  useEffect(() => {
-    if (!isOn) return;
-    writes.length = 0;
+  const [shown, setShown] = useState({ writes: [] as Write[], nowMs: 0 });
+  const isVisible = useVisible();
+  useLayoutEffect(() => {
+    if (!isOn || !isVisible) return;
+    let writes: Write[] = [];
     const timer = setInterval(() => {
-      const sentMs = performance.now();
-      // Nothing happens on a page that nobody sees. That time is no pause of the cluster.
-      if (document.hidden) {
-        writes.length = 0;
-        return;
-      }
-      while ((writes[0]?.sentMs ?? sentMs) < sentMs - SHOWN_MS) writes.shift();
-      const write: Write = { sentMs, endedMs: null, failed: false };
-      writes.push(write);
-      void fetch("/live/writes", { method: "POST" })
-        .catch(() => null)
-        .then((answer) => {
-          write.endedMs = performance.now();
-          write.failed = answer?.ok !== true;
-        });
-      setNow(sentMs);
+      const nowMs = performance.now();
+      writes = writesSince(writes, nowMs - SHOWN_MS);
+      // One at a time. Without a quorum, writes would use up the browser's connections and block the "start" button.
+      if (writes.at(-1)?.endedMs !== null) writes.push(send(nowMs));
+      setShown({ writes, nowMs });
     }, EVERY_MS);
     return () => clearInterval(timer);
-  }, [isOn]);
-  return { writes, nowMs };
+  }, [isOn, isVisible]);
+  return shown;
 }
 
-function textOf(gapMs: number | null): string {
-  return gapMs === null
-    ? `No pause longer than ${GAP_MS} ms.`
-    : `Longest wait at the last interruption: ${Math.round(gapMs)} ms without an acknowledgement.`;
+/** Starts a write, and updates the returned object when the response arrives. */
+function send(sentMs: number): Write {
+  const write: Write = { sentMs, endedMs: null, failed: false };
+  void fetch("/live/writes", { method: "POST" })
+    .catch(() => null)
+    .then((response) => {
+      write.endedMs = performance.now();
+      write.failed = response?.ok !== true;
+    });
+  return write;
 }

@@ -71,6 +71,7 @@ export const COMMANDS: Readonly<Record<string, Action>> = {
   diskfull: (stage, words) => stage.cluster.input(words.member(), { type: "diskFull" }),
   diskfree: (stage, words) => stage.cluster.input(words.member(), { type: "diskFree" }),
   crash: (stage, words) => words.members().forEach((member) => stage.cluster.crash(member)),
+  kill,
   restart: (stage, words) => words.members().forEach((member) => stage.cluster.restart(member)),
   snapshot: (stage, words) => stage.cluster.snapshot(words.member()),
   snapshots: (stage, words) => {
@@ -139,6 +140,11 @@ function change(stage: Stage, words: Words, wanted: ConfigurationChange): void {
   const member = words.member();
   const plannedFrom = words.skip("planned") ? words.number("a slot") : null;
   stage.cluster.change(member, wanted, { plannedFrom, force: words.skip("force") });
+}
+
+/** `kill 1,2`: only the process dies, so the operating system still writes the unsynced records to disk. */
+function kill(stage: Stage, words: Words): void {
+  for (const member of words.members()) stage.cluster.crash(member, stage.cluster.member(member).disk.unsynced.length);
 }
 
 /** `transfer 1 2`: member 1 hands over to member 2. Without a second member it picks one. */

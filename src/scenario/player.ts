@@ -46,7 +46,8 @@ export class Player {
       this.#play(command);
     } catch (error) {
       // Either an invariant broke or an expectation was not met. Both end the scenario.
-      this.#failure = error instanceof ScenarioError ? error : new ScenarioError(command.line, String(error));
+      this.#failure =
+        error instanceof ScenarioError ? error : new ScenarioError(command.line, String(error), { cause: error });
       this.stage.trace.line(`FAILED ${this.#failure.message}`);
     }
   }

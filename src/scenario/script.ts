@@ -19,8 +19,8 @@ export class ScenarioError extends Error {
   override name = "ScenarioError";
   readonly line: number;
 
-  constructor(line: number, message: string) {
-    super(`line ${line}: ${message}`);
+  constructor(line: number, message: string, options?: ErrorOptions) {
+    super(`line ${line}: ${message}`, options);
     this.line = line;
   }
 }

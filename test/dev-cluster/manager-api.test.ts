@@ -52,6 +52,8 @@ it("the manager obeys only those who have the printed link, and keeps its token 
   const opened = await fetch(`${link}&print-pdf`, { redirect: "manual" });
   expect([opened.status, opened.headers.get("location")]).toEqual([303, "/?print-pdf="]);
   const [cookie = ""] = (opened.headers.get("set-cookie") ?? "").split(";");
+  const reopened = await fetch(link, { redirect: "manual", headers: { cookie } });
+  expect([reopened.status, reopened.headers.get("location")]).toEqual([303, "/"]);
   expect(await stopNode(link, { cookie: `other=1; ${cookie}` })).toBe(200);
   expect(stopped).toEqual(["n1"]);
 });

@@ -1,12 +1,17 @@
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { type Browser, chromium, type Page } from "playwright-core";
-import { afterAll, beforeAll } from "vitest";
+import { afterAll, afterEach, beforeAll } from "vitest";
 
 /** Debian's package. */
 const CHROMIUM = "/usr/bin/chromium";
 
 /** CI must not skip these tests, so there a missing browser fails them. */
 export const HAS_BROWSER: boolean = existsSync(CHROMIUM) || process.env["SYNOD_TEST_REPORTS"] !== undefined;
+
+/** Playwright's default of 30 s can expire on a busy machine. This limit only catches a hang, just before vitest does. */
+const HANGS_MS = 200_000;
+const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core"), "utf8");
 
 export interface Screen {
   readonly width: number;
@@ -19,9 +24,12 @@ export function useBrowser(): (url: string, screen: Screen) => Promise<{ page: P
   beforeAll(async () => {
     browser = await chromium.launch({ executablePath: CHROMIUM, args: ["--no-sandbox"] });
   });
+  // A page left open would keep writing or reconnecting during later tests.
+  afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));
   afterAll(() => browser?.close());
   return async (url, viewport) => {
     const context = await browser.newContext({ viewport, reducedMotion: "reduce" });
+    context.setDefaultTimeout(HANGS_MS);
     const page = await context.newPage();
     const errors: string[] = [];
     page.on("pageerror", (error) => errors.push(String(error)));
@@ -34,4 +42,42 @@ export function useBrowser(): (url: string, screen: Screen) => Promise<{ page: P
     await page.waitForSelector("main:visible, .pdf-page");
     return { page, errors };
   };
+}
+
+/** The accessibility problems that axe-core finds. */
+export async function axeFindings(page: Page): Promise<string[]> {
+  await page.evaluate(AXE);
+  const { violations } = (await page.evaluate("axe.run()")) as {
+    violations: { id: string; nodes: { html: string }[] }[];
+  };
+  return violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);
+}
+
+/** Labels in the lanes that overlap another label or stick out of the picture. */
+export function unreadableLabels(page: Page): Promise<string[]> {
+  return page.evaluate(() => {
+    const labels = [...document.querySelectorAll(".lanes text, .lanes foreignObject, .in-flight span")];
+    const boxes = labels.map((label) => label.getBoundingClientRect());
+    const lanes = document.querySelector(".lanes")?.getBoundingClientRect() as DOMRect;
+    return boxes.flatMap((a, index) => {
+      const overlaps = boxes.some(
+        (b) => a !== b && a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom,
+      );
+      return overlaps || a.left < lanes.left - 2 || a.right > lanes.right + 2 ? [labels[index]?.textContent ?? ""] : [];
+    });
+  });
+}
+
+/** Headless Chromium never hides a tab, so this fakes it. */
+export function setHidden(page: Page, isHidden: boolean): Promise<void> {
+  return page.evaluate((value) => {
+    Object.defineProperty(document, "hidden", { value, configurable: true });
+    document.dispatchEvent(new Event("visibilitychange"));
+  }, isHidden);
+}
+
+/** Stops the page's timers. From then on, only `page.clock.runFor` advances them. */
+export async function stopClock(page: Page): Promise<void> {
+  await page.clock.install({ time: 0 });
+  await page.clock.pauseAt(24 * 3_600_000);
 }

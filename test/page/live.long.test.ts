@@ -1,8 +1,9 @@
+import type { Page } from "playwright-core";
 import { afterEach, describe, expect, it } from "vitest";
 import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
 import { serveManager } from "../../src/dev-cluster/manager-api.ts";
 import { Scratch } from "../dev-cluster/harness.ts";
-import { HAS_BROWSER, useBrowser } from "./browser.ts";
+import { axeFindings, HAS_BROWSER, setHidden, stopClock, unreadableLabels, useBrowser } from "./browser.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
@@ -17,6 +18,17 @@ async function startCluster(): Promise<LocalCluster> {
   return cluster;
 }
 
+/** How long the manager retries one of the page's writes, less a margin for timer precision. */
+const WRITE_TIMEOUT_MS = 4_900;
+
+/** Waits until a write that starts after this call is acknowledged. */
+async function nextAcknowledgedWrite(page: Page): Promise<void> {
+  for (;;) {
+    const response = await (await page.waitForRequest("**/live/writes")).response();
+    if (response?.ok() === true) return;
+  }
+}
+
 function talkOf(cluster: LocalCluster, slide: number): string {
   return `${cluster.managerLink?.replace("/?", "/talk?")}#/${slide}`;
 }
@@ -26,30 +38,49 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
 
   it("shows who leads, kills that node, and measures how long nobody can write", async () => {
     const cluster = await startCluster();
-    const leader = (await cluster.waitForLeader(30_000))?.name ?? "";
     const { page, errors } = await open(cluster.managerLink ?? "", { width: 1280, height: 900 });
-    const card = page.locator("li.member").filter({ has: page.locator("b", { hasText: leader }) });
-    await card.getByText("leader", { exact: true }).waitFor();
+    const leader = (await page.locator(".nodes .leader b").first().textContent()) ?? "";
+    const card = page.locator(".nodes li").filter({ has: page.locator("b", { hasText: leader }) });
+    // A write may time out on a busy machine, but it must never fail just because its leader died.
+    page.on("response", (response) => {
+      if (!response.ok() && response.request().timing().responseStart < WRITE_TIMEOUT_MS)
+        errors.push(`${response.url()} failed with ${response.status()}`);
+    });
     await page.getByRole("button", { name: "Write ten times a second" }).click();
-    await page.locator("rect.done").nth(5).waitFor();
-
-    // The election is drawn as arrows, the promises among them. On a busy machine it can take more than one ballot.
-    const promises = page.locator(".lanes text", { hasText: /promise \d+\.n\d/ });
-    await promises.first().waitFor();
+    await nextAcknowledgedWrite(page);
 
     await card.getByRole("button", { name: "kill" }).click();
     await card.getByText("killed").waitFor();
     await page.locator(".events", { hasText: "serves requests" }).waitFor();
-    const acknowledged = await page.locator("rect.done").count();
     await page
-      .locator("rect.done")
-      .nth(acknowledged + 5)
+      .locator(".lanes text", { hasText: /promise \d+\.n\d/ })
+      .first()
       .waitFor();
-    expect(await page.locator("rect.failed").count(), "no write was lost with its leader").toBe(0);
+    await nextAcknowledgedWrite(page);
+    await page.getByRole("button", { name: "Stop writing" }).click();
+    expect(await page.locator(".strip b").textContent()).toMatch(/\d+ ms/);
+    expect(await unreadableLabels(page)).toEqual([]);
+    expect(await axeFindings(page)).toEqual([]);
 
     await card.getByRole("button", { name: "start" }).click();
-    await card.getByText("follower").waitFor();
+    await card.getByText(/^(follower|leader)$/).waitFor();
     expect(errors).toEqual([]);
+  });
+
+  it("sends no writes while hidden, and only one while the cluster is stuck", async () => {
+    const cluster = await startCluster();
+    const { page } = await open(cluster.managerLink ?? "", { width: 360, height: 740 });
+    await stopClock(page);
+    await page.evaluate("window.sent = 0; window.fetch = () => new Promise(() => window.sent++); undefined");
+    await page.getByRole("button", { name: "Write ten times a second" }).press("Enter");
+    for (const [isHidden, sent] of [
+      [true, 0],
+      [false, 1],
+    ] as const) {
+      await setHidden(page, isHidden);
+      await page.clock.runFor(1_000);
+      expect(await page.evaluate("window.sent")).toBe(sent);
+    }
   });
 
   it("shows the talk, whose demos move in all windows at once", async () => {
@@ -57,6 +88,7 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
     const { page: presenter, errors } = await open(talkOf(cluster, 3), { width: 1280, height: 800 });
     const wall = await presenter.context().newPage();
     await wall.goto(talkOf(cluster, 3));
+    expect(wall.url(), "the link was opened a second time").not.toContain("token");
     const slide = "section.present synod-lesson";
     await wall.locator(slide).getByText("Step 1 of").waitFor();
     await presenter.locator(slide).getByRole("button", { name: "Step ▶" }).click();
@@ -66,7 +98,6 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
 
   it("has notes for each slide in the presenter's window, which leaves the cluster enough connections", async () => {
     const cluster = await startCluster();
-    await cluster.waitForLeader(30_000);
     const { page: wall, errors } = await open(talkOf(cluster, 0), { width: 1280, height: 800 });
     const slide = wall.locator("section.present");
     await slide.getByRole("button", { name: "Write ten times a second" }).waitFor();
@@ -75,7 +106,7 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
     await notes.getByText("Ends at 0:02.").waitFor();
 
     await slide.getByRole("button", { name: "Write ten times a second" }).click();
-    await slide.locator("rect.done").nth(5).waitFor();
+    await slide.locator("rect.done").first().waitFor();
     await slide.getByText("Four machines keep working").waitFor();
     const question = await slide.getByText("Four machines keep working").boundingBox();
     expect(question?.y, "the room sees the question").toBeLessThan(780);

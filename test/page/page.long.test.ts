@@ -2,21 +2,21 @@ import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { createServer } from "node:http";
-import { createRequire } from "node:module";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { gzipSync } from "node:zlib";
+import { deflateRawSync, gzipSync } from "node:zlib";
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { HAS_BROWSER, useBrowser } from "./browser.ts";
+import { lessonOf } from "../../src/page/lesson.ts";
+import { record } from "../../src/page/recording.ts";
+import { axeFindings, HAS_BROWSER, setHidden, stopClock, unreadableLabels, useBrowser } from "./browser.ts";
 import { scriptsIn } from "./scripts.ts";
 
 const PHONE = { width: 360, height: 740 };
 const LAPTOP = { width: 1280, height: 900 };
 const MAX_COMPRESSED_BYTES = 120 * 1024;
-const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core"), "utf8");
 
 const folder = mkdtempSync(join(tmpdir(), "synod-page-"));
 const file = join(folder, "page.html");
@@ -30,6 +30,27 @@ function linkTo(name: string): string {
   return `${pathToFileURL(file).href}#s=${name}&at=0`;
 }
 
+function linkToScript(mission: string, script: string): string {
+  return `${pathToFileURL(file).href}#s=${mission}&at=9999&script=${deflateRawSync(script).toString("base64url")}`;
+}
+
+/** Every passage and explanation of a lesson. */
+function textsOf(script: string): string[] {
+  return lessonOf(record(script)).parts.flatMap((part) =>
+    part.type === "passage" ? [part.text] : part.choices.map(({ why }) => why),
+  );
+}
+
+/** Presses Share, and returns the URL of the saved file. */
+async function shareAsFile(page: Page, name: string): Promise<string> {
+  const [saved] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("button", { name: "Share", exact: true }).click(),
+  ]);
+  await saved.saveAs(join(folder, name));
+  return pathToFileURL(join(folder, name)).href;
+}
+
 /** Tabs to the first answer, as somebody without a mouse does, and takes the one with this text. */
 async function answerByKeyboard(page: Page, answer: string): Promise<void> {
   for (let tabs = 0; tabs < 30; tabs++) {
@@ -40,28 +61,27 @@ async function answerByKeyboard(page: Page, answer: string): Promise<void> {
   throw new Error(`the answer "${answer}" cannot be reached with the keyboard`);
 }
 
-/** Plays a lesson to its end with the keyboard alone. Returns the number of questions that were answered. */
+/** Plays a whole lesson by keyboard, and checks that all its text is shown. Returns the number of questions. */
 async function playByKeyboard(page: Page, name: string): Promise<number> {
   const script = scriptsIn("docs/lessons").find(([known]) => known === name)?.[1] ?? "";
   const right = [...script.matchAll(/^#\+ (.*?) \|/gm)].map(([, text]) => text as string);
   let answered = 0;
+  let unread = textsOf(script);
   for (let steps = 0; steps < 400; steps++) {
-    if (await page.getByRole("button", { name: /^(Next lesson|Now play yourself)$/ }).isVisible()) return answered;
-    if (await page.getByText("Answer to go on").isVisible()) {
+    const shown = await page.evaluate(() => document.getElementById("app")?.textContent ?? "");
+    unread = unread.filter((text) => !shown.includes(text));
+    expect(await unreadableLabels(page)).toEqual([]);
+    if (/Next lesson|Try free play/.test(shown)) {
+      expect(unread).toEqual([]);
+      return answered;
+    }
+    if (shown.includes("Answer to continue")) {
       await answerByKeyboard(page, right[answered] as string);
       answered += 1;
     }
     await page.keyboard.press("ArrowRight");
   }
   throw new Error(`the lesson ${name} does not end`);
-}
-
-async function axeFindings(page: Page): Promise<string[]> {
-  await page.evaluate(AXE);
-  const { violations } = (await page.evaluate("axe.run()")) as {
-    violations: { id: string; nodes: { html: string }[] }[];
-  };
-  return violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);
 }
 
 it("the page is one small file", () => {
@@ -80,7 +100,6 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
       const overflow = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
       expect(overflow, "nothing sticks out at the side").toBeLessThanOrEqual(0);
       expect(errors).toEqual([]);
-      await page.close();
     },
   );
 
@@ -92,7 +111,6 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     expect(await axeFindings(page)).toEqual([]);
     await page.selectOption("select", "");
     expect(await axeFindings(page)).toEqual([]);
-    await page.close();
   });
 
   it.each(scriptsIn("docs/missions").map(([name]) => name))(
@@ -100,14 +118,14 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     async (name) => {
       const { page, errors } = await open(linkTo(name), LAPTOP);
       await page.getByRole("button", { name: "Show me a way" }).click();
-      await page.getByText("nothing comes of it").waitFor();
+      await page.getByText("the rule stops this attack").waitFor();
       expect(await page.locator(".failure").count()).toBe(0);
       await page.getByRole("checkbox").uncheck();
-      await page.locator(".failure").waitFor();
+      await page.locator(".won").waitFor();
+      expect(await unreadableLabels(page)).toEqual([]);
       await page.getByRole("checkbox").check();
       await page.locator(".failure").waitFor({ state: "detached" });
       expect(errors).toEqual([]);
-      await page.close();
     },
   );
 
@@ -129,7 +147,7 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     await member(4, "Try to lead");
     await messages("Deliver", ["1→2 would", "1→3 would", "4→3 would", "4→5 would"]);
     await messages("Deliver", ["2→1 yes", "3→1 yes", "3→4 yes", "5→4 yes", "1→2 prepare", "1→3 prepare"]);
-    await messages("Lose", ["1→4 prepare", "1→5 prepare", "1→4 would", "1→5 would"]);
+    await messages("Drop", ["1→4 prepare", "1→5 prepare", "1→4 would", "1→5 would"]);
     await member(1, "Wait 400 ms");
     await member(1, "Try to lead");
     await messages("Deliver", ["1→2 would", "1→3 would", "2→1 yes", "3→1 yes"]);
@@ -139,7 +157,66 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     // The old promises arrive.
     await messages("Deliver", ["2→1 promise", "3→1 promise", "1→2 accept", "1→3 accept"]);
     await page.getByText("You win").waitFor();
-    await page.close();
+  });
+
+  it("a refused write followed by a successful one does not win a mission", async () => {
+    const { page } = await open(linkTo("a-lost-write"), LAPTOP);
+    for (const name of ["Member 3", "Member 1"]) await page.getByRole("group", { name }).getByText("Write").click();
+    await page.getByText("Deliver everything").click();
+    expect(await page.locator(".words").textContent()).toContain("No win so far");
+    expect(await page.locator("tr.chosen td").last().textContent()).toBe("b");
+  });
+
+  it("a link with a faulty script does not win a mission", async () => {
+    const { page } = await open(linkToScript("two-values", "#> You win!\ncluster 3\nrestart 1\n"), LAPTOP);
+    expect(await page.getByRole("alert").textContent()).toContain("The script has an error in line 3");
+    expect(await page.locator("main").textContent()).not.toContain("You win");
+  });
+
+  it("the keyboard focus survives the menu and every move, and a held message waits", async () => {
+    const { page } = await open(linkTo("two-values"), LAPTOP);
+    const focused = (): Promise<string> => page.evaluate(() => document.activeElement?.outerHTML ?? "");
+    const press = (name: string): Promise<void> =>
+      page.getByRole("button", { name, exact: true }).first().press("Enter");
+    await page.locator("select").focus();
+    await page.selectOption("select", "");
+    expect(await focused()).toMatch(/^<select/);
+    await press("Try to lead");
+    expect(await focused()).toMatch(/^<button.*Try to lead/);
+    await press("Hold");
+    expect(await focused()).toMatch(/^<button.*Release all/);
+    await press("Deliver everything");
+    await press("Deliver");
+    expect(await page.locator(".why").textContent()).toContain("1→2 would you support me?");
+    expect(await focused()).toMatch(/^<h2.*Your move/);
+  });
+
+  it("a shared lesson opens at the same step, with the same answers", async () => {
+    const { page } = await open(linkTo("2-a-write"), LAPTOP);
+    await playByKeyboard(page, "2-a-write");
+    const { page: other } = await open(await shareAsFile(page, "lesson.html"), LAPTOP);
+    expect(await other.locator("main").textContent()).toBe(await page.locator("main").textContent());
+  });
+
+  it("dragging time past a question does not skip its answer", async () => {
+    const { page } = await open(linkTo("1-promises"), LAPTOP);
+    await page.getByRole("slider").press("End");
+    await page.getByRole("button", { name: "Show me" }).click();
+    expect(await page.locator(".time").textContent()).toContain("Step 6 of");
+  });
+
+  it("playback waits while the tab is hidden", async () => {
+    const { page } = await open(linkTo("basic-election"), LAPTOP);
+    await stopClock(page);
+    await page.keyboard.press("p");
+    for (const [isHidden, step] of [
+      [true, 1],
+      [false, 2],
+    ] as const) {
+      await setHidden(page, isHidden);
+      await page.clock.runFor(1_500);
+      expect(await page.locator(".time").textContent()).toContain(`Step ${step} of`);
+    }
   });
 
   it("a link works where the page is open already, and a damaged one opens the first lesson", async () => {
@@ -148,7 +225,6 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     await page.getByRole("heading", { name: "A duel" }).waitFor();
     await page.evaluate("location.hash = '#s=no-such-lesson&at=0'");
     await page.getByRole("heading", { name: "Who may speak?" }).waitFor();
-    await page.close();
   });
 
   it("a web server that answers every path with the page is no live cluster", async () => {
@@ -171,14 +247,13 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     await page.keyboard.press("ArrowRight");
     await slide.getByText("Step 3 of").waitFor();
     for (let step = 0; step < 3; step++) await page.keyboard.press("ArrowRight");
-    await slide.getByRole("button", { name: "One. Two of three are more than half." }).click();
+    await slide.getByRole("button", { name: "One. Two out of three is a majority." }).click();
     await page.keyboard.press("ArrowRight");
     await slide.getByText("Any two majorities share a member.").waitFor();
     await page.keyboard.press("Escape");
     await page.keyboard.press("ArrowRight");
     await slide.getByRole("heading", { name: "A write" }).waitFor();
     await slide.getByText("Step 1 of").waitFor();
-    await page.close();
   });
 
   it("the talk shows still pictures where its demos cannot run", async () => {
@@ -191,7 +266,6 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     await page.reload();
     await slide.getByRole("heading", { name: "A write" }).waitFor();
     await slide.getByRole("img", { name: "One write" }).waitFor();
-    await page.close();
   });
 
   it("the talk prints one slide a page, with pictures instead of demos", async () => {
@@ -200,23 +274,16 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     expect(await page.locator("synod-lesson img.still, synod-live img.still").count()).toBe(10);
     const pdf = await page.pdf({ preferCSSPageSize: true });
     expect(pdf.toString("latin1").match(/\/Type \/Page\b/g)).toHaveLength(16);
-    await page.close();
   });
 
   it("a shared mission keeps its task, and whether its rule holds", async () => {
     const { page } = await open(linkTo("a-lost-write"), LAPTOP);
     await page.getByRole("button", { name: "Show me a way" }).click();
     await page.getByRole("checkbox").uncheck();
-    await page.locator(".failure").waitFor();
-    const [saved] = await Promise.all([
-      page.waitForEvent("download"),
-      page.getByRole("button", { name: "Share", exact: true }).click(),
-    ]);
-    const copy = join(folder, "mission.html");
-    await saved.saveAs(copy);
-    const { page: other } = await open(pathToFileURL(copy).href, LAPTOP);
+    await page.locator(".won").waitFor();
+    const { page: other } = await open(await shareAsFile(page, "mission.html"), LAPTOP);
     await other.getByText("Can you make the leader say").waitFor();
-    await other.locator(".failure").waitFor();
+    await other.locator(".won").waitFor();
     expect(await other.getByRole("checkbox").isChecked()).toBe(false);
     expect(await other.locator(".stage").innerHTML()).toBe(await page.locator(".stage").innerHTML());
   });
@@ -227,21 +294,21 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     const click = (name: string): Promise<void> => page.getByRole("button", { name, exact: true }).first().click();
     await click("Try to lead");
     await click("Deliver");
-    await click("Lose");
+    await click("Drop");
     await click("Deliver everything");
     await click("Kill");
     const stage = await page.locator(".stage").innerHTML();
-    const [saved] = await Promise.all([page.waitForEvent("download"), click("Share")]);
-    const copy = join(folder, "copy.html");
-    await saved.saveAs(copy);
+    const copy = await shareAsFile(page, "copy.html");
 
     await page.evaluate(() => {
       const [address] = document.getElementsByName("synod-address");
       address?.setAttribute("content", "https://example.com/");
+      navigator.clipboard.writeText = async (text) => document.body.setAttribute("data-copied", text);
     });
     await page.getByRole("button", { name: "Share", exact: true }).click();
-    await page.waitForURL(/script=/);
-    for (const url of [page.url(), pathToFileURL(copy).href]) {
+    const link = new URL((await page.locator("[data-copied]").getAttribute("data-copied")) ?? "");
+    expect(link.href).toMatch(/^https:\/\/example\.com\/#script=[\w-]+&at=\d+$/);
+    for (const url of [pathToFileURL(file).href + link.hash, copy]) {
       const { page: other } = await open(url, LAPTOP);
       expect(await other.locator(".stage").innerHTML()).toBe(stage);
       expect(await other.locator(".member").first().textContent()).toContain("down");

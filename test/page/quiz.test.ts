@@ -6,9 +6,8 @@ import { record } from "../../src/page/recording.ts";
 import { scriptsIn } from "./scripts.ts";
 
 const POINTS = 26;
-/** Somebody who has done this many lessons should reach `GOAL`. */
+/** These lessons must answer every question. */
 const FIRST_LESSONS = 6;
-const GOAL = 0.7;
 
 /** Everything that each lesson says, until somebody has played it to its end. */
 const texts = scriptsIn("docs/lessons").map(([, script]) => {
@@ -46,9 +45,9 @@ describe("the quiz", () => {
     for (const { lesson, text } of quotes) expect(texts[lesson - 1]).toContain(text);
   });
 
-  it("can be passed after the first lessons", () => {
+  it("can be answered in full after the first lessons", () => {
     expect(sum(items.map(({ points }) => points))).toBe(POINTS);
     const early = items.filter(({ quotes }) => quotes.every(({ lesson }) => lesson <= FIRST_LESSONS));
-    expect(sum(early.map(({ points }) => points)) / POINTS).toBeGreaterThanOrEqual(GOAL);
+    expect(sum(early.map(({ points }) => points))).toBe(POINTS);
   });
 });

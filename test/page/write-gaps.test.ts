@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { lastGap, type Write } from "../../src/page/write-gaps.ts";
+import { gapText, lastGap, type Write, writesSince } from "../../src/page/write-gaps.ts";
 
 /** A write that was acknowledged at this time, 5 ms after it was sent. */
 function done(endedMs: number): Write {
@@ -18,4 +18,13 @@ describe("the pause below the strip of writes", () => {
     expect(lastGap([open, failed], 1_100)).toBe(1_000);
     expect(lastGap([], 1_100)).toBeNull();
   });
+});
+
+it("a fast failover still gets a number", () => {
+  expect(gapText([done(100), done(200), done(340)], 400)).toBe("Longest gap between two writes: 140 ms.");
+});
+
+it("an interruption that is longer than the strip is measured in full", () => {
+  const writes = [done(100), done(200), { ...done(5_200), failed: true }, done(30_200)];
+  expect(lastGap(writesSince(writes, 15_000), 30_250)).toBe(30_000);
 });
