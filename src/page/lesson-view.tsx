@@ -24,7 +24,7 @@ export function LessonView({ lesson, at, answers, onAnswer }: Props) {
   return (
     <div class="lesson" aria-live="polite">
       <p>{passage?.text ?? lesson.intro}</p>
-      {at === 0 && <p class="progress">{lengthOf(lesson)} Press Step to begin.</p>}
+      {at === 0 && <p class="hint">{lengthOf(lesson)} Press Step to begin.</p>}
       {shown.map((question) => (
         <QuestionView
           key={question.index}

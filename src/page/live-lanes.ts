@@ -36,8 +36,9 @@ export function liveLanes(events: readonly LiveEvent[], names: readonly string[]
     if (!(event.type in ARRIVALS) && !TURNS.includes(event.type)) continue;
     if (event.type in ARRIVALS && senderOf(event) === null) continue;
     const [first] = groups.at(-1) ?? [];
-    // An isolated node starts pre-votes over and over.
-    if (event.type === "preVoteStarted" && first?.type === event.type && first.node === event.node) continue;
+    // Without a quorum, nodes start pre-votes over and over. One row per node is enough.
+    const retries = groups.slice(groups.findLastIndex(([other]) => other?.type !== "preVoteStarted") + 1);
+    if (event.type === "preVoteStarted" && retries.some(([other]) => other?.node === event.node)) continue;
     const isSame = event.type in ARRIVALS && first?.type === event.type && first.ballot === event.ballot;
     if (isSame) groups.at(-1)?.push(event);
     else groups.push([event]);

@@ -12,7 +12,7 @@ export interface Attempt {
 /** Says how a script ended: with a win, a broken guarantee, or an error. */
 export function Outcome({ recording, attempt }: { recording: Recording; attempt: Attempt | undefined }) {
   const { failure, violation } = recording;
-  if (failure === null) return attempt && <p class="progress">No win so far: every guarantee still holds.</p>;
+  if (failure === null) return attempt && <p class="hint">No win so far: every guarantee still holds.</p>;
   const hasWon = attempt !== undefined && isWon(attempt.mission, recording, attempt.isRuleOff);
   let text = `The script has an error in ${failure.message}.`;
   if (hasWon) text = `You win! Without the rule, ${violation}.`;

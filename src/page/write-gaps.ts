@@ -16,9 +16,9 @@ export function lastGap(writes: readonly Write[], nowMs: number): number | null 
 /** The caption of the strip. It always has a number, because a failover is often shorter than `GAP_MS`. */
 export function gapText(writes: readonly Write[], nowMs: number): string {
   const interruption = lastGap(writes, nowMs);
-  return interruption === null
-    ? `Longest gap between two writes: ${Math.round(Math.max(...gapsOf(writes, nowMs)))} ms.`
-    : `Last interruption: ${Math.round(interruption)} ms without an acknowledged write.`;
+  const longest = Math.max(...gapsOf(writes, nowMs));
+  const text = `Longest gap between two writes: ${Math.round(longest)} ms.`;
+  return interruption === null || interruption === longest ? text : `${text} Latest: ${Math.round(interruption)} ms.`;
 }
 
 /** Drops the writes before `fromMs`, except the last acknowledged one: a long interruption is measured from it. */

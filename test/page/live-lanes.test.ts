@@ -36,6 +36,6 @@ it("a live picture stays small, however many elections there are", () => {
 });
 
 it("the pre-votes of a node that hears nobody share a row", () => {
-  const events = ["n1", "n1", "n2", "n2", "n2"].map((node) => event(node, "preVoteStarted"));
+  const events = ["n1", "n1", "n2", "n1", "n2"].map((node) => event(node, "preVoteStarted"));
   expect(liveLanes(events, ["n1", "n2"]).rows).toBe(2);
 });
