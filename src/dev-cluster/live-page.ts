@@ -5,6 +5,7 @@ import { SynodClient } from "../client/client.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { DevFollower } from "./dev-follower.ts";
 import { ballotName, eventText, promisedBy, roleOf, type ViewNode } from "./dev-view.ts";
+import { hedge } from "./hedge.ts";
 import type { LiveEvent, LiveNode } from "../page/live-state.ts";
 import type { LiveNodes, LocalNode } from "./local-node.ts";
 
@@ -13,6 +14,7 @@ const MAX_STREAMS = 32;
 /** The page writes this key ten times a second, to show when writes stop. */
 const KEY = "synod-page/heartbeat";
 const WRITE_TIMEOUT_MS = 5_000;
+const WRITE_EVERY_MS = 100;
 /** As many as the page shows. */
 const MAX_EVENTS = 60;
 
@@ -64,7 +66,9 @@ export class LivePage {
         // This makes it safe to retry a write that was in flight when the leader died.
         session: true,
       });
-      await this.#client.put(KEY, String(Date.now()), { timeoutMs: WRITE_TIMEOUT_MS });
+      const client = this.#client;
+      // A write that was forwarded to a paused leader can wait for its full timeout, long after a new leader is ready.
+      await hedge(() => client.put(KEY, String(Date.now()), { timeoutMs: WRITE_TIMEOUT_MS }), WRITE_EVERY_MS);
       return {};
     });
   }

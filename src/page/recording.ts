@@ -128,7 +128,7 @@ class Recorder {
   #violation(): string | null {
     const cause = this.#player.failure?.cause;
     if (!(cause instanceof Violation)) return null;
-    // The checker identifies a write by its value. If a script reuses the value of a refused write, it is a false alarm.
+    // The checker identifies a write by its value. Reusing the value of a refused write causes a false alarm.
     const [value = ""] = cause.message.split(" ", 1);
     return this.#written.indexOf(value) === this.#written.lastIndexOf(value) ? cause.message : null;
   }

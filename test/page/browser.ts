@@ -9,7 +9,7 @@ const CHROMIUM = "/usr/bin/chromium";
 /** CI must not skip these tests, so there a missing browser fails them. */
 export const HAS_BROWSER: boolean = existsSync(CHROMIUM) || process.env["SYNOD_TEST_REPORTS"] !== undefined;
 
-/** Playwright's default of 30 s can expire on a busy machine. This limit only catches a hang, just before vitest does. */
+/** Playwright's default of 30 s can expire on a busy machine. This limit only catches a hang. */
 const HANGS_MS = 200_000;
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core"), "utf8");
 

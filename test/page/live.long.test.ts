@@ -18,8 +18,8 @@ async function startCluster(): Promise<LocalCluster> {
   return cluster;
 }
 
-/** How long the manager retries one of the page's writes, less a margin for timer precision. */
-const WRITE_TIMEOUT_MS = 4_900;
+/** How long the manager retries one of the page's writes, less a margin for its last backoff. */
+const WRITE_TIMEOUT_MS = 4_000;
 
 /** Waits until a write that starts after this call is acknowledged. */
 async function nextAcknowledgedWrite(page: Page): Promise<void> {

@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { hedge } from "../../src/dev-cluster/hedge.ts";
 import { gapText, lastGap, type Write, writesSince } from "../../src/page/write-gaps.ts";
 
 /** A write that was acknowledged at this time, 5 ms after it was sent. */
@@ -27,4 +28,13 @@ it("a fast failover still gets a number", () => {
 it("an interruption that is longer than the strip is measured in full", () => {
   const writes = [done(100), done(200), { ...done(5_200), failed: true }, done(30_200)];
   expect(lastGap(writesSince(writes, 15_000), 30_250)).toBe(30_000);
+});
+
+it("a write that is stuck at a paused leader does not extend the gap", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  let attempts = 0;
+  const result = hedge(() => (++attempts < 3 ? new Promise<string>(() => {}) : Promise.resolve("done")), 100);
+  await vi.advanceTimersByTimeAsync(1_000);
+  expect([await result, attempts]).toEqual(["done", 3]);
 });
