@@ -5,7 +5,7 @@ import { range } from "../scenario/describe.ts";
 import type { Envelope } from "../scenario/network.ts";
 import type { MemberView } from "./member-view.ts";
 
-/** What happened to a message. */
+/** Whether a message arrived, or why it was lost. */
 export type Fate = "delivered" | "dropped" | "cut" | "down";
 
 /** A message and the reaction of its receiver. */
