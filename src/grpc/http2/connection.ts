@@ -97,8 +97,9 @@ export class Connection implements StreamHost {
 
   sendReset(streamId: number, code: ErrorCode): void {
     this.#lastResetId = Math.max(this.#lastResetId, streamId);
-    // A complete response comes before this code.
+    // A reset that the client provokes costs us as much as one that it sends. `none` follows a complete response.
     if (code === ErrorCode.none) this.#flood.responded();
+    else this.#flood.count();
     this.output.frame(FrameType.reset, 0, streamId, 4);
     this.output.uint32(code);
     this.flushSoon();
@@ -129,8 +130,8 @@ export class Connection implements StreamHost {
       return;
     }
     if (this.output.writing) this.#writeSeconds++;
-    const timeout = this.#state === "new" ? PREFACE_SECONDS : DEAD_AFTER_SECONDS;
-    if (Math.max(silence, this.#writeSeconds) >= timeout) return this.destroy();
+    if (this.#state === "new" && this.age >= PREFACE_SECONDS) return this.destroy();
+    if (Math.max(silence, this.#writeSeconds) >= DEAD_AFTER_SECONDS) return this.destroy();
     if (silence === PING_AFTER_SECONDS) {
       this.#control(FrameType.ping, 0, new Uint8Array(8));
       this.flushSoon();
@@ -216,6 +217,7 @@ export class Connection implements StreamHost {
     if (this.#state === "closed") return;
     if (this.#state === "new" && frame.type !== FrameType.settings)
       throw new ConnectionError(ErrorCode.protocol, "The first frame must be SETTINGS.");
+    this.#flood.check();
     this.#heardAt = this.age;
     if (frame.type === FrameType.data) return this.#data(frame, paddedBytes);
     if (frame.type === FrameType.headers) return this.#headers(frame);
@@ -234,7 +236,6 @@ export class Connection implements StreamHost {
   }
 
   #refuse(id: number, code: ErrorCode): void {
-    this.#flood.count();
     this.sendReset(id, code);
     this.streams.get(id)?.close();
   }

@@ -11,9 +11,12 @@ const PER_RESPONSE = 4;
 export class FloodGuard {
   #allowed = BURST;
 
-  /** Throws a `ConnectionError` if there were too many. */
   count(frames = 1): void {
     this.#allowed -= frames;
+  }
+
+  /** Throws a `ConnectionError` if there were too many. */
+  check(): void {
     if (this.#allowed < 0)
       throw new ConnectionError(ErrorCode.enhanceYourCalm, "Too many control frames or cancelled requests.");
   }

@@ -5,8 +5,8 @@ import type { RequestHead } from "./header-fields.ts";
 import type { Output } from "./output.ts";
 import { SendQueue } from "./send-queue.ts";
 
-/** An estimate for the objects of an open stream and its handler. */
-const STREAM_BYTES = 1024;
+/** An estimate for the objects of an open stream, its headers and its handler. */
+const streamBytes = ({ size, fields }: RequestHead): number => 768 + size + 64 * fields.length;
 const CONGESTED_BYTES = 256 * 1024;
 
 /** What a stream needs from its connection. */
@@ -66,7 +66,7 @@ export class Stream {
     this.head = head;
     this.openedAt = host.age;
     this.requestEnded = requestEnded;
-    host.account.charge(STREAM_BYTES + head.size);
+    host.account.charge(streamBytes(head));
   }
 
   get congested(): boolean {
@@ -179,7 +179,7 @@ export class Stream {
       this.#queue.clear();
       this.host.ready.delete(this);
     }
-    this.host.account.charge(-STREAM_BYTES - this.head.size);
+    this.host.account.charge(-streamBytes(this.head));
     this.host.forget(this);
     this.listener?.closed();
   }
