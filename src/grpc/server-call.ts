@@ -19,6 +19,8 @@ export interface CallContext {
   readonly handler: CallHandler;
   readonly maxMessageBytes: number;
   readonly uploads: Uploads;
+  /** The streams whose response did not fit into memory. The server ends them. */
+  readonly refused: Set<Stream>;
 }
 
 /** A gRPC call on an HTTP/2 stream. */
@@ -83,7 +85,8 @@ export class ServerCall implements Call, StreamListener {
     const listener = this.#listener;
     this.#listener = undefined;
     queueMicrotask(() => listener?.closed());
-    this.end(Code.unavailable, "The server has no memory for this response now. Try again.");
+    this.closed();
+    this.#context.refused.add(this.#stream);
   }
 
   end(code: Code, message = ""): void {
@@ -133,6 +136,7 @@ export class ServerCall implements Call, StreamListener {
   }
 
   closed(): void {
+    if (this.#context.refused.size > 0) this.#context.refused.delete(this.#stream);
     if (this.#over) return;
     this.#over = true;
     this.#unpin();

@@ -1,17 +1,20 @@
 import type { Socket } from "node:net";
 import { type Cancel, systemClock, type Timers } from "../clock/clock.ts";
-import type { CallHandler } from "./call.ts";
+import { type CallHandler, Code } from "./call.ts";
 import { Connection, type ConnectionHost } from "./http2/connection.ts";
+import type { Stream } from "./http2/stream.ts";
 import { Account, Budget } from "./memory.ts";
 import { isGrpc, refuseRequest } from "./not-grpc.ts";
 import { ServerCall } from "./server-call.ts";
 import { evictSlowReader, shed } from "./shedding.ts";
+import { encodeStatus } from "./status.ts";
 import { Uploads } from "./uploads.ts";
 
 const TICK_MS = 1000;
 /** How long a pong waits for a response to share a write with. */
 const PONG_DELAY_MS = 5;
 const CLOSE_TIMEOUT_MS = 500;
+const NO_MEMORY = encodeStatus(Code.unavailable, "The server had no memory for this response. Try again.", true);
 
 export interface GrpcLimits {
   /** A larger request message ends its call with RESOURCE_EXHAUSTED. */
@@ -28,6 +31,7 @@ export class GrpcServer {
   readonly #host: ConnectionHost;
   readonly #connections = new Set<Connection>();
   readonly #owingPongs = new Set<Connection>();
+  readonly #refused = new Set<Stream>();
   readonly #allClosed = Promise.withResolvers<void>();
   #toFlush: Connection[] = [];
   #cancelTick: Cancel | undefined;
@@ -39,7 +43,12 @@ export class GrpcServer {
     this.#timers = timers;
     this.#budget = budget;
     this.#uploads = new Uploads(budget);
-    const context = { handler, maxMessageBytes: limits.maxMessageBytes, uploads: this.#uploads };
+    const context = {
+      handler,
+      maxMessageBytes: limits.maxMessageBytes,
+      uploads: this.#uploads,
+      refused: this.#refused,
+    };
     this.#host = {
       admits: ({ account }) => budget.fits(0) || account.used < budget.limit / 2 / this.#connections.size,
       serve: (stream) => (isGrpc(stream.head) ? new ServerCall(stream, context) : refuseRequest(stream)),
@@ -73,6 +82,7 @@ export class GrpcServer {
   /** Ends all calls with UNAVAILABLE and closes all connections. Waits at most half a second for the clients. */
   async close(): Promise<void> {
     this.#closing = true;
+    this.#endRefused();
     if (this.#connections.size === 0) return;
     for (const connection of this.#connections) connection.stop();
     const timeout = setTimeout(() => {
@@ -94,8 +104,15 @@ export class GrpcServer {
     const connections = this.#toFlush;
     this.#toFlush = [];
     for (const connection of connections) connection.flush();
+    if (this.#refused.size > 0 && !this.#budget.tight && this.#budget.overdrawnBy === undefined) this.#endRefused();
     // By then, the writes that the kernel took at once have freed their buffers.
     if (this.#budget.used > this.#budget.limit) process.nextTick(() => this.#checkMemory());
+  }
+
+  /** Clients retry at once, so they learn of a refusal only when there is room again, or at the next tick. */
+  #endRefused(): void {
+    for (const stream of this.#refused) stream.end(NO_MEMORY);
+    this.#refused.clear();
   }
 
   #flushPongs(): void {
@@ -113,5 +130,6 @@ export class GrpcServer {
     this.#uploads.tick();
     if (this.#budget.starved) evictSlowReader(this.#connections, this.#budget);
     this.#budget.starved = false;
+    this.#endRefused();
   }
 }

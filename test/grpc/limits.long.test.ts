@@ -196,6 +196,19 @@ describe("memory", () => {
     await expectEcho(honest);
   });
 
+  it("delays a refusal until a retry can succeed", async () => {
+    const server = await TestServer.start();
+    const client = new RawClient(server.port);
+    const headerBlocks = (): number =>
+      client.received(FrameType.headers).filter(({ streamId }) => streamId === 3).length;
+    await client.exchange(request(1), request(3));
+    for (const { call } of server.calls) call.send(Buffer.alloc(BUDGET));
+    await client.exchange();
+    expect(headerBlocks()).toBe(1);
+    await client.exchange(cancel(1));
+    await until(() => headerBlocks() === 2);
+  });
+
   it("disconnects a slow reader when others need its memory", async () => {
     const server = await TestServer.start();
     const session = server.connect();
@@ -204,6 +217,7 @@ describe("memory", () => {
       const { call } = await server.call(index);
       call.send(Buffer.alloc(BUDGET));
       call.end(Code.ok);
+      server.clock.advance(1000);
       return (await ended).code;
     };
     await expectEcho(session);
@@ -212,7 +226,6 @@ describe("memory", () => {
     slow.call.send(Buffer.alloc(BUDGET));
     server.clock.advance(20_000);
     expect(await list(2)).toBe(Code.unavailable);
-    server.clock.advance(1000);
     expect(slow.events).toEqual(["closed"]);
     expect(await list(3)).toBe(Code.ok);
   });

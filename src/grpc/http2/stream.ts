@@ -140,6 +140,7 @@ export class Stream {
 
   /** Ends the response with this header block, after everything that is queued. */
   end(trailers: Uint8Array): void {
+    if (this.#closed) return;
     if (this.#queuedBytes > 0) {
       this.#trailers = trailers;
       return;
