@@ -1,4 +1,6 @@
 import { Command, InvalidArgumentError, Option } from "commander";
+import { API_ROWS } from "./etcd-api/rows.ts";
+import { KUBERNETES_LOADS } from "./kubernetes/loads.ts";
 import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, WORKLOADS } from "./workloads.ts";
 
 export interface BenchOptions {
@@ -19,6 +21,14 @@ export interface BenchOptions {
   readonly join: boolean;
   /** Measure how a backup of this many MiB affects writes; null to run the other measurements. */
   readonly backupMib: number | null;
+  /** Measure synod through etcd's API, instead of the other measurements. */
+  readonly etcdApi: boolean;
+  /** Measure a kube-apiserver on each system, instead of the other measurements. */
+  readonly kubernetes: boolean;
+  /** The number of objects that the kube-apiserver lists and watches. */
+  readonly objects: number;
+  /** The memory limit of each synod member. */
+  readonly memoryMib: number;
   /** Folder for the CPU profiles of the members; null for no profiles. */
   readonly profileFolder: string | null;
   /** Whether synod's members encrypt the links between them. */
@@ -38,18 +48,25 @@ interface Flags {
   readonly stability?: number;
   readonly join?: true;
   readonly backup?: number;
+  readonly etcdApi?: true;
+  readonly kubernetes?: true;
+  readonly objects?: number;
+  readonly scale?: number;
+  readonly memoryMib?: number;
   readonly profile?: string;
   readonly encrypted?: true;
   readonly secure?: true;
 }
 
 const IDS = [...WORKLOADS, ...TRIALS, ...LARGE_STORE_TRIALS, ...LEADER_FAILURES].map(({ id }) => id);
+const API_IDS = API_ROWS.map(({ id }) => id);
+const KUBERNETES_IDS = Object.keys(KUBERNETES_LOADS);
 
 export function parseOptions(argv: readonly string[]): BenchOptions {
   const program = new Command("bench")
     .description("compare synod with etcd on this machine (needs `etcd`, its `benchmark` tool and `go` on PATH)")
     .option("--quick", "run fewer rounds and operations")
-    .option("--rounds <count>", "rounds of each workload (default 5)", parsePositive)
+    .option("--rounds <count>", "rounds of each workload (default 5, or 3 with --etcd-api)", parsePositive)
     .option("--gap-rounds <count>", "rounds of each leader failure (default 10)", parsePositive)
     .option(
       "--trial-rounds <count>",
@@ -71,22 +88,40 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
         .conflicts("encrypted"),
     )
     .option("--join", "measure instead how a joining member slows down writes (200 MiB of state)")
+    .option("--etcd-api", `run etcd's tool against both systems instead; the ids are ${API_IDS.join(", ")}`)
+    .addOption(
+      new Option(
+        "--kubernetes",
+        `run \`kube-apiserver\` on both systems instead; the ids are ${KUBERNETES_IDS.join(", ")}`,
+      ).conflicts("etcdApi"),
+    )
+    .option("--objects <count>", "objects to list and watch with --kubernetes (default 20000)", parsePositive)
+    .option("--scale <factor>", "factor for the number of operations (default 1)", parsePositive)
+    .option("--memory-mib <mib>", "memory of each synod member (default 512, or 4096 with --kubernetes)", parsePositive)
     .option("--encrypted", "encrypt the links between synod's members; they are plain otherwise, as etcd's are")
     .option("--secure", "compare synod with TLS and a token against plain synod and etcd with TLS instead")
     .option("--profile <folder>", "write CPU profiles of the members to this folder");
   const flags = program.parse([...argv], { from: "user" }).opts<Flags>();
   const quick = flags.quick === true;
+  const scale = flags.scale ?? (quick ? 0.25 : 1);
+  const ids = flags.etcdApi ? API_IDS : flags.kubernetes ? KUBERNETES_IDS : IDS;
+  const unknown = flags.only?.find((id) => !ids.includes(id));
+  if (unknown !== undefined) program.error(`There is no measurement "${unknown}". Choose from ${ids.join(", ")}.`);
   return {
-    rounds: flags.rounds ?? (quick ? 1 : 5),
+    rounds: flags.rounds ?? (quick ? 1 : flags.etcdApi ? 3 : 5),
     gapRounds: flags.gapRounds ?? (quick ? 2 : 10),
     trialRounds: flags.trialRounds ?? (quick ? 1 : 3),
-    scale: quick ? 0.25 : 1,
-    only: new Set(flags.only ?? IDS),
+    scale,
+    only: new Set(flags.only ?? ids),
     http: flags.http,
     etcd: flags.etcd,
     stabilityMinutes: flags.stability ?? null,
     backupMib: flags.backup ?? null,
     join: flags.join === true,
+    etcdApi: flags.etcdApi === true,
+    kubernetes: flags.kubernetes === true,
+    objects: Math.ceil(flags.objects ?? 20_000 * scale),
+    memoryMib: flags.memoryMib ?? (flags.kubernetes ? 4096 : 512 + Math.ceil(3 * (flags.backup ?? 0))),
     profileFolder: flags.profile ?? null,
     secure: flags.secure === true,
     encrypted: flags.encrypted === true,
@@ -100,9 +135,5 @@ function parsePositive(text: string): number {
 }
 
 function parseIds(text: string): string[] {
-  const ids = text.split(",").filter((id) => id !== "");
-  const unknown = ids.find((id) => !IDS.includes(id));
-  if (unknown !== undefined)
-    throw new InvalidArgumentError(`There is no workload, trial or leader failure "${unknown}".`);
-  return ids;
+  return text.split(",").filter((id) => id !== "");
 }

@@ -2,7 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { runBackup } from "./backup.ts";
+import { compareEtcdApi } from "./etcd-api/compare.ts";
 import { runJoin } from "./join.ts";
+import { compareKubernetes } from "./kubernetes/compare.ts";
 import { LoadProcess } from "./load/process.ts";
 import { measureGaps, measureLargeStores, measureThroughput, measureTrials, progress } from "./measure.ts";
 import { parseOptions } from "./options.ts";
@@ -41,6 +43,8 @@ try {
   else if (options.backupMib !== null) say(await runBackup(await startSynod(), load, folder, options.backupMib));
   else if (options.stabilityMinutes !== null)
     say(await runStability(await startSynod(), load, options.stabilityMinutes));
+  else if (options.etcdApi) say(await compareEtcdApi(await startBoth(), options));
+  else if (options.kubernetes) say(await compareKubernetes(await startBoth(), options, folder));
   else await compare();
 } finally {
   await end();
@@ -50,7 +54,8 @@ try {
 async function startSynod(etcdLoad: EtcdLoad | null = null): Promise<SynodSystem> {
   await stopSystems();
   const clusters = mkdtempSync(join(folder, "clusters-"));
-  const synod = new SynodSystem({ folder: join(clusters, "synod"), load, ...options });
+  const etcdPort = options.etcdApi || options.kubernetes;
+  const synod = new SynodSystem({ folder: join(clusters, "synod"), load, etcdPort, ...options });
   systems = etcdLoad === null ? [synod] : [synod, new EtcdSystem(join(clusters, "etcd"), etcdLoad)];
   for (const system of systems) await system.start();
   return synod;
@@ -61,6 +66,13 @@ async function compareSecure(): Promise<string> {
   const comparison = new SecureComparison(folder, load, etcdLoad);
   systems = comparison.systems;
   return comparison.run(options);
+}
+
+/** Returns synod and then etcd, unless the options leave etcd out. */
+async function startBoth(): Promise<readonly System[]> {
+  if (!(await findEtcd())) throw new Error("Put `etcd`, its `benchmark` tool and `go` on PATH.");
+  await startSynod(options.etcd ? await EtcdLoad.build(folder) : null);
+  return systems;
 }
 
 async function compare(): Promise<void> {

@@ -3,7 +3,7 @@ import { LARGE_STORE_TRIALS, LEADER_FAILURES, type Trial, TRIALS, type Workload,
 import type { Measurement } from "../systems/system.ts";
 import type { Results, Series } from "./results.ts";
 
-const MISSING = "–";
+export const MISSING = "–";
 
 /** The results as Markdown. All values are medians over the rounds, except those called "worst". */
 export function formatResults(results: Results): string {
@@ -23,7 +23,7 @@ export function formatResults(results: Results): string {
   return `${sections.filter((text) => text !== "").join("\n\n")}\n`;
 }
 
-function section(title: string, [headings = [], ...rows]: readonly (readonly string[])[]): string {
+export function section(title: string, [headings = [], ...rows]: readonly (readonly string[])[]): string {
   if (rows.length === 0) return "";
   const widths = headings.map((heading, column) =>
     Math.max(heading.length, ...rows.map((row) => row[column]?.length ?? 0)),
@@ -132,7 +132,7 @@ function medianAndWorst(gapsMs: readonly number[]): [string, string] {
   return gapsMs.length === 0 ? [MISSING, MISSING] : [median(gapsMs).toFixed(0), Math.max(...gapsMs).toFixed(0)];
 }
 
-function goalCell(goal: string, isReached: boolean | null): string {
+export function goalCell(goal: string, isReached: boolean | null): string {
   return isReached === false ? `${goal} (missed)` : goal;
 }
 

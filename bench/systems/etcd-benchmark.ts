@@ -35,8 +35,13 @@ export async function runEtcdBenchmark(
     ...(workload.target === "leader" ? ["--target-leader"] : []),
   ];
   const work = [...(await commandOf(workload, urls)), "--total", String(ops)];
-  const { stdout } = await run("benchmark", [...work, ...common], { maxBuffer: 16 * 1024 * 1024 });
-  return parse(stdout);
+  return runBenchmarkTool([...work, ...common]);
+}
+
+/** Runs the tool with these arguments, and returns its last summary. `watch` prints two. */
+export async function runBenchmarkTool(args: readonly string[]): Promise<LoadMeasurement> {
+  const { stdout } = await run("benchmark", args, { maxBuffer: 16 * 1024 * 1024 });
+  return parse(stdout.slice(Math.max(0, stdout.lastIndexOf("Summary:"))));
 }
 
 async function commandOf({ op }: Workload, urls: readonly string[]): Promise<string[]> {

@@ -12,7 +12,7 @@ export class EtcdLoad {
   /** Builds the program into `folder`. */
   static async build(folder: string): Promise<EtcdLoad> {
     const program = join(folder, "etcd-load");
-    await run("go", ["build", "-o", program, "."], { cwd: SOURCE });
+    await run("go", ["build", "-trimpath", "-o", program, "."], { cwd: SOURCE });
     return new EtcdLoad(program);
   }
 

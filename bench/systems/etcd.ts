@@ -101,7 +101,7 @@ export class EtcdSystem implements System {
     return `http://${HOST}:${this.#ports.get(member)?.client}`;
   }
 
-  #urls(): string[] {
+  etcdUrls(): string[] {
     return this.members.map((member) => this.#urlOf(member));
   }
 
@@ -124,7 +124,7 @@ export class EtcdSystem implements System {
     const result =
       workload.op === "transaction"
         ? await this.#transact(workload, ops)
-        : await runEtcdBenchmark(workload, ops, this.#urls(), this.#tls?.ca);
+        : await runEtcdBenchmark(workload, ops, this.etcdUrls(), this.#tls?.ca);
     return {
       ...result,
       syncsPerSecond: ((await this.#syncs()) - syncs) / (ops / result.opsPerSecond) / this.members.length,
@@ -146,12 +146,12 @@ export class EtcdSystem implements System {
       rate: putsPerSecond,
       total: puts,
     };
-    return this.#load.run("watch", this.#urls(), flags);
+    return this.#load.run("watch", this.etcdUrls(), flags);
   }
 
   async lock({ locks, contenders, ops }: LockLoad): Promise<number> {
     const flags = { connections: contenders, clients: contenders, keys: locks, total: ops };
-    return (await this.#load.run<{ opsPerSecond: number }>("lock", this.#urls(), flags)).opsPerSecond;
+    return (await this.#load.run<{ opsPerSecond: number }>("lock", this.etcdUrls(), flags)).opsPerSecond;
   }
 
   async fill(keys: number): Promise<void> {
@@ -161,7 +161,7 @@ export class EtcdSystem implements System {
       "key-bytes": LARGE_STORE_KEY_BYTES,
       "value-bytes": LARGE_STORE_VALUE_BYTES,
     };
-    await this.#load.run("fill", this.#urls(), flags);
+    await this.#load.run("fill", this.etcdUrls(), flags);
   }
 
   cpuSeconds(): number {
@@ -169,14 +169,14 @@ export class EtcdSystem implements System {
   }
 
   async #syncs(): Promise<number> {
-    const counts = this.#urls().map((url) =>
+    const counts = this.etcdUrls().map((url) =>
       readMetric(`${url}/metrics`, "etcd_disk_wal_fsync_duration_seconds_count"),
     );
     return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
   }
 
   #statuses(): Promise<EtcdStatus[]> {
-    return Promise.all(this.#urls().map((url) => call<EtcdStatus>(url, "/v3/maintenance/status", {})));
+    return Promise.all(this.etcdUrls().map((url) => call<EtcdStatus>(url, "/v3/maintenance/status", {})));
   }
 
   leader(): Promise<string> {
@@ -216,6 +216,6 @@ export class EtcdSystem implements System {
   }
 
   verify(): Promise<string> {
-    return verifyEtcd(this.#urls(), this.#puts);
+    return verifyEtcd(this.etcdUrls(), this.#puts);
   }
 }

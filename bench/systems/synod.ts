@@ -22,8 +22,10 @@ export interface SynodOptions {
   readonly encrypted?: boolean;
   /** Whether clients need TLS and a token. The load generator must have the credentials. */
   readonly secure?: boolean;
-  /** The size of the state for a backup, in MiB. The members get the memory for it. */
-  readonly backupMib?: number | null;
+  /** Whether the members serve etcd's API. */
+  readonly etcdPort?: boolean;
+  /** The memory limit of each member. The default is 512 MiB. */
+  readonly memoryMib?: number;
   /** Extra flags for Node, for experiments. */
   readonly nodeFlags?: readonly string[];
 }
@@ -36,36 +38,29 @@ export class SynodSystem implements System {
   readonly #profiled: boolean;
   #paused: string | null = null;
 
-  constructor({
-    folder,
-    load,
-    profileFolder,
-    secure = false,
-    encrypted = secure,
-    backupMib,
-    nodeFlags = [],
-  }: SynodOptions) {
+  constructor(options: SynodOptions) {
+    const {
+      folder,
+      load,
+      profileFolder,
+      secure = false,
+      encrypted = secure,
+      nodeFlags = [],
+      memoryMib = 512,
+    } = options;
     this.#load = load;
     this.#profiled = profileFolder !== null;
     const profile = profileFolder === null ? [] : ["--cpu-prof", "--cpu-prof-dir", profileFolder];
     // The compiled files, as in an installed package and in the image.
     const main = join(import.meta.dirname, "..", "..", "dist", "cli", "main.js");
-    const memoryMib = String(512 + Math.ceil(3 * (backupMib ?? 0)));
     this.#cluster = new LocalCluster({
       nodes: 3,
       keyless: !encrypted,
       secure,
       folder,
-      entry: [
-        process.execPath,
-        ...MEMBER_NODE_FLAGS,
-        ...nodeFlags,
-        ...profile,
-        main,
-        "node",
-        "--memory-mib",
-        memoryMib,
-      ],
+      entry: [process.execPath, ...MEMBER_NODE_FLAGS, ...nodeFlags, ...profile, main, "node"],
+      nodeOptions: ["--memory-mib", String(memoryMib)],
+      etcd: options.etcdPort === true,
     });
   }
 
@@ -130,6 +125,10 @@ export class SynodSystem implements System {
 
   urls(): string[] {
     return this.#cluster.list().map((node) => node.url);
+  }
+
+  etcdUrls(): string[] {
+    return this.#cluster.list().flatMap((node) => node.etcd ?? []);
   }
 
   #urlOf(member: string): string {

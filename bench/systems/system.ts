@@ -33,6 +33,8 @@ export interface System {
   start(): Promise<void>;
   /** Stops all processes. */
   stop(): Promise<void>;
+  /** The URLs of etcd's API, one for each member that serves it. */
+  etcdUrls(): string[];
   measure(workload: Workload, ops: number): Promise<Measurement>;
   watch(load: WatchLoad): Promise<WatchResult>;
   /** Returns the locks taken per second. */
