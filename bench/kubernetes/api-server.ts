@@ -79,6 +79,7 @@ export class ApiServer {
       writeFileSync(path, content, { mode: 0o600 });
       return path;
     };
+    const certFile = file("api-server.crt", cert);
     const keyFile = file("api-server.key", key);
     return Object.entries({
       "etcd-servers": this.#etcdUrls.join(","),
@@ -86,12 +87,12 @@ export class ApiServer {
       "advertise-address": HOST,
       "secure-port": this.#port,
       "endpoint-reconciler-type": "none",
-      "tls-cert-file": file("api-server.crt", cert),
+      "tls-cert-file": certFile,
       "tls-private-key-file": keyFile,
       "token-auth-file": file("tokens.csv", `${this.#token},bench,bench,system:masters\n`),
       "authorization-mode": "RBAC",
       "service-account-issuer": "https://kubernetes.default.svc",
-      "service-account-key-file": keyFile,
+      "service-account-key-file": certFile,
       "service-account-signing-key-file": keyFile,
       "service-cluster-ip-range": "10.0.0.0/24",
       // No controller creates the default ServiceAccount.

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { type Cancel, systemClock, type Timers } from "../clock/clock.ts";
 import { type CallHandler, Code } from "./call.ts";
-import { Connection, type ConnectionHost } from "./http2/connection.ts";
+import { Connection, CONNECTION_BYTES, type ConnectionHost } from "./http2/connection.ts";
 import type { Stream } from "./http2/stream.ts";
 import { Account, Budget } from "./memory.ts";
 import { isGrpc, refuseRequest } from "./not-grpc.ts";
@@ -69,9 +69,14 @@ export class GrpcServer {
     return this.#budget.used;
   }
 
-  /** Takes over a TCP or TLS socket. Its HTTP/2 preface must be unread. It may be paused. */
+  /**
+   * Takes over a TCP or TLS socket. Its HTTP/2 preface must be unread. It may be paused. Closes it if there are too
+   * many connections.
+   */
   accept(socket: Socket): void {
-    if (this.#closing || socket.destroyed) {
+    // Without this limit, a flood of idle connections would push out the busy ones, which hold more memory.
+    const full = this.#connections.size * CONNECTION_BYTES >= this.#budget.limit / 2;
+    if (this.#closing || full || socket.destroyed) {
       socket.destroy();
       return;
     }

@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { Socket } from "node:net";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Code } from "../../src/grpc/call.ts";
@@ -182,6 +183,17 @@ describe("memory", () => {
     expect(client.socket.closed).toBe(false);
     expect(server.grpc.bufferedBytes).toBeLessThanOrEqual(BUDGET);
     await expectEcho(server.connect());
+  });
+
+  it("refuses new connections before idle ones fill the budget", async () => {
+    const server = await TestServer.start();
+    const honest = server.connect();
+    await expectEcho(honest);
+    const idle = Array.from({ length: 1100 }, () => new Socket());
+    for (const socket of idle) server.grpc.accept(socket);
+    expect(idle.filter(({ destroyed }) => !destroyed)).toHaveLength(511);
+    for (const socket of idle) socket.destroy();
+    await expectEcho(honest);
   });
 
   it("closes only the connection whose unread responses fill the budget", async () => {

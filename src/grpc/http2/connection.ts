@@ -21,7 +21,7 @@ import { Stream, type StreamHost, type StreamListener } from "./stream.ts";
 /** The windows of the streams bound the memory, so this one only has to stay out of the way. */
 const RECEIVE_WINDOW = 16 * 1024 * 1024;
 /** An estimate for the socket and the header table. */
-const CONNECTION_BYTES = 8 * 1024;
+export const CONNECTION_BYTES = 8 * 1024;
 /** We stop reading from a client that leaves this much unread. DATA frames alone never get there. */
 const MAX_OUTPUT_BYTES = 768 * 1024;
 
