@@ -14,7 +14,7 @@ const MESSAGE_SECONDS = 60;
 
 const prefix = Buffer.alloc(PREFIX_BYTES);
 
-/** What all calls of a server share. */
+/** The state that all calls of a server share. */
 export interface CallContext {
   readonly handler: CallHandler;
   readonly maxMessageBytes: number;

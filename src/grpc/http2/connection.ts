@@ -31,7 +31,7 @@ const DEAD_AFTER_SECONDS = 60;
 /** The time that a client gets to read our GOAWAY. */
 const LINGER_SECONDS = 2;
 
-/** What a connection needs from its server. */
+/** The server, as a connection sees it. */
 export interface ConnectionHost {
   /** Whether there is memory for another stream. */
   admits(connection: Connection): boolean;

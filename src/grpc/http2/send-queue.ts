@@ -7,7 +7,7 @@ const PART_OVERHEAD_BYTES = 96;
 
 interface Entry {
   readonly parts: readonly Uint8Array[];
-  /** What the account was charged. It is 0 for the response that exceeds the budget. */
+  /** The charge to the account. It is 0 for the response that exceeds the budget. */
   readonly cost: number;
   readonly queuedAt: number;
   next: Entry | undefined;

@@ -9,7 +9,7 @@ import { SendQueue } from "./send-queue.ts";
 const streamBytes = ({ size, fields }: RequestHead): number => 768 + size + 64 * fields.length;
 const CONGESTED_BYTES = 256 * 1024;
 
-/** What a stream needs from its connection. */
+/** The connection, as a stream sees it. */
 export interface StreamHost {
   readonly socket: Socket;
   readonly account: Account;
