@@ -18,9 +18,6 @@ async function startCluster(): Promise<LocalCluster> {
   return cluster;
 }
 
-/** How long the manager retries one of the page's writes, less a margin for its last backoff. */
-const WRITE_TIMEOUT_MS = 4_000;
-
 /** Waits until a write that starts after this call is acknowledged. */
 async function nextAcknowledgedWrite(page: Page): Promise<void> {
   for (;;) {
@@ -41,10 +38,9 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
     const { page, errors } = await open(cluster.managerLink ?? "", { width: 1280, height: 900 });
     const leader = (await page.locator(".nodes .leader b").first().textContent()) ?? "";
     const card = page.locator(".nodes li").filter({ has: page.locator("b", { hasText: leader }) });
-    // A write may time out on a busy machine, but it must never fail just because its leader died.
+    // No write may fail because its leader died.
     page.on("response", (response) => {
-      if (!response.ok() && response.request().timing().responseStart < WRITE_TIMEOUT_MS)
-        errors.push(`${response.url()} failed with ${response.status()}`);
+      if (!response.ok()) errors.push(`${response.url()} failed with ${response.status()}`);
     });
     await page.getByRole("button", { name: "Write ten times a second" }).click();
     await nextAcknowledgedWrite(page);
@@ -58,12 +54,13 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
       .waitFor();
     await nextAcknowledgedWrite(page);
     await page.getByRole("button", { name: "Stop writing" }).click();
+    expect(await page.locator("rect.failed").count(), "no write was lost with its leader").toBe(0);
     expect(await page.locator(".strip b").textContent()).toMatch(/\d+ ms/);
     expect(await unreadableLabels(page)).toEqual([]);
     expect(await axeFindings(page)).toEqual([]);
 
     await card.getByRole("button", { name: "start" }).click();
-    await card.getByText(/^(follower|leader)$/).waitFor();
+    await card.getByText("follower").waitFor();
     expect(errors).toEqual([]);
   });
 
