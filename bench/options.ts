@@ -85,7 +85,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
       new Option("--backup [MiB]", "measure instead how a backup of a plain cluster slows down writes")
         .preset("1024")
         .argParser(parsePositive)
-        .conflicts("encrypted"),
+        .conflicts(["encrypted", "secure"]),
     )
     .option("--join", "measure instead how a joining member slows down writes (200 MiB of state)")
     .option("--etcd-api", `run etcd's tool against both systems instead; the ids are ${API_IDS.join(", ")}`)
