@@ -15,7 +15,7 @@ export const MINIO = findTool("minio");
 export const BUCKET = "backups";
 export const CREDENTIALS = { accessKeyId: "tester", secretAccessKey: "needle-s3-secret" };
 
-/** What the proxy does with a request. A number is the HTTP status of an error. */
+/** A fault for one request. A number is the HTTP status of an error. */
 export type Fault = number | "reset" | "hang" | "keep half" | "lose response" | "cut response" | "stall response";
 
 /** A real S3 server, MinIO, behind a proxy that injects faults. */

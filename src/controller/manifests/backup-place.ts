@@ -4,7 +4,7 @@ import type { BackupPlace, BucketSpec, PaxosCluster } from "../resource/paxos-cl
 const VOLUME_PATH = "/var/lib/synod-backups";
 const CA_PATH = "/etc/synod/bucket-ca";
 
-/** What a pod needs to reach something. */
+/** The variables and volumes that connect a pod to its backups or to the members. */
 export interface PodAccess {
   readonly env: readonly V1EnvVar[];
   readonly volumes: readonly V1Volume[];

@@ -49,7 +49,7 @@ export function checkRestores(log: DecidedLog, state: StateMachine, random: Seed
   for (const backup of [second, second, first]) restoreAndLose(backup);
 }
 
-/** What clients know about clusters that are lost. */
+/** The clients of lost clusters, with the revisions and sessions that they remember. */
 class LostClients {
   #highestRevision = 0;
   readonly #staleRequests: { readonly command: Uint8Array; readonly code: string }[] = [];
