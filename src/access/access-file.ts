@@ -9,7 +9,7 @@ export const CA_FILE = "ca.crt";
 /** `write` includes `read`. `backup` covers all keys, so it takes no prefix. */
 export type Right = "read" | "write" | "backup";
 
-/** Who a rule is for. A namespace without `serviceAccount` means all of its ServiceAccounts. */
+/** The identity that a rule applies to. A namespace without `serviceAccount` means all of its ServiceAccounts. */
 export type Subject =
   | { readonly namespace: string; readonly serviceAccount?: string }
   | { readonly token: string }

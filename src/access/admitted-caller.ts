@@ -8,7 +8,7 @@ import type { Policy } from "./policy.ts";
 import { nameOf, type Principal } from "./principal.ts";
 import { Rights } from "./rights.ts";
 
-/** What the callers of one member share. */
+/** The state that all callers of one member share. */
 export interface CallerHost {
   readonly service: Service;
   readonly audit: AuditLog;

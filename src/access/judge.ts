@@ -5,7 +5,7 @@ import { type LeaseId, NO_LEASE } from "../state/records.ts";
 import type { Operation, Transaction } from "../state/transactions/transaction.ts";
 import type { Rights } from "./rights.ts";
 
-/** What a caller tried and may not do. `action` completes "X may not …". `key` is one that the caller sent. */
+/** A denied action. `action` completes "X may not …". `key` is one that the caller sent. */
 export interface Denial {
   readonly action: string;
   readonly key?: Uint8Array;

@@ -1,6 +1,6 @@
 import type { AccessRule } from "./access-file.ts";
 
-/** Who a caller is, wherever the identity came from. */
+/** A caller's identity, wherever it came from. */
 export type Principal =
   | { readonly kind: "anonymous" }
   /** `fingerprint` is null if the caller sent the fixed token instead of a proof. */

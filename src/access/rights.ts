@@ -32,7 +32,7 @@ function isInside(range: KeyRange, allowed: KeyRange): boolean {
   return compareKeys(range.start, allowed.start) >= 0 && compareKeys(range.end, allowed.end) <= 0;
 }
 
-/** What a principal may do: the sum of its rules. */
+/** A principal's rights: the sum of its rules. */
 export class Rights {
   static readonly NONE = new Rights([]);
   static readonly ALL_KEYS = new Rights([{ may: "write" }]);

@@ -5,8 +5,8 @@ import type { Credentials } from "./self-signed.ts";
 import type { Service } from "./service.ts";
 
 /**
- * What a route needs. `client`: any right, because the caller's service checks the keys. `backup`: that right.
- * `clusterKey`: the route changes members or leadership.
+ * The access that a route requires. `client`: any right, because the caller's service checks the keys. `backup`: that
+ * right. `clusterKey`: the route changes members or leadership.
  */
 export type Need = "client" | "backup" | "clusterKey";
 

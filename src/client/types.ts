@@ -84,7 +84,7 @@ export interface UnreachablePeer extends PeerAddress {
   readonly problem: string;
 }
 
-/** What a member has loaded from its key folder to secure clients. */
+/** The security files that a member has loaded from its key folder. */
 export interface SecurityStatus {
   /** `Open`: the member has no `access.json`, so it asks no client for an identity. */
   readonly clients: "Open" | "Accept" | "Require";

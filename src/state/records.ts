@@ -70,7 +70,7 @@ export const FORGOTTEN: KeyRecord = {
   lease: NO_LEASE,
 };
 
-/** What a key became at one revision. */
+/** The state of a key after one revision changed it. */
 export interface KeyVersion {
   readonly key: Uint8Array;
   readonly revision: number;
