@@ -14,7 +14,18 @@ spec:
           # This image has Node.js and the package `synod`. Your own image needs both, and your program.
           image: synod:0.1.0
           command: [tini, --, node, example/main.ts]
-          env: [{ name: SYNOD_ENDPOINT, value: "http://synod:7400" }]
-          volumeMounts: [{ name: program, mountPath: /opt/synod/example }]
+          env:
+            - { name: SYNOD_ENDPOINT, value: "https://synod:7400" }
+            - { name: SYNOD_CREDENTIALS, value: /var/run/synod }
+          volumeMounts:
+            - { name: program, mountPath: /opt/synod/example }
+            - { name: synod, mountPath: /var/run/synod }
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
-      volumes: [{ name: program, configMap: { name: elect-a-leader } }]
+      volumes:
+        - { name: program, configMap: { name: elect-a-leader } }
+        # The CA of the cluster `synod` in this namespace, and a token that only this cluster accepts.
+        - name: synod
+          projected:
+            sources:
+              - configMap: { name: synod-connect }
+              - serviceAccountToken: { audience: synod.dev/synod, path: token }

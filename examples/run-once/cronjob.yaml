@@ -18,7 +18,18 @@ spec:
             - name: main
               image: synod:0.1.0
               args: [lock, --once-in, "3600", nightly-backup, --, example/backup.sh]
-              env: [{ name: SYNOD_ENDPOINT, value: "http://synod:7400" }]
-              volumeMounts: [{ name: program, mountPath: /opt/synod/example }]
+              env:
+                - { name: SYNOD_ENDPOINT, value: "https://synod:7400" }
+                - { name: SYNOD_CREDENTIALS, value: /var/run/synod }
+              volumeMounts:
+                - { name: program, mountPath: /opt/synod/example }
+                - { name: synod, mountPath: /var/run/synod }
               securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
-          volumes: [{ name: program, configMap: { name: run-once, defaultMode: 0555 } }]
+          volumes:
+            - { name: program, configMap: { name: run-once, defaultMode: 0555 } }
+            # The CA of the cluster `synod` in this namespace, and a token that only this cluster accepts.
+            - name: synod
+              projected:
+                sources:
+                  - configMap: { name: synod-connect }
+                  - serviceAccountToken: { audience: synod.dev/synod, path: token }

@@ -71,7 +71,7 @@ controller:
   annotations: {}
   podLabels: {}
   podAnnotations: {}
-  # As in a pod. Templates such as "{{ .Release.Name }}-ca" are evaluated in all four.
+  # As in a pod. Templates such as "{{ .Release.Name }}-proxy" are evaluated in all four.
   extraEnv: []
   extraEnvFrom: []
   extraVolumes: []
@@ -158,13 +158,19 @@ cluster:
   holdStateVersion: null
   # Change this text to restart the members, one at a time.
   restartedAt: null
-  # Clients that may connect to the members, besides pods in their namespace:
+  # Clients that may connect to the members. By default, the pods of the namespaces in security.access:
   # {enabled: true, clients: [NetworkPolicyPeer, …], monitoring: [NetworkPolicyPeer, …]}
   # By default, monitoring is every pod with the label app.kubernetes.io/name=prometheus, in any namespace.
   networkPolicy: {}
+  # By default, clients need TLS and a token, and the ServiceAccounts of this namespace may read and write all keys.
+  # Other rights: {access: [{serviceAccount: worker, namespace: shop, prefix: locks/, may: write}]}
+  # Also serve clients without TLS or a token, as a cluster from before this version does: {clients: Accept}
+  # Use a certificate from cert-manager: {tlsSecret: synod-tls}. Replace the cluster's own CA: {caRotatedAt: "2026-01-31"}
   # Change keyRotatedAt to replace the cluster's key: {keyRotatedAt: "2026-01-31"}
   # Clients that use another host name than that of a Service, such as an Ingress, need: {allowedHosts: [kv.example.com]}
   security: {}
+  # Serve etcd's API on port 2379. Each client gets a certificate in the Secret NAME-etcd-CLIENT: {clients: [patroni]}
+  etcd: {}
   # Save backups on a schedule to a PersistentVolumeClaim that you have created, and keep the newest:
   # {schedule: "0 * * * *", claimName: backups, keep: 24}
   # For a bucket, replace claimName here and in restoreFrom: {s3: {bucket: backups, region: eu-west-1, credentialsSecret: s3}}

@@ -31,6 +31,8 @@ export interface AccessFile {
   /** The `aud` and `iss` that ServiceAccount tokens must have. Both are required with `tokenKeys`. */
   readonly audience?: string;
   readonly issuer?: string;
+  /** A second audience, valid only for the ServiceAccounts of one namespace. Their manifests need not name it then. */
+  readonly local?: { readonly namespace: string; readonly audience: string };
   /** The public keys that sign ServiceAccount tokens, as a JWKS. */
   readonly tokenKeys?: { readonly keys: readonly object[] };
   readonly tokens?: readonly StaticToken[];
@@ -62,6 +64,8 @@ export function parseAccessFile(text: string): AccessFile {
     for (const name of ["audience", "issuer"]) checkName(file[name], name);
     checkEach(fieldsOf(file["tokenKeys"], "tokenKeys")["keys"], "tokenKeys.keys", () => {});
   }
+  if (file["local"] !== undefined)
+    for (const name of ["namespace", "audience"]) checkName(fieldsOf(file["local"], "local")[name], `local.${name}`);
   if (file["tokens"] !== undefined) checkEach(file["tokens"], "tokens", checkToken);
   checkEach(file["rules"], "rules", checkRule);
   return file as unknown as AccessFile;

@@ -53,9 +53,9 @@ export class Authenticator {
   trustIn(keyId: string | undefined): string {
     const known = this.#trust.get(keyId);
     if (known !== undefined) return known;
-    const { audience, issuer, tokenKeys } = this.#file;
+    const { audience, local, issuer, tokenKeys } = this.#file;
     const keys = tokenKeys?.keys.filter((key) => keyId === undefined || ("kid" in key && key.kid === keyId));
-    const trust = sha256(JSON.stringify([audience, issuer, keys]));
+    const trust = sha256(JSON.stringify([audience, local, issuer, keys]));
     this.#trust.set(keyId, trust);
     return trust;
   }
@@ -86,20 +86,25 @@ export class Authenticator {
     this.#keys ??= createLocalJWKSet(this.#file.tokenKeys as JSONWebKeySet);
     const { payload, protectedHeader } = await jwtVerify(token, this.#keys, {
       algorithms: ALGORITHMS,
-      audience: this.#file.audience as string,
       issuer: this.#file.issuer as string,
-      requiredClaims: ["exp", "iat", "sub"],
+      requiredClaims: ["aud", "exp", "iat", "sub"],
       clockTolerance: CLOCK_TOLERANCE_S,
       currentDate: new Date(this.#nowMs()),
     }).catch((error: object) => Promise.reject(this.#explain(error)));
-    const { exp, iat, sub } = payload as Required<JWTPayload>;
+    const { aud, exp, iat, sub } = payload as Required<JWTPayload>;
     if (exp - Math.min(iat, this.#nowMs() / 1000 + CLOCK_TOLERANCE_S) > MAX_LIFETIME_S)
       throw refused("it is valid for more than 24 hours");
     const [, namespace, name] = /^system:serviceaccount:([^:/]+):([^:/]+)$/.exec(sub) ?? [];
     if (namespace === undefined || name === undefined) throw refused("its subject is not a ServiceAccount");
+    if (![aud].flat().some((one) => this.#isAudience(one, namespace))) throw this.#explain({ claim: "aud" });
     const keyId = protectedHeader.kid;
     const trust = this.trustIn(keyId);
     return this.#unlessExpired({ kind: "serviceAccount", namespace, name, expiresMs: exp * 1000, keyId, trust });
+  }
+
+  #isAudience(claimed: string, namespace: string): boolean {
+    const { audience, local } = this.#file;
+    return claimed === audience || (local?.namespace === namespace && claimed === local.audience);
   }
 
   #unlessExpired(account: ServiceAccount): ServiceAccount {

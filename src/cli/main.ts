@@ -11,9 +11,13 @@ endOnSignalsAsProcess1();
 stopWithLauncher();
 avoidProxy();
 forgetEmptyVariables();
+/** Closes the tunnels of --kubernetes, which would keep the process alive. */
+const finished = new AbortController();
 try {
   requireReadableArguments(process.argv);
-  await buildProgram().parseAsync(process.argv);
+  await buildProgram(finished.signal).parseAsync(process.argv);
 } catch (error) {
   process.exitCode = reportFailure(error);
+} finally {
+  finished.abort();
 }

@@ -12,6 +12,7 @@ import { devCommand } from "./dev-command.ts";
 import { acceptEarlyEndpoint, takesEndpoint } from "./early-endpoint.ts";
 import { electCommand } from "./elect-command.ts";
 import { importCommand } from "./import-command.ts";
+import { acceptKubernetes } from "./kubernetes-option.ts";
 import { kvCommand } from "./kv-command.ts";
 import { leaseCommand } from "./lease-command.ts";
 import { lockCommand } from "./lock-command.ts";
@@ -32,7 +33,7 @@ Examples:
 `;
 
 /** The whole command line. Wrong usage is reported on standard error, then thrown as commander's error. */
-export function buildProgram(): Command {
+export function buildProgram(finished?: AbortSignal): Command {
   const program = new Command("synod")
     .description("a replicated key-value store: linearizable, durable, agreed by Paxos")
     .version(VERSION, "-V, --version", "print the version")
@@ -65,6 +66,7 @@ export function buildProgram(): Command {
   }
   program.commandsGroup("Help:");
   prepare(program, "synod");
+  acceptKubernetes(program, finished);
   return program;
 }
 

@@ -13,11 +13,12 @@ import { podUrl } from "./member-api/member-calls.ts";
 import { ControllerMetrics, type ErrorSource } from "./metrics.ts";
 import type { Plan } from "./plan/actions.ts";
 import type { Observed } from "./plan/observed.ts";
+import { fetchKeyRing } from "./reconcile/key-secret.ts";
 import { LeaderConfigMap } from "./reconcile/leader-config-map.ts";
 import { LeaderPublisher, type WatchedPod } from "./reconcile/leader-publisher.ts";
 import { OtherControllers } from "./reconcile/other-controllers.ts";
 import type { UrlOf } from "./reconcile/observe-members.ts";
-import { keyOf, Reconciler } from "./reconcile/reconciler.ts";
+import { keyOf, Reconciler, splitKey } from "./reconcile/reconciler.ts";
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "./resource/names.ts";
 import { Informers } from "./informers.ts";
 
@@ -113,6 +114,7 @@ export class Controller {
     this.#streams = new EventStreams({
       clock,
       urlOf,
+      keysOf: ({ key }) => fetchKeyRing(client, splitKey(key)),
       onChange: ({ key }) => this.#queue.add(key),
       onLeader: (pod, news) => void this.#leaders.publish(pod, news),
     });

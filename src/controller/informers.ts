@@ -4,6 +4,7 @@ import type { Clock } from "../clock/clock.ts";
 import { Informer } from "./kube/informer.ts";
 import type { Kind } from "./kube/resources.ts";
 import { applicationSelectorText } from "./manifests/labels.ts";
+import { requiresTls } from "./manifests/member-container.ts";
 import type { WatchedPod } from "./reconcile/leader-publisher.ts";
 import { keyOf } from "./reconcile/reconciler.ts";
 import { CLUSTER_LABEL, INSTANCE_LABEL, ordinalOf, ROLE_LABEL } from "./resource/names.ts";
@@ -121,8 +122,15 @@ function clusterKey({ metadata }: KubernetesObject): string | null {
 /** Null for pods that do not run a member, such as the chart's own. */
 function watchedPod(object: KubernetesObject): WatchedPod | null {
   const key = clusterKey(object);
-  const { metadata, status } = object as V1Pod;
+  const { metadata, spec, status } = object as V1Pod;
   const { name = "", uid = "", labels } = metadata ?? {};
   if (key === null || ordinalOf(labels?.[INSTANCE_LABEL] ?? "", name) === null) return null;
-  return { key, name, uid, ip: status?.podIP ?? "", leaderLabel: labels?.[ROLE_LABEL] === "leader" };
+  return {
+    key,
+    name,
+    uid,
+    ip: status?.podIP ?? "",
+    secure: requiresTls(spec),
+    leaderLabel: labels?.[ROLE_LABEL] === "leader",
+  };
 }

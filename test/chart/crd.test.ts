@@ -63,6 +63,7 @@ const SPEC: Fields<PaxosClusterSpec> = {
   restartedAt: true,
   networkPolicy: true,
   security: true,
+  etcd: true,
   backup: true,
   restoreFrom: true,
 };
@@ -70,7 +71,14 @@ const STORAGE: Fields<StorageSpec> = { size: true, storageClassName: true, whenS
 const TIMINGS: Fields<NonNullable<PaxosClusterSpec["timings"]>> = { heartbeatMs: true, electionTimeoutMs: true };
 const MEMORY: Fields<MemorySpec> = { processMib: true, historyMinutes: true };
 const NETWORK_POLICY: Fields<NetworkPolicySpec> = { enabled: true, clients: true, monitoring: true };
-const SECURITY: Fields<SecuritySpec> = { keyRotatedAt: true, allowedHosts: true };
+const SECURITY: Fields<SecuritySpec> = {
+  access: true,
+  clients: true,
+  tlsSecret: true,
+  caRotatedAt: true,
+  keyRotatedAt: true,
+  allowedHosts: true,
+};
 const BACKUP: Fields<BackupSpec> = { schedule: true, claimName: true, s3: true, keep: true, maxAgeHours: true };
 const RESTORE: Fields<RestoreSpec> = { claimName: true, s3: true, path: true };
 const STATUS: Fields<PaxosClusterStatus> = {

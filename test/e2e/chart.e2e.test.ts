@@ -227,6 +227,13 @@ describe.skipIf(!HAS_HELM || !HAS_CLUSTER)("a real API server (needs helm and a 
         /must not cover/,
       ],
       ["a misspelt security setting", "demo", { podSecurityContext: { runAsuser: 1 } }, /unknown field.*runAsuser/],
+      ["a rule for nobody", "demo", { security: { access: [{ may: "read" }] } }, /a rule needs either/],
+      [
+        "a backup of a prefix",
+        "demo",
+        { security: { access: [{ namespace: "a", prefix: "a", may: "backup" }] } },
+        /cannot have a prefix/,
+      ],
       ["duplicate pull secrets", "demo", { imagePullSecrets: [{ name: "a" }, { name: "a" }] }, /Duplicate value/],
     ])("%s", (_what, name, spec, message) => {
       const { ok, errors } = kubectl(
@@ -423,7 +430,17 @@ const EVERYTHING = {
     clients: [{ podSelector: { matchLabels: { app: "shop" } }, namespaceSelector: {} }],
     monitoring: [{ ipBlock: { cidr: "192.0.2.0/24", except: ["192.0.2.1/32"] } }],
   },
-  security: { keyRotatedAt: "now" },
+  security: {
+    keyRotatedAt: "now",
+    caRotatedAt: "now",
+    clients: "Accept",
+    tlsSecret: "issued",
+    access: [
+      { namespace: "shop", prefix: "a/", may: "read" },
+      { commonName: "patroni", may: "write" },
+    ],
+  },
+  etcd: { clients: ["patroni"] },
   podLabels: { team: "a" },
   podAnnotations: { note: "b" },
   commonLabels: { team: "a" },

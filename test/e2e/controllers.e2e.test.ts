@@ -42,7 +42,7 @@ describe("two controllers", () => {
     const { cluster, controller } = release;
     const { place } = here();
     const old = await cluster.leader();
-    const events = new LeaderEvents(place.api, cluster);
+    const events = new LeaderEvents(cluster);
     try {
       await events.listening(20_000);
       const lost = await holder();

@@ -51,6 +51,7 @@ describe("helm install, upgrade, rollback, uninstall", () => {
       name: "load",
       namespace: place.namespace,
       image: images.synod,
+      cluster,
       endpoints: cluster.addresses(3),
       seed: 1,
     });

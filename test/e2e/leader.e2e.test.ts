@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { defaultFetch } from "../../src/client/fetch-with.ts";
 import { requestTo } from "../../src/dev-cluster/link-token.ts";
 import { beforeAll, describe, expect, test } from "vitest";
 import { Program } from "../dev-cluster/harness.ts";
@@ -41,9 +42,8 @@ describe("changes of leader", () => {
 
   test("publishes a new leader within a second, in the ConfigMap and the leader Service", async () => {
     const { cluster } = release;
-    const { place } = here();
     const old = await cluster.leader();
-    const events = new LeaderEvents(place.api, cluster);
+    const events = new LeaderEvents(cluster);
     try {
       await events.listening(20_000);
       await cluster.delete("pod", old, "--force", "--grace-period=0");
@@ -82,6 +82,7 @@ describe("changes of leader", () => {
       name: "load",
       namespace: place.namespace,
       image: images.synod,
+      cluster,
       endpoints: cluster.addresses(3),
       seed: 5,
       workers: 4,
@@ -127,10 +128,18 @@ describe("changes of leader", () => {
       const old = await cluster.leader();
       expect(nodes).toHaveLength(3);
       for (const { url } of nodes) {
-        const { leader } = (await (await fetch(`${url}/v1/status`)).json()) as { leader: string };
+        const { leader } = (await (await defaultFetch(cluster.keys)(`${url}/v1/status`, {})).json()) as {
+          leader: string;
+        };
         expect(leader).toBe(old);
       }
       expect((await ask("POST", "/live/writes")).status).toBe(200);
+      let shown = "";
+      for await (const chunk of (await ask("GET", "/live")).body ?? []) {
+        shown += Buffer.from(chunk).toString("utf8");
+        if (shown.includes('"role":"leader"')) break;
+      }
+      expect(shown).toContain('"role":"leader"');
       const stop = `/nodes/${old}/stop`;
       expect((await fetch(new URL(stop, view.link), { method: "POST" })).status, "without the token").toBe(401);
       expect((await ask("POST", stop)).status).toBe(200);

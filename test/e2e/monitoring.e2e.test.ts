@@ -150,6 +150,7 @@ describe.skipIf(PROMETHEUS === null || !REACHABLE)("monitoring (needs prometheus
       name: "load",
       namespace: place.namespace,
       image: images.synod,
+      cluster: release.cluster,
       endpoints: release.cluster.addresses(3),
       seed: 7,
       workers: 3,

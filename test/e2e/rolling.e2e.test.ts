@@ -29,6 +29,7 @@ describe("a roll-out of a broken image", () => {
       name: "load",
       namespace: place.namespace,
       image: images.synod,
+      cluster,
       endpoints: cluster.addresses(3),
       seed: 9,
     });

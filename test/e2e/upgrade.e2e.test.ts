@@ -4,6 +4,8 @@ import { render } from "../chart/helm.ts";
 import { imageValues } from "./support/helm.ts";
 import { Keys } from "./support/keys.ts";
 import { LoadRun } from "./support/load-run.ts";
+import { withMemberUrl } from "./support/member-connection.ts";
+import { PaxosUnderTest } from "./support/paxos-under-test.ts";
 import { type PreviousRelease, preparePreviousRelease } from "./support/previous-release.ts";
 import { Release } from "./support/release.ts";
 import { scene } from "./support/scene.ts";
@@ -45,6 +47,7 @@ describe("upgrading a cluster from the previous version", () => {
       namespace: place.namespace,
       // Applications are updated after the cluster: members of the old release do not know the reads of a new client.
       image: previous.image,
+      cluster: null,
       endpoints: cluster.addresses(3),
       seed: 11,
     });
@@ -68,10 +71,39 @@ describe("upgrading a cluster from the previous version", () => {
 
     await load.requireGapWithin(LONGEST_PAUSE_MS, fromNs);
     expect((await load.end()).writes).toBeGreaterThan(100);
+    expect(load.operations.filter(({ outcome }) => outcome !== "ok")).toEqual([]);
+    const links = (await cluster.statuses()).flatMap(({ peers }) => peers.map(({ encrypted }) => encrypted));
+    expect(links).toEqual(Array(6).fill(true));
     expect(await keys.get("written-before")).toBe("the upgrade");
     expect(cluster.resource.status?.clusterId).toBe(clusterId);
     // After the update, Argo CD must not find anything that it would delete.
     const { synced } = asArgoCd(render({ release: release.name, namespace: place.namespace }));
     expect(superfluous(release.name, synced, everythingIn(place.namespace))).toEqual([]);
+  });
+
+  test("then requires TLS and tokens without a failed request, and keeps the previous version out", async ({
+    skip,
+  }) => {
+    if (previous === null) return skip("cannot build an image of the previous version for this cluster");
+    const { place, images } = here();
+    const { api, view, namespace } = place;
+    const cluster = new PaxosUnderTest(api, view, namespace, "synod");
+    const plainRead = (): Promise<number> =>
+      withMemberUrl(cluster.pod("synod-0"), async (url) => (await fetch(`${url}/v1/kv/written-before`)).status);
+    expect([await plainRead(), cluster.condition("Secure")?.reason]).toEqual([200, "PlainClientsAccepted"]);
+    const clients = { namespace, image: images.synod, cluster, endpoints: cluster.addresses(3) };
+    const load = await LoadRun.start(api, { name: "secure-load", seed: 12, ...clients });
+    await cluster.patchSpec({ security: { clients: "Require" } });
+    await cluster.untilFullStrength(ROLL_BOUND_MS);
+    expect([await plainRead(), cluster.condition("Secure")?.status]).toEqual([426, "True"]);
+
+    await cluster.patchSpec({ image: previous.image });
+    await view.until("the condition Degraded says why the rollback stops", ROLL_BOUND_MS, () => {
+      const { message = "" } = cluster.condition("Degraded") ?? {};
+      return message.includes("cannot authenticate clients") ? null : message;
+    });
+    expect(cluster.pods.filter(({ spec }) => spec?.containers[0]?.image === images.synod)).toHaveLength(2);
+    await load.end();
+    expect(load.operations.filter(({ outcome }) => outcome !== "ok")).toEqual([]);
   });
 });

@@ -493,3 +493,43 @@ tests:
                 },
             },
           ]
+
+  - name: an old certificate causes an alert, and a missing one does not
+    interval: 1m
+    input_series:
+      - series: 'synod_certificate_start_timestamp_seconds{namespace="n", app_kubernetes_io_instance="c"}'
+        values: "1x70"
+      - series: 'synod_certificate_expiry_timestamp_seconds{namespace="n", app_kubernetes_io_instance="c"}'
+        values: "3600x70"
+      - series: 'synod_certificate_start_timestamp_seconds{namespace="n", app_kubernetes_io_instance="d"}'
+        values: "0x70"
+      - series: 'synod_certificate_expiry_timestamp_seconds{namespace="n", app_kubernetes_io_instance="d"}'
+        values: "0x70"
+    alert_rule_test:
+      - { eval_time: 55m, alertname: SynodCertificateNotRenewed }
+      - eval_time: 65m
+        alertname: SynodCertificateNotRenewed
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, app_kubernetes_io_instance: c }
+            exp_annotations:
+              summary: The certificate of n/c was not renewed
+              description: When it expires, clients cannot open new connections.
+              runbook_url: https://synod.dev/runbooks/SynodCertificateNotRenewed
+
+  - name: plain clients cause an alert until they are gone
+    interval: 1m
+    input_series:
+      - series: 'synod_plain_requests_total{namespace="n", app_kubernetes_io_instance="c"}'
+        values: "0+5x70"
+      - series: 'synod_plain_requests_total{namespace="n", app_kubernetes_io_instance="d"}'
+        values: "0+5x10 50x60"
+    alert_rule_test:
+      - { eval_time: 55m, alertname: SynodPlainClients }
+      - eval_time: 65m
+        alertname: SynodPlainClients
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, app_kubernetes_io_instance: c }
+            exp_annotations:
+              summary: n/c has clients without TLS or a token
+              description: While it accepts them, anybody who can reach a member can read and write all keys.
+              runbook_url: https://synod.dev/runbooks/SynodPlainClients

@@ -42,6 +42,8 @@ export class FakeApiServer {
   readonly requests: ServedRequest[] = [];
   /** Called for each request. Null: answer normally. */
   fault: (request: ServedRequest) => Fault | null = () => null;
+  /** The public keys that sign ServiceAccount tokens. */
+  tokenKeys: readonly object[] = [{ kid: "first" }];
   readonly #server: Server;
   readonly #watches = new Set<{
     readonly place: Place;
@@ -145,6 +147,8 @@ export class FakeApiServer {
   }
 
   #answer({ method, path, query, contentType, body }: ServedRequest, response: ServerResponse): void {
+    if (path === "/.well-known/openid-configuration") return send(response, 200, { issuer: "https://fake" });
+    if (path === "/openid/v1/jwks") return send(response, 200, { keys: this.tokenKeys });
     const place = placeOf(path);
     const key = `${place.collection}/${place.name}`;
     const present = this.objects.get(key);

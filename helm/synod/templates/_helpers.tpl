@@ -208,3 +208,13 @@ ask the cluster, and assumes that no release owns it.
 false
 {{- end }}
 {{- end }}
+
+{{/* The volume of a client's pod: the cluster's CA, and a token for this cluster only. */}}
+{{- define "synod.credentialsVolume" -}}
+{{- $cluster := include "synod.clusterName" . -}}
+- name: synod
+  projected:
+    sources:
+      - configMap: {name: {{ $cluster }}-connect}
+      - serviceAccountToken: {audience: synod.dev/{{ .Release.Namespace }}/{{ $cluster }}, path: token}
+{{- end }}

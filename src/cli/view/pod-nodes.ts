@@ -16,7 +16,6 @@ export const POD_ACTIONS = ["kill", "stop"] as const;
 interface Member {
   readonly node: LocalNode;
   readonly uid: string;
-  readonly tunnel: PodTunnel | null;
 }
 
 /** The members of a cluster on Kubernetes, in the form of local nodes. Emits `change` when a pod changes. */
@@ -26,6 +25,7 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
   readonly #namespace: string;
   readonly #cluster: string;
   readonly #closing = new AbortController();
+  readonly #tunnels = new Map<string, PodTunnel>();
   #members = new Map<string, Member>();
 
   constructor(config: KubeConfig, namespace: string, cluster: string) {
@@ -49,7 +49,7 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
 
   close(): void {
     this.#closing.abort();
-    for (const { tunnel } of this.#members.values()) tunnel?.close();
+    for (const tunnel of this.#tunnels.values()) tunnel.close();
   }
 
   list(): readonly LocalNode[] {
@@ -84,7 +84,6 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
     const { items } = await this.#client.list<V1Pod>(place, { labelSelector: selectorText(this.#cluster) });
     const members = new Map<string, Member>();
     for (const pod of items) members.set(pod.metadata?.name ?? "", await this.#memberOf(pod));
-    for (const [name, { tunnel }] of this.#members) if (members.get(name)?.tunnel !== tunnel) tunnel?.close();
     this.#members = new Map([...members].toSorted(([a], [b]) => a.localeCompare(b, "en", { numeric: true })));
     this.emit("change");
   }
@@ -92,11 +91,10 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
   async #memberOf({ metadata, status }: V1Pod): Promise<Member> {
     const { name = "", uid = "", deletionTimestamp } = metadata ?? {};
     const isRunning = status?.phase === "Running" && deletionTimestamp === undefined;
-    const known = this.#members.get(name);
-    const open = known?.uid === uid ? known.tunnel : null;
-    const tunnel = isRunning
-      ? (open ?? (await PodTunnel.open(this.#config, this.#namespace, name, MEMBER_PORT)))
-      : null;
-    return { uid, tunnel, node: { name, pid: null, url: tunnel?.url ?? "", state: isRunning ? "running" : "stopped" } };
+    // A tunnel goes by the pod's name, so a client's endpoints stay valid when the pod is replaced.
+    const tunnel = this.#tunnels.get(name) ?? (await PodTunnel.open(this.#config, this.#namespace, name, MEMBER_PORT));
+    this.#tunnels.set(name, tunnel);
+    if (this.#closing.signal.aborted) tunnel.close();
+    return { uid, node: { name, pid: null, url: tunnel.url, state: isRunning ? "running" : "stopped" } };
   }
 }

@@ -1,26 +1,19 @@
 import { Command } from "commander";
-
-interface Flags {
-  readonly kubernetes: string;
-  readonly namespace?: string;
-}
+import { type KubernetesFlags, withKubernetesOptions } from "../kubernetes-option.ts";
 
 /** Shows a cluster on Kubernetes in a browser of this machine. */
 export function viewCommand(): Command {
-  return new Command("view")
+  const command = new Command("view")
     .description("watch a cluster on Kubernetes in a browser, with the rights of your kubeconfig")
-    .requiredOption("--kubernetes <name>", "name of the PaxosCluster")
-    .option("--namespace <name>", "namespace of the cluster (default: the current namespace)")
-    .action(view);
+    .requiredOption("--kubernetes <name>", "name of the PaxosCluster");
+  return withKubernetesOptions(command).action(view);
 }
 
-async function view({ kubernetes, namespace }: Flags): Promise<void> {
-  const { connectionFromEnvironment } = await import("../../controller/kube/kube-config.ts");
+async function view(flags: KubernetesFlags): Promise<void> {
+  const { connectToPods } = await import("./connect-to-pods.ts");
   const { serveLive } = await import("../../dev-cluster/live-server.ts");
-  const { POD_ACTIONS, PodNodes } = await import("./pod-nodes.ts");
-  const connection = await connectionFromEnvironment();
-  const nodes = new PodNodes(connection.config, namespace ?? connection.namespace, kubernetes);
-  await nodes.open();
+  const { POD_ACTIONS } = await import("./pod-nodes.ts");
+  const nodes = await connectToPods(flags);
   const server = await serveLive(nodes, {
     actionsOf: ({ state }) => (state === "running" ? POD_ACTIONS : []),
     addRoutes: (app) => {

@@ -65,6 +65,7 @@ interface Exchange {
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: unknown;
   readonly contentType?: string;
+  readonly accept?: string;
   readonly signal: AbortSignal;
 }
 
@@ -143,6 +144,21 @@ export class KubeClient {
       if (next === "") return { items, resourceVersion: metadata?.resourceVersion ?? "" };
     }
     throw new KubeError("invalid", `GET ${pathOf(place)}: the list has too many pages.`);
+  }
+
+  /** Reads JSON that is not a Kubernetes object. */
+  async document<T>(path: string): Promise<T> {
+    const what = `GET ${path}`;
+    const signal = AbortSignal.timeout(REQUEST_MS);
+    return readJson(what, await this.#exchange(what, { method: "GET", path, accept: "*/*", signal }), false);
+  }
+
+  /** Requests a token of a ServiceAccount, as `kubectl create token` does. */
+  async token(account: Omit<Place, "kind">, audience: string, expirationSeconds: number): Promise<string> {
+    const place = { ...account, kind: "ServiceAccount", subresource: "token" } as const;
+    const spec = { audiences: [audience], expirationSeconds };
+    const request = { apiVersion: "authentication.k8s.io/v1", kind: "TokenRequest", spec };
+    return (await this.#call<{ status: { token: string } }>("POST", place, {}, request)).status.token;
   }
 
   create<T extends KubernetesObject>(object: T): Promise<T> {
@@ -231,22 +247,17 @@ export class KubeClient {
       signal,
       ...(body === undefined ? {} : { body, contentType }),
     });
-    const text = await response.body.text().catch((error: unknown) => {
-      throw unansweredError(what, error);
-    });
-    const { httpStatusCode: status } = response;
-    if (status < 200 || status > 299) throw answeredError(what, status, text, place.kind === "Secret");
-    return parse<T>(what, text);
+    return readJson(what, response, place.kind === "Secret");
   }
 
   async #exchange(
     what: string,
-    { method, path, query = {}, body, contentType, signal }: Exchange,
+    { method, path, query = {}, body, contentType, accept = "application/json", signal }: Exchange,
   ): Promise<ResponseContext> {
     try {
       const request = await this.#request(method, path);
       for (const [name, value] of Object.entries(query)) request.setQueryParam(name, value);
-      request.setHeaderParam("accept", "application/json");
+      request.setHeaderParam("accept", accept);
       if (body !== undefined) {
         request.setHeaderParam("content-type", contentType ?? "application/json");
         request.setBody(JSON.stringify(body));
@@ -269,6 +280,15 @@ export class KubeClient {
     if (this.#dispatcher !== undefined) request.setDispatcher(this.#dispatcher);
     return request;
   }
+}
+
+async function readJson<T>(what: string, response: ResponseContext, secret: boolean): Promise<T> {
+  const text = await response.body.text().catch((error: unknown) => {
+    throw unansweredError(what, error);
+  });
+  const { httpStatusCode: status } = response;
+  if (status < 200 || status > 299) throw answeredError(what, status, text, secret);
+  return parse<T>(what, text);
 }
 
 async function readLines(what: string, response: ResponseContext, onEvent: (event: WatchEvent) => void): Promise<void> {

@@ -15,6 +15,7 @@ export class PodTunnel {
       new PortForward(config).portForward(namespace, pod, [port], socket, null, socket).then(
         (found) => {
           const upstream = typeof found === "function" ? found() : found;
+          upstream?.once("close", () => socket.end());
           // Without this, the connection to the API server would stay open for a minute, and keep the process alive.
           if (socket.closed) upstream?.terminate();
           else socket.once("close", () => upstream?.terminate());

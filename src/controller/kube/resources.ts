@@ -36,7 +36,7 @@ export interface Place {
   readonly kind: Kind;
   readonly namespace?: string | undefined;
   readonly name?: string | undefined;
-  readonly subresource?: "status";
+  readonly subresource?: "status" | "token";
 }
 
 /** The API path of an object or a collection. */

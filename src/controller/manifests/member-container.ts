@@ -1,5 +1,5 @@
-import type { V1Container, V1Probe } from "@kubernetes/client-node";
-import { DATA_CLAIM, MEMBER_PORT, MEMBER_PORT_NAME } from "../resource/names.ts";
+import type { V1Container, V1PodSpec, V1Probe } from "@kubernetes/client-node";
+import { DATA_CLAIM, ETCD_PORT, ETCD_PORT_NAME, MEMBER_PORT, MEMBER_PORT_NAME, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { containerSecurity, imageOf, KEY_MOUNT } from "./pod-parts.ts";
 
@@ -11,6 +11,8 @@ export const DATA_FOLDER = `${DATA_MOUNT.mountPath}/data`;
 const FOLDER_WAIT_SECONDS = 120;
 /** Time for a member to start, including the wait for the lock and reading a large log. */
 const STARTUP_SECONDS = 600;
+/** An argument on purpose: a release that would serve everybody does not know it, and so does not start. */
+export const SECURE_FLAG = "--secure";
 
 /** The member's container. It complies with the restricted Pod Security Standard. */
 export function memberContainer(cluster: PaxosCluster): V1Container {
@@ -18,9 +20,15 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
   return {
     name: CONTAINER,
     ...imageOf(cluster),
-    args: memberArguments(spec),
+    args: [
+      ...memberArguments(spec),
+      ...(spec.security?.clients === "Require" ? [SECURE_FLAG] : []),
+      ...etcdArguments(cluster),
+    ],
     env: [
       { name: "POD_NAME", valueFrom: { fieldRef: { apiVersion: "v1", fieldPath: "metadata.name" } } },
+      // For commands that run with `kubectl exec`.
+      { name: "SYNOD_KEY_FOLDER", value: KEY_MOUNT.mountPath },
       // No argument: the release before does not know it, and would not start.
       ...(spec.holdStateVersion === undefined
         ? []
@@ -31,7 +39,10 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
       ...(spec.extraEnv ?? []),
     ],
     ...(spec.extraEnvFrom === undefined ? {} : { envFrom: [...spec.extraEnvFrom] }),
-    ports: [{ name: MEMBER_PORT_NAME, containerPort: MEMBER_PORT, protocol: "TCP" }],
+    ports: [
+      { name: MEMBER_PORT_NAME, containerPort: MEMBER_PORT, protocol: "TCP" },
+      ...(spec.etcd === undefined ? [] : [{ name: ETCD_PORT_NAME, containerPort: ETCD_PORT, protocol: "TCP" }]),
+    ],
     ...(spec.resources === undefined ? {} : { resources: spec.resources }),
     ...probes(),
     // So that the pod's status says why a member crashed.
@@ -39,6 +50,16 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
     securityContext: containerSecurity(cluster),
     volumeMounts: [DATA_MOUNT, KEY_MOUNT, ...(spec.extraVolumeMounts ?? [])],
   };
+}
+
+/** Whether the pod was created for a cluster whose clients need TLS. */
+export function requiresTls(pod: V1PodSpec | undefined): boolean {
+  return pod?.containers.find(({ name }) => name === CONTAINER)?.args?.includes(SECURE_FLAG) === true;
+}
+
+function etcdArguments({ metadata: { name, namespace }, spec }: PaxosCluster): string[] {
+  const url = `https://$(POD_NAME).${namesOf(name).members}.${namespace}.svc:${ETCD_PORT}`;
+  return spec.etcd === undefined ? [] : ["--etcd-listen", `[::]:${ETCD_PORT}`, "--etcd-advertise", url];
 }
 
 function memberArguments({ timings, memory, logLevel }: PaxosCluster["spec"]): string[] {

@@ -4,7 +4,8 @@ import type {
   V1NetworkPolicyPort,
   V1NetworkPolicySpec,
 } from "@kubernetes/client-node";
-import { MEMBER_PORT, NAME_LABEL, namesOf } from "../resource/names.ts";
+import { clientRules } from "../resource/access.ts";
+import { ETCD_PORT, MEMBER_PORT, NAME_LABEL, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { backupLabels, controllerLabels, memberLabels, testLabels } from "./labels.ts";
 import { ownedMetadata } from "./owner.ts";
@@ -64,9 +65,26 @@ export function networkPolicy(cluster: PaxosCluster): NetworkPolicyObject | null
 }
 
 /** An empty list creates no rule, because a rule without peers would allow everybody. */
-function clientsAndMonitoring({ spec }: PaxosCluster): IngressRule[] {
-  const { clients = [{ podSelector: {} }], monitoring = [PROMETHEUS] } = spec.networkPolicy ?? {};
-  return [clients, monitoring].filter((peers) => peers.length > 0).map((peers) => toMembers([...peers]));
+function clientsAndMonitoring(cluster: PaxosCluster): IngressRule[] {
+  const { networkPolicy, security, etcd } = cluster.spec;
+  const { clients, monitoring = [PROMETHEUS] } = networkPolicy ?? {};
+  // Clients without a token have no rule, and the Secrets of etcd clients are in the cluster's namespace.
+  const own = [cluster.metadata.namespace];
+  return [
+    toMembers(clients ?? clientNamespaces(cluster, security?.clients === "Accept" ? own : [])),
+    toMembers(monitoring),
+    ...(etcd === undefined ? [] : [toMembers(clients ?? clientNamespaces(cluster, own), ETCD_PORT)]),
+  ].filter(({ from }) => from.length > 0);
+}
+
+/** The namespaces in the access rules, and `more`. A policy cannot select pods by their ServiceAccount. */
+function clientNamespaces(cluster: PaxosCluster, more: readonly string[]): V1NetworkPolicyPeer[] {
+  const named = clientRules(cluster).flatMap((rule) => ("namespace" in rule ? [rule.namespace] : []));
+  return [...new Set([...more, ...named])].map((namespace) =>
+    namespace === cluster.metadata.namespace
+      ? { podSelector: {} }
+      : { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } } },
+  );
 }
 
 /** The controller may run in any namespace. Members still check its requests against the cluster's key. */
@@ -86,6 +104,6 @@ function backups({ metadata, spec }: PaxosCluster): V1NetworkPolicyPeer[] {
   return spec.backup === undefined ? [] : [{ podSelector: { matchLabels: backupLabels(metadata.name) } }];
 }
 
-function toMembers(from: V1NetworkPolicyPeer[]): IngressRule {
-  return { from, ports: [{ protocol: "TCP", port: MEMBER_PORT }] };
+function toMembers(from: readonly V1NetworkPolicyPeer[], port = MEMBER_PORT): IngressRule {
+  return { from, ports: [{ protocol: "TCP", port }] };
 }

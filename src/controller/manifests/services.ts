@@ -1,5 +1,5 @@
 import type { V1Service, V1ServicePort } from "@kubernetes/client-node";
-import { MEMBER_PORT, MEMBER_PORT_NAME, namesOf, ROLE_LABEL } from "../resource/names.ts";
+import { ETCD_PORT, ETCD_PORT_NAME, MEMBER_PORT, MEMBER_PORT_NAME, namesOf, ROLE_LABEL } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { memberLabels } from "./labels.ts";
 import { ownedMetadata } from "./owner.ts";
@@ -22,7 +22,7 @@ export function membersService(cluster: PaxosCluster): V1Service {
       clusterIP: "None",
       publishNotReadyAddresses: true,
       selector: memberLabels(metadata.name),
-      ports: [memberPort()],
+      ports: portsOf(cluster),
     },
   };
 }
@@ -34,7 +34,7 @@ export function clientService(cluster: PaxosCluster): V1Service {
     apiVersion: "v1",
     kind: "Service",
     metadata: ownedMetadata(cluster, namesOf(metadata.name).client),
-    spec: { type: "ClusterIP", selector: memberLabels(metadata.name), ports: [memberPort()] },
+    spec: { type: "ClusterIP", selector: memberLabels(metadata.name), ports: portsOf(cluster) },
   };
 }
 
@@ -48,12 +48,13 @@ export function leaderService(cluster: PaxosCluster): V1Service {
     spec: {
       type: "ClusterIP",
       selector: { ...memberLabels(metadata.name), [ROLE_LABEL]: LEADER_ROLE },
-      ports: [memberPort()],
+      ports: portsOf(cluster),
     },
   };
 }
 
 /** Only named ports get SRV records. */
-function memberPort(): V1ServicePort {
-  return { name: MEMBER_PORT_NAME, protocol: "TCP", port: MEMBER_PORT, targetPort: MEMBER_PORT_NAME };
+function portsOf({ spec }: PaxosCluster): V1ServicePort[] {
+  const named = (name: string, port: number): V1ServicePort => ({ name, protocol: "TCP", port, targetPort: name });
+  return [named(MEMBER_PORT_NAME, MEMBER_PORT), ...(spec.etcd === undefined ? [] : [named(ETCD_PORT_NAME, ETCD_PORT)])];
 }

@@ -1,19 +1,21 @@
+import type { KeyRing } from "../../auth/key-ring.ts";
 import { followStream, type StreamEvent } from "../../client/event-stream.ts";
 import { backOffMs } from "../kube/back-off.ts";
 import { type Clock, pause } from "../../clock/clock.ts";
 import { type LeaderNews, parseLeaderNews } from "./leader-news.ts";
+import type { PodAddress } from "./member-calls.ts";
 
 /** A member pod to follow. A recreated pod has a new uid; a restarted container keeps it. */
-export interface FollowedPod {
+export interface FollowedPod extends PodAddress {
   readonly key: string;
-  readonly name: string;
   readonly uid: string;
-  readonly ip: string;
 }
 
 export interface EventStreamsOptions {
   readonly clock: Clock;
   readonly urlOf: (pod: FollowedPod) => string;
+  /** The keys of the pod's cluster, asked before each connection. Never rejects. */
+  readonly keysOf?: (pod: FollowedPod) => Promise<KeyRing | null>;
   /** The stream of a pod was opened, or it reported an event after which the leader or the members may be different. */
   readonly onChange: (pod: FollowedPod) => void;
   /** The member in that pod reported who leads. */
@@ -96,9 +98,11 @@ export class EventStreams {
   }
 
   async #followOnce(url: string, stream: Stream): Promise<boolean> {
+    const keys = (await this.#options.keysOf?.(stream.pod)) ?? null;
     let opened = false;
     await followStream({
       url,
+      keys,
       signal: stream.over.signal,
       idleMs: IDLE_MS,
       onOpen: () => {

@@ -14,9 +14,16 @@ const MEMBERS_MS = 2_500;
  */
 const CHANGE_MS = 5_000;
 
+export interface PodAddress {
+  readonly name: string;
+  readonly ip: string;
+  /** The member is known to speak TLS, so requests never fall back to plain HTTP. */
+  readonly secure?: boolean;
+}
+
 /** The URL of the member in a pod. It uses the pod's IP address, so that no other pod can answer. */
-export function podUrl({ ip }: { readonly name: string; readonly ip: string }): string {
-  return `http://${ip.includes(":") ? `[${ip}]` : ip}:${MEMBER_PORT}`;
+export function podUrl({ ip, secure = false }: PodAddress): string {
+  return `${secure ? "https" : "http"}://${ip.includes(":") ? `[${ip}]` : ip}:${MEMBER_PORT}`;
 }
 
 /** Calls to the members of one cluster, with the controller's timeouts. */
@@ -28,11 +35,11 @@ export class MemberCalls {
   }
 
   status(url: string): Promise<Status> {
-    return new MemberClient(url, { timeoutMs: STATUS_MS }).status();
+    return new MemberClient(url, { timeoutMs: STATUS_MS, keys: this.#keys }).status();
   }
 
   members(url: string): Promise<Members> {
-    return new MemberClient(url, { timeoutMs: MEMBERS_MS }).members();
+    return new MemberClient(url, { timeoutMs: MEMBERS_MS, keys: this.#keys }).members();
   }
 
   /** A client for calls that change something. */

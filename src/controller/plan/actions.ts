@@ -31,6 +31,8 @@ export type Action =
   | { readonly type: "rotateKey"; readonly rotatedAt: string }
   /** Removes the previous key from the Secret, once all members use the current one. */
   | { readonly type: "dropPreviousKey" }
+  /** Writes the certificates and access rules that the observation found outdated. */
+  | { readonly type: "writeCredentials" }
   /**
    * Annotates the pod. This makes the kubelet update the mounted Secret at once instead of at its next sync, without a
    * restart.

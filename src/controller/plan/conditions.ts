@@ -3,6 +3,7 @@ import { podName } from "../resource/names.ts";
 import type { Condition, ConditionType } from "../resource/paxos-cluster.ts";
 import { backedUp } from "./backups.ts";
 import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
+import { secureOf } from "./security.ts";
 import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
 import type { Remark, Verdict } from "./step.ts";
 import { rfc3339 } from "./time.ts";
@@ -30,6 +31,7 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
     Quorate: quorate,
     Progressing: progressingOf(findings),
     Degraded: degradedOf(findings),
+    Secure: secureOf(situation),
     BackedUp: backedUp(situation, previousOf("BackedUp")),
   };
   return (Object.keys(verdicts) as ConditionType[]).flatMap((type) => {

@@ -2,6 +2,7 @@ import { namesOf } from "../resource/names.ts";
 import type { Action } from "./actions.ts";
 import { podOrdinalOf } from "./configured-members.ts";
 import type { ObservedMember, ObservedSecret } from "./observed.ts";
+import { lackingCredentials } from "./security.ts";
 import { ordinalsBelow, type Situation } from "./situation.ts";
 import { type Step, wait } from "./step.ts";
 
@@ -35,14 +36,24 @@ function changeKey(
   return requested !== null && requested !== rotatedAt ? [{ type: "rotateKey", rotatedAt: requested }] : [];
 }
 
-function announceKey(
-  { pods, members, observed: { nowMs } }: Situation,
-  { current }: ObservedSecret,
-): readonly Action[] {
-  const lacking = lackingKey(members, current).flatMap(({ ordinal }) => pods.get(ordinal) ?? []);
-  return lacking
-    .filter(({ announced }) => announced?.key !== current || nowMs - announced.atMs >= ANNOUNCE_MS)
-    .map(({ name }) => ({ type: "announceKey", pod: name, key: current }));
+/** Asks the kubelet of each pod that lacks a part of the Secret to mount it again. */
+function announceKey(situation: Situation, { current, madeMs }: ObservedSecret): readonly Action[] {
+  const { pods, members } = situation;
+  const { nowMs, credentials } = situation.observed;
+  // A secure member does not even report its status to a controller that has lost the old key.
+  const silent = [...pods.values()].filter(
+    ({ ordinal, secure, ready }) => secure && ready && !members.has(ordinal) && nowMs - madeMs < POLL_OFTEN_MS,
+  );
+  const files = Object.values(credentials.files).join("-");
+  const lacking = new Map([
+    ...lackingCredentials(situation).map(({ ordinal }) => [ordinal, files] as const),
+    ...[...lackingKey(members, current), ...silent].map(({ ordinal }) => [ordinal, current] as const),
+  ]);
+  return [...pods.values()].flatMap(({ ordinal, name, announced }) => {
+    const key = lacking.get(ordinal);
+    if (key === undefined || (announced?.key === key && nowMs - announced.atMs < ANNOUNCE_MS)) return [];
+    return [{ type: "announceKey", pod: name, key }];
+  });
 }
 
 /**

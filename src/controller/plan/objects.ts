@@ -73,7 +73,7 @@ export function planObjects(situation: Situation): ObjectsPlan {
   };
 }
 
-function nameConflict(taken: readonly string[]): readonly Remark[] {
+export function nameConflict(taken: readonly string[]): readonly Remark[] {
   if (taken.length === 0) return [];
   return [
     {

@@ -1,5 +1,6 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+import type { SecurityStatus } from "../../client/types.ts";
 
 /** A pod of the cluster's StatefulSet, as read from the API server. */
 export interface ObservedPod {
@@ -15,6 +16,8 @@ export interface ObservedPod {
   /** The StatefulSet revision that the pod was created from. */
   readonly revision: string;
   readonly leaderLabel: boolean;
+  /** The member was started for a cluster whose clients need TLS. */
+  readonly secure: boolean;
   /**
    * The fingerprint of the key that the kubelet was last asked to mount, and when (in milliseconds since 1970). Null:
    * it was never asked.
@@ -65,6 +68,8 @@ export interface ObservedMember {
   readonly cpuThrottled: number;
   /** The newest version of the state that the member understands. */
   readonly newestStateVersion: number;
+  /** Null for a release without TLS for clients. */
+  readonly security: SecurityStatus | null;
 }
 
 /** A member listed in the Paxos configuration, as the leader sees it. */
@@ -124,6 +129,15 @@ export interface ObservedSecret {
   readonly rotatedAt: string | null;
 }
 
+/** The state of the cluster's certificates and access rules. */
+export interface ObservedCredentials {
+  /** The objects that need a write, as "Kind/name". */
+  readonly outdated: readonly string[];
+  /** Fingerprints of the files that members should have loaded. */
+  readonly files: Pick<SecurityStatus, "access" | "tls" | "ca">;
+  readonly problems: readonly { readonly reason: string; readonly message: string }[];
+}
+
 /** An object that must outlive its PaxosCluster, and that Argo CD could delete by mistake. */
 export interface ExposedObject {
   readonly kind: "PersistentVolumeClaim" | "ConfigMap" | "Secret";
@@ -146,6 +160,7 @@ export interface Observed {
   readonly configuration: ObservedConfiguration | null;
   readonly bootstrap: ObservedBootstrap | null;
   readonly secret: ObservedSecret | null;
+  readonly credentials: ObservedCredentials;
   /**
    * What is wrong with a bootstrap record or a Secret that exists but cannot be used. `bootstrap` or `secret` is null
    * then, which must not be taken for a missing object.

@@ -12,6 +12,7 @@ import { planReplacement } from "./replacement.ts";
 import { planReset, resetUnlisted } from "./reset.ts";
 import { planRollout } from "./rollout.ts";
 import { planScaleDown, planScaleUp } from "./scaling.ts";
+import { awaitCredentials, planCredentials } from "./security.ts";
 import { ordinalsBelow, type Situation, situationOf } from "./situation.ts";
 import { planStatus } from "./status.ts";
 import { AWAIT_MS, type Remark, type Step, wait } from "./step.ts";
@@ -109,14 +110,20 @@ function planAll(situation: Situation): Plan {
   const steps = stepsOf(situation, objects);
   const step = steps.find(({ actions }) => actions.length > 0) ?? null;
   const volumes = objects.statefulSetUsable ? planVolumes(situation) : [];
-  const upkeep = [...planProtection(situation), ...objects.actions, ...keys, ...restoreBootstrap(situation)];
+  const upkeep = [
+    ...planCredentials(situation),
+    ...planProtection(situation),
+    ...objects.actions,
+    ...keys,
+    ...restoreBootstrap(situation),
+  ];
   const actions: readonly Action[] = [...upkeep, ...planLeaderLabel(situation), ...(step?.actions ?? []), ...volumes];
   const problems = [...objects.problems, ...steps.flatMap(({ problem }) => problem ?? []), ...problemsOf(situation)];
   const progress =
     step?.progress ?? steps.find((waiting) => waiting.progress !== null)?.progress ?? upkeepRemark(objects, actions);
   return {
     actions,
-    notices: warnings(problems),
+    notices: warnings([...problems, ...situation.observed.credentials.problems]),
     status: planStatus(situation, { halted: null, progress, problems }, situation.clusterId),
     againMs: soonest(steps, actions, objects),
   };
@@ -131,7 +138,9 @@ function stepsOf(situation: Situation, { statefulSetUsable, templateUnchanged }:
   const steps: Step[] = [];
   const rollout = templateUnchanged ? [planRollout] : [];
   const members =
-    situation.observed.secret === null ? [] : [...PARTS, ...rollout, resetUnlisted, awaitKey, awaitReadyPods];
+    situation.observed.secret === null
+      ? []
+      : [...PARTS, ...rollout, resetUnlisted, awaitKey, awaitCredentials, awaitReadyPods];
   for (const part of [...(templateUnchanged ? [replaceOutdatedPod] : []), ...members]) {
     const step = part(situation);
     if (step !== null) steps.push(step);

@@ -1,6 +1,7 @@
 import type { V1ConfigMap, V1PersistentVolumeClaim, V1Pod, V1Secret } from "@kubernetes/client-node";
 import { SynodError } from "../../errors/synod-error.ts";
 import { drawClusterId } from "../../bootstrap/cluster-id.ts";
+import { type Credentials, writeCredentials } from "../credentials/credentials.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { isOutcome, KubeError } from "../kube/kube-error.ts";
 import { isKind } from "../kube/resources.ts";
@@ -31,6 +32,7 @@ type Of<Type extends Action["type"]> = Extract<Action, { readonly type: Type }>;
 export interface ActorOptions {
   readonly client: KubeClient;
   readonly calls: MemberCalls;
+  readonly credentials: Credentials;
   readonly urlOf: UrlOf;
   readonly keyMemory: KeyMemory;
   readonly nowMs: number;
@@ -69,6 +71,8 @@ export class Actor {
         );
       case "deleteObject":
         return this.#deleteObject(action);
+      case "writeCredentials":
+        return writeCredentials(this.#options.client, this.#options.credentials, this.#options.assertHeld);
       case "createKey":
         return this.#createKey(action);
       case "rotateKey":
@@ -151,11 +155,11 @@ export class Actor {
   }
 
   async #createKey({ rotatedAt }: Of<"createKey">): Promise<void> {
-    const { client, keyMemory, nowMs } = this.#options;
+    const { client, credentials, keyMemory, nowMs } = this.#options;
     const { cluster } = this.#observed;
     const known = keyMemory.of(cluster.metadata.uid);
     const keys = { current: drawKey(), previous: known?.current ?? null };
-    await ignoreExisting(client.create(makeSecret(cluster, keys, { madeMs: nowMs, rotatedAt })));
+    await ignoreExisting(client.create(makeSecret(cluster, keys, { madeMs: nowMs, rotatedAt }, credentials.keyFiles)));
   }
 
   async #rotateKey({ rotatedAt }: Of<"rotateKey">): Promise<void> {
@@ -221,7 +225,7 @@ export class Actor {
     const pod = this.#observed.pods.find((one) => one.ordinal === ordinal);
     if (record === null || pod === undefined || pod.ip === null) throw outdated(name);
     assertHeld();
-    const url = urlOf({ name: pod.name, ip: pod.ip });
+    const url = urlOf({ ...pod, ip: pod.ip });
     await calls.changes(url).bootstrap(memberId, bootstrapOf(readBootstrap(record)));
   }
 
@@ -254,7 +258,7 @@ export class Actor {
     const object = await client.get<V1Pod>({ kind: "Pod", namespace: this.#namespace, name });
     const [pod] = object === null ? [] : observePod(this.#name, object);
     if (pod === undefined || pod.uid !== podUid || pod.terminating || pod.ip === null) throw outdated(name);
-    const url = urlOf({ name, ip: pod.ip });
+    const url = urlOf({ ...pod, ip: pod.ip });
     if ((await calls.status(url)).id !== memberId) throw outdated(name);
     assertHeld();
     return url;
@@ -274,7 +278,7 @@ export class Actor {
     const pod = pods.find(({ uid }) => uid === contact?.podUid);
     if (pod === undefined || pod.ip === null)
       throw new SynodError("SYNOD_ERR_NO_LEADER", `No member of ${this.#name} answered.`);
-    return this.#options.urlOf({ name: pod.name, ip: pod.ip });
+    return this.#options.urlOf({ ...pod, ip: pod.ip });
   }
 
   async #patchClaim(name: string, change: (claim: V1PersistentVolumeClaim) => object): Promise<void> {

@@ -35,6 +35,11 @@ function describe(action: Action, observed: Observed): Description | null {
       return event("Deleted", `Deleted ${action.kind}/${action.name}`);
     case "createKey":
       return event("CreatedKey", "Created the key that authorizes calls between members");
+    case "writeCredentials":
+      return event(
+        "UpdatedCredentials",
+        `Wrote certificates or access rules to ${observed.credentials.outdated.join(", ")}`,
+      );
     case "rotateKey":
       return event("RotatedKey", "Created a new key for the members. They still accept the previous key.");
     case "dropPreviousKey":

@@ -1,8 +1,11 @@
 import type { V1Secret } from "@kubernetes/client-node";
 import { randomBytes } from "node:crypto";
+import type { KeyRing } from "../../auth/key-ring.ts";
 import { SynodError } from "../../errors/synod-error.ts";
+import { type Files, secretDataOf } from "../credentials/files.ts";
+import type { KubeClient } from "../kube/client.ts";
 import { keptMetadata } from "../manifests/kept-objects.ts";
-import { type ClusterKeys, fingerprintOf } from "../member-api/cluster-keys.ts";
+import { type ClusterKeys, fingerprintOf, ringOf } from "../member-api/cluster-keys.ts";
 import type { ObservedPod, ObservedSecret } from "../plan/observed.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
@@ -26,7 +29,12 @@ export function drawKey(): string {
  * The Secret with a cluster's keys. It has no owner, so it outlives a deleted PaxosCluster as the volumes do. Members
  * that are restarted on these volumes with another key could not talk to members that still run with the old one.
  */
-export function makeSecret({ metadata }: PaxosCluster, keys: ClusterKeys, made: KeyOrigin): V1Secret {
+export function makeSecret(
+  { metadata }: PaxosCluster,
+  keys: ClusterKeys,
+  made: KeyOrigin,
+  files: Files = {},
+): V1Secret {
   const { labels, annotations } = keptMetadata(metadata.name);
   return {
     apiVersion: "v1",
@@ -38,7 +46,7 @@ export function makeSecret({ metadata }: PaxosCluster, keys: ClusterKeys, made: 
       labels,
       annotations: { ...annotations, ...annotationsOf(made) },
     },
-    data: secretData(keys),
+    data: { ...secretDataOf(files), ...secretData(keys) },
   };
 }
 
@@ -91,9 +99,20 @@ export function readAnnouncement(text: string | undefined): ObservedPod["announc
   return key === "" || !Number.isFinite(atMs) ? null : { key, atMs };
 }
 
+/** Reads the keys of a cluster. Null if that fails, which the next pass reports. */
+export async function fetchKeyRing(
+  client: KubeClient,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+): Promise<KeyRing | null> {
+  const secret = await client
+    .get<V1Secret>({ kind: "Secret", namespace, name: namesOf(name).keySecret })
+    .catch(() => null);
+  const keys = readKeys(secret ?? {});
+  return keys === null ? null : ringOf(keys);
+}
+
 function secretData({ current, previous }: ClusterKeys): Record<string, string> {
-  const encode = (key: string): string => Buffer.from(key).toString("base64");
-  return { current: encode(current), ...(previous === null ? {} : { previous: encode(previous) }) };
+  return secretDataOf({ current, ...(previous === null ? {} : { previous }) });
 }
 
 function decode(data: string | undefined): string | null {

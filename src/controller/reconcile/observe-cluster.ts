@@ -1,3 +1,7 @@
+import { type Credentials, prepareCredentials } from "../credentials/credentials.ts";
+import { desiredAccess } from "../credentials/desired-access.ts";
+import { readCredentials } from "../credentials/stored-objects.ts";
+import type { TokenIssuer } from "../credentials/token-issuer.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { MemberCalls } from "../member-api/member-calls.ts";
 import type { Observed } from "../plan/observed.ts";
@@ -11,6 +15,7 @@ export interface Observation {
   readonly observed: Omit<Observed, "rejection">;
   /** Calls signed with the keys from the Secret, or with the last known ones if the Secret is gone. */
   readonly calls: MemberCalls;
+  readonly credentials: Credentials;
 }
 
 /** Reads the current state of one cluster, from the API server and from its members. */
@@ -19,23 +24,42 @@ export async function observe(
     client,
     urlOf,
     keyMemory,
+    tokenIssuer,
     nowMs,
   }: {
     readonly client: Pick<KubeClient, "get" | "list" | "assignsUsers">;
     readonly urlOf: UrlOf;
     readonly keyMemory: KeyMemory;
+    readonly tokenIssuer: TokenIssuer;
     readonly nowMs: number;
   },
   cluster: PaxosCluster,
 ): Promise<Observation> {
-  const { keys, ...objects } = await observeObjects(client, cluster);
+  const { keys, keySecret, ...objects } = await observeObjects(client, cluster);
   const { uid } = cluster.metadata;
   if (keys !== null) keyMemory.remember(uid, keys);
   const calls = new MemberCalls(keys ?? keyMemory.of(uid));
-  const [members, reports, assignsUsers] = await Promise.all([
+  const [stored, issuerKeys, members, reports, assignsUsers] = await Promise.all([
+    readCredentials(client, cluster, keySecret),
+    tokenIssuer.keys(),
     observeMembers(calls, urlOf, cluster, objects),
     observeReports(client, cluster, objects, nowMs),
     client.assignsUsers(),
   ]);
-  return { observed: { cluster, nowMs, ...objects, ...members, reports, assignsUsers }, calls };
+  const access = desiredAccess(cluster, objects, stored.key.files, issuerKeys);
+  const credentials = await prepareCredentials(cluster, stored, access, nowMs);
+  const spec = { ...cluster.spec, security: { ...cluster.spec.security, clients: access.clients } };
+  return {
+    observed: {
+      cluster: { ...cluster, spec },
+      credentials: credentials.observed,
+      nowMs,
+      ...objects,
+      ...members,
+      reports,
+      assignsUsers,
+    },
+    calls,
+    credentials,
+  };
 }

@@ -1,11 +1,11 @@
 import type { Members, Status } from "../../client/types.ts";
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
-import type { MemberCalls } from "../member-api/member-calls.ts";
+import type { MemberCalls, PodAddress } from "../member-api/member-calls.ts";
 import type { Observed, ObservedConfiguration, ObservedMember, ObservedPod } from "../plan/observed.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 
 /** The URL of the member in a pod that has an IP address. */
-export type UrlOf = (pod: { readonly name: string; readonly ip: string }) => string;
+export type UrlOf = (pod: PodAddress) => string;
 
 /** A status as an earlier release may report it. */
 type Reported = Omit<Status, Later> & Partial<Pick<Status, Later>>;
@@ -42,7 +42,7 @@ export async function observeMembers(
 
 async function ask(calls: MemberCalls, urlOf: UrlOf, pod: ObservedPod): Promise<Answer | null> {
   if (pod.ip === null || !pod.running) return null;
-  const url = urlOf({ name: pod.name, ip: pod.ip });
+  const url = urlOf({ ...pod, ip: pod.ip });
   const status = await calls.status(url).catch(() => null);
   return status === null || typeof status.id !== "string" ? null : { pod, url, status };
 }
@@ -51,7 +51,19 @@ function describeMember({ pod, status }: Answer): ObservedMember {
   // Releases that know only version 1 do not report it.
   const { name, id, cluster, role, fence, keys, newestStateVersion = 1, cpuThrottled = 0 }: Reported = status;
   const { ordinal, uid: podUid } = pod;
-  return { ordinal, podUid, name, id, cluster, role, fence, keys, newestStateVersion, cpuThrottled };
+  return {
+    ordinal,
+    podUid,
+    name,
+    id,
+    cluster,
+    role,
+    fence,
+    keys,
+    newestStateVersion,
+    cpuThrottled,
+    security: status.security ?? null,
+  };
 }
 
 /**

@@ -14,7 +14,7 @@ import { isOutcome } from "../kube/kube-error.ts";
 import type { Kind } from "../kube/resources.ts";
 import { isExposed } from "../manifests/kept-objects.ts";
 import { claimSelectorText, selectorText } from "../manifests/labels.ts";
-import { CONTAINER } from "../manifests/member-container.ts";
+import { CONTAINER, requiresTls, SECURE_FLAG } from "../manifests/member-container.ts";
 import type { ClusterKeys } from "../member-api/cluster-keys.ts";
 import type { ExposedObject, Observed, ObservedClaim, ObservedPod, ObservedStatefulSet } from "../plan/observed.ts";
 import {
@@ -42,6 +42,7 @@ export interface ObservedObjects extends Pick<
   "objects" | "statefulSet" | "pods" | "claims" | "bootstrap" | "secret" | "unusable" | "exposed"
 > {
   readonly keys: ClusterKeys | null;
+  readonly keySecret: V1Secret | null;
 }
 
 /**
@@ -87,6 +88,7 @@ export async function observeObjects(
       ...exposed(name, "Secret", secret),
     ],
     keys: secret === null ? null : readKeys(secret),
+    keySecret: secret,
   };
 }
 
@@ -181,6 +183,7 @@ export function observePod(cluster: string, { metadata, spec, status }: V1Pod): 
         status?.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True") === true,
       revision: metadata.labels?.["controller-revision-hash"] ?? "",
       leaderLabel: metadata.labels?.[ROLE_LABEL] === "leader",
+      secure: requiresTls(spec),
       announced: readAnnouncement(metadata.annotations?.[KEY_ANNOTATION]),
       image: spec?.containers.find(({ name }) => name === CONTAINER)?.image ?? "",
       waiting: running ? null : whyNotRunning(status),
@@ -212,6 +215,8 @@ function explain(status: V1Pod["status"]): string | null {
 
 /** The error with which a member ended, or else its last line. */
 function lastWords(log: string): string | null {
+  if (log.includes(`unknown option '${SECURE_FLAG}'`))
+    return "this release cannot authenticate clients, so it only runs if spec.security.clients is Accept";
   const lines = log.trim().split("\n");
   const line = lines.findLast((each) => each.startsWith("SYNOD_ERR_")) ?? lines.at(-1) ?? "";
   return line === "" ? null : line.slice(0, MAX_CHARS);

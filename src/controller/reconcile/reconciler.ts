@@ -1,4 +1,5 @@
 import { SynodError } from "../../errors/synod-error.ts";
+import { TokenIssuer } from "../credentials/token-issuer.ts";
 import type { KubeClient } from "../kube/client.ts";
 import type { Clock } from "../../clock/clock.ts";
 import type { EventRecorder, EventText, Regarding } from "../kube/event-recorder.ts";
@@ -48,6 +49,7 @@ const NEW_REJECTION_MS = 250;
 export class Reconciler {
   readonly #options: ReconcilerOptions;
   readonly #keyMemory = new KeyMemory();
+  readonly #tokenIssuer: TokenIssuer;
   readonly #notices = new NoticeMemory();
   /** The API server's message for the last action that it rejected permanently, and the spec's generation, by uid. */
   readonly #rejections = new Map<string, { readonly message: string; readonly generation: number | undefined }>();
@@ -58,6 +60,7 @@ export class Reconciler {
 
   constructor(options: ReconcilerOptions) {
     this.#options = options;
+    this.#tokenIssuer = new TokenIssuer(options.client, options.clock);
   }
 
   /** Whether another controller managed the cluster at the last pass. */
@@ -77,8 +80,8 @@ export class Reconciler {
     const cluster = withClusterDomain(found, this.#options.clusterDomain ?? null);
     this.#uids.set(key, cluster.metadata.uid);
     if (await this.#leaveAlone(key, cluster)) return resyncMs;
-    const { observed: seen, calls } = await observe(
-      { client, urlOf, keyMemory: this.#keyMemory, nowMs: clock.wallMs() },
+    const { observed: seen, ...secrets } = await observe(
+      { client, urlOf, keyMemory: this.#keyMemory, tokenIssuer: this.#tokenIssuer, nowMs: clock.wallMs() },
       cluster,
     );
     const earlier = this.#rejections.get(cluster.metadata.uid);
@@ -92,7 +95,10 @@ export class Reconciler {
         this.#carryOut(
           planned.actions,
           observed,
-          new Actor({ client, calls, urlOf, keyMemory: this.#keyMemory, nowMs: observed.nowMs, assertHeld }, observed),
+          new Actor(
+            { client, ...secrets, urlOf, keyMemory: this.#keyMemory, nowMs: observed.nowMs, assertHeld },
+            observed,
+          ),
         ),
     ]);
     const rejected = this.#rejections.get(cluster.metadata.uid);

@@ -1,8 +1,12 @@
+import { MAX_MEMBERS } from "../../paxos/configuration.ts";
 import type { PaxosCluster } from "./paxos-cluster.ts";
 
-/** A member's only port, for clients, peers and metrics. */
+/** A member's port for clients, peers and metrics. */
 export const MEMBER_PORT = 7400;
 export const MEMBER_PORT_NAME = "synod";
+/** Open only with `spec.etcd`. */
+export const ETCD_PORT = 2379;
+export const ETCD_PORT_NAME = "etcd";
 export const DATA_CLAIM = "data";
 
 /** Selectors are immutable, so they use only these labels. None of them contains the chart's version. */
@@ -52,6 +56,10 @@ export interface ClusterNames {
   readonly leaderConfigMap: string;
   readonly bootstrapConfigMap: string;
   readonly keySecret: string;
+  /** Only the controller reads it. */
+  readonly caSecret: string;
+  /** The CA, URL and token audience for clients. */
+  readonly connectConfigMap: string;
   readonly serviceAccount: string;
   /** The CronJob that saves backups. */
   readonly backupCronJob: string;
@@ -72,11 +80,17 @@ export function namesOf(cluster: string): ClusterNames {
     leaderConfigMap: `${cluster}-leader`,
     bootstrapConfigMap: `${cluster}-bootstrap`,
     keySecret: `${cluster}-key`,
+    caSecret: `${cluster}-ca`,
+    connectConfigMap: `${cluster}-connect`,
     serviceAccount: `${cluster}-member`,
     backupServiceAccount: `${cluster}-backup`,
     backupCronJob: `${cluster}-backup`,
     restoreJob: `${cluster}-restore`,
   };
+}
+
+export function etcdClientSecret(cluster: string, client: string): string {
+  return `${cluster}-etcd-${client}`;
 }
 
 export function podName(cluster: string, ordinal: number): string {
@@ -118,4 +132,30 @@ export function withClusterDomain(cluster: PaxosCluster, found: string | null): 
 export function memberAddress({ metadata, spec }: PaxosCluster, ordinal: number): string {
   const { members } = namesOf(metadata.name);
   return `${podName(metadata.name, ordinal)}.${members}.${metadata.namespace}.svc.${spec.clusterDomain ?? USUAL_DOMAIN}:${MEMBER_PORT}`;
+}
+
+/** The name of the clients' Service that works in all namespaces. */
+export function clientHost({
+  metadata,
+}: {
+  readonly metadata: Pick<PaxosCluster["metadata"], "name" | "namespace">;
+}): string {
+  return `${namesOf(metadata.name).client}.${metadata.namespace}.svc`;
+}
+
+/** The names in the members' certificate. They cover the largest cluster, so scaling needs no new one. */
+export function serverNames({ metadata: { name, namespace }, spec }: PaxosCluster): readonly string[] {
+  const { client, leader, members } = namesOf(name);
+  const domains = [namespace, `${namespace}.svc`, `${namespace}.svc.${spec.clusterDomain ?? USUAL_DOMAIN}`];
+  // TLS clients reject a wildcard that only one label follows.
+  const pods = Array.from({ length: MAX_MEMBERS }, (_, ordinal) => `${podName(name, ordinal)}.${members}`);
+  return [
+    client,
+    leader,
+    members,
+    ...pods,
+    ...[client, leader, members, `*.${members}`].flatMap((host) => domains.map((domain) => `${host}.${domain}`)),
+    "localhost",
+    ...(spec.security?.allowedHosts ?? []).filter((host) => host !== "*"),
+  ];
 }

@@ -75,6 +75,7 @@ export interface PaxosClusterSpec {
   readonly restartedAt?: string;
   readonly networkPolicy?: NetworkPolicySpec;
   readonly security?: SecuritySpec;
+  readonly etcd?: EtcdSpec;
   readonly backup?: BackupSpec;
   /** Only has an effect before the cluster has started for the first time. */
   readonly restoreFrom?: RestoreSpec;
@@ -129,21 +130,46 @@ export interface MemorySpec {
  */
 export interface NetworkPolicySpec {
   readonly enabled?: boolean;
-  /** NetworkPolicy peers. Default: every pod of the namespace. */
+  /** NetworkPolicy peers. Default: every pod of the namespaces in the access rules. */
   readonly clients?: readonly object[];
   /** NetworkPolicy peers. Default: the pods of Prometheus in any namespace. */
   readonly monitoring?: readonly object[];
 }
 
-/** Security settings. TLS settings will go here. */
+/** Opens etcd's API. */
+export interface EtcdSpec {
+  /** Each client gets a Secret with a certificate for this common name. */
+  readonly clients: readonly string[];
+}
+
+/** Grants a right to ServiceAccounts, or to the holder of a client certificate. */
+export interface AccessRuleSpec {
+  /** Absent: all ServiceAccounts of `namespace`. */
+  readonly serviceAccount?: string;
+  /** Default: the cluster's namespace. */
+  readonly namespace?: string;
+  readonly commonName?: string;
+  /** Absent: all keys. */
+  readonly prefix?: string;
+  readonly may: "read" | "write" | "backup";
+}
+
 export interface SecuritySpec {
+  /** Default: the cluster's namespace and its etcd clients may read and write all keys. */
+  readonly access?: readonly AccessRuleSpec[];
+  /** Whether clients need TLS and an identity. If it is absent, the controller fills it in before it plans. */
+  readonly clients?: "Accept" | "Require";
+  /** A Secret with the members' certificate, in place of one from the cluster's own CA. */
+  readonly tlsSecret?: string;
+  /** Any text. The cluster's CA is rotated when it changes. */
+  readonly caRotatedAt?: string;
   /** Any text. The cluster's key is rotated when it changes. */
   readonly keyRotatedAt?: string;
   /** Host names by which clients may call the members, besides those of the Services and pods. */
   readonly allowedHosts?: readonly string[];
 }
 
-export type ConditionType = "Ready" | "Quorate" | "Progressing" | "Degraded" | "BackedUp";
+export type ConditionType = "Ready" | "Quorate" | "Progressing" | "Degraded" | "Secure" | "BackedUp";
 
 export interface Condition {
   readonly type: ConditionType;

@@ -95,7 +95,7 @@ describe("the StatefulSet", () => {
     const { env, args } = podOf({ holdStateVersion: 1 }).container;
     expect(env).toContainEqual({ name: "SYNOD_HOLD_STATE_VERSION", value: "1" });
     expect(args).toEqual(podOf().container.args);
-    expect(podOf().container.env).toHaveLength(1);
+    expect(podOf().container.env?.map(({ name }) => name)).toEqual(["POD_NAME", "SYNOD_KEY_FOLDER"]);
   });
 
   it("checks the event loop for liveness, and the ability to serve for readiness", () => {

@@ -14,7 +14,7 @@ interface Place {
 
 const NAMESPACES: Readonly<Record<string, Labels>> = {
   prod: { env: "prod" },
-  other: {},
+  other: { "kubernetes.io/metadata.name": "other" },
   monitoring: { "kubernetes.io/metadata.name": "monitoring" },
   synod: {},
   "kube-system": {},
@@ -135,6 +135,18 @@ describe("the network policy", () => {
     expect(["a client of the namespace", "a stranger", "a member"].map((who) => reaches({ clients: [] }, who))).toEqual(
       [false, false, true],
     );
+  });
+
+  it.each([
+    ["Require", 7_400, [true, false, true]],
+    ["Accept", 7_400, [true, true, true]],
+    ["Require", 2_379, [true, true, false]],
+  ] as const)("follows the access rules, with %s on port %i", (clients, port, expected) => {
+    const security = { clients, access: [{ namespace: "other", may: "read" }] } as const;
+    const { ingress = [] } = networkPolicy(resource({ security, etcd: { clients: ["app"] } }))?.spec ?? {};
+    const rules = ingress.map(({ from, ports }) => ({ peers: from, ports }));
+    const callers = ["a stranger", "a client of the namespace", "Prometheus"];
+    expect(callers.map((who) => isAllowed(rules, place(who), "TCP", port))).toEqual(expected);
   });
 
   it("does not exist if it is disabled", () => {

@@ -1,7 +1,18 @@
 import { describe, expect, it } from "vitest";
 import type { Observed, ObservedPod } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
-import { blank, condition, configuration, member, NOW_MS, observe, planned, pod, voter } from "./observation.ts";
+import {
+  blank,
+  condition,
+  configuration,
+  member,
+  NOW_MS,
+  observe,
+  planned,
+  pod,
+  voter,
+  SECURITY,
+} from "./observation.ts";
 
 describe("the key", () => {
   const secret = { uid: "s", current: "k1", previous: null, madeMs: 0, rotatedAt: null };
@@ -99,5 +110,25 @@ describe("the key", () => {
       /demo-1, demo-2 .* the Secret demo-key\. .*membership cannot change.*still serves requests/,
     );
     expect(status?.conditions?.find(({ type }) => type === "Ready")?.status).toBe("True");
+  });
+});
+
+describe("certificates and access rules", () => {
+  const reporting = (changes: object | null) =>
+    observe({}, { members: [member(0), member(1, { security: changes && { ...SECURITY, ...changes } }), member(2)] });
+
+  it("are announced to a pod whose member has older ones", () => {
+    expect(planned(reporting({ access: "a0" }))).toEqual(["announceKey demo-1 a1-t1-c1"]);
+    expect(condition(reporting({ access: "a0" }), "Progressing")).toBe("True DistributingCredentials");
+    expect(planned(reporting(null))).toEqual([]);
+  });
+
+  it.each([
+    [null, "MemberTooOld"],
+    [{ clients: "Accept" }, "PlainClientsAccepted"],
+    [{ certificateExpiresMs: 1 }, "NoValidCertificate"],
+    [{ problems: ["tls.pem is damaged."] }, "FileRejected"],
+  ])("are not secure if one member reports %j", (changes, reason) => {
+    expect(condition(reporting(changes), "Secure")).toBe(`False ${reason}`);
   });
 });

@@ -18,6 +18,20 @@ export const CLUSTER = "c".repeat(32);
 export const NOW_MS = 1_800_000_000_000;
 const HOUR_MS = 3_600_000;
 
+export const CREDENTIALS: Observed["credentials"] = {
+  outdated: [],
+  files: { access: "a1", tls: "t1", ca: "c1" },
+  problems: [],
+};
+/** The status of a member that has loaded these credentials. */
+export const SECURITY = {
+  ...CREDENTIALS.files,
+  clients: "Require",
+  certificateExpiresMs: Infinity,
+  lastPlainRequestMs: null,
+  problems: [],
+} as const;
+
 export function pod(ordinal: number, changes: Partial<ObservedPod> = {}): ObservedPod {
   return {
     ordinal,
@@ -29,6 +43,7 @@ export function pod(ordinal: number, changes: Partial<ObservedPod> = {}): Observ
     terminating: false,
     revision: "r1",
     leaderLabel: ordinal === 0,
+    secure: false,
     announced: null,
     image: "synod:1",
     waiting: null,
@@ -67,6 +82,7 @@ export function member(ordinal: number, changes: Partial<ObservedMember> = {}): 
     keys: ["k1"],
     newestStateVersion: 2,
     cpuThrottled: 0,
+    security: SECURITY,
     ...changes,
   };
 }
@@ -146,6 +162,7 @@ export function observe({ spec, status, replicas: given }: Scene, changes: Parti
       voters: ordinals.map((ordinal) => ({ id: `i${ordinal}`, name: podName("demo", ordinal), address: "" })),
     },
     secret: { uid: "secret-uid", current: "k1", previous: null, madeMs: NOW_MS - HOUR_MS, rotatedAt: null },
+    credentials: CREDENTIALS,
     unusable: [],
     exposed: [],
     reports: new Map(),
@@ -212,6 +229,7 @@ function short(action: Action): string {
     case "rotateKey":
       return `rotateKey ${action.rotatedAt}`;
     case "recreateStatefulSet":
+    case "writeCredentials":
     case "createKey":
     case "dropPreviousKey":
     case "deleteBootstrap":

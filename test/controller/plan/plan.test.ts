@@ -22,6 +22,7 @@ describe("a healthy cluster", () => {
       "Quorate True",
       "Progressing False",
       "Degraded False",
+      "Secure True",
     ]);
     const again = {
       ...observed,

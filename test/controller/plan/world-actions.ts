@@ -47,6 +47,7 @@ export function perform(world: World, action: Action): void {
       return deleteClaim(world, action);
     case "touchStatefulSet":
     case "touchClaim":
+    case "writeCredentials":
     case "protect":
       return;
     case "resizeClaim":

@@ -10,6 +10,7 @@ import type {
   ObservedSecret,
 } from "../../../src/controller/plan/observed.ts";
 import { SeededRandom } from "../../../src/scenario/seeded-random.ts";
+import { CREDENTIALS, SECURITY } from "./observation.ts";
 
 export type Fence = NonNullable<ObservedMember["fence"]>;
 
@@ -362,6 +363,7 @@ export class World {
       exposed: [],
       reports: new Map(),
       assignsUsers: false,
+      credentials: CREDENTIALS,
       rejection: null,
     };
   }
@@ -399,6 +401,7 @@ export class World {
           : image === "crashing"
             ? "CrashLoopBackOff"
             : "ContainerCreating",
+      secure: false,
       unscheduledForVolume: false,
     };
   }
@@ -420,6 +423,7 @@ export class World {
       fence,
       keys: pod.keys,
       newestStateVersion: 2,
+      security: SECURITY,
       cpuThrottled: 0,
     };
   }

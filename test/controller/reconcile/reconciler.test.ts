@@ -77,6 +77,7 @@ describe("the reconciler", () => {
     await fixture.settle();
     const secrets = fixture.server.requests.filter(({ path }) => path.includes("/secrets"));
     expect([...new Set(secrets.map(({ method, path }) => `${method} ${path}`))].toSorted()).toEqual([
+      `GET ${CORE}/secrets/x-ca`,
       `GET ${CORE}/secrets/x-key`,
       `POST ${CORE}/secrets`,
     ]);

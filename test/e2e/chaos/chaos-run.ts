@@ -55,6 +55,7 @@ export class ChaosRun {
     const clients = {
       namespace: place.namespace,
       image: images.synod,
+      cluster,
       endpoints: cluster.addresses(MEMBERS),
     };
     const holders = await Holders.start(clients);

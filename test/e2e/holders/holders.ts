@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { V1Container, V1Pod } from "@kubernetes/client-node";
+import { type ClusterName, withCredentials } from "../support/client-pod.ts";
 import { apply, kubectl } from "../support/kubectl.ts";
 import { until } from "../support/until.ts";
 import { acknowledgedEntries, problemOf, watchedEntries } from "./ledger.ts";
@@ -14,6 +15,7 @@ const WATCH_BOUND_MS = 30_000;
 export interface HoldersOptions {
   readonly namespace: string;
   readonly image: string;
+  readonly cluster: ClusterName;
   /** `host:port` of members. */
   readonly endpoints: readonly string[];
 }
@@ -27,14 +29,18 @@ export class Holders {
   }
 
   /** Resolves when the first writes have been watched. */
-  static async start({ namespace, image, endpoints }: HoldersOptions): Promise<Holders> {
+  static async start({ namespace, image, cluster, endpoints }: HoldersOptions): Promise<Holders> {
     const holders = new Holders(namespace);
-    const env = [{ name: "SYNOD_ENDPOINT", value: endpoints.map((endpoint) => `http://${endpoint}`).join(",") }];
+    const env = [{ name: "SYNOD_ENDPOINT", value: endpoints.map((endpoint) => `https://${endpoint}`).join(",") }];
     const data = { "holder.ts": readFileSync(join(import.meta.dirname, "holder.ts"), "utf8") };
     await apply(
       { apiVersion: "v1", kind: "ConfigMap", metadata: { name: PROGRAM, namespace }, data },
-      pod(WATCHER, namespace, { image, env, args: ["watch", "ledger", "--from", "1"] }),
-      ...HOLDERS.map((name) => pod(name, namespace, { image, env, command: ["tini", "--", "node", "e2e/holder.ts"] })),
+      ...[
+        pod(WATCHER, namespace, { image, env, args: ["watch", "ledger", "--from", "1"] }),
+        ...HOLDERS.map((name) =>
+          pod(name, namespace, { image, env, command: ["tini", "--", "node", "e2e/holder.ts"] }),
+        ),
+      ].map((each) => withCredentials(each, cluster)),
     );
     await until("the holders of the lock write", START_BOUND_MS, async () =>
       watchedEntries(await holders.#log(WATCHER)).length > 0 ? null : "there are no writes",

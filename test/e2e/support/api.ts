@@ -39,21 +39,21 @@ export interface WatchEvent {
  * CPU than what is tested. The tests run kubectl only for what users do with kubectl.
  */
 export class Api {
-  readonly #config = new KubeConfig();
+  readonly config = new KubeConfig();
   readonly #agent = new Agent({ keepAlive: true });
 
   constructor() {
-    this.#config.loadFromDefault();
+    this.config.loadFromDefault();
   }
 
   get server(): string {
-    const cluster = this.#config.getCurrentCluster();
+    const cluster = this.config.getCurrentCluster();
     if (cluster === null) throw new Error("The current kubectl context names no cluster.");
     return cluster.server;
   }
 
   get context(): string {
-    return this.#config.getCurrentContext();
+    return this.config.getCurrentContext();
   }
 
   async json<T>(path: string, call: ApiCall = {}): Promise<T> {
@@ -118,7 +118,7 @@ export class Api {
         ...(body === undefined ? {} : { "content-type": contentType, "content-length": Buffer.byteLength(body) }),
       },
     };
-    await this.#config.applyToHTTPSOptions(options);
+    await this.config.applyToHTTPSOptions(options);
     // applyToHTTPSOptions sets the credentials, but also replaces the agent. Keep ours for its persistent connections.
     options.agent = this.#agent;
     return new Promise((resolve, reject) => {

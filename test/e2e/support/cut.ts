@@ -19,7 +19,6 @@ async function iptables(...args: readonly string[]): Promise<void> {
 
 /** Drops packets of a pod, but not those of the kubelet's probes. Resolves with a function that ends it. */
 export async function cutOff(podIp: string, hostIp: string, cut: Cut): Promise<() => Promise<void>> {
-  await makeChain();
   const message = ["-p", "tcp", "--tcp-flags", "PSH", "PSH"];
   const rules = {
     whole: [
@@ -30,7 +29,12 @@ export async function cutOff(podIp: string, hostIp: string, cut: Cut): Promise<(
     deaf: [[...message, "-d", podIp]],
   }[cut].map((match) => [...match, "-j", "DROP"]);
   // Let the answers to the kubelet's probes through.
-  const all = [["-s", podIp, "-d", hostIp, "-p", "tcp", "--sport", "7400", "-j", "RETURN"], ...rules];
+  return addRules([["-s", podIp, "-d", hostIp, "-p", "tcp", "--sport", "7400", "-j", "RETURN"], ...rules]);
+}
+
+/** Appends iptables rules to the chain of the tests. Resolves with a function that removes them. */
+export async function addRules(all: readonly (readonly string[])[]): Promise<() => Promise<void>> {
+  await makeChain();
   for (const rule of all) await iptables("-A", CHAIN, ...rule);
   return async () => {
     for (const rule of all) await iptables("-D", CHAIN, ...rule);

@@ -1,4 +1,5 @@
 import { MEMBER_PORT } from "../../../src/controller/resource/names.ts";
+import type { SynodError } from "../../../src/errors/synod-error.ts";
 import type { PaxosUnderTest } from "./paxos-under-test.ts";
 
 /**
@@ -21,12 +22,13 @@ export class Keys {
   }
 
   /** Asks for a lease, which only version 2 of the state knows. Resolves with the error code; null: it is granted. */
-  async grantLease(): Promise<string | null> {
-    const ask = `fetch("http://127.0.0.1:${MEMBER_PORT}/v1/leases", {
-      method: "POST", headers: {"content-type": "application/json"}, body: '{"ttlMs": 60000}'
-    }).then((answer) => answer.json()).then(({code = null}) => console.log(JSON.stringify(code)))`;
-    const printed = await this.#cluster.kubectl("exec", `${this.#cluster.name}-0`, "--", "node", "-e", ask);
-    return JSON.parse(printed) as string | null;
+  grantLease(): Promise<string | null> {
+    const headers = { "content-type": "application/json" };
+    const call = { method: "POST", headers, body: Buffer.from('{"ttlMs": 60000}'), timeoutMs: 30_000 } as const;
+    return this.#cluster.ask(`${this.#cluster.name}-0`, "/v1/leases", call).then(
+      () => null,
+      ({ code }: SynodError) => code,
+    );
   }
 
   #synod(...args: readonly string[]): Promise<string> {

@@ -1,6 +1,6 @@
 import { EventEmitter, once } from "node:events";
-import { MEMBER_PORT } from "../../../src/controller/resource/names.ts";
-import type { Api } from "./api.ts";
+import { followStream } from "../../../src/client/event-stream.ts";
+import { withMemberUrl } from "./member-connection.ts";
 import type { PaxosUnderTest } from "./paxos-under-test.ts";
 import { BoundError } from "./until.ts";
 
@@ -18,8 +18,8 @@ export class LeaderEvents {
   readonly #streams: readonly Promise<void>[];
   #open = 0;
 
-  constructor(api: Api, cluster: PaxosUnderTest) {
-    this.#streams = cluster.pods.map(({ metadata }) => this.#follow(api, cluster.namespace, metadata?.name ?? ""));
+  constructor(cluster: PaxosUnderTest) {
+    this.#streams = cluster.pods.map(({ metadata }) => this.#follow(cluster, metadata?.name ?? ""));
   }
 
   /** Resolves when the streams of all members are open. */
@@ -52,19 +52,21 @@ export class LeaderEvents {
     }
   }
 
-  async #follow(api: Api, namespace: string, pod: string): Promise<void> {
-    const path = `/api/v1/namespaces/${namespace}/pods/${pod}:${MEMBER_PORT}/proxy/v1/events`;
-    try {
-      for await (const line of api.lines(path, this.#stop.signal)) this.#read(pod, line);
-    } catch {
-      // The test deleted the pod, or it is over.
-    }
-  }
-
-  #read(pod: string, line: string): void {
-    if (line.startsWith("retry:")) this.#open += 1;
-    else if (line === "event: electionWon") this.#elected.push({ leader: pod, atMs: performance.now() });
-    else return;
-    this.#news.emit("more");
+  #follow(cluster: PaxosUnderTest, pod: string): Promise<void> {
+    return withMemberUrl(cluster.pod(pod), (url) =>
+      followStream({
+        url: `${url}/v1/events`,
+        keys: cluster.keys,
+        signal: this.#stop.signal,
+        onOpen: () => {
+          this.#open += 1;
+          this.#news.emit("more");
+        },
+        onEvent: ({ type }) => {
+          if (type === "electionWon") this.#elected.push({ leader: pod, atMs: performance.now() });
+          this.#news.emit("more");
+        },
+      }),
+    );
   }
 }

@@ -5,6 +5,7 @@ import { requireLinearizable, type Summary } from "../../linearizability/summary
 import { loadPod, loadProgram } from "../load/pod.ts";
 import { CONTROL_PORT, type LoadSettings } from "../load/settings.ts";
 import type { Api } from "./api.ts";
+import { type ClusterName, withCredentials } from "./client-pod.ts";
 import { apply, kubectl } from "./kubectl.ts";
 import { BoundError, until } from "./until.ts";
 import { type Gap, longestGap } from "./write-gap.ts";
@@ -17,6 +18,8 @@ export interface LoadRunOptions extends Pick<LoadSettings, "endpoints" | "seed">
   readonly name: string;
   readonly namespace: string;
   readonly image: string;
+  /** The cluster for which the clients get credentials. Null: they use plain HTTP. */
+  readonly cluster: ClusterName | null;
   readonly workers?: number;
   readonly keys?: number;
   readonly thinkMs?: number;
@@ -46,7 +49,8 @@ export class LoadRun {
   static async start(api: Api, options: LoadRunOptions): Promise<LoadRun> {
     const { name, namespace, image, endpoints, seed, workers = 6, keys = 5, thinkMs = 50 } = options;
     const settings: LoadSettings = { endpoints, seed, workers, keys, thinkMs, prefix: `${name}-${seed}-` };
-    await apply(loadProgram(name, namespace), loadPod(name, namespace, image, name, settings));
+    const pod = loadPod(name, namespace, image, name, settings);
+    await apply(loadProgram(name, namespace), options.cluster === null ? pod : withCredentials(pod, options.cluster));
     await kubectl(["-n", namespace, "wait", `pod/${name}`, "--for=condition=Ready", "--timeout=60s"], {
       timeoutMs: 70_000,
     });

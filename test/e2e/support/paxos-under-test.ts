@@ -1,5 +1,10 @@
 import type { V1Pod } from "@kubernetes/client-node";
+import type { KeyRing } from "../../../src/auth/key-ring.ts";
+import { defaultFetch } from "../../../src/client/fetch-with.ts";
+import { type Call, send } from "../../../src/client/http-call.ts";
 import type { Members, Status } from "../../../src/client/types.ts";
+import { ringOf } from "../../../src/controller/member-api/cluster-keys.ts";
+import { readKeys } from "../../../src/controller/reconcile/key-secret.ts";
 import { MEMBER_PORT, namesOf, ordinalOf, podName } from "../../../src/controller/resource/names.ts";
 import {
   type ConditionType,
@@ -9,6 +14,7 @@ import {
 } from "../../../src/controller/resource/paxos-cluster.ts";
 import type { Api } from "./api.ts";
 import { kubectl } from "./kubectl.ts";
+import { withMemberUrl } from "./member-connection.ts";
 import type { Mirror } from "./mirror.ts";
 import { until } from "./until.ts";
 import type { View } from "./view.ts";
@@ -135,11 +141,19 @@ export class PaxosUnderTest {
     );
   }
 
-  /** Sends a GET request to the member in a pod. */
-  ask<T>(pod: string, path: string): Promise<T> {
-    return this.#api.json<T>(`/api/v1/namespaces/${this.namespace}/pods/${pod}:${MEMBER_PORT}/proxy${path}`, {
-      timeoutMs: 3_000,
-    });
+  /** The keys in the cluster's Secret. Null while there is none. */
+  get keys(): KeyRing | null {
+    const keys = readKeys(this.view.secrets.named(this.names.keySecret) ?? {});
+    return keys === null ? null : ringOf(keys);
+  }
+
+  /** Sends a request with the cluster key to the member in a pod. The default is a GET. */
+  async ask<T>(pod: string, path: string, call: Partial<Call> = {}): Promise<T> {
+    const fetch = defaultFetch(this.keys);
+    const { body } = await withMemberUrl(this.pod(pod), (url) =>
+      send({ method: "GET", url: new URL(path, url), timeoutMs: 3_000, fetch, ...call }),
+    );
+    return JSON.parse(body.toString("utf8")) as T;
   }
 
   /** The status of every member that answers. */

@@ -191,3 +191,26 @@ groups:
             For five minutes, its client has been missing changes that are more than 30 seconds old, now
             {{ $value | humanizeDuration }}. It acts on stale data.
           runbook_url: https://synod.dev/runbooks/SynodWatchLags
+      - alert: SynodCertificateNotRenewed
+        # 75 days, because cert-manager renews after 60 by default. Both metrics are 0 without a certificate.
+        expr: |
+          max by (namespace, app_kubernetes_io_instance) (
+            time() - (synod_certificate_start_timestamp_seconds > 0)
+              > clamp_max(0.8 * (synod_certificate_expiry_timestamp_seconds - synod_certificate_start_timestamp_seconds), 75 * 86400)
+          )
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The certificate of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} was not renewed"
+          description: When it expires, clients cannot open new connections.
+          runbook_url: https://synod.dev/runbooks/SynodCertificateNotRenewed
+      - alert: SynodPlainClients
+        expr: sum by (namespace, app_kubernetes_io_instance) (rate(synod_plain_requests_total[15m])) > 0
+        for: 60m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} has clients without TLS or a token"
+          description: While it accepts them, anybody who can reach a member can read and write all keys.
+          runbook_url: https://synod.dev/runbooks/SynodPlainClients

@@ -78,7 +78,7 @@ spec:
   podAnnotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-  {{- range $key := list "resources" "timings" "memory" "networkPolicy" "security" "backup" "restoreFrom" "podLabels" "podSecurityContext" "securityContext" "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" }}
+  {{- range $key := list "resources" "timings" "memory" "networkPolicy" "security" "etcd" "backup" "restoreFrom" "podLabels" "podSecurityContext" "securityContext" "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" }}
   {{- with get $values $key }}
   {{ $key }}:
     {{- toYaml . | nindent 4 }}

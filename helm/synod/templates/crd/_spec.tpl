@@ -98,8 +98,8 @@ properties:
     items:
       {{- include "synod.schema.envVar" . | nindent 6 }}
     x-kubernetes-validations:
-      - rule: "self.all(one, !(one.name in ['POD_NAME', 'SYNOD_HOLD_STATE_VERSION', 'SYNOD_ALLOW_HOST']))"
-        message: "extraEnv must not contain POD_NAME, SYNOD_HOLD_STATE_VERSION or SYNOD_ALLOW_HOST: the controller sets them from other fields"
+      - rule: "self.all(one, !(one.name in ['POD_NAME', 'SYNOD_KEY_FOLDER', 'SYNOD_HOLD_STATE_VERSION', 'SYNOD_ALLOW_HOST']))"
+        message: "extraEnv must not contain POD_NAME, SYNOD_KEY_FOLDER, SYNOD_HOLD_STATE_VERSION or SYNOD_ALLOW_HOST: the controller sets them from other fields"
   extraEnvFrom:
     type: array
     description: ConfigMaps and Secrets whose entries become environment variables of the members, as in a container.
@@ -209,7 +209,7 @@ properties:
       enabled: {type: boolean, default: true, description: Whether to create a NetworkPolicy.}
       clients:
         type: array
-        description: Clients that may connect, as NetworkPolicy peers. By default, every pod in the namespace. An empty list allows no clients.
+        description: Clients that may connect, as NetworkPolicy peers. By default, every pod in the namespaces of security.access. An empty list allows no clients.
         maxItems: 64
         x-kubernetes-list-type: atomic
         items:
@@ -223,10 +223,52 @@ properties:
         x-kubernetes-list-type: atomic
         items:
           {{- include "synod.schema.networkPolicyPeer" . | nindent 10 }}
+  etcd:
+    type: object
+    description: Serves etcd's v3 API on port 2379, to clients with a certificate. The members restart one at a time when you add or remove this field.
+    required: [clients]
+    properties:
+      clients:
+        type: array
+        description: >-
+          Names of clients. Each gets the Secret NAME-etcd-CLIENT with tls.crt, tls.key and ca.crt, which the controller renews. Rules in
+          security.access match the name as commonName.
+        minItems: 1
+        maxItems: 32
+        x-kubernetes-list-type: set
+        items: {type: string, maxLength: 63, pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$'}
   security:
     type: object
-    description: The key that authorizes calls between the members and the controller.
+    description: Who may read and write, and the cluster's certificates and key.
     properties:
+      access:
+        type: array
+        description: >-
+          Who may do what. Rules add up, and everything else is refused. By default, all ServiceAccounts of this namespace and all etcd.clients may
+          read and write all keys.
+        maxItems: 256
+        x-kubernetes-list-type: atomic
+        items:
+          {{- include "synod.schema.accessRule" . | nindent 10 }}
+      clients:
+        type: string
+        enum: [Accept, Require]
+        description: >-
+          With Require, clients need TLS and an identity. With Accept, clients without them may read and write all keys. By default, a new cluster has
+          Require, and an existing one keeps what it has. The members restart one at a time when it changes.
+      tlsSecret:
+        type: string
+        minLength: 1
+        maxLength: 253
+        description: >-
+          A Secret with tls.crt, tls.key and ca.crt for the members, such as cert-manager writes. The certificate needs the name NAME.NAMESPACE.svc.
+          By default, the cluster's own CA issues one.
+      caRotatedAt:
+        type: string
+        maxLength: 256
+        description: >-
+          Any text, such as the current time. When it changes, the controller publishes a new CA. Certificates come from it a day later, and the old
+          CA is dropped after 30 days.
       keyRotatedAt:
         type: string
         maxLength: 256
@@ -320,6 +362,22 @@ properties:
   caConfigMap: {type: string, minLength: 1, maxLength: 253, description: "A ConfigMap with the key ca.crt, for a server with a private CA."}
 {{- end }}
 
+{{- define "synod.schema.accessRule" -}}
+type: object
+required: [may]
+properties:
+  serviceAccount: {type: string, minLength: 1, maxLength: 253, description: "A ServiceAccount. Without it, the rule is for all of the namespace."}
+  namespace: {type: string, maxLength: 63, pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$', description: "The namespace of the ServiceAccount. By default, this one."}
+  commonName: {type: string, minLength: 1, maxLength: 64, description: "The name in a client certificate, such as one of etcd.clients."}
+  prefix: {type: string, maxLength: 1024, description: "The rule covers the keys that start with this text. By default, all keys."}
+  may: {type: string, enum: [read, write, backup], description: "The right. write includes read, and backup allows a copy of all keys."}
+x-kubernetes-validations:
+  - rule: has(self.commonName) != (has(self.serviceAccount) || has(self.__namespace__))
+    message: "a rule needs either a commonName, or a serviceAccount or namespace"
+  - rule: self.may != 'backup' || !has(self.prefix)
+    message: "a rule for backups cannot have a prefix, because a backup has all keys"
+{{- end }}
+
 {{- define "synod.schema.storage" -}}
 type: object
 default: {}
@@ -398,14 +456,14 @@ properties:
         caughtUp: {type: boolean, description: "Whether the member is up to date with the leader, except for the latest changes."}
   conditions:
     type: array
-    description: Ready, Quorate, Progressing and Degraded, and BackedUp if there is a schedule for backups.
+    description: Ready, Quorate, Progressing, Degraded and Secure, and BackedUp if there is a schedule for backups.
     x-kubernetes-list-type: map
     x-kubernetes-list-map-keys: [type]
     items:
       type: object
       required: [type, status, reason, message, lastTransitionTime]
       properties:
-        type: {type: string, description: "Ready, Quorate, Progressing, Degraded or BackedUp."}
+        type: {type: string, description: "Ready, Quorate, Progressing, Degraded, Secure or BackedUp."}
         status: {type: string, enum: ["True", "False", Unknown], description: Whether the condition holds.}
         reason: {type: string, description: "The reason for the status, in CamelCase."}
         message: {type: string, description: "What is happening or wrong, and the next step."}

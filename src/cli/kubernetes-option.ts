@@ -1,0 +1,36 @@
+import type { Command } from "commander";
+import { takesEndpoint } from "./early-endpoint.ts";
+
+export interface KubernetesFlags {
+  /** The name of a PaxosCluster. */
+  readonly kubernetes: string;
+  readonly namespace?: string;
+  readonly serviceAccount?: string;
+}
+
+/** Adds the options that go with --kubernetes. */
+export function withKubernetesOptions(command: Command): Command {
+  return command
+    .option("--namespace <name>", "namespace of that cluster (default: the current namespace)")
+    .option("--service-account <name>", "use a token of this ServiceAccount in that namespace (default: default)");
+}
+
+/** Lets every command with --endpoint reach a cluster on Kubernetes, as in `synod --kubernetes demo kv get x`. */
+export function acceptKubernetes(program: Command, finished: AbortSignal | undefined): void {
+  program.option("--kubernetes <name>", "connect to this PaxosCluster, with the rights of your kubeconfig");
+  withKubernetesOptions(program).hook("preAction", async (_program, command) => {
+    const { kubernetes, ...flags } = program.opts<Partial<KubernetesFlags>>();
+    if (kubernetes === undefined) {
+      if ((flags.namespace ?? flags.serviceAccount) !== undefined)
+        program.error("error: --namespace and --service-account need --kubernetes before the command");
+      return;
+    }
+    if (!takesEndpoint(command)) command.error(`error: '${command.name()}' does not work with --kubernetes`);
+    if (["cli", "early"].includes(command.getOptionValueSource("endpoint") ?? ""))
+      command.error("error: give either --kubernetes or --endpoint, not both");
+    const { connectToPods, endpointsOf } = await import("./view/connect-to-pods.ts");
+    const nodes = await connectToPods({ ...flags, kubernetes });
+    finished?.addEventListener("abort", () => nodes.close());
+    command.setOptionValueWithSource("endpoint", endpointsOf(nodes), "kubernetes");
+  });
+}

@@ -1,0 +1,53 @@
+import type { V1ConfigMap } from "@kubernetes/client-node";
+import { setDefaultCredentials } from "../../client/credentials.ts";
+import { KubeClient } from "../../controller/kube/client.ts";
+import { connectionFromEnvironment } from "../../controller/kube/kube-config.ts";
+import { audienceOf } from "../../controller/resource/access.ts";
+import { clientHost, namesOf } from "../../controller/resource/names.ts";
+import { SynodError } from "../../errors/synod-error.ts";
+import type { KubernetesFlags } from "../kubernetes-option.ts";
+import { PodNodes } from "./pod-nodes.ts";
+
+/** The shortest lifetime that Kubernetes allows. */
+const TOKEN_SECONDS = 600;
+const RENEW_AFTER_MS = (TOKEN_SECONDS * 1_000) / 2;
+
+/**
+ * Opens tunnels to the members, and gives all requests of this process the cluster's CA and a token. Throws
+ * `SYNOD_ERR_KUBERNETES` if the user of the kubeconfig lacks a right for that.
+ */
+export async function connectToPods(flags: KubernetesFlags): Promise<PodNodes> {
+  const { config, namespace: current } = await connectionFromEnvironment();
+  const { kubernetes: name, namespace = current, serviceAccount = "default" } = flags;
+  const client = new KubeClient(config);
+  const connect = await client.get<V1ConfigMap>({ kind: "ConfigMap", namespace, name: namesOf(name).connectConfigMap });
+  const ca = connect?.data?.["ca.crt"];
+  // The controller of an earlier release publishes no CA, and its members need no token.
+  if (ca !== undefined) {
+    // The audience is not read from the ConfigMap. Whoever edits that could ask for a token for the API server.
+    const audience = audienceOf(name, namespace);
+    const token = await renewing(() => client.token({ namespace, name: serviceAccount }, audience, TOKEN_SECONDS));
+    setDefaultCredentials({ ca, token, servername: clientHost({ metadata: { name, namespace } }) });
+  }
+  const nodes = new PodNodes(config, namespace, name);
+  await nodes.open();
+  return nodes;
+}
+
+/** The value for --endpoint. Throws `SYNOD_ERR_UNREACHABLE` if no member is running. */
+export function endpointsOf(nodes: PodNodes): string {
+  const urls = nodes.reachable().map(({ url }) => url);
+  if (urls.length === 0)
+    throw new SynodError("SYNOD_ERR_UNREACHABLE", "No pod of the cluster is running. See `kubectl describe synod`.");
+  return urls.join(",");
+}
+
+/** Requests the first token at once, so that a missing right is reported as such. */
+async function renewing(request: () => Promise<string>): Promise<() => Promise<string>> {
+  const fresh = async () => ({ atMs: Date.now(), token: await request() });
+  let latest = await fresh();
+  return async () => {
+    if (Date.now() - latest.atMs >= RENEW_AFTER_MS) latest = await fresh();
+    return latest.token;
+  };
+}

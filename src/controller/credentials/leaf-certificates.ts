@@ -1,0 +1,75 @@
+import { X509Certificate } from "node:crypto";
+import { CA_FILE, TLS_FILE } from "../../access/access-file.ts";
+import { issueClientCertificate, issueServerCertificate } from "../../certificates/issue.ts";
+import { type CertifiedKey, certificatesIn, joinPem, splitPem } from "../../certificates/pem.ts";
+import type { Remark } from "../plan/step.ts";
+import { clientHost, serverNames } from "../resource/names.ts";
+import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+import { type ClusterCa, isCurrent, isValidAt } from "./cluster-ca.ts";
+import type { Files } from "./files.ts";
+
+/** In the members' Secret: the CA from `security.tlsSecret`. It is not in `ca.crt`, which also identifies clients. */
+export const EXTERNAL_CA_FILE = "external-ca.crt";
+
+export interface ServerCertificate {
+  /** The content of `tls.pem`. */
+  readonly pem: string;
+  /** The CA that signed it, as PEM. Empty if that is the cluster's own. */
+  readonly externalCa: string;
+  readonly problems: readonly Remark[];
+}
+
+/** The members' certificate. If the Secret in `security.tlsSecret` is unusable, the last good certificate stays. */
+export async function serverCertificate(
+  cluster: PaxosCluster,
+  ca: ClusterCa,
+  { key, external }: { readonly key: Files; readonly external: Files },
+  nowMs: number,
+): Promise<ServerCertificate> {
+  const { [TLS_FILE]: pem = "", [EXTERNAL_CA_FILE]: externalCa = "" } = key;
+  const name = cluster.spec.security?.tlsSecret;
+  const problems: Remark[] = [];
+  if (name !== undefined) {
+    const read = readExternal(external, clientHost(cluster), nowMs);
+    if (typeof read !== "string") return read;
+    const message = `The Secret ${name} in spec.security.tlsSecret ${read}. The members keep their certificate.`;
+    problems.push({ reason: "TlsSecretUnusable", message });
+    if (externalCa !== "") return { pem, externalCa, problems };
+  }
+  const names = serverNames(cluster);
+  const pair =
+    keep(splitPem(pem), (stored) => isCurrent(stored, ca, nowMs) && hasNames(stored, names)) ??
+    (await issueServerCertificate(ca.current, names, { now: nowMs }));
+  return { pem: joinPem(pair), externalCa: "", problems };
+}
+
+/** The certificate and key of an etcd client, under the names that a TLS Secret has. */
+export async function clientCertificate(name: string, ca: ClusterCa, files: Files, nowMs: number): Promise<Files> {
+  const { cert, key } =
+    keep(pairIn(files), (stored) => isCurrent(stored, ca, nowMs) && stored.subject === `CN=${name}`) ??
+    (await issueClientCertificate(ca.current, name, { now: nowMs }));
+  return { "tls.crt": cert, "tls.key": key };
+}
+
+/** The certificate in a Secret such as cert-manager writes, or what is wrong with that Secret. */
+function readExternal(files: Files, host: string, nowMs: number): ServerCertificate | string {
+  const pair = pairIn(files);
+  if (pair === null) return "is missing, or has no tls.crt with a matching tls.key";
+  const certificate = new X509Certificate(pair.cert);
+  if (!isValidAt(certificate, nowMs)) return "has a certificate that has expired or is not valid yet";
+  if (certificate.checkHost(host) === undefined) return `has a certificate without the name ${host}`;
+  const externalCa = certificatesIn(files[CA_FILE] ?? "").join("");
+  return externalCa === "" ? "has no ca.crt" : { pem: joinPem(pair), externalCa, problems: [] };
+}
+
+function pairIn(files: Files): CertifiedKey | null {
+  return splitPem(joinPem({ cert: files["tls.crt"] ?? "", key: files["tls.key"] ?? "" }));
+}
+
+function keep(pair: CertifiedKey | null, isGood: (certificate: X509Certificate) => boolean): CertifiedKey | null {
+  return pair !== null && isGood(new X509Certificate(pair.cert)) ? pair : null;
+}
+
+function hasNames({ subjectAltName = "" }: X509Certificate, names: readonly string[]): boolean {
+  return subjectAltName.replaceAll(/DNS:|IP Address:/g, "") === names.join(", ");
+}

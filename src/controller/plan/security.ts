@@ -1,0 +1,63 @@
+import type { Action } from "./actions.ts";
+import type { ObservedMember } from "./observed.ts";
+import type { Situation } from "./situation.ts";
+import { type Remark, type Step, type Verdict, wait } from "./step.ts";
+
+const FILES = ["access", "tls", "ca"] as const;
+/** Time between passes while members lack new files. */
+const POLL_MS = 1_000;
+
+export function planCredentials({ observed: { credentials } }: Situation): readonly Action[] {
+  return credentials.outdated.length === 0 ? [] : [{ type: "writeCredentials" }];
+}
+
+/** Members that have not loaded the certificate or the rules in their Secret. Older releases load neither. */
+export function lackingCredentials({ members, observed: { credentials } }: Situation): readonly ObservedMember[] {
+  const { outdated, files } = credentials;
+  if (outdated.length > 0) return [];
+  return [...members.values()].filter(
+    ({ security }) => security !== null && FILES.some((file) => files[file] !== null && files[file] !== security[file]),
+  );
+}
+
+export function awaitCredentials(situation: Situation): Step | null {
+  // Waiting does not help a member that rejects a file. The condition Secure reports that.
+  const lacking = lackingCredentials(situation).filter(({ security }) => security?.problems.length === 0);
+  if (lacking.length === 0) return null;
+  const message = `Waiting for ${listOf(lacking)} to load the new certificate or access rules.`;
+  return wait("DistributingCredentials", message, POLL_MS);
+}
+
+/** The condition Secure. It goes by what the members report, not by what the spec asks for. */
+export function secureOf(situation: Situation): Verdict {
+  const { credentials, nowMs } = situation.observed;
+  const members = [...situation.members.values()];
+  const [problem] = [...credentials.problems, ...members.flatMap((member) => problemOf(member, nowMs) ?? [])];
+  if (problem !== undefined) return { status: "False", ...problem };
+  if (members.length === 0) return { status: "Unknown", reason: "MembersUnreachable", message: "No member responds." };
+  if (members.every(({ security }) => security?.clients === "Require"))
+    return { status: "True", reason: "ClientsAuthenticated", message: "Clients need TLS and an identity." };
+  return {
+    status: "False",
+    reason: "PlainClientsAccepted",
+    message:
+      "Clients without TLS or a token can read and write all keys. Give your clients credentials. " +
+      "When synod_plain_requests_total stops rising, set spec.security.clients to Require.",
+  };
+}
+
+function problemOf({ name, security }: ObservedMember, nowMs: number): Remark | null {
+  if (security === null)
+    return { reason: "MemberTooOld", message: `${name} runs a release without TLS for clients. Update spec.image.` };
+  if (security.problems.length > 0)
+    return { reason: "FileRejected", message: `${name}: ${security.problems.join(" ")}` };
+  if ((security.certificateExpiresMs ?? 0) > nowMs) return null;
+  return {
+    reason: "NoValidCertificate",
+    message: `${name} has no valid certificate. The controller issues one, unless spec.pause is true.`,
+  };
+}
+
+function listOf(members: readonly ObservedMember[]): string {
+  return members.map(({ name }) => name).join(", ");
+}

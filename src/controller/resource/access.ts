@@ -1,0 +1,32 @@
+import type { AccessRule } from "../../access/access-file.ts";
+import { namesOf } from "./names.ts";
+import type { AccessRuleSpec, PaxosCluster } from "./paxos-cluster.ts";
+
+/** The rules that somebody has declared for the cluster. Undefined: the defaults apply. */
+export function declaredAccess({ spec }: PaxosCluster): readonly AccessRuleSpec[] | undefined {
+  return spec.security?.access;
+}
+
+/** The rules for clients. By default, the cluster's namespace and its etcd clients may read and write all keys. */
+export function clientRules(cluster: PaxosCluster): readonly AccessRule[] {
+  const { metadata, spec } = cluster;
+  const defaults: readonly AccessRuleSpec[] = [
+    { namespace: metadata.namespace, may: "write" },
+    ...(spec.etcd?.clients ?? []).map((commonName) => ({ commonName, may: "write" }) as const),
+  ];
+  return (declaredAccess(cluster) ?? defaults).map(({ commonName, namespace = metadata.namespace, ...rest }) =>
+    commonName === undefined ? { namespace, ...rest } : { commonName, ...rest },
+  );
+}
+
+/** The rules that members enforce: those for clients, and one for the scheduled backups. */
+export function accessRules(cluster: PaxosCluster): readonly AccessRule[] {
+  const { name, namespace } = cluster.metadata;
+  const backups = { namespace, serviceAccount: namesOf(name).backupServiceAccount, may: "backup" } as const;
+  return [...clientRules(cluster), ...(cluster.spec.backup === undefined ? [] : [backups])];
+}
+
+/** The audience of a cluster's tokens. Neither the API server nor another cluster accepts such a token. */
+export function audienceOf(cluster: string, namespace: string): string {
+  return `synod.dev/${namespace}/${cluster}`;
+}

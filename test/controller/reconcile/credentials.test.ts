@@ -1,0 +1,176 @@
+import type { KubernetesObject, V1StatefulSet } from "@kubernetes/client-node";
+import { X509Certificate } from "node:crypto";
+import { checkServerIdentity } from "node:tls";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { type AccessFile, parseAccessFile } from "../../../src/access/access-file.ts";
+import { createCa, issueServerCertificate } from "../../../src/certificates/issue.ts";
+import { certificatesIn, joinPem } from "../../../src/certificates/pem.ts";
+import { type Files, filesOf, secretDataOf } from "../../../src/controller/credentials/files.ts";
+import { requiresTls } from "../../../src/controller/manifests/member-container.ts";
+import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
+import { APPS, CLUSTERS, CORE, Fixture } from "./fixture.ts";
+
+const SECRETS = `${CORE}/secrets`;
+const MAPS = `${CORE}/configmaps`;
+const DAY_MS = 86_400_000;
+
+describe("the credentials of a cluster", () => {
+  let fixture: Fixture;
+  /** Each pass has a new reconciler, so nothing can come from memory. */
+  const pass = (): Promise<unknown> => fixture.reconciler().pass("n/x");
+  const after = (days: number): Promise<unknown> => (fixture.clock.advance(days * DAY_MS), pass());
+  const setSpec = (spec: Partial<PaxosClusterSpec>): unknown =>
+    fixture.server.put(CLUSTERS, {
+      ...fixture.cluster,
+      spec: { ...fixture.cluster.spec, ...spec },
+    } as KubernetesObject);
+  const secret = (name: string): Files => filesOf(fixture.server.get(SECRETS, name) ?? null);
+  const putSecret = (name: string, files: Files): unknown =>
+    fixture.server.put(SECRETS, { kind: "Secret", metadata: { name }, data: secretDataOf(files) } as KubernetesObject);
+  const access = (): AccessFile => parseAccessFile(secret("x-key")["access.json"] ?? "");
+  const served = (): X509Certificate => new X509Certificate(secret("x-key")["tls.pem"] ?? "");
+  const trusted = (): X509Certificate[] =>
+    certificatesIn(filesOf(fixture.server.get(MAPS, "x-connect") ?? null)["ca.crt"] ?? "");
+  /** For each CA that clients trust, newest first: whether it signed the certificate. */
+  const signers = (certificate = served()): boolean[] =>
+    trusted().map(({ publicKey }) => certificate.verify(publicKey));
+  const secure = (): unknown => fixture.cluster.status?.conditions?.find(({ type }) => type === "Secure");
+  const mode = (): unknown => {
+    const set = fixture.server.get(`${APPS}/statefulsets`, "x") as V1StatefulSet;
+    return [access().clients, requiresTls(set.spec?.template.spec)];
+  };
+
+  beforeEach(async () => {
+    fixture = await Fixture.start(1);
+    await pass();
+  });
+  afterEach(() => fixture.close());
+
+  it("require TLS and tokens from the first pass on, even if the Secret is lost", async () => {
+    expect(access()).toMatchObject({ audience: "synod.dev/n/x", rules: [{ namespace: "n", may: "write" }] });
+    expect(mode()).toEqual(["Require", true]);
+    fixture.server.remove(SECRETS, "x-key");
+    await pass();
+    expect(mode()).toEqual(["Require", true]);
+    expect(signers()).toEqual([true]);
+  });
+
+  it("accept the plain clients of an earlier release, and keep Require once it was set", async () => {
+    setSpec({ security: { clients: "Accept" } });
+    await pass();
+    putSecret("x-key", { current: secret("x-key")["current"] ?? "" });
+    for (const [security, expected] of [
+      [{}, ["Accept", false]],
+      [{ clients: "Require" }, ["Require", true]],
+      [{}, ["Require", true]],
+    ] as const) {
+      setSpec({ security });
+      await pass();
+      expect(mode()).toEqual(expected);
+    }
+  });
+
+  it("cover the Services and the largest cluster, and no IP address", () => {
+    const names = [
+      "x",
+      "x-leader.n",
+      "x.n.svc.cluster.local",
+      "x-8.x-members",
+      "x-8.x-members.n.svc",
+      "y.n",
+      "10.0.0.1",
+    ];
+    const refused = names.filter((name) => checkServerIdentity(name, served().toLegacyObject()) !== undefined);
+    expect(refused).toEqual(["y.n", "10.0.0.1"]);
+  });
+
+  it("are renewed monthly, those of etcd clients too", async () => {
+    setSpec({ etcd: { clients: ["app"] } });
+    await pass().then(pass);
+    const client = (): X509Certificate => new X509Certificate(secret("x-etcd-app")["tls.crt"] ?? "");
+    const serials = (): string[] => [served().serialNumber, client().serialNumber];
+    const first = serials();
+    await after(29);
+    expect(serials()).toEqual(first);
+    await after(1);
+    expect(serials().filter((serial) => first.includes(serial))).toEqual([]);
+    expect([client().subject, signers(client())]).toEqual(["CN=app", [true]]);
+    expect(access().rules).toContainEqual({ commonName: "app", may: "write" });
+  });
+
+  it.each([
+    ["on request", () => setSpec({ security: { caRotatedAt: "now" } })],
+    ["if it is lost", () => fixture.server.remove(SECRETS, "x-ca")],
+    ["a year before it expires", () => after(9 * 365 - 1).then(() => fixture.clock.advance(2 * DAY_MS))],
+  ])("move to a new CA in three steps %s", async (_, cause) => {
+    await cause();
+    await pass();
+    expect(signers()).toEqual([false, true]);
+    await after(1);
+    expect(signers()).toEqual([true, false]);
+    await after(29);
+    expect(signers()).toEqual([true]);
+  });
+
+  it("skip no step of a rotation if the controller dies after every write and stays down for weeks", async () => {
+    setSpec({ security: { caRotatedAt: "now" } });
+    const steps = new Set<string>();
+    const runOnce = async (days: number): Promise<void> => {
+      let writes = 0;
+      fixture.server.fault = ({ method, path }) =>
+        method !== "GET" && /secrets|configmaps/.test(path) && ++writes > 1 ? { status: 503 } : null;
+      await after(days).catch(() => {});
+      steps.add(signers().join());
+    };
+    for (const days of [0, 40, 0, 0, 40, 0, 1, 0, 0]) await runOnce(days);
+    expect([...steps]).toEqual(["true", "false,true", "true,false"]);
+    expect(signers()).toEqual([true]);
+  });
+
+  it("replace a damaged certificate, and one from a forged CA that somebody put into the ConfigMap", async () => {
+    const now = fixture.clock.wallMs();
+    const forged = await createCa("synod n/x", { now });
+    const map = fixture.server.get(MAPS, "x-connect");
+    fixture.server.put(MAPS, { ...map, data: { "ca.crt": forged.cert } } as KubernetesObject);
+    fixture.server.remove(SECRETS, "x-ca");
+    for (const pem of [joinPem(await issueServerCertificate(forged, ["x"], { now })), "-----BEGIN"]) {
+      putSecret("x-key", { ...secret("x-key"), "tls.pem": pem });
+      await pass();
+      expect(signers()).toEqual([true, false]);
+      expect(trusted().map(String)).not.toContain(forged.cert);
+    }
+  });
+
+  it("follow the API server's signing keys, and keep them while it provides none", async () => {
+    for (const keys of [[{ kid: "second" }], []]) {
+      fixture.server.tokenKeys = keys;
+      await pass();
+      expect(access()).toMatchObject({ issuer: "https://fake", tokenKeys: { keys: [{ kid: "second" }] } });
+    }
+  });
+
+  it("copy tlsSecret, keep the last good copy, and do not let its CA identify clients", async () => {
+    const now = fixture.clock.wallMs();
+    const ca = await createCa("company", { now });
+    const pair = await issueServerCertificate(ca, ["x.n.svc"], { now });
+    setSpec({ security: { tlsSecret: "issued" } });
+    for (const key of [pair.key, ca.key]) {
+      putSecret("issued", { "tls.crt": pair.cert, "tls.key": key, "ca.crt": ca.cert });
+      await pass();
+      expect(secret("x-key")).toMatchObject({
+        "tls.pem": joinPem(pair),
+        "ca.crt": expect.not.stringContaining(ca.cert),
+      });
+      expect(signers()).toEqual([false, true]);
+    }
+    expect(secure()).toMatchObject({ status: "False", reason: "TlsSecretUnusable" });
+  });
+
+  it("leave somebody else's Secret alone, and still revoke rights", async () => {
+    putSecret("x-ca", { theirs: "yes" });
+    setSpec({ security: { access: [] } });
+    await pass().then(pass);
+    expect([secret("x-ca"), access().rules]).toEqual([{ theirs: "yes" }, []]);
+    expect(secure()).toMatchObject({ status: "False", reason: "NameConflict" });
+  });
+});

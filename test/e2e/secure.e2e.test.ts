@@ -1,0 +1,218 @@
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { fileFingerprint } from "../../src/access/access-file.ts";
+import { createCa, issueServerCertificate } from "../../src/certificates/issue.ts";
+import { certificatesIn, joinPem } from "../../src/certificates/pem.ts";
+import { fetchWith } from "../../src/client/fetch-with.ts";
+import { type Files, filesOf } from "../../src/controller/credentials/files.ts";
+import type { NetworkPolicyObject } from "../../src/controller/manifests/network-policy.ts";
+import { audienceOf } from "../../src/controller/resource/access.ts";
+import { type Exec, startClientPod } from "./support/client-pod.ts";
+import { REPOSITORY } from "./support/cluster-tool.ts";
+import { addRules } from "./support/cut.ts";
+import { helm } from "./support/helm.ts";
+import { apply } from "./support/kubectl.ts";
+import { LoadRun } from "./support/load-run.ts";
+import { withMemberUrl } from "./support/member-connection.ts";
+import { packetRules } from "./support/packet-rules.ts";
+import type { PaxosUnderTest } from "./support/paxos-under-test.ts";
+import { Place } from "./support/place.ts";
+import { Release } from "./support/release.ts";
+import { run } from "./support/run-command.ts";
+import { scene } from "./support/scene.ts";
+import { until } from "./support/until.ts";
+
+const START_BOUND_MS = 120_000;
+const CHANGE_BOUND_MS = 60_000;
+const DAY_MS = 86_400_000;
+const ETCD = { clients: ["patroni"] };
+
+describe("a cluster without any security settings", () => {
+  const here = scene("secure");
+  let release: Release;
+  let cluster: PaxosUnderTest;
+  let elsewhere: Place;
+  /** Pods with credentials: one in the cluster's namespace, and one in another. */
+  let neighbor: Exec;
+  let stranger: Exec;
+
+  const secret = (name: string): Files => filesOf({ ...cluster.view.secrets.named(name), kind: "Secret" });
+  const connect = (): Files => cluster.view.configMaps.named("synod-connect")?.data ?? {};
+  const editSecret = (name: string, stringData: Files): Promise<string> =>
+    cluster.kubectl("patch", "secret", name, "--type=merge", "-p", JSON.stringify({ stringData }));
+  const boots = (): unknown =>
+    cluster.pods.map(({ metadata, status }) => [metadata?.uid, status?.containerStatuses?.[0]?.restartCount]);
+  const tokenFor = async (...audiences: readonly string[]): Promise<string> =>
+    (await cluster.kubectl("create", "token", "app", ...audiences.map((audience) => `--audience=${audience}`))).trim();
+  /** The HTTP status of a read. */
+  const read = (credentials: { ca?: string; token?: string; servername?: string }): Promise<number> =>
+    withMemberUrl(cluster.pod("synod-0"), async (url) => {
+      const send = fetchWith({ ca: connect()["ca.crt"] ?? "", servername: "synod", ...credentials });
+      const response = await send(`${url}/v1/kv/a`, {});
+      await response.arrayBuffer();
+      return response.status;
+    });
+  const untilServed = (what: string, isWanted: (pem: string) => boolean): Promise<number> =>
+    until(`all members serve ${what}`, CHANGE_BOUND_MS, async () => {
+      const pem = secret("synod-key")["tls.pem"] ?? "";
+      if (!isWanted(pem)) return "the Secret has another one";
+      const loaded = (await cluster.statuses()).filter(({ security }) => security?.tls === fileFingerprint(pem));
+      return loaded.length === 3 ? null : `${loaded.length} do`;
+    });
+  const allow = async (access: readonly object[] | null): Promise<void> => {
+    await cluster.patchSpec({ security: { access } });
+    await cluster.untilFullStrength(CHANGE_BOUND_MS);
+  };
+
+  beforeAll(async () => {
+    const { images, place } = here();
+    release = await Release.install(place, { image: images.synod, values: { cluster: { etcd: ETCD } } });
+    ({ cluster } = release);
+    await cluster.untilFullStrength(START_BOUND_MS);
+    elsewhere = await Place.make(place.api, "secure-other");
+    const metadata = { name: "synod-connect", namespace: elsewhere.namespace };
+    await apply({ apiVersion: "v1", kind: "ConfigMap", metadata, data: connect() });
+    const start = (where: Place): Promise<Exec> => startClientPod(where, images.synod, cluster);
+    [neighbor, stranger] = await Promise.all([start(place), start(elsewhere)]);
+    return () => elsewhere.remove(false);
+  });
+
+  test("serves kubectl exec and the pods of its namespace without a flag", async () => {
+    expect(cluster.condition("Secure")).toMatchObject({ status: "True" });
+    await cluster.kubectl("exec", "synod-0", "--", "synod", "kv", "put", "a", "1");
+    expect(await neighbor("synod", "kv", "get", "a")).toBe("1");
+  });
+
+  test("refuses plain HTTP, missing tokens, and tokens for the API server or another cluster", async () => {
+    expect(await withMemberUrl(cluster.pod("synod-0"), async (url) => (await fetch(`${url}/v1/kv/a`)).status)).toBe(
+      426,
+    );
+    expect(await read({})).toBe(401);
+    expect(await read({ token: await tokenFor() })).toBe(401);
+    expect(await read({ token: await tokenFor(audienceOf("other", cluster.namespace)) })).toBe(401);
+    expect(await read({ token: await tokenFor(audienceOf("synod", cluster.namespace)) })).toBe(200);
+  });
+
+  test("takes the short audience only from its own namespace", async () => {
+    expect(await read({ token: await tokenFor("synod.dev/synod") })).toBe(200);
+    const foreign = await elsewhere.kubectl("create", "token", "app", "--audience=synod.dev/synod");
+    expect(await read({ token: foreign.trim() })).toBe(401);
+  });
+
+  test("serves a person with a kubeconfig", async () => {
+    const command = [join(REPOSITORY, "bin/synod.mjs"), "--kubernetes", "synod", "--namespace", cluster.namespace];
+    const synod = (...args: readonly string[]): Promise<string> => run(process.execPath, [...command, ...args]);
+    expect((await synod("kv", "get", "a")).trim()).toBe("1");
+    await expect(synod("kv", "get", "missing")).rejects.toThrow(/ended with \d/);
+    await expect(synod("--service-account", "nobody", "kv", "get", "a")).rejects.toThrow('"nobody" not found');
+  });
+
+  test("serves etcdctl with the Secret of an etcd client, within that client's rules", async ({ skip }) => {
+    if (here().target.node === null) return skip("needs etcdctl and access to the Services");
+    const folder = await mkdtemp(join(tmpdir(), "synod-e2e-etcd-"));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    for (const [name, text] of Object.entries(secret("synod-etcd-patroni"))) await writeFile(join(folder, name), text);
+    // This machine cannot resolve the Service's name, so the certificate needs its address.
+    const address = cluster.view.services.named("synod")?.spec?.clusterIP;
+    await cluster.patchSpec({ security: { allowedHosts: [address] } });
+    await cluster.untilFullStrength(START_BOUND_MS);
+    const anonymous = [`--endpoints=https://${address}:2379`, `--cacert=${folder}/ca.crt`];
+    const patroni = [...anonymous, `--cert=${folder}/tls.crt`, `--key=${folder}/tls.key`, "--command-timeout=30s"];
+    expect(await run("etcdctl", [...patroni, "get", "a"])).toBe("a\n1\n");
+    await expect(run("etcdctl", [...anonymous, "--command-timeout=2s", "get", "a"])).rejects.toThrow("ended with 1");
+    await allow([{ commonName: "patroni", prefix: "service/", may: "write" }]);
+    expect(await run("etcdctl", [...patroni, "put", "service/a", "2"])).toBe("OK\n");
+    await expect(run("etcdctl", [...patroni, "get", "a"])).rejects.toThrow(/permission ?denied/i);
+  });
+
+  test("lets another namespace use a prefix for as long as a rule says so", async () => {
+    const put = (key: string): Promise<string> => stranger("synod", "kv", "put", key, "1");
+    await allow([{ namespace: elsewhere.namespace, serviceAccount: "app", prefix: "locks/", may: "write" }]);
+    expect(await put("locks/a")).toMatch(/^revision/);
+    await expect(put("a")).rejects.toThrow("SYNOD_ERR_FORBIDDEN");
+    await allow([{ namespace: elsewhere.namespace, serviceAccount: "other", may: "write" }]);
+    await expect(put("locks/a")).rejects.toThrow("SYNOD_ERR_FORBIDDEN");
+  });
+
+  test("has a NetworkPolicy that, as packet rules, lets in only the namespaces of the rules", async ({ skip }) => {
+    if (here().target.node === null) return skip("needs access to the node's machine");
+    const member: Exec = async (...command) => (await cluster.kubectl("exec", "synod-1", "--", ...command)).trim();
+    const dial = (from: Exec, address: string, seconds: number): Promise<string> =>
+      from("bash", "-c", `timeout ${seconds} bash -c "</dev/tcp/${address}" && echo open || echo closed`);
+    const peer = `synod-0.synod-members.${cluster.namespace}.svc/7400`;
+    const apiServer = "$KUBERNETES_SERVICE_HOST/$KUBERNETES_SERVICE_PORT";
+    expect(await dial(member, apiServer, 30)).toBe("open");
+    for (const [access, allowed, refused] of [
+      [[{ namespace: elsewhere.namespace, may: "read" }], stranger, neighbor],
+      [null, neighbor, stranger],
+    ] as const) {
+      await allow(access);
+      const policy = JSON.parse(await cluster.kubectl("get", "networkpolicy/synod", "-ojson")) as NetworkPolicyObject;
+      const remove = await addRules(packetRules(policy, [...cluster.view.pods.all, ...elsewhere.view.pods.all]));
+      try {
+        expect(await allowed("synod", "kv", "get", "a")).toBe("1");
+        const dialed = [dial(member, peer, 30), dial(refused, peer, 2), dial(member, apiServer, 2)];
+        expect(await Promise.all(dialed)).toEqual(["open", "closed", "closed"]);
+        // A key rotation ends only if the controller reaches every member.
+        await cluster.patchSpec({ security: { keyRotatedAt: JSON.stringify(access) } });
+        await cluster.untilFullStrength(CHANGE_BOUND_MS);
+      } finally {
+        await remove();
+      }
+    }
+  });
+
+  test("keeps its CA and certificate through helm upgrade, and passes helm test with other rules", async () => {
+    const certificates = (): unknown => [secret("synod-ca"), secret("synod-key")["tls.pem"]];
+    await allow(null);
+    const before = certificates();
+    await release.upgrade({ cluster: { etcd: ETCD, security: { access: [{ serviceAccount: "app", may: "read" }] } } });
+    await cluster.untilFullStrength(CHANGE_BOUND_MS);
+    expect(await helm(["test", release.name, "-n", cluster.namespace])).toMatch(/Phase:\s+Succeeded/);
+    await allow(null);
+    expect(certificates()).toEqual(before);
+  });
+
+  test("replaces a lost CA under load, without a restart or a failed request", async () => {
+    const { images, place } = here();
+    const { namespace } = place;
+    const clients = { namespace, image: images.synod, cluster, endpoints: cluster.addresses(3) };
+    const load = await LoadRun.start(place.api, { name: "load", seed: 18, ...clients });
+    const before = { boots: boots(), ca: connect()["ca.crt"] ?? "", pem: secret("synod-key")["tls.pem"] };
+    await cluster.delete("secret", "synod-ca");
+    await cluster.view.until("ca.crt has two CAs", CHANGE_BOUND_MS, () =>
+      certificatesIn(connect()["ca.crt"] ?? "").length === 2 ? null : "it does not",
+    );
+    const [fresh = "", old] = certificatesIn(connect()["ca.crt"] ?? "").map(String);
+    expect(old).toBe(before.ca);
+    await release.controller.kill();
+    expect(await read({ ca: before.ca })).toBe(401);
+    // Skip the day in which clients learn of the new CA. An annotation makes the kubelet update a pod's volume now.
+    await until("the clients have the new CA", START_BOUND_MS, async () => {
+      await place.kubectl("annotate", "--overwrite", "pod/load", `touched=${Date.now()}`);
+      const trusted = await place.kubectl("exec", "load", "--", "cat", "/var/run/synod/ca.crt");
+      return trusted.includes(fresh) ? null : "they do not";
+    });
+    await editSecret("synod-ca", { "published-at": new Date(Date.now() - DAY_MS).toISOString() });
+    await untilServed("a new certificate", (pem) => pem !== before.pem);
+    expect(await read({ ca: fresh, servername: "synod-8.synod-members" })).toBe(401);
+    await load.acknowledged(20, CHANGE_BOUND_MS);
+    await load.end();
+    expect(load.operations.filter(({ outcome }) => outcome !== "ok")).toEqual([]);
+    expect(boots()).toEqual(before.boots);
+  });
+
+  test("serves the certificate from a Secret such as cert-manager writes", async () => {
+    const ca = await createCa("company");
+    const servername = `synod.${cluster.namespace}.svc`;
+    const pair = await issueServerCertificate(ca, [servername]);
+    const metadata = { name: "issued", namespace: cluster.namespace };
+    const stringData = { "tls.crt": pair.cert, "tls.key": pair.key, "ca.crt": ca.cert };
+    await apply({ apiVersion: "v1", kind: "Secret", type: "kubernetes.io/tls", metadata, stringData });
+    await cluster.patchSpec({ security: { tlsSecret: "issued" } });
+    await untilServed("that certificate", (pem) => pem === joinPem(pair));
+    expect(await read({ servername, token: await tokenFor(audienceOf("synod", cluster.namespace)) })).toBe(200);
+  });
+});
