@@ -1738,6 +1738,47 @@ spec:
                 ballot:
                   type: string
                   description: The leader's ballot, such as 7.demo-2.
+                restoredAccess:
+                  type: array
+                  description: The access rules of the backup that the cluster started from. They apply while spec.security.access is not set.
+                  maxItems: 1024
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    required:
+                      - may
+                    properties:
+                      serviceAccount:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        description: A ServiceAccount. Without it, the rule is for all of the namespace.
+                      namespace:
+                        type: string
+                        maxLength: 63
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        description: The namespace of the ServiceAccount. By default, this one.
+                      commonName:
+                        type: string
+                        minLength: 1
+                        maxLength: 64
+                        description: The name in a client certificate, such as one of etcd.clients.
+                      prefix:
+                        type: string
+                        maxLength: 1024
+                        description: The rule covers the keys that start with this text. By default, all keys.
+                      may:
+                        type: string
+                        enum:
+                          - read
+                          - write
+                          - backup
+                        description: The right. write includes read, and backup allows a copy of all keys.
+                    x-kubernetes-validations:
+                      - rule: has(self.commonName) != (has(self.serviceAccount) || has(self.__namespace__))
+                        message: a rule needs either a commonName, or a serviceAccount or namespace
+                      - rule: self.may != 'backup' || !has(self.prefix)
+                        message: a rule for backups cannot have a prefix, because a backup has all keys
                 lastBackupAt:
                   type: string
                   description: When the last scheduled backup succeeded.

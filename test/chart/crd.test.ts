@@ -93,6 +93,7 @@ const STATUS: Fields<PaxosClusterStatus> = {
   members: true,
   conditions: true,
   lastBackupAt: true,
+  restoredAccess: true,
   keyRotatedAt: true,
 };
 const MEMBER: Fields<MemberStatusEntry> = { name: true, id: true, role: true, caughtUp: true };

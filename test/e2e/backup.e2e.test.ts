@@ -1,7 +1,8 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/s3-server.ts";
 import { REPOSITORY } from "./support/cluster-tool.ts";
 import { Keys } from "./support/keys.ts";
 import { PaxosUnderTest } from "./support/paxos-under-test.ts";
@@ -81,4 +82,38 @@ describe("backups, as their page says", () => {
     await type("kubectl apply -f demo.yaml");
     expect(await new Keys(await started("demo")).get("treasure")).toBe("gold");
   });
+
+  test.skipIf(MINIO === null)(
+    "a cluster starts from a backup in a bucket, with the backup's access rules",
+    async () => {
+      const { images, place } = here();
+      const { namespace } = place;
+      const server = await S3Server.start(release.cluster.pod("synod-0").status?.hostIP);
+      onTestFinished(() => server.stop());
+      const s3 = { bucket: BUCKET, endpoint: server.endpoint, credentialsSecret: "s3" };
+      const create = async (name: string, more: object): Promise<PaxosUnderTest> => {
+        const spec = { replicas: 1, image: images.synod, ...more };
+        const resource = { apiVersion: "synod.dev/v1alpha1", kind: "PaxosCluster", metadata: { name }, spec };
+        await type(`echo '${JSON.stringify(resource)}' | kubectl apply -f -`);
+        return started(name);
+      };
+      await type(
+        `kubectl create secret generic s3 --from-literal=AWS_ACCESS_KEY_ID=${CREDENTIALS.accessKeyId} ` +
+          `--from-literal=AWS_SECRET_ACCESS_KEY=${CREDENTIALS.secretAccessKey}`,
+      );
+      await type("kubectl delete --ignore-not-found synod/copy synod/demo");
+      const rule = { namespace: "shop", prefix: "locks/", may: "write" };
+      const lost = await create("lost", { backup: { schedule: "0 0 1 1 *", s3 }, security: { access: [rule] } });
+      await new Keys(lost).put("treasure", "silver");
+      await type("kubectl create job --from=cronjob/lost-backup to-bucket");
+      await type("kubectl wait --for=condition=Complete job/to-bucket --timeout=240s");
+
+      const found = await create("found", { restoreFrom: { s3, path: `${namespace}/lost` } });
+      expect(await new Keys(found).get("treasure")).toBe("silver");
+      expect(JSON.parse(await type("kubectl exec found-0 -- cat /etc/synod/key/access.json"))).toMatchObject({
+        clients: "Require",
+        rules: [rule, { namespace, serviceAccount: "lost-backup", may: "backup" }],
+      });
+    },
+  );
 });

@@ -1,8 +1,9 @@
 import type { V1CronJob } from "@kubernetes/client-node";
-import { MEMBER_PORT, namesOf } from "../resource/names.ts";
+import { clientHost, MEMBER_PORT, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { locationIn } from "./backup-place.ts";
+import { locationIn, type PodAccess } from "./backup-place.ts";
 import { backupPod } from "./backup-pod.ts";
+import { CREDENTIALS_ENV, CREDENTIALS_MOUNT, credentialsVolume } from "./credentials-volume.ts";
 import { ownedMetadata } from "./owner.ts";
 import { KEY_MOUNT, keyVolume } from "./pod-parts.ts";
 
@@ -20,6 +21,7 @@ export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1Cr
   if (spec.backup === undefined) return null;
   const { schedule, keep = DEFAULT_KEEP } = spec.backup;
   const names = namesOf(metadata.name);
+  const members = accessToMembers(cluster);
   const folder = locationIn(spec.backup, cluster);
   return {
     apiVersion: "batch/v1",
@@ -35,15 +37,36 @@ export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1Cr
           activeDeadlineSeconds: DEADLINE_SECONDS,
           template: backupPod(cluster, {
             command: "rotate",
-            args: [folder, "--keep", String(keep), "--key-folder", KEY_MOUNT.mountPath],
-            env: [{ name: "SYNOD_ENDPOINT", value: `http://${names.client}:${MEMBER_PORT}` }],
+            args: [folder, "--keep", String(keep), ...members.args],
+            env: [...members.env],
             place: spec.backup,
-            volumes: [keyVolume(cluster), { name: SCRATCH_MOUNT.name, emptyDir: {} }],
-            mounts: [KEY_MOUNT, SCRATCH_MOUNT],
+            volumes: [...members.volumes, { name: SCRATCH_MOUNT.name, emptyDir: {} }],
+            mounts: [...members.mounts, SCRATCH_MOUNT],
             assignsUsers,
           }),
         },
       },
     },
+  };
+}
+
+/**
+ * The job gets a token that only allows backups. A cluster that still accepts plain clients may have members that know
+ * no tokens, so there it gets the cluster key.
+ */
+function accessToMembers(cluster: PaxosCluster): PodAccess & { readonly args: readonly string[] } {
+  const { name, namespace } = cluster.metadata;
+  if (cluster.spec.security?.clients === "Require")
+    return {
+      args: [],
+      env: [{ name: "SYNOD_ENDPOINT", value: `https://${clientHost(cluster)}:${MEMBER_PORT}` }, CREDENTIALS_ENV],
+      volumes: [credentialsVolume(name, namespace)],
+      mounts: [CREDENTIALS_MOUNT],
+    };
+  return {
+    args: ["--key-folder", KEY_MOUNT.mountPath],
+    env: [{ name: "SYNOD_ENDPOINT", value: `http://${namesOf(name).client}:${MEMBER_PORT}` }],
+    volumes: [keyVolume(cluster)],
+    mounts: [KEY_MOUNT],
   };
 }

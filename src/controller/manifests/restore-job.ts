@@ -22,7 +22,7 @@ export function firstClaim(cluster: PaxosCluster): V1PersistentVolumeClaim {
 export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUsers: boolean): V1Job {
   const { name } = cluster.metadata;
   const member = ["--data", DATA_FOLDER, "--name", podName(name, 0), "--address", memberAddress(cluster, 0)];
-  const rules = ["--rules-to", "/dev/termination-log"];
+  const rules = cluster.spec.security?.access === undefined ? ["--rules-to", "/dev/termination-log"] : [];
   return withFingerprint({
     apiVersion: "batch/v1",
     kind: "Job",

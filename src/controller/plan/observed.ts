@@ -1,5 +1,5 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
-import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+import type { AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { SecurityStatus } from "../../client/types.ts";
 
 /** A pod of the cluster's StatefulSet, as read from the API server. */
@@ -171,6 +171,11 @@ export interface Observed {
   readonly reports: ReadonlyMap<string, string>;
   /** The platform gives pods their user and group ids, and refuses those that choose them. OpenShift does this. */
   readonly assignsUsers: boolean;
+  /** Set only between the end of a restore and the first start, and only if the spec has no access rules. */
+  readonly backupRules?: BackupRules | undefined;
   /** The API server's message for the last action that it rejected permanently; null once a pass has succeeded. */
   readonly rejection: string | null;
 }
+
+/** The access rules in a restored backup. They are unreadable if the pod of the restore job is gone. */
+export type BackupRules = readonly AccessRuleSpec[] | "none" | "unreadable";

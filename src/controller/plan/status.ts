@@ -2,7 +2,9 @@ import { selectorText } from "../manifests/labels.ts";
 import type { MemberStatusEntry, PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import { lastBackupAt } from "./backups.ts";
 import { conditionsOf, type Findings, readyVoters } from "./conditions.ts";
+import { equalJson } from "./equal-json.ts";
 import type { ObservedConfiguration } from "./observed.ts";
+import { restoredAccess } from "./restore.ts";
 import type { Situation } from "./situation.ts";
 
 /**
@@ -29,6 +31,7 @@ function statusOf(situation: Situation, findings: Findings, clusterId: string | 
   } = situation;
   const ready = readyVoters(situation);
   const backupAt = lastBackupAt(situation);
+  const restored = restoredAccess(situation.observed);
   const rotatedAt =
     secret === null
       ? cluster.status?.keyRotatedAt
@@ -45,6 +48,7 @@ function statusOf(situation: Situation, findings: Findings, clusterId: string | 
     ready: `${ready}/${desired}`,
     ...(configuration === null ? {} : { members: membersOf(configuration, cluster.status?.members ?? []) }),
     conditions: conditionsOf(situation, findings),
+    ...(restored === undefined ? {} : { restoredAccess: restored }),
     ...(backupAt === undefined ? {} : { lastBackupAt: backupAt }),
     ...(rotatedAt === null || rotatedAt === undefined ? {} : { keyRotatedAt: rotatedAt }),
   };
@@ -66,24 +70,4 @@ function membersOf(
     role,
     caughtUp: leader || (caughtUp ?? previous.find((entry) => entry.id === id)?.caughtUp ?? false),
   }));
-}
-
-/** Deep equality of JSON values. Key order does not matter, and an undefined field equals a missing one. */
-function equalJson(one: unknown, other: unknown): boolean {
-  if (one === other) return true;
-  if (Array.isArray(one) || Array.isArray(other)) {
-    return (
-      Array.isArray(one) &&
-      Array.isArray(other) &&
-      one.length === other.length &&
-      one.every((element, index) => equalJson(element, other[index]))
-    );
-  }
-  if (!isRecord(one) || !isRecord(other)) return false;
-  const names = new Set([...Object.keys(one), ...Object.keys(other)]);
-  return [...names].every((name) => equalJson(one[name], other[name]));
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null;
 }

@@ -10,6 +10,7 @@ import type { KeyMemory } from "./key-memory.ts";
 import { observeMembers, type UrlOf } from "./observe-members.ts";
 import { observeObjects } from "./observe-objects.ts";
 import { observeReports } from "./observe-reports.ts";
+import { observeBackupRules } from "./observe-restore.ts";
 
 export interface Observation {
   readonly observed: Omit<Observed, "rejection">;
@@ -39,12 +40,13 @@ export async function observe(
   const { uid } = cluster.metadata;
   if (keys !== null) keyMemory.remember(uid, keys);
   const calls = new MemberCalls(keys ?? keyMemory.of(uid));
-  const [stored, issuerKeys, members, reports, assignsUsers] = await Promise.all([
+  const [stored, issuerKeys, members, reports, assignsUsers, backupRules] = await Promise.all([
     readCredentials(client, cluster, keySecret),
     tokenIssuer.keys(),
     observeMembers(calls, urlOf, cluster, objects),
     observeReports(client, cluster, objects, nowMs),
     client.assignsUsers(),
+    observeBackupRules(client, cluster, objects),
   ]);
   const access = desiredAccess(cluster, objects, stored.key.files, issuerKeys);
   const credentials = await prepareCredentials(cluster, stored, access, nowMs);
@@ -58,6 +60,7 @@ export async function observe(
       ...members,
       reports,
       assignsUsers,
+      backupRules,
     },
     calls,
     credentials,

@@ -2,9 +2,9 @@ import type { AccessRule } from "../../access/access-file.ts";
 import { namesOf } from "./names.ts";
 import type { AccessRuleSpec, PaxosCluster } from "./paxos-cluster.ts";
 
-/** The rules that somebody has declared for the cluster. Undefined: the defaults apply. */
-export function declaredAccess({ spec }: PaxosCluster): readonly AccessRuleSpec[] | undefined {
-  return spec.security?.access;
+/** The rules of the spec, or else of the restored backup. Undefined: the defaults apply. */
+export function declaredAccess({ spec, status }: PaxosCluster): readonly AccessRuleSpec[] | undefined {
+  return spec.security?.access ?? status?.restoredAccess;
 }
 
 /** The rules for clients. By default, the cluster's namespace and its etcd clients may read and write all keys. */

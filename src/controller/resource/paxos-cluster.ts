@@ -207,6 +207,8 @@ export interface PaxosClusterStatus {
   readonly conditions?: readonly Condition[];
   /** When the last scheduled backup succeeded. */
   readonly lastBackupAt?: string;
+  /** The access rules of the restored backup. They apply while the spec has none. */
+  readonly restoredAccess?: readonly AccessRuleSpec[];
   /** The last value of `security.keyRotatedAt` that was carried out. */
   readonly keyRotatedAt?: string;
 }

@@ -296,6 +296,13 @@ describe("the job that saves backups", () => {
     });
   });
 
+  it("has a token instead of the cluster key once clients need one", () => {
+    const pod = podOfJob({ security: { clients: "Require" } })?.spec;
+    expect(pod?.serviceAccountName).toBe("demo-backup");
+    expect(pod?.volumes?.map(({ name }) => name)).toEqual(["synod", "scratch", "backups"]);
+    expect(pod?.containers[0]?.args).not.toContain("--key-folder");
+  });
+
   it("writes to the cluster's folder in a bucket, with credentials that stay in their Secret", () => {
     const s3 = {
       bucket: "all",

@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import type { Plan } from "../../../src/controller/plan/actions.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
+import { clientRules } from "../../../src/controller/resource/access.ts";
 import type { RestoreSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import { claim, condition, observe } from "./observation.ts";
 
@@ -62,5 +63,30 @@ describe("a new cluster that starts from a backup", () => {
     const withoutSet = observe({ spec: { restoreFrom: FROM_VOLUME } }, { statefulSet: null, objects: new Map() });
     expect(kinds(plan(withoutSet))).toContain("StatefulSet");
     expect(kinds(plan(withoutSet))).not.toContain("Job");
+  });
+
+  describe("with access rules in the backup", () => {
+    const rules = [{ namespace: "shop", prefix: "locks/", may: "write" }] as const;
+    const done: Observed = { ...created(FROM_VOLUME, { made, status: { succeeded: 1 } }), backupRules: rules };
+    const recorded: Observed = { ...done, cluster: { ...done.cluster, status: plan(done).status ?? {} } };
+
+    it("starts only when the status and the Secret have them", () => {
+      expect(kinds(plan(done))).not.toContain("StatefulSet");
+      const credentials = { ...recorded.credentials, outdated: ["Secret/demo-key"] };
+      expect(kinds(plan({ ...recorded, credentials }))).not.toContain("StatefulSet");
+      expect(kinds(plan(recorded))).toContain("StatefulSet");
+    });
+
+    it("uses them after the job is gone, unless the spec has its own", () => {
+      const cluster = { ...recorded.cluster, status: plan({ ...recorded, backupRules: undefined }).status ?? {} };
+      expect(clientRules(cluster)).toEqual(rules);
+      expect(clientRules({ ...cluster, spec: { ...cluster.spec, security: { access: [] } } })).toEqual([]);
+    });
+
+    it("does not fall back to the default rules if it cannot read them", () => {
+      expect(kinds(plan({ ...done, backupRules: "unreadable" }))).not.toContain("StatefulSet");
+      expect(condition({ ...done, backupRules: "unreadable" }, "Degraded")).toBe("True RestoreFailed");
+      expect(kinds(plan({ ...done, backupRules: "none" }))).toContain("StatefulSet");
+    });
   });
 });

@@ -438,6 +438,13 @@ properties:
   clusterId: {type: string, description: "The id of the Paxos cluster, once it is bootstrapped. It stays the same for as long as any of its volumes exists."}
   leader: {type: string, description: "The current leader. Can be out of date; the ConfigMap NAME-leader is updated sooner."}
   ballot: {type: string, description: "The leader's ballot, such as 7.demo-2."}
+  restoredAccess:
+    type: array
+    description: The access rules of the backup that the cluster started from. They apply while spec.security.access is not set.
+    maxItems: 1024
+    x-kubernetes-list-type: atomic
+    items:
+      {{- include "synod.schema.accessRule" . | nindent 6 }}
   lastBackupAt: {type: string, description: When the last scheduled backup succeeded.}
   keyRotatedAt: {type: string, description: The last value of spec.security.keyRotatedAt for which the key was rotated.}
   members:
