@@ -24,7 +24,7 @@ export async function connectToPods(flags: KubernetesFlags): Promise<PodNodes> {
   const ca = connect?.data?.["ca.crt"];
   // The controller of an earlier release publishes no CA, and its members need no token.
   if (ca !== undefined) {
-    // The audience is not read from the ConfigMap. Whoever edits that could ask for a token for the API server.
+    // Not from the ConfigMap: an attacker who edits it could ask for a token for the API server.
     const audience = audienceOf(name, namespace);
     const token = await renewing(() => client.token({ namespace, name: serviceAccount }, audience, TOKEN_SECONDS));
     setDefaultCredentials({ ca, token, servername: clientHost({ metadata: { name, namespace } }) });

@@ -11,7 +11,7 @@ import type { Files } from "./files.ts";
 import { clientCertificate, EXTERNAL_CA_FILE, serverCertificate } from "./leaf-certificates.ts";
 import { isNeeded, nameOf, type StoredCredentials, write, type Write } from "./stored-objects.ts";
 
-/** What a cluster's certificates and rules should be. It holds private keys, so the plan gets only `observed`. */
+/** A cluster's desired certificates and rules. They include private keys, so the plan gets only `observed`. */
 export interface Credentials {
   readonly observed: ObservedCredentials;
   /** The files for the members' Secret, besides the cluster key. */

@@ -3,7 +3,7 @@ import type { Clock } from "../../clock/clock.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { KubeError } from "../kube/kube-error.ts";
 
-/** What members need to verify ServiceAccount tokens without the API server. */
+/** With these, members verify ServiceAccount tokens without the API server. */
 export type IssuerKeys = Required<Pick<AccessFile, "issuer" | "tokenKeys">>;
 
 /** All clusters share the response for this long. */
