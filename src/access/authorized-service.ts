@@ -129,7 +129,9 @@ export class AuthorizedService implements Service {
     };
   }
 
-  async backup(): Promise<Backup> {
+  async backup(only?: "keyspace"): Promise<Backup> {
+    // The bytes also have the access rules and the hashes of passwords.
+    if (only === "keyspace" && this.#caller.rights.read.isAll) return { ...(await this.#service.backup()), bytes: [] };
     this.#caller.require("backup", "take a backup");
     return this.#service.backup();
   }

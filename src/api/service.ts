@@ -140,8 +140,10 @@ export interface Service {
   /**
    * The state with all writes that were acknowledged before this call, as a backup. Rejects like a read. The member
    * keeps the memory of this state until `release` is called, even if not all of it was read.
+   *
+   * A caller that asks only for the `keyspace` may get no `bytes`. The right to read all keys is enough for that.
    */
-  backup(): Promise<Backup>;
+  backup(only?: "keyspace"): Promise<Backup>;
 
   /** `command` comes from `encodeCommand` and has passed `validateCommand`. It can be a view into a larger buffer. */
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void;

@@ -7,10 +7,13 @@ import { type AuthState, NO_USERS } from "./auth/identity.ts";
 import { Passwords } from "./auth/passwords.ts";
 import { WatchGuard } from "./auth/watch-guard.ts";
 import { shortId } from "./proto/integers.ts";
+import { HeldEvents } from "./watch/held-events.ts";
 
 /** The release of etcd whose API this is. Kubernetes and Patroni choose their features by it. */
 export const ETCD_VERSION = "3.6.8";
 export const ETCD_STORAGE_VERSION = "3.6.0";
+
+const MAX_HELD_EVENT_BYTES = 128 * 1024 * 1024;
 
 /** What etcd's API needs from the member's process. */
 export interface EtcdHost {
@@ -44,6 +47,7 @@ export class EtcdMember {
   readonly id: Long;
   readonly passwords = new Passwords();
   readonly watches: WatchGuard = new WatchGuard(this);
+  readonly heldEvents: HeldEvents;
   readonly #unfollow: () => void;
   /** How much of `host.largeResponseBytes` is in use. */
   reservedBytes = 0;
@@ -58,6 +62,7 @@ export class EtcdMember {
   constructor(host: EtcdHost) {
     this.host = host;
     this.id = shortId(host.service.identity().id);
+    this.heldEvents = new HeldEvents(Math.min(host.largeResponseBytes / 2, MAX_HELD_EVENT_BYTES));
     this.#unfollow = host.service.events(() => (this.#stale = true));
   }
 

@@ -16,7 +16,7 @@ const EXPORT_MS = 10 * 60_000;
 /** How long an export works before it lets the event loop run (rule 26, bounded work). */
 const TURN_MS = 2;
 
-/** The methods that read all keys with their history. They need the same rights as a backup. */
+/** The methods that read all keys with their history. The caller must be allowed to back up or read all keys. */
 export const EXPORT_METHODS: readonly Method[] = [
   serverStream(["etcdserverpb.Maintenance/Snapshot", "maintenance/snapshot", "Empty", "SnapshotResponse"], snapshot),
   unary(
@@ -60,7 +60,7 @@ class Export {
 
   /** Throws "too many requests" if the member runs too many exports. */
   static async start(store: Store): Promise<Export> {
-    const backup = await store.service.backup();
+    const backup = await store.service.backup("keyspace");
     if (store.member.exports < MAX_EXPORTS && !store.signal.aborted) return new Export(store, backup);
     backup.release();
     throw etcdError("too many requests");

@@ -3,6 +3,7 @@ import { type Call, type CallListener, Code } from "../grpc/call.ts";
 import { EtcdError, etcdError, toEtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { encode, messageType } from "./proto/schema.ts";
+import { checkProtobufFields } from "./request-size.ts";
 import type { Store } from "./store.ts";
 
 /** etcd's limit on a request, in bytes. */
@@ -125,8 +126,10 @@ class Decoder<Request> implements CallListener {
   #decode(bytes: Buffer): Request {
     if (bytes.length > MAX_REQUEST_BYTES) throw etcdError("request is too large");
     try {
+      checkProtobufFields(this.#type, bytes);
       return this.#type.decode(bytes) as Request;
     } catch (error) {
+      if (error instanceof EtcdError) throw error;
       throw new EtcdError(Code.invalidArgument, `The request is malformed: ${(error as Error).message}.`);
     }
   }

@@ -84,6 +84,12 @@ export class GrpcServer {
     this.#cancelTick ??= this.#timers.schedule(TICK_MS, () => this.#tick());
   }
 
+  /** Refuses new connections and calls. Clients know that those did not run, and retry elsewhere. Open calls go on. */
+  drain(): void {
+    this.#closing = true;
+    for (const connection of this.#connections) connection.drain();
+  }
+
   /** Ends all calls with UNAVAILABLE and closes all connections. Waits at most half a second for the clients. */
   async close(): Promise<void> {
     this.#closing = true;

@@ -71,6 +71,14 @@ describe("keys", () => {
     expect(keysOf(responses[2].response_delete_range.prev_kvs)).toEqual(keys.toSpliced(1, 1));
   });
 
+  test("a read-only transaction compares and returns every page of a range", async () => {
+    const keys = await putLarge("pages");
+    await put("pages/6", "a");
+    const compare = [{ ...under("pages"), target: 3, result: 1, value: bytes("b") }];
+    const { responses } = await client.call("KV/Txn", { compare, failure: [{ request_range: under("pages") }] });
+    expect(keysOf(responses[0].response_range.kvs)).toEqual([...keys, "pages/6"]);
+  });
+
   test("a put returns a previous value above 1 MiB, and refuses a request above 1.5 MiB", async () => {
     await put("previous", "x".repeat(1_400_000));
     expect((await put("previous", "", { prev_kv: true })).prev_kv.value).toHaveLength(1_400_000);
@@ -207,6 +215,13 @@ describe("the JSON gateway", () => {
       expect([response.status, await response.json()]).toMatchObject([400, { code: 3 }]);
     },
   );
+
+  test("a probe lists its checks on request", async () => {
+    const text = async (path: string): Promise<string> => (await fetch(url + path)).text();
+    expect(await text("/livez?verbose")).toBe("[+]serializable_read ok\nok\n");
+    expect(await text("/livez?verbose&exclude=serializable_read")).toBe("ok\n");
+    expect(await text("/readyz/non_learner")).toBe("ok\n");
+  });
 
   test("refuses web pages and foreign host names", async () => {
     expect((await post("kv/put", '{"key": "YQ=="}', { origin: "http://evil.test" })).status).toBe(403);

@@ -1,10 +1,14 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { createCa, issueClientCertificate, issueServerCertificate } from "../../src/certificates/issue.ts";
 import { joinPem } from "../../src/certificates/pem.ts";
+import { shortId } from "../../src/etcd/proto/integers.ts";
 import { ca, FILES, SecureCluster } from "../access/secure-cluster.ts";
 import { GrpcClient } from "./grpc-client.ts";
 
-const RULES = [{ commonName: "app", prefix: "app/", may: "write" }] as const;
+const RULES = [
+  { commonName: "app", prefix: "app/", may: "write" },
+  { commonName: "reader", may: "read" },
+] as const;
 const key = Buffer.from("app/a");
 const app = await issueClientCertificate(ca, "app");
 let cluster: SecureCluster;
@@ -37,6 +41,29 @@ test("a client certificate has the rights of its common name", async () => {
   await expect(client.call("Lock/Lock", { name: Buffer.from("other") })).rejects.toThrow(denied);
   const stranger = clientWith(await issueClientCertificate(ca, "stranger"));
   await expect(stranger.call("Cluster/MemberList")).rejects.toThrow(denied);
+});
+
+test("a reader of all keys may export them and run read-only transactions, but not change members", async () => {
+  const reader = clientWith(await issueClientCertificate(ca, "reader"));
+  const { header } = await reader.call("Maintenance/HashKV");
+  await expect(clientWith(app).call("Maintenance/HashKV")).rejects.toThrow("permission denied");
+  await expect(clientWith(app).call("Maintenance/Snapshot")).rejects.toThrow("permission denied");
+  const transaction = { compare: [{ key: Buffer.from("other") }], success: [{ request_range: { key } }] };
+  expect(await reader.call("KV/Txn", transaction)).toMatchObject({ header, succeeded: true });
+  await expect(clientWith(app).call("KV/Txn", transaction)).rejects.toThrow("permission denied");
+  const ID = shortId((await cluster.admin().status()).id);
+  await expect(reader.call("Cluster/MemberRemove", { ID })).rejects.toThrow(/^7 .* the cluster's key/);
+  await expect(reader.call("Maintenance/MoveLeader", { targetID: ID })).rejects.toThrow(/^7 .* the cluster's key/);
+});
+
+test("hundreds of connections stay open, as a Kubernetes API server needs them", async () => {
+  const clients: GrpcClient[] = [];
+  while (clients.length < 270) {
+    const client = clientWith(app);
+    await client.call("KV/Range", { key });
+    clients.push(client);
+  }
+  for (const client of clients) expect(await client.call("KV/Range", { key })).toHaveProperty("header");
 });
 
 test("the port refuses plain clients, and missing, forged or expired certificates", async () => {

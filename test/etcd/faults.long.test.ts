@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { shortId } from "../../src/etcd/proto/integers.ts";
 import { until, withCluster } from "../process/cluster.ts";
 import { GrpcClient } from "./grpc-client.ts";
 
@@ -43,6 +44,28 @@ test("a member without a quorum ends its watches, and still serves serializable 
     await expect(strict.next()).rejects.toThrow("14 etcdserver: no leader");
     await expect(patient.next()).rejects.toThrow("14 The cluster has no leader");
     expect((await client.call("KV/Range", { key, serializable: true })).count).toBe(1);
+    const { responses } = await client.call("KV/Txn", { success: [{ request_range: { key, serializable: true } }] });
+    expect(responses[0].response_range.count).toBe(1);
     client.close();
+  });
+});
+
+test("without a cluster key, clients can move the leader and remove a member", async () => {
+  await withCluster({ nodes: 2, disk: "real", etcd: true, electionTimeoutMs: 3_000 }, async (cluster) => {
+    for (const name of cluster.names) await cluster.untilServing(name);
+    const connect = async (name: string) => {
+      const ID = shortId((await cluster.status(name)).id);
+      return { name, ID, client: new GrpcClient(cluster.node(name).etcd ?? "") };
+    };
+    const old = await connect((await cluster.leader()).name);
+    const next = await connect(old.name === "n1" ? "n2" : "n1");
+    await expect(next.client.call("Maintenance/MoveLeader", { targetID: next.ID })).rejects.toThrow("not leader");
+    await expect(old.client.call("Maintenance/MoveLeader", { targetID: 1 })).rejects.toThrow("bad leader transferee");
+    await old.client.call("Maintenance/MoveLeader", { targetID: next.ID });
+    expect((await cluster.leader()).name).toBe(next.name);
+    await expect(next.client.call("Cluster/MemberPromote", old)).rejects.toThrow("can only promote a learner");
+    expect((await next.client.call("Cluster/MemberRemove", old)).members).toMatchObject([{ name: next.name }]);
+    await expect(next.client.call("Cluster/MemberRemove", { ID: 1 })).rejects.toThrow("member not found");
+    for (const { client } of [old, next]) client.close();
   });
 });

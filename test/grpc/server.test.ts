@@ -133,3 +133,16 @@ it("ends calls with UNAVAILABLE and sends GOAWAY when it closes", async () => {
   expect(await ended).toMatchObject({ code: Code.unavailable });
   expect(await idle.closed()).toBe(ErrorCode.none);
 });
+
+it("finishes open calls and refuses new ones while it drains", async () => {
+  const server = await TestServer.start();
+  const client = new RawClient(server.port);
+  await client.exchange(request(1, requestBlock("/echo")));
+  server.grpc.drain();
+  await client.exchange(request(3), frame(FrameType.data, Flag.endStream, 1, message("hello")));
+  await server.grpc.close();
+  await client.closed();
+  expect(client.received(FrameType.data)).toEqual([{ streamId: 1, payload: message("hello") }]);
+  expect(client.received(FrameType.reset)).toEqual([{ streamId: 3, payload: uint32(ErrorCode.refusedStream) }]);
+  expect(client.received(FrameType.goAway).map(({ payload }) => payload.readUInt32BE(0))).toEqual([1, 1]);
+});

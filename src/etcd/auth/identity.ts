@@ -7,7 +7,7 @@ import { ANONYMOUS, type Caller, MAX_NAME_BYTES } from "../../state/users/caller
 import { TokenTable } from "../../state/users/token-table.ts";
 import { type Rights, UserTable } from "../../state/users/user-table.ts";
 import { commonNameOf } from "../port/common-name.ts";
-import type { Reason } from "./auth-error.ts";
+import { AuthError, type Reason } from "./auth-error.ts";
 
 export type AuthState = Pick<StateMachine, "users" | "tokens">;
 
@@ -54,6 +54,12 @@ export class Identity {
     const { rights } = this;
     if (typeof rights === "string") return rights;
     return rights.root || rights.read.covers(range) ? null : "permissionDenied";
+  }
+
+  /** Like `checkRange`, but throws an `AuthError`. */
+  requireRange(range: KeyRange): void {
+    const reason = this.checkRange(range);
+    if (reason !== null) throw new AuthError(reason);
   }
 
   /** Null unless it is clear before the read that the user may not see the result. */

@@ -1,6 +1,5 @@
 import type { Service, Watch, WatchReader, WatchRequest } from "../../api/service.ts";
 import { SynodError } from "../../errors/synod-error.ts";
-import { AuthError } from "./auth-error.ts";
 import type { AuthState, Identity } from "./identity.ts";
 
 /** How soon an idle watch ends after its user lost the right to it, in milliseconds. */
@@ -20,8 +19,7 @@ export class WatchGuard {
 
   /** Like `Service.watch`. Throws an `AuthError` unless the user may read the whole range. */
   watch(service: Service, identity: Identity, request: WatchRequest, reader: WatchReader): Watch {
-    const reason = identity.checkRange(request);
-    if (reason !== null) throw new AuthError(reason);
+    identity.requireRange(request);
     let allowedAt = this.#stamp;
     const isAllowed = (): boolean => {
       const stamp = this.#stamp;

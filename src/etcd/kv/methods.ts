@@ -7,6 +7,7 @@ import { toCount } from "../proto/integers.ts";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "../proto/kv.ts";
 import type { Store } from "../store.ts";
 import { NO_RETRY } from "../write-session.ts";
+import { isReadOnly, runReadOnly } from "./read-only.ts";
 import { type RangeOperation, toDelete, toPut, toRange, toTransaction } from "./requests.ts";
 import { responseOfAnySize, transactionResponse } from "./responses.ts";
 import { only, transact } from "./transact.ts";
@@ -58,8 +59,15 @@ async function run(store: Store, operation: Operation): Promise<object> {
 
 async function txn(request: TxnRequest, store: Store): Promise<object> {
   const transaction = toTransaction(request);
-  const result = await transact(store, transaction);
+  const result = await (isReadOnly(transaction)
+    ? runReadOnly(store, transaction, isSerializable(request))
+    : transact(store, transaction));
   return transactionResponse(store.member.header(result.revision), transaction, result);
+}
+
+function isSerializable({ success, failure }: TxnRequest): boolean {
+  const operations = [...success, ...failure];
+  return operations.length > 0 && operations.every(({ request_range }) => request_range?.serializable === true);
 }
 
 async function compact(request: { readonly revision: Long }, store: Store): Promise<object> {

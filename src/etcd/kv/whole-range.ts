@@ -28,6 +28,11 @@ export async function readWholeRange(
   return { items: only === "keys" ? items.map(withoutValue) : items, more: items.length < all.items.length };
 }
 
+/** Takes the memory for items of a response. Throws if there is none left. */
+export function reserveItems(store: Store, items: readonly RangeItem[]): void {
+  store.reserve(sizeOf(items) + items.length * ITEM_OBJECT_BYTES);
+}
+
 async function readPages(
   store: Store,
   query: RangeQuery,
@@ -38,7 +43,7 @@ async function readPages(
     const limit = query.limit === 0 ? 0 : query.limit - items.length;
     const next = { ...query, ...rangeAfter(query, items.at(-1)?.key), limit, type: "range" } as const;
     const page = await store.read(next, "local");
-    store.reserve(sizeOf(page.items) + page.items.length * ITEM_OBJECT_BYTES);
+    reserveItems(store, page.items);
     for (const item of page.items) items.push(item);
     if (!isCutShort(next, page)) return { items, more: page.more };
   }

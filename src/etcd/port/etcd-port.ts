@@ -52,7 +52,11 @@ export class EtcdPort {
     this.#options = options;
     this.#member = new EtcdMember(host);
     this.#connections = new Connections(options.maxConnections, () => options.onLimit());
-    const handler = handleCalls(this.#member, (socket) => options.serviceFor(socket));
+    const handler = handleCalls(this.#member, (socket) => {
+      const service = options.serviceFor(socket);
+      this.#connections.admitted(socket);
+      return service;
+    });
     const { maxBufferedBytes } = options;
     this.#grpc = new GrpcServer(handler, { maxMessageBytes: MAX_MESSAGE_BYTES, maxBufferedBytes });
     this.#gateway = new Gateway(this.#member, handler, options);
@@ -77,6 +81,13 @@ export class EtcdPort {
     // Accepting fails while the process has no file descriptors left.
     this.#server.on("error", () => this.#options.onLimit());
     return (this.#server.address() as AddressInfo).port;
+  }
+
+  /** Refuses new calls in a way that lets clients send them to another member. Open calls go on. */
+  drain(): void {
+    this.#server.close();
+    this.#gateway.drain();
+    this.#grpc.drain();
   }
 
   /** Ends all calls so that their clients fail over to another member, and closes all connections. */
@@ -127,6 +138,7 @@ export class EtcdPort {
     const socket = this.#encrypted.get(otherEnd(secure));
     if (socket === undefined) return void secure.destroy();
     this.#connections.secured(socket, secure);
+    if (secure.authorized) this.#connections.admitted(secure);
     this.#route(secure);
   }
 

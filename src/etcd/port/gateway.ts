@@ -26,6 +26,7 @@ export class Gateway {
   /** The open calls, with the bytes that each held when it was last measured. */
   readonly #calls = new Map<GatewayCall, number>();
   #bytes = 0;
+  #draining = false;
 
   constructor(member: EtcdMember, handler: CallHandler, options: GatewayOptions) {
     this.#member = member;
@@ -36,6 +37,11 @@ export class Gateway {
   serve(request: IncomingMessage, response: ServerResponse): void {
     const send = ({ status, type, text }: Page): void =>
       void response.writeHead(status, { "content-type": type, "content-length": Buffer.byteLength(text) }).end(text);
+    if (this.#draining) {
+      const { code, message } = etcdError("server stopped");
+      response.setHeader("connection", "close");
+      return send(json(503, { error: message, code, message }));
+    }
     // Browsers send `Origin` with every POST. No web page has any business here.
     if (request.headers.origin !== undefined)
       return send(json(403, { code: Code.permissionDenied, message: "Web pages may not use etcd's API." }));
@@ -52,6 +58,11 @@ export class Gateway {
     this.#calls.set(call, 0);
     response.once("close", () => this.#forget(call));
     call.start(this.#handler);
+  }
+
+  /** Refuses all further requests. */
+  drain(): void {
+    this.#draining = true;
   }
 
   /** Ends all calls, so that their clients fail over to another member. */

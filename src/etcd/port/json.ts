@@ -2,12 +2,14 @@ import protobuf, { type Field, type Type } from "protobufjs";
 import { Code } from "../../grpc/call.ts";
 import { EtcdError } from "../errors.ts";
 import { encode } from "../proto/schema.ts";
+import { checkJsonFields } from "../request-size.ts";
 
 const BASE64 = /^[\w+/\r\n-]*(?:={1,2}\r?\n?)?$/;
 const INTEGER = /^-?\d{1,20}$/;
 
 /** Encodes a request of the JSON gateway as protobuf. Throws an `EtcdError` if it is malformed. */
 export function fromJson(type: Type, text: string): Buffer {
+  checkJsonFields(type, text);
   try {
     return Buffer.from(encode(type, toMessage(type, JSON.parse(text, keepLargeIntegers))));
   } catch (error) {

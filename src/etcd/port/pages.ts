@@ -7,14 +7,18 @@ export interface Page {
   readonly text: string;
 }
 
+type PageHandler = (member: EtcdMember, query: URLSearchParams) => Promise<Page>;
+type Check = (typeof CHECKS)[number];
+
+const CHECKS = ["data_corruption", "serializable_read", "linearizable_read", "non_learner"] as const;
 const VERSIONS = { etcdserver: ETCD_VERSION, etcdcluster: ETCD_STORAGE_VERSION, storage: ETCD_STORAGE_VERSION };
 
 /** The pages that etcd serves besides its API, by path. None of them holds stored data. */
-export const PAGES = new Map<string, (member: EtcdMember, query: URLSearchParams) => Promise<Page>>([
+export const PAGES = new Map<string, PageHandler>([
   ["/version", async () => json(200, VERSIONS)],
   ["/health", health],
-  ["/livez", async (member) => probe(member, "live")],
-  ["/readyz", async (member) => probe(member, "ready")],
+  ...probePages("/livez", ["serializable_read"]),
+  ...probePages("/readyz", CHECKS),
   ["/metrics", metrics],
 ]);
 
@@ -37,9 +41,28 @@ async function findProblem(member: EtcdMember, query: URLSearchParams): Promise<
   );
 }
 
-function probe({ host }: EtcdMember, kind: "live" | "ready"): Page {
-  const { [kind]: passed, reason } = host.service.readiness();
-  return { status: passed ? 200 : 503, type: "text/plain; charset=utf-8", text: `${passed ? "ok" : reason}\n` };
+/** The page of a probe, and one below it for each of its checks. */
+function probePages(path: string, checks: readonly Check[]): [string, PageHandler][] {
+  const single = checks.map((check): [string, PageHandler] => [`${path}/${check}`, probe([check])]);
+  return [[path, probe(checks)], ...single];
+}
+
+function probe(checks: readonly Check[]): PageHandler {
+  return async ({ host }, query) => {
+    const { live, ready, reason } = host.service.readiness();
+    const { fenced, role } = host.service.status();
+    const passes = {
+      serializable_read: live,
+      linearizable_read: ready,
+      data_corruption: fenced === null,
+      non_learner: role !== "learner",
+    };
+    const wanted = checks.filter((check) => !query.getAll("exclude").includes(check));
+    const lines = wanted.map((check) => (passes[check] ? `[+]${check} ok\n` : `[-]${check} failed: ${reason}\n`));
+    const type = "text/plain; charset=utf-8";
+    if (!wanted.every((check) => passes[check])) return { status: 503, type, text: lines.join("") };
+    return { status: 200, type, text: `${query.has("verbose") ? lines.join("") : ""}ok\n` };
+  };
 }
 
 async function metrics({ host }: EtcdMember): Promise<Page> {

@@ -11,6 +11,7 @@ import { encode } from "../proto/schema.ts";
 import { Filter, type WatchCreateRequest } from "../proto/watch.ts";
 import type { Store } from "../store.ts";
 import { encodeEvents, WATCH_RESPONSE } from "./events.ts";
+import type { Holder } from "./held-events.ts";
 
 /** The stream that a watch belongs to. */
 export interface WatchOwner {
@@ -20,7 +21,7 @@ export interface WatchOwner {
 }
 
 /** One watch of a stream: turns batches of changes into etcd's responses. */
-export class EtcdWatch implements WatchReader {
+export class EtcdWatch implements WatchReader, Holder {
   readonly id: Long;
   readonly source: Watch;
   readonly #store: Store;
@@ -33,6 +34,7 @@ export class EtcdWatch implements WatchReader {
   #held: Uint8Array[] = [];
   #heldRevision = 0;
   #idle = true;
+  #evicted = false;
 
   /** Throws if the request is invalid, or if the member cannot serve it. */
   constructor(store: Store, owner: WatchOwner, id: Long, request: WatchCreateRequest) {
@@ -46,15 +48,22 @@ export class EtcdWatch implements WatchReader {
     this.source = store.watch(toWatchRequest(store, request), this);
   }
 
+  get congested(): boolean {
+    return this.#store.call.congested;
+  }
+
   take({ next, changes }: ChangeBatch): boolean {
+    if (this.#evicted) return false;
     const last = changes[changes.length - 1];
     if (last !== undefined && !this.#wantsNoEvents) {
-      if (this.#store.call.congested) {
+      if (this.congested) {
         this.#owner.stalled(this);
         return false;
       }
-      this.#held.push(encodeEvents(changes, this.#withPrevious));
+      const events = encodeEvents(changes, this.#withPrevious);
+      this.#held.push(events);
       this.#heldRevision = last.revision;
+      if (last.revision >= next.revision) this.#store.member.heldEvents.add(this, events);
     }
     if (this.#held.length > 0 && this.#heldRevision < next.revision) this.#sendHeld(next.revision - 1);
     return true;
@@ -64,9 +73,22 @@ export class EtcdWatch implements WatchReader {
     this.#owner.ended(this, error);
   }
 
+  /** Ends the whole stream, so that the client resumes after the last revision that it has received. */
+  evict(): void {
+    this.#evicted = true;
+    this.#held = [];
+    // The member is still iterating over its watches.
+    queueMicrotask(() => this.#store.call.end(Code.unavailable, "The member has no memory for these events now."));
+  }
+
+  close(): void {
+    this.source.close();
+    this.#store.member.heldEvents.release(this);
+  }
+
   /** Whether the client was sent all changes up to `revision`, and the watch does not start later than the next one. */
   isAt(revision: number): boolean {
-    return this.#held.length === 0 && this.source.position().revision === revision + 1;
+    return !this.#evicted && this.#held.length === 0 && this.source.position().revision === revision + 1;
   }
 
   /** Sends a progress notification, if the client asked for them and had no events since the last call. */
@@ -77,7 +99,8 @@ export class EtcdWatch implements WatchReader {
 
   /** Some clients resume after the header's revision. So it is this watch's position, not the store's. */
   #sendHeld(revision: number): void {
-    const { call } = this.#store;
+    const { call, member } = this.#store;
+    member.heldEvents.release(this);
     const held = this.#held;
     this.#held = [];
     this.#idle = false;

@@ -122,7 +122,7 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
   }
 
   #remove(watch: EtcdWatch): void {
-    watch.source.close();
+    watch.close();
     this.#watches.delete(watch.id.toBigInt());
     this.#stalled.delete(watch);
   }

@@ -61,6 +61,8 @@ export class Connection implements StreamHost {
   readonly #flood = new FloodGuard();
   #state: "new" | "open" | "closed" = "new";
   #lastStreamId = 0;
+  /** The last stream that we serve, once a GOAWAY has named it. */
+  #finalStreamId: number | undefined;
   /** Frames for streams up to this one may have crossed our reset, so they are not an error. */
   #lastResetId = 0;
   #usedReceiveWindow = 0;
@@ -141,6 +143,13 @@ export class Connection implements StreamHost {
     for (const stream of this.streams.values()) stream.listener?.tick();
   }
 
+  /** Tells the client to open no more streams here. */
+  drain(): void {
+    if (this.#state === "closed") return;
+    this.#sendGoAway(ErrorCode.none, "The server is shutting down.");
+    this.flushSoon();
+  }
+
   /** Ends all streams, sends what fits into one write, and closes. */
   stop(): void {
     if (this.#state === "closed") return;
@@ -153,12 +162,17 @@ export class Connection implements StreamHost {
   goAway(code: ErrorCode, reason: string): void {
     if (this.#state === "closed") return;
     this.#closeStreams();
+    this.#sendGoAway(code, reason);
+    this.output.end();
+  }
+
+  #sendGoAway(code: ErrorCode, reason: string): void {
+    this.#finalStreamId ??= this.#lastStreamId;
     const text = Buffer.from(reason);
     this.output.frame(FrameType.goAway, 0, 0, 8 + text.length);
-    this.output.uint32(this.#lastStreamId);
+    this.output.uint32(this.#finalStreamId);
     this.output.uint32(code);
     this.output.bytes(text);
-    this.output.end();
   }
 
   destroy(): void {
@@ -262,7 +276,7 @@ export class Connection implements StreamHost {
     this.#lastStreamId = streamId;
     const head = requestHead(fields);
     if (head === undefined) return this.#refuse(streamId, ErrorCode.protocol);
-    if (this.streams.size >= MAX_STREAMS || !this.#host.admits(this))
+    if (this.#finalStreamId !== undefined || this.streams.size >= MAX_STREAMS || !this.#host.admits(this))
       return this.#refuse(streamId, ErrorCode.refusedStream);
     const stream = new Stream(this, streamId, head, last);
     this.streams.set(streamId, stream);

@@ -87,6 +87,10 @@ export class EtcdEndpoint {
     return `${this.#tls() === null ? "http" : "https"}://${host.includes(":") ? `[${host}]` : host}:${this.#portNumber}`;
   }
 
+  drain(): void {
+    this.#port.drain();
+  }
+
   close(): Promise<void> {
     this.#files?.close();
     return this.#port.close();

@@ -213,6 +213,7 @@ class Node {
     // The API now refuses new requests and waits for open ones. Those may need the next leader, so the links stay up
     // until they are answered.
     const closed = this.#api.close();
+    this.#etcd?.drain();
     await this.#service.member?.drained(DRAIN_MS);
     await this.#service.member?.stop();
     await this.#etcd?.close();

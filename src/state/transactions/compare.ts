@@ -26,7 +26,7 @@ function* holds(store: KeyStore, compare: Compare): Steps<boolean> {
 }
 
 /** A key that does not exist has 0 as each of its numbers, and no value that could be compared. */
-function holdsFor(compare: Compare, record: KeyRecord | null): boolean {
+export function holdsFor(compare: Compare, record: KeyRecord | null): boolean {
   const { target, operand, relation } = compare;
   if (target === "value") return record !== null && relates(compareKeys(record.value, operand), relation);
   if (target === "lease") return relates(order(record?.lease ?? NO_LEASE, operand), relation);

@@ -1,0 +1,71 @@
+import { rangeAfter } from "../../state/key-range.ts";
+import type { RangeItem } from "../../state/records.ts";
+import { holdsFor } from "../../state/transactions/compare.ts";
+import type { Compare, OperationResult, Transaction, TransactionResult } from "../../state/transactions/transaction.ts";
+import { etcdError, hasCode } from "../errors.ts";
+import type { Store } from "../store.ts";
+import type { RangeOperation } from "./requests.ts";
+import { transact } from "./transact.ts";
+import { isCutShort, readWholeRange, reserveItems } from "./whole-range.ts";
+
+interface ReadOnly extends Transaction {
+  readonly success: readonly RangeOperation[];
+  readonly failure: readonly RangeOperation[];
+}
+
+/** As in etcd, a nested transaction counts as a write. */
+export function isReadOnly(transaction: Transaction): transaction is ReadOnly {
+  const { success, failure } = transaction;
+  return success.every(({ type }) => type === "range") && failure.every(({ type }) => type === "range");
+}
+
+/** Runs a transaction as reads of one revision. It takes no slot in the log, and needs no right to write. */
+export async function runReadOnly(
+  store: Store,
+  transaction: ReadOnly,
+  serializable: boolean,
+): Promise<TransactionResult> {
+  const { member, identity } = store;
+  if (!serializable) await member.catchUp();
+  else if (member.lagsOwnResponses && member.hasLeader) await member.catchUp().catch(() => {});
+  for (const range of [...transaction.compares, ...transaction.success, ...transaction.failure])
+    identity.requireRange(range);
+  const revision = member.host.revision();
+  try {
+    return await runAt(store, transaction, revision);
+  } catch (error) {
+    const wasOvertaken = hasCode(error, "SYNOD_ERR_COMPACTED") && Number(error.details?.["compactRevision"]) > revision;
+    // In the log, no compaction can come between the reads.
+    if (wasOvertaken) return transact(store, transaction);
+    throw error;
+  }
+}
+
+async function runAt(store: Store, transaction: ReadOnly, revision: number): Promise<TransactionResult> {
+  let succeeded = true;
+  for (const compare of transaction.compares) succeeded &&= await holdsAt(store, compare, revision);
+  const results: OperationResult[] = [];
+  for (const operation of succeeded ? transaction.success : transaction.failure) {
+    if (operation.revision > revision) throw etcdError("mvcc: required revision is a future revision");
+    const query = { ...operation, revision: operation.revision || revision };
+    const first = await store.read(query, "local");
+    if (results.length > 0) reserveItems(store, first.items);
+    const whole = isCutShort(query, first) ? await readWholeRange(store, query, first.items) : first;
+    results.push({ ...first, ...whole, revision });
+  }
+  return { succeeded, revision, results };
+}
+
+async function holdsAt(store: Store, compare: Compare, revision: number): Promise<boolean> {
+  const only = compare.target === "value" ? {} : ({ only: "keys" } as const);
+  for (let last: RangeItem | undefined; ;) {
+    const { start, end } = rangeAfter(compare, last?.key);
+    const query: RangeOperation = { type: "range", start, end, revision, limit: 0, ...only };
+    const { items, more } = await store.read(query, "local");
+    if (items.length === 0) return holdsFor(compare, null);
+    if (!items.every((item) => holdsFor(compare, item))) return false;
+    if (!more) return true;
+    store.signal.throwIfAborted();
+    last = items.at(-1);
+  }
+}

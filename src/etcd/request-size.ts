@@ -1,0 +1,36 @@
+import protobuf, { type Type } from "protobufjs";
+import { etcdError } from "./errors.ts";
+
+// A request of a million empty operations is small on the wire. Decoding it would take seconds and hundreds of
+// megabytes, so these checks come first (rule 26, bounded work).
+
+/** The largest valid transaction has fewer fields than this. */
+const MAX_FIELDS = 32_768;
+const LENGTH_DELIMITED = 2;
+
+/** Throws an `EtcdError` if a protobuf message has too many fields. May throw another error if it is malformed. */
+export function checkProtobufFields(type: Type, bytes: Uint8Array): void {
+  if (bytes.length <= MAX_FIELDS) return;
+  const messages = [{ type, bytes }];
+  let fields = 0;
+  for (const message of messages) {
+    const reader = protobuf.Reader.create(message.bytes);
+    while (reader.pos < reader.len) {
+      if (++fields > MAX_FIELDS) throw tooManyFields(type);
+      const tag = reader.uint32();
+      const nested = message.type.fieldsById[tag >>> 3]?.resolvedType;
+      if (nested instanceof protobuf.Type && (tag & 7) === LENGTH_DELIMITED)
+        messages.push({ type: nested, bytes: reader.bytes() });
+      else reader.skipType(tag & 7);
+    }
+  }
+}
+
+/** Throws an `EtcdError` if a JSON text has too many values. Long strings are base64, so they add nothing here. */
+export function checkJsonFields(type: Type, text: string): void {
+  if (text.length > MAX_FIELDS && text.split(/[,[{]/, MAX_FIELDS + 1).length > MAX_FIELDS) throw tooManyFields(type);
+}
+
+function tooManyFields({ name }: Type): Error {
+  return etcdError(name === "TxnRequest" ? "too many operations in txn request" : "request is too large");
+}
