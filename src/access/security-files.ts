@@ -92,14 +92,14 @@ export class SecurityFiles {
   }
 
   #tlsProblem(): string | null {
-    if (this.validity !== null) return expiryProblem(this.validity);
+    if (this.validity !== null) return validityProblem(this.validity);
     return this.access === null ? null : `${TLS_FILE} is missing.`;
   }
 
   /** An expired certificate is better than none, because clients then say what is wrong. */
   #parseTls(text: string): Certificate {
     const certificate = parseCertificate(text);
-    const problem = expiryProblem(certificate);
+    const problem = validityProblem(certificate);
     if (problem !== null && this.#tls.value !== null) throw new Error(problem);
     return certificate;
   }
@@ -125,7 +125,9 @@ function worksWithTls13({ asymmetricKeyType: type, asymmetricKeyDetails: details
   return type === "ed25519" || CURVES.includes(details?.namedCurve);
 }
 
-function expiryProblem({ expiresMs }: Validity): string | null {
+function validityProblem({ startMs, expiresMs }: Validity): string | null {
+  if (startMs > Date.now())
+    return `The certificate in ${TLS_FILE} is not valid before ${new Date(startMs).toJSON()}. Check the clocks.`;
   return expiresMs > Date.now() ? null : `The certificate in ${TLS_FILE} expired at ${new Date(expiresMs).toJSON()}.`;
 }
 

@@ -10,7 +10,7 @@ import { writing } from "../backup/local-files.ts";
 import { drawClusterId } from "../bootstrap/cluster-id.ts";
 import { download } from "../client/download.ts";
 import { SynodError } from "../errors/synod-error.ts";
-import { restoreBackup } from "../node/recovery/restore-backup.ts";
+import { requireEmptyFolder, restoreBackup } from "../node/recovery/restore-backup.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
 import { checkBackup, saveChecked, type ScratchFlags } from "./backup/checked-backup.ts";
 import { installRules, writeRules } from "./backup/restored-rules.ts";
@@ -147,6 +147,7 @@ async function restore(file: string, { data, name, address, keyFolder, rulesTo }
   requireDurableFolders();
   const backup = await readBackup(file);
   if (rulesTo !== undefined) await writeRules(rulesTo, backup.facts);
+  else if (backup.facts.rules !== undefined) await restoreRules(resolve(data), keyFolder, backup.facts.rules);
   const { cluster } = await writing(data, () =>
     restoreBackup({
       fileSystem: new NodeFileSystem(),
@@ -158,17 +159,23 @@ async function restore(file: string, { data, name, address, keyFolder, rulesTo }
     }),
   );
   const { facts, state } = backup;
-  if (facts.rules !== undefined && rulesTo === undefined)
-    process.stdout.write(`${await installRules(keyFolder, facts.rules)}\n`);
+  const secure = facts.rules === undefined ? "" : " --secure";
   const ended = facts.keys - state.counts.keys;
   process.stdout.write(
     `Created cluster ${cluster} in ${data} from ${describe(facts)}.\n` +
       (ended === 0
         ? ""
         : `${ended} of these keys belonged to leases. They are gone, because all leases have ended.\n`) +
-      `Start the member with \`synod node --name ${name} --data ${data} --listen ${address}\` and the cluster's --key-folder.\n` +
+      `Start the member with \`synod node --name ${name} --data ${data} --listen ${address}${secure}\` and the cluster's --key-folder.\n` +
       "Then add others with `synod member add`.\n",
   );
+}
+
+/** Runs before the data is restored. Otherwise a failure in between would leave a member that is open to everybody. */
+async function restoreRules(data: string, keyFolder: string | undefined, rules: readonly unknown[]): Promise<void> {
+  // A refused restore must not change the rules of a running member.
+  if (existsSync(data)) await writing(data, () => requireEmptyFolder(new NodeFileSystem(), data));
+  process.stdout.write(`${await installRules(keyFolder, rules)}\n`);
 }
 
 function describe({ keys, revision, cluster, takenAt }: BackupFacts): string {

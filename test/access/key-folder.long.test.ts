@@ -4,6 +4,7 @@ import { connect as connectPlain } from "node:net";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { SecurityFiles } from "../../src/access/security-files.ts";
 import { createCa, issueServerCertificate } from "../../src/certificates/issue.ts";
 import { joinPem } from "../../src/certificates/pem.ts";
 import { SynodClient } from "../../src/client/client.ts";
@@ -60,6 +61,18 @@ describe("a secure member", () => {
     await cluster.setTls(joinPem(await issueServerCertificate(forged, ["localhost"])));
     await expect(status(cluster)).rejects.toThrow(/certificate/);
     await client.put("a", "2");
+  });
+
+  it.each([
+    ["expired", EXPIRED],
+    ["is not valid before", { now: Date.now() + DAY_MS }],
+  ])('keeps its certificate, and reports that the new one "%s"', async (problem, validity) => {
+    const cluster = await create(FILES);
+    const files = await SecurityFiles.read(cluster.keyFolder);
+    const { tls } = files.status();
+    await cluster.write("tls.pem", joinPem(await issueServerCertificate(ca, ["localhost"], validity)));
+    await files.refresh();
+    expect(files.status()).toMatchObject({ tls, problems: [expect.stringContaining(problem)] });
   });
 
   it.skipIf(!canPreload)("is named by its peer if its clock is wrong, and clients go elsewhere", async () => {

@@ -10,6 +10,7 @@ import { Rights } from "../../src/access/rights.ts";
 import { SecurityFiles } from "../../src/access/security-files.ts";
 import { selfSigned } from "../../src/api/self-signed.ts";
 import { joinPem } from "../../src/certificates/pem.ts";
+import { loadCredentials } from "../../src/client/credentials.ts";
 import { Operation as Call } from "../../src/client/operation.ts";
 import { SynodError } from "../../src/errors/synod-error.ts";
 import type { Command } from "../../src/state/commands.ts";
@@ -90,6 +91,10 @@ it("a broken access.json at the start admits no client, and a broken tls.pem rep
     await files.refresh();
     expect([files.tls?.key, files.status().problems[1]]).toEqual([good.key, expect.stringContaining("tls.pem")]);
   }
+});
+
+it("a client refuses an empty CA instead of trusting the public ones", async () => {
+  await expect(loadCredentials({ ca: "", token: "secret" })).rejects.toThrow("the CA is empty");
 });
 
 it("a token is verified once, also during a flood from another address, and still expires", async () => {

@@ -66,6 +66,17 @@ it.each([
   expect(existsSync(data)).toBe(false);
 });
 
+it("restores neither the data without its access rules, nor the rules onto existing data", async () => {
+  const file = fileWith(sampleBackup({ rules: [{ token: "worker", may: "read" }] }));
+  const [data, key, otherKey] = [join(scratch.folder(), "data"), scratch.folder(), scratch.folder()];
+  const restore = ["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1", "--key-folder"];
+  expect((await synod([...restore, join(key, "missing")])).code).toBe(1);
+  expect(existsSync(data)).toBe(false);
+  expect(await synod([...restore, key])).toEqual({ code: 0, output: expect.stringContaining("a:1 --secure") });
+  expect((await synod([...restore, otherKey])).output).toMatch(/^SYNOD_ERR_ALREADY_BOOTSTRAPPED/);
+  expect([readdirSync(key), readdirSync(otherKey)]).toEqual([["access.json"], []]);
+});
+
 it("restores a backup of the previous release in a scratch member (check 39)", async () => {
   const { facts } = await checkBackup(join(import.meta.dirname, "previous-release.backup"), {});
   expect(facts).toMatchObject({ keys: 2, release: "0.1.0" });
