@@ -208,7 +208,7 @@ export class Calls {
   }
 
   #ended(operation: Operation, connection: ClientConnection, outcome: Answer | SynodError): void {
-    const error = errorOf(outcome);
+    const error = isSessionTaken(operation, outcome) ? new SynodError("SYNOD_ERR_SESSION_EXPIRED") : errorOf(outcome);
     if (error === null) {
       this.#connector.succeeded();
       operation.settle(outcome);
@@ -240,6 +240,15 @@ export class Calls {
 function mayRepeat({ isRepeatable }: Operation, { code, kind }: SynodError): boolean {
   if (kind.outcomeUnknown && !isRepeatable) return false;
   return kind.retryable || code === "SYNOD_ERR_OUTCOME_UNKNOWN" || code === "SYNOD_ERR_FENCED";
+}
+
+/**
+ * Whether the cluster takes a write as acknowledged although its caller still waits. Somebody else has then used the
+ * session, and later writes in it could fail forever.
+ */
+function isSessionTaken({ session, settled }: Operation, outcome: Answer | SynodError): boolean {
+  if (session === null || settled || !("type" in outcome)) return false;
+  return outcome.type === "refused" && outcome.code === "SYNOD_ERR_OUTCOME_UNKNOWN";
 }
 
 /** The error of an attempt, including a refusal by the state machine; null if it succeeded. */

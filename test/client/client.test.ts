@@ -5,6 +5,7 @@ import { type ClientOptions, SynodClient } from "../../src/client/client.ts";
 import { Session } from "../../src/client/session.ts";
 import type { Clock } from "../../src/clock/clock.ts";
 import { SynodError } from "../../src/errors/synod-error.ts";
+import { encodeCommand } from "../../src/state/commands.ts";
 import { FakeService } from "../api/fake-service.ts";
 import { eventually, startApi } from "../api/fixture.ts";
 
@@ -350,6 +351,18 @@ describe("a client with a session", () => {
     const client = clientOf([endpoint], { session: true });
     await client.put("a", "1");
     service.refuse = (request) => (request === 3 ? new SynodError("SYNOD_ERR_SESSION_EXPIRED") : null);
+    expect(await codeOf(client.put("a", "2"))).toBe("SYNOD_ERR_SESSION_EXPIRED");
+    await client.put("a", "3");
+    expect(service.sessionCount).toBe(2);
+  });
+
+  it("opens a new session when somebody else has used up its sequence numbers", async () => {
+    const { endpoint, service } = await startApi();
+    const client = clientOf([endpoint], { session: true });
+    await client.put("a", "1");
+    const retry = { kind: "session", session: 1, sequence: 1_000_001, acknowledged: 1_000_000 } as const;
+    const transaction = { compares: [], success: [], failure: [] };
+    await new Promise((resolve) => service.write(encodeCommand({ type: "transaction", retry, transaction }), resolve));
     expect(await codeOf(client.put("a", "2"))).toBe("SYNOD_ERR_SESSION_EXPIRED");
     await client.put("a", "3");
     expect(service.sessionCount).toBe(2);
