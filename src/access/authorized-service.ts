@@ -27,7 +27,7 @@ import { oneKey } from "../state/key-range.ts";
 import type { LeaseId } from "../state/records.ts";
 import { withoutCaller } from "../state/users/caller.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
-import { type Denial, judgeCommand, judgeQuery, judgeRange } from "./judge.ts";
+import { type Denial, judgeCommand, judgeQuery, judgeRange, NO_SESSIONS } from "./judge.ts";
 import type { KeySet, Rights } from "./rights.ts";
 
 /** What `AuthorizedService` needs to know about its caller. */
@@ -59,7 +59,10 @@ export class AuthorizedService implements Service {
     const { rights } = this.#caller;
     if (rights.write.isAll) return this.#service.write(this.#scoped(command), done);
     const leases = new Set<LeaseId>();
-    const denial = judgeCommand(rights, decodeCommand(withoutCaller(command)), leases);
+    const decoded = decodeCommand(withoutCaller(command));
+    // A command from the etcd port has the member's own session, which its client cannot choose.
+    const namesSession = isClientCommand(command) && "retry" in decoded && decoded.retry.kind === "session";
+    const denial = namesSession ? NO_SESSIONS : judgeCommand(rights, decoded, leases);
     if (denial !== null) return done(this.#caller.deny(denial));
     this.#writeWithLeases(this.#scoped(command), [...leases], done);
   }

@@ -98,7 +98,7 @@ export class Gate implements Gatekeeper {
     return this.#sharedCaller(this.#anonymous(encrypted, undefined));
   }
 
-  /** The same object for each request, because the etcd API keeps one session for each service. */
+  /** Cached, because etcd's API asks for the caller of every request. */
   #sharedCaller(principal: Principal): Caller {
     const name = nameOf(principal);
     const known = this.#shared.get(name);

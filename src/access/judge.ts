@@ -12,6 +12,12 @@ export interface Denial {
 }
 
 /**
+ * The state does not know who owns a session. Whoever may use one can close any other, or plant a result in it. That is
+ * harmless only for callers who may write all keys anyway.
+ */
+export const NO_SESSIONS: Denial = { action: "use sessions, which need write access to all keys" };
+
+/**
  * Judges a command of a caller that may not write all keys. Null means allowed, provided that the caller may write the
  * keys of all leases that this adds to `leases`. Commands that are not listed here are denied.
  */
@@ -25,7 +31,7 @@ export function judgeCommand(rights: Rights, command: Command, leases: Set<Lease
       return judgeTransaction(rights, command.transaction, leases) ?? forWriters(rights, "run transactions");
     case "openSession":
     case "closeSession":
-      return forWriters(rights, "write");
+      return NO_SESSIONS;
     case "grantLease":
       return forWriters(rights, "use leases");
     case "renewLease":

@@ -7,6 +7,7 @@ import { type AuthState, NO_USERS } from "./auth/identity.ts";
 import { Passwords } from "./auth/passwords.ts";
 import { WatchGuard } from "./auth/watch-guard.ts";
 import { shortId } from "./proto/integers.ts";
+import { WriteSession } from "./write-session.ts";
 import { HeldEvents } from "./watch/held-events.ts";
 
 /** The release of etcd whose API this is. Kubernetes and Patroni choose their features by it. */
@@ -57,6 +58,7 @@ export class EtcdMember {
   #term = 0;
   #hasLeader = false;
   #stale = true;
+  #session: WriteSession | null = null;
   #reportedRevision = 0;
 
   constructor(host: EtcdHost) {
@@ -107,6 +109,12 @@ export class EtcdMember {
         outcome instanceof Error ? reject(outcome) : resolve(),
       );
     });
+  }
+
+  /** The session for the next write. */
+  session(): WriteSession {
+    if (this.#session === null || this.#session.retired) this.#session = new WriteSession(this.host.service);
+    return this.#session;
   }
 
   #refresh(): void {

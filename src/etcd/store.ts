@@ -9,7 +9,7 @@ import { AuthError } from "./auth/auth-error.ts";
 import { Identity } from "./auth/identity.ts";
 import { EtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
-import { NO_RETRY, WriteSession } from "./write-session.ts";
+import { NO_RETRY } from "./write-session.ts";
 
 type ResultOf<C extends Command> = Extract<Result, { type: (typeof COMMANDS)[C["type"]]["result"] }>;
 type AnswerTo<Q extends Query> = Extract<QueryResult, { type: Q["type"] }>;
@@ -45,7 +45,7 @@ export class Store {
   /** Executes a valid command. If the command has a retry token, that of the member's session replaces it. */
   write<C extends Command>(command: C, caller: Caller = this.identity.caller): Promise<ResultOf<C>> {
     return new Promise((resolve, reject) => {
-      const session = "retry" in command ? WriteSession.of(this.service) : null;
+      const session = "retry" in command ? this.member.session() : null;
       const retry = session?.begin() ?? NO_RETRY;
       const bytes = encodeCommand(retry === NO_RETRY ? command : ({ ...command, retry } as C));
       // The leader can only merge renewals that have no caller. One that races with `auth enable` changes no key.

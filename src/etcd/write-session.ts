@@ -21,27 +21,24 @@ const BROKEN: ReadonlySet<ErrorCode> = new Set([
  * next leader (rule 22, exactly once). etcd would report a timeout, and the client would not know the outcome.
  */
 export class WriteSession {
-  static readonly #current = new WeakMap<Service, WriteSession>();
-  readonly #service: Service;
   /** Marks the completed writes above `#acknowledged`, by sequence number modulo the window. */
   readonly #completed = new Uint8Array(WINDOW);
   readonly #timer = setTimeout(() => this.#retire(), MAX_AGE_MS).unref();
   #id: number | null = null;
   #sequence = 0;
   #acknowledged = 0;
+  #retired = false;
 
-  /** The session for writes through `service`. Opens one if necessary. */
-  static of(service: Service): WriteSession {
-    return WriteSession.#current.get(service) ?? new WriteSession(service);
-  }
-
-  private constructor(service: Service) {
-    this.#service = service;
-    WriteSession.#current.set(service, this);
+  constructor(service: Service) {
     service.write(encodeCommand({ type: "openSession" }), (outcome) => {
       if (outcome instanceof SynodError || outcome.type !== "sessionOpened") this.#retire();
       else this.#id = outcome.session;
     });
+  }
+
+  /** Whether new writes need another session. */
+  get retired(): boolean {
+    return this.#retired;
   }
 
   /** The token for one write. While the session is opening or its window is full, the write gets only one attempt. */
@@ -64,6 +61,6 @@ export class WriteSession {
 
   #retire(): void {
     clearTimeout(this.#timer);
-    if (WriteSession.#current.get(this.#service) === this) WriteSession.#current.delete(this.#service);
+    this.#retired = true;
   }
 }

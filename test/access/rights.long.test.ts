@@ -2,9 +2,12 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { kvRoutes } from "../../src/api/kv-routes.ts";
 import { jsonRoutes } from "../../src/api/server.ts";
 import type { SynodClient } from "../../src/client/client.ts";
+import { ClientConnection } from "../../src/client/connection.ts";
+import { endpointUrl } from "../../src/client/endpoint.ts";
 import { fetchWith } from "../../src/client/fetch-with.ts";
 import { leaseToText } from "../../src/client/lease-text.ts";
 import type { SynodError } from "../../src/errors/synod-error.ts";
+import { type Command, encodeCommand } from "../../src/state/commands.ts";
 import { FakeService } from "../api/fake-service.ts";
 import { ca, FILES, secret, SecureCluster } from "./secure-cluster.ts";
 
@@ -136,6 +139,21 @@ describe("a client with the prefix locks/", () => {
     const [theirs, own] = [await put("all"), await put("locks")];
     expect(own).toBeGreaterThan(theirs);
     expect([await put("all"), await put("locks")]).toEqual([theirs, own]);
+  });
+
+  it("cannot touch any session, and writes with idempotency keys instead", async () => {
+    const credentials = { ca: ca.cert, token: secret("locks") };
+    const connection = new ClientConnection(endpointUrl(cluster.url), {}, { credentials, handshakeTimeoutMs: 30_000 });
+    const retry = { kind: "session", session: 1, sequence: 900, acknowledged: 899 } as const;
+    const commands: Command[] = [
+      { type: "closeSession", session: 1 },
+      { type: "delete", key: Buffer.from("locks/a"), prevRevision: null, retry },
+    ];
+    for (const command of commands)
+      expect(await new Promise((done) => connection.write(encodeCommand(command), done))).toMatchObject(FORBIDDEN);
+    const client = cluster.client(secret("locks"), true);
+    for (const value of ["1", "2"]) await client.put("locks/keyed", value);
+    expect((await client.get("locks/keyed"))?.version).toBe(2);
   });
 
   it("cannot use a lease that has the keys of others", async () => {
