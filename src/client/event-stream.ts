@@ -78,7 +78,7 @@ export interface FollowOptions {
 
 /** Follows an event stream. Resolves when the connection ends for any reason, including `signal`. Never rejects. */
 export async function followStream(options: FollowOptions): Promise<void> {
-  const credentials = defaultCredentials(options.keys);
+  const credentials = defaultCredentials(options.keys) ?? (options.url.startsWith("https:") ? {} : undefined);
   if (credentials === undefined) return follow(options, null);
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), options.idleMs ?? DIAL_MS);

@@ -97,3 +97,10 @@ describe("following a stream", () => {
     await followStream({ ...options, url, onOpen: () => over.abort() });
   });
 });
+
+it("does not reject an https URL without credentials, which a controller has after it lost the key", async () => {
+  const { signal } = new AbortController();
+  await expect(
+    followStream({ url: "https://127.0.0.1:1/", keys: null, signal, onEvent() {} }),
+  ).resolves.toBeUndefined();
+});
