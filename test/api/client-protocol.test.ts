@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import * as fc from "fast-check";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import WebSocket from "ws";
 import {
   MAX_MESSAGE_BYTES,
@@ -206,10 +206,20 @@ describe("a client connection", () => {
   });
 
   it("closes if the client does not answer pings", async () => {
+    // The test sends the probes, because a busy machine can delay the lively client's pong beyond any interval.
+    vi.useFakeTimers({ toFake: ["setInterval"] });
+    onTestFinished(() => void vi.useRealTimers());
     const { endpoint, api } = await startApi({ clientProbeMs: 20 });
     const silent = new WebSocket(`ws://${endpoint}/v1/client`, { autoPong: false });
     silent.on("error", () => {});
+    await once(silent, "open");
     const lively = await RawClient.open(endpoint);
+    vi.advanceTimersByTime(20);
+    await once(lively.socket, "ping");
+    // After this round trip, the server has the pong.
+    lively.socket.ping();
+    await once(lively.socket, "pong");
+    vi.advanceTimersByTime(20);
     await once(silent, "close");
     expect(lively.socket.readyState).toBe(WebSocket.OPEN);
     // The client sees the end of the connection before the server has closed its own socket.
