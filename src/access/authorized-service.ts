@@ -133,7 +133,7 @@ export class AuthorizedService implements Service {
   }
 
   async backup(only?: "keyspace"): Promise<Backup> {
-    // The bytes also have the access rules and the hashes of passwords.
+    // The bytes also contain the access rules and password hashes.
     if (only === "keyspace" && this.#caller.rights.read.isAll) return { ...(await this.#service.backup()), bytes: [] };
     this.#caller.require("backup", "take a backup");
     return this.#service.backup();

@@ -12,8 +12,8 @@ export interface Denial {
 }
 
 /**
- * The state does not know who owns a session. Whoever may use one can close any other, or plant a result in it. That is
- * harmless only for callers who may write all keys anyway.
+ * The state does not know who owns a session. A client that may use sessions can close any of them, or plant a result
+ * in one. That is harmless only for callers who may write all keys anyway.
  */
 export const NO_SESSIONS: Denial = { action: "use sessions, which need write access to all keys" };
 

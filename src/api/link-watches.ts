@@ -62,7 +62,7 @@ export class LinkWatches {
     }
   }
 
-  /** Writes the changes that still wait for more watches to share them. */
+  /** Flushes the changes that were held back so that more watches could share them. */
   flush(): void {
     const changes = this.#changes;
     if (changes === null) return;

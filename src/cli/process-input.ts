@@ -26,7 +26,7 @@ export function requireReadableArguments(argv: readonly string[]): void {
   );
 }
 
-/** The raw arguments, if the system exposes them. Otherwise bytes that are not UTF-8. */
+/** The raw arguments, if the system exposes them. If not, returns invalid UTF-8, so the caller assumes the worst. */
 function givenBytes(): Uint8Array {
   try {
     return readFileSync("/proc/self/cmdline");

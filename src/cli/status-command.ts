@@ -56,7 +56,7 @@ export function updateNote(
   { stateVersion, newestStateVersion }: Status,
   others: readonly { readonly peer: PeerStatus; readonly found: Partial<Status> | null }[],
 ): string {
-  // Later versions are raised on demand, so an update does not wait for them.
+  // The cluster moves to later versions only on demand, so an update does not wait for them.
   const wanted = Math.min(newestStateVersion, NEW_CLUSTER_STATE_VERSION);
   if (stateVersion >= wanted) return "";
   const awaited = others.filter(({ found }) => (found?.newestStateVersion ?? 1) < wanted);

@@ -17,8 +17,8 @@ export function formatTable(head: readonly string[], rows: readonly (readonly st
 }
 
 /**
- * The text with control characters as escapes. Anybody who can write a key chooses its characters, and a terminal
- * interprets some of them.
+ * Escapes control characters. Anybody who can write a key chooses its characters, and a terminal interprets some of
+ * them.
  */
 export function printable(text: string): string {
   return text.replace(CONTROL, (character) => {

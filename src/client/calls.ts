@@ -259,8 +259,8 @@ function mayRepeat({ isRepeatable }: Operation, { code, kind }: SynodError): boo
 }
 
 /**
- * Whether the cluster takes a write as acknowledged although its caller still waits. Somebody else has then used the
- * session, and later writes in it could fail forever.
+ * Whether the cluster treats a write as acknowledged while its caller is still waiting. That means another client has
+ * used the session, and later writes in it could fail forever.
  */
 function isSessionTaken({ session, settled }: Operation, outcome: Answer | SynodError): boolean {
   if (session === null || settled || !("type" in outcome)) return false;

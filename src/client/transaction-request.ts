@@ -23,7 +23,7 @@ export type Condition = RangeName &
     | { readonly lease: Test<LeaseId> }
   );
 
-/** One step of a transaction. Steps run in their order, and each sees the effects of those before it. */
+/** One step of a transaction. Steps run in order, and each sees the effects of those before it. */
 export type Step =
   | { readonly put: Bytes; readonly value: Bytes; readonly lease?: LeaseId; readonly returnPrevious?: boolean }
   | { readonly delete: Bytes | RangeName; readonly returnPrevious?: boolean }

@@ -35,7 +35,7 @@ export interface InformersOptions {
   readonly onError: (error: unknown) => void;
 }
 
-/** All watches at the API server. They only trigger passes; each pass reads the current state itself. */
+/** All watches on the API server. They only trigger passes; each pass reads the current state itself. */
 export class Informers {
   readonly #clusters: Informer<PaxosCluster>;
   readonly #pods: Informer<WatchedPod | null>;

@@ -84,7 +84,9 @@ export class GrpcServer {
     this.#cancelTick ??= this.#timers.schedule(TICK_MS, () => this.#tick());
   }
 
-  /** Refuses new connections and calls. Clients know that those did not run, and retry elsewhere. Open calls go on. */
+  /**
+   * Refuses new connections and calls. Clients know that those did not run, and retry elsewhere. Open calls continue.
+   */
   drain(): void {
     this.#closing = true;
     for (const connection of this.#connections) connection.drain();

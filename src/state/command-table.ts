@@ -21,10 +21,7 @@ interface CommandTraits {
   readonly metric: string;
 }
 
-/**
- * Every command of the replicated state. To add one, add a row here; the compiler then asks for its fields
- * (`commands.ts`), its byte layout (`command-fields.ts`) and its effect (`state-machine.ts`).
- */
+/** Every command of the replicated state. To add one, add a row here and follow the recipe in CONTRIBUTING.md. */
 export const COMMANDS = {
   put: {
     code: 1,

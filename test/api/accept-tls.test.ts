@@ -14,10 +14,10 @@ import { connectionCount, eventually, rawSocket, type Running, startApi } from "
 const CREDENTIALS = selfSigned();
 const PEERS = "/peer";
 
-/** The first bytes of a ClientHello, whose rest never comes. */
+/** The first bytes of a ClientHello. The rest never arrives. */
 const HALF_HELLO = Buffer.from("1603010200010001fc0303", "hex");
 
-/** An API that also takes TLS, and greets peers. */
+/** An API that also accepts TLS, and greets peers. */
 function startTlsApi(options: ApiOptions = {}): Promise<Running> {
   const accept = (_request: unknown, socket: { end(text: string): void }): void => {
     socket.end("HTTP/1.1 400 Welcome\r\n\r\n");

@@ -16,7 +16,7 @@ class FakeSocket extends EventEmitter {
   }
 }
 
-/** A memory of 1,000 bytes, of which answers may use 500. */
+/** A budget of 1,000 bytes, of which responses may use 500. */
 function setUp(): { memory: ClientMemory; connect: () => { socket: FakeSocket; holding: Holding }; limits: number[] } {
   const limits: number[] = [];
   const memory = new ClientMemory(1_000, () => void limits.push(memory.bytes));

@@ -206,7 +206,7 @@ describe("a client connection", () => {
   });
 
   it("closes if the client does not answer pings", async () => {
-    // The test sends the probes, because a busy machine can delay the lively client's pong beyond any interval.
+    // The test sends the probes, because a busy machine can delay the responsive client's pong beyond any interval.
     vi.useFakeTimers({ toFake: ["setInterval"] });
     onTestFinished(() => void vi.useRealTimers());
     const { endpoint, api } = await startApi({ clientProbeMs: 20 });

@@ -54,7 +54,7 @@ export async function rawSocket(port: number): Promise<Socket> {
   return socket;
 }
 
-/** Waits until a condition is true that depends on real sockets. Fails after 5 s. */
+/** Waits for a condition that depends on real sockets. Fails after 5 s. */
 export async function eventually(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
   const deadline = performance.now() + 5000;
   while (!(await condition())) {

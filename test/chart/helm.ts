@@ -51,7 +51,7 @@ export interface Rendering {
   readonly installed?: boolean;
 }
 
-/** Runs `helm template`. It tells the chart of a resource of the cluster, as an installation would. */
+/** Runs `helm template`. It reports an API resource to the chart, as a real installation would. */
 export function template({
   values = {},
   release = "synod",

@@ -1,6 +1,6 @@
 import { byKind, clusterOf, type Manifest, type Rendering } from "./helm.ts";
 
-/** A thing that somebody wants from the chart, the values that should give it, and how the result shows it. */
+/** A feature that users want from the chart, the values that enable it, and the expected output. */
 export interface Wish extends Pick<Rendering, "values" | "release" | "namespace"> {
   readonly wish: string;
   /** For each part of the result, what all of its objects must contain. */

@@ -18,7 +18,7 @@ async function run(args: readonly string[], cwd = scratch.folder()): Promise<{ c
   return { code: await program.ended, output: program.output };
 }
 
-/** The same within this process, which takes a hundredth of the time. */
+/** Runs the command in this process, which is a hundred times faster. */
 async function parse(args: readonly string[]): Promise<{ code: number; output: string }> {
   let output = "";
   const take = (text: unknown): boolean => {

@@ -152,7 +152,7 @@ describe("the admin client", () => {
       const task = { keys: null, reachable: () => nodes, signal: new AbortController().signal };
       await joinCluster({ ...task, node: node("n4", "http://h:4") });
       expect([gone.asked, staying.asked.length]).toEqual([['POST /v1/members {"address":"h:4"}'], 3]);
-      // With no other node left, the leaving one is asked itself.
+      // With no other node left, the client asks the one that is leaving.
       const self = node("n4", staying.url);
       await leaveCluster({
         keys: null,

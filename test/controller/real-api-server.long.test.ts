@@ -314,7 +314,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("the controller with a real API serve
       metadata: { name: `paxosclusters.${group}` },
       spec: { group, names, scope: "Namespaced", versions: [{ name: "v1", served: true, storage: true, schema }] },
     };
-    // kubectl remembers for hours which resources there are.
+    // kubectl caches the list of resources for hours.
     const cache = mkdtempSync(join(tmpdir(), "synod-kubectl-"));
     try {
       expect(kubectl(["create", "-f", "-"], rival)).toMatchObject({ ok: true });
@@ -324,7 +324,8 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("the controller with a real API serve
       let attempt = 0;
       const found = (name: string) =>
         kubectl([`--cache-dir=${cache}/${attempt}`, "-n", NAMESPACE, "get", name, "named", "-o", "name"]);
-      // The API server lists a new resource a moment after it has established it. Then this is the rival's name.
+      // The API server lists a new resource a moment after it has established it. From then on, this name resolves to
+      // the rival.
       while (found("paxoscluster").ok) expect(++attempt).toBeLessThan(50);
       // test/docs/commands.test.ts checks that the documentation uses only these two.
       for (const name of ["synod", "paxosclusters.synod.dev"])
@@ -400,7 +401,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("the controller with a real API serve
       const reconciler = reconcilerWith(() => {});
       const pass = async (): Promise<void> => void (await reconciler.pass(`${namespace}/v`));
       await pass();
-      // Not with kubectl, because the webhook answers in this process.
+      // Do not use kubectl here, because the webhook runs in this process.
       await until("there are three claims", 30_000, async () => {
         const { items } = await client.list({ kind: "PersistentVolumeClaim", namespace });
         return items.length === 3 ? null : `there are ${items.length}`;

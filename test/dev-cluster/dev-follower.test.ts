@@ -36,7 +36,7 @@ it("a former leader that restarts is no longer shown as the leader", async () =>
   while (roleOf() === undefined) await once(heard, "status");
   expect(roleOf()).toBe("leader");
 
-  // Its next process runs, and does not listen yet.
+  // Its next process has started, but is not listening yet.
   nodes = [{ name: "n1", pid: 2, url, state: "running" }];
   reachable = [];
   cluster.emit("change");

@@ -16,7 +16,7 @@ import { until } from "./support/until.ts";
 
 const START_BOUND_MS = 120_000;
 const END_BOUND_MS = 60_000;
-/** A controller without a sign of life is given a minute to restart. */
+/** A silent controller gets a minute to restart. */
 const TAKEOVER_BOUND_MS = 100_000;
 const others = await otherClusters();
 

@@ -51,7 +51,7 @@ describe("the examples, as their pages say", () => {
     return [...log.matchAll(/^\[pod\/([^/]+)\/\S+\] (.*)$/gm)].map(([, pod = "", text = ""]) => ({ pod, text }));
   };
 
-  /** Waits for a line that `isWanted`, and resolves with the latest one. */
+  /** Waits for a line that matches `isWanted`, and resolves with the latest one. */
   const untilPrinted = async (label: string, what: string, isWanted: (line: Line) => boolean): Promise<Line> => {
     let found: Line | undefined;
     await until(`a pod with ${label} prints ${what}`, START_BOUND_MS, async () => {

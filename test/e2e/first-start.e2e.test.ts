@@ -133,8 +133,8 @@ describe("starting a cluster, and starting it again", () => {
   test("a volume that belongs to root is reported with the folder and the user who needs it", async () => {
     const { images, place } = here();
     const [name, claim] = ["rooted", claimName("rooted", 0)];
-    // As minikube makes them on all but its first node. Kubernetes creates the folder with mode 0755, and does not set
-    // the group of such volumes.
+    // minikube creates volumes like this on all but its first node. Kubernetes creates the folder with mode 0755, and
+    // does not set the group of such volumes.
     const volume = `${place.namespace}-rooted`;
     await apply({
       apiVersion: "v1",

@@ -23,7 +23,9 @@ import {
 } from "./builders.ts";
 import type { Request } from "./requests.ts";
 
-/** The smallest request lists for what implementers of etcd's API get wrong. Each starts with an empty store. */
+/**
+ * Minimal request lists that catch common mistakes in implementations of etcd's API. Each starts with an empty store.
+ */
 export const CASES: Readonly<Record<string, readonly Request[]>> = {
   // Revisions
   "the first write makes revision 2": [get(ALL_KEYS), run(put("a")), get(ALL_KEYS)],

@@ -95,7 +95,7 @@ export const DIFFERENCES: Readonly<Record<string, Difference>> = {
 /** Sorts after all keys in these tests. */
 const AFTER_ALL = new Uint8Array(8).fill(0xff);
 
-/** The request as etcd must get it to answer like synod: deletes in transactions have an end. */
+/** Adapts a request so that etcd responds like synod: deletes in transactions get a range end. */
 export function forEtcd(request: Request): Request {
   return request.type === "transaction" ? { ...request, ...withEnds(request) } : request;
 }

@@ -16,7 +16,7 @@ export function findEtcd(): string | null {
 
 export interface EtcdOptions {
   readonly scheme?: "http" | "https";
-  /** Further flags, without their dashes. They replace the defaults. */
+  /** Extra flags, without their dashes. They replace the defaults. */
   readonly flags?: Readonly<Record<string, string>>;
 }
 
@@ -51,7 +51,7 @@ export class EtcdProcess {
     this.#child = spawn("etcd", args, { stdio: ["ignore", "ignore", "pipe"] });
   }
 
-  /** Reads its log to the end, because etcd would stop at a full pipe. */
+  /** Reads its log to the end, because etcd would block on a full pipe. */
   #isReady(): Promise<void> {
     return new Promise((resolve, reject) => {
       const log = createInterface({ input: this.#child.stderr as NodeJS.ReadableStream });

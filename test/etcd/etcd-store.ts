@@ -138,7 +138,7 @@ export class EtcdStore {
     }
   }
 
-  /** Every revision has a change, so the watch has seen all once it has seen the newest revision. */
+  /** Every revision has a change, so the watch has seen everything once it has seen the newest revision. */
   async #watch(from: number): Promise<Answer> {
     const { header } = await this.#gateway.call<Answered>("kv/range", {
       key: base64(ALL_KEYS.start),

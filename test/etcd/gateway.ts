@@ -1,4 +1,4 @@
-/** An answer of etcd other than success. Its text identifies the error. */
+/** An error response from etcd. Its text identifies the error. */
 export class EtcdError extends Error {}
 
 /** etcd's JSON gateway: 64-bit integers are strings, bytes are base64, and fields with the value zero are left out. */

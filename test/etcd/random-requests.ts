@@ -112,7 +112,7 @@ const request: fc.Arbitrary<Request> = fc.oneof(
   { weight: 3, arbitrary: fc.record({ type: fc.constantFrom("renewLease", "revokeLease", "lease"), id: lease }) },
   { weight: 1, arbitrary: fc.constant({ type: "leases" }) },
   { weight: 2, arbitrary: written.map((at) => ({ type: "compact" as const, revision: at })) },
-  // etcd looks for watches of the past only every 100 ms.
+  // etcd serves watches that start at a past revision only every 100 ms.
   { weight: 1, arbitrary: written.map((at) => ({ type: "watch" as const, from: at })) },
 );
 

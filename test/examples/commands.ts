@@ -17,11 +17,11 @@ export function commandsOf(example: string): readonly string[] {
 /** A terminal in which one command runs. */
 export class Terminal extends Program {
   constructor(command: string, env: Record<string, string>) {
-    // In a group of its own, so that `kill` does not reach this process.
+    // Use a separate process group, so that `kill` does not reach this process.
     super(["setsid", "sh", "-c", command], env, REPOSITORY);
   }
 
-  /** Sends a signal to all processes of the terminal, as Ctrl-C does, or the end of its machine. */
+  /** Sends a signal to all processes of the terminal, to simulate Ctrl-C or a machine crash. */
   kill(signal: "SIGINT" | "SIGKILL"): void {
     if (this.child.pid !== undefined && this.child.exitCode === null && this.child.signalCode === null)
       process.kill(-this.child.pid, signal);

@@ -92,7 +92,7 @@ it("register-instances: an instance that dies vanishes", async () => {
   await Promise.all([first.says(here), second.says(here)]);
   first.kill("SIGKILL");
   await second.says(/is gone/);
-  // One that is stopped does not wait for its TTL.
+  // After a clean stop, nobody has to wait for the TTL.
   second.kill("SIGINT");
   await second.ended;
   await using client = new SynodClient({ endpoints: cluster.urls });

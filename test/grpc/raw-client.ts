@@ -14,7 +14,7 @@ export function frame(type: number, flags: number, streamId: number, payload: Ui
   return Buffer.concat([uint32(payload.length * 256 + type), Buffer.of(flags), uint32(streamId), payload]);
 }
 
-/** It has the illegal authority of etcd's client 3.5.0. */
+/** Includes the invalid `:authority` that etcd's client 3.5.0 sends. */
 export function requestBlock(path: string): Buffer {
   return encodeHeaders({
     ":method": "POST",

@@ -33,7 +33,7 @@ export interface FaultOptions {
 
 /**
  * Injects random faults, one at a time, until the signal is aborted. Every second fault hits the leader. Each fault is
- * ended again, so all members run when this resolves. Returns the number of faults.
+ * reverted, so all members are running when this resolves. Returns the number of faults.
  */
 export async function bringFaults(options: FaultOptions): Promise<number> {
   const { target, faults, random, signal, report, calmMs = 3_000, faultMs = 3_000 } = options;

@@ -5,7 +5,7 @@ import type { Outcome, Request } from "../../src/testing/linearizability/operati
 import type { SeededRandom } from "../../src/scenario/seeded-random.ts";
 import { AtomicStore } from "./simulated-history.ts";
 
-/** Deliberate errors of this server. */
+/** Deliberate bugs in this server. */
 export type Anomaly = "stale-read" | "lost-write" | "applied-twice" | "cas-without-check" | "failure-that-took-effect";
 
 export interface ReferenceServerOptions {
@@ -17,7 +17,7 @@ export interface ReferenceServerOptions {
    */
   readonly cutRate?: number;
   readonly anomaly?: Anomaly;
-  /** Probability that a request meets the anomaly. Default: a few percent, so that it is not easy to detect. */
+  /** Probability that a request hits the anomaly. Default: a few percent, so that it is not easy to detect. */
   readonly anomalyRate?: number;
 }
 

@@ -23,7 +23,7 @@ function runHistory(args: readonly string[]): Promise<{ code: number; output: st
   });
 }
 
-/** With an anomaly, every request meets it: on a busy machine the run has only a few requests. */
+/** With an anomaly, every request hits it: on a busy machine the run has only a few requests. */
 async function runAgainst(
   anomaly: Anomaly | undefined,
   args: readonly string[],

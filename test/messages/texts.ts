@@ -126,7 +126,7 @@ function tokensOf(source: string): Token[] {
   return tokens;
 }
 
-/** `voter.name` becomes `name`; what is more than a name stays as it is. */
+/** `voter.name` becomes `name`; more complex expressions are unchanged. */
 function placeholder(expression: string): string {
   return /^[\w.#()]+$/.test(expression) ? expression.replace(/\(\)$/, "").replace(/^.*[.#]/, "") : expression;
 }

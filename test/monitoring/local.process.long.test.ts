@@ -63,7 +63,7 @@ it.skipIf(PROMETHEUS === null)(
           });
           await until("every query of the dashboard has data", async () => {
             const blank = await shown.blankSoFar();
-            // Elections appear only after there was one.
+            // Election data appears only after the first election.
             return blank.every((title) => title === "Election won") ? null : blank.join(", ");
           });
           for (const { alert, expr } of ALERTS) {

@@ -33,7 +33,7 @@ export function useBrowser(): (url: string, screen: Screen) => Promise<{ page: P
     const page = await context.newPage();
     const errors: string[] = [];
     page.on("pageerror", (error) => errors.push(String(error)));
-    // The page must ask nobody but its own server for anything.
+    // The page must send requests only to its own server.
     page.on("request", (request) => {
       const { protocol, host } = new URL(request.url());
       if (protocol !== "blob:" && host !== new URL(url).host) errors.push(`asked for ${request.url()}`);

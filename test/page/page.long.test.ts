@@ -51,7 +51,7 @@ async function shareAsFile(page: Page, name: string): Promise<string> {
   return pathToFileURL(join(folder, name)).href;
 }
 
-/** Tabs to the first answer, as somebody without a mouse does, and takes the one with this text. */
+/** Tabs to the first answer, as a keyboard user would, and selects the one with this text. */
 async function answerByKeyboard(page: Page, answer: string): Promise<void> {
   for (let tabs = 0; tabs < 30; tabs++) {
     await page.keyboard.press("Tab");

@@ -9,7 +9,7 @@ const POINTS = 26;
 /** These lessons must answer every question. */
 const FIRST_LESSONS = 6;
 
-/** Everything that each lesson says, until somebody has played it to its end. */
+/** All the text that each lesson shows when it is played to the end. */
 const texts = scriptsIn("docs/lessons").map(([, script]) => {
   const recording = record(script);
   const { intro, parts } = lessonOf(recording);

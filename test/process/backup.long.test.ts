@@ -7,8 +7,8 @@ import { get, put } from "./http.ts";
 import { SeparateMembers, synod } from "./separate-members.ts";
 
 /**
- * Raises `x` and then `y`, again and again, until it is aborted. At every moment, `y` is as high as `x` or one behind.
- * Resolves with the last number.
+ * Increments `x` and then `y` in a loop until it is aborted. `y` always equals `x` or is one behind. Resolves with the
+ * last number.
  */
 async function raiseBoth(url: string, signal: AbortSignal): Promise<number> {
   let number = 0;

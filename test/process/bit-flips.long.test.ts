@@ -8,7 +8,7 @@ import { call, put } from "./http.ts";
 
 const KEYS = 20;
 const PARALLEL = 3;
-/** Each test starts hundreds of processes, which takes long on a busy machine. */
+/** Each test starts hundreds of processes, which is slow on a busy machine. */
 const TIMEOUT_MS = 900_000;
 const valueOf = (index: number): string => `value ${index} `.padEnd(2_000, "v");
 

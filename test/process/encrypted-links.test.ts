@@ -82,7 +82,7 @@ async function passNeedle({ urls, wires }: WiredCluster): Promise<boolean> {
   return wires.some(({ bytes }) => bytes.includes("needle-123"));
 }
 
-/** The seconds by which the clock of the last member is ahead of ours. */
+/** How far the last member's clock is ahead of ours, in seconds. */
 async function clockAheadS({ urls }: WiredCluster): Promise<number> {
   const { headers } = await fetch(`${urls.at(-1)}/healthz`);
   return (Date.parse(headers.get("date") ?? "") - Date.now()) / 1_000;

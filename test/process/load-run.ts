@@ -10,7 +10,7 @@ export interface LoadRunOptions {
   readonly seed: number;
   readonly clients?: number;
   readonly keys?: number;
-  /** How often to retry a write with its Idempotency-Key, each time at another member. */
+  /** How many times to retry a write with its Idempotency-Key, each time on a different member. */
   readonly retries?: number;
   readonly thinkMs?: number;
   /** The base URLs of the members to use, evaluated before every request; by default all members. */

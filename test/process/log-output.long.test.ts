@@ -43,7 +43,7 @@ async function runWith(
   return { code, signal, ms: performance.now() - stoppedAt };
 }
 
-/** Its output cannot say when the member serves. Rejects if the member ends first. */
+/** Waits until the member is serving, without relying on its output. Rejects if the member ends first. */
 async function untilServing(member: ChildProcess, url: string): Promise<void> {
   while (!(await fetch(url).catch(() => null))?.ok) {
     if (member.exitCode !== null || member.signalCode !== null) throw new Error("the member ended before it served");

@@ -19,8 +19,8 @@ async function metric(url: string, name: string): Promise<number> {
 }
 
 /**
- * Samples the memory of all processes until `stop`. Counts what the kernel cannot take back: it reads the pages of
- * programs and files again when it needs them.
+ * Samples the memory of all processes until `stop`. Counts only memory that the kernel cannot reclaim, so it excludes
+ * file-backed pages.
  */
 function watchMemory(cluster: TestCluster): { stop(): ReadonlyMap<string, number> } {
   const peaks = new Map<string, number>();
@@ -82,8 +82,8 @@ function load(cluster: TestCluster, keys: number): { stop(): Promise<unknown> } 
 const SIZES = { segmentBytes: 4 * MIB, snapshotBytes: 4 * MIB, retainedBytes: 64 * 1024 };
 
 /**
- * An installed member has no types to strip, and what does that takes memory. A process that ends leaves the result for
- * later ones.
+ * Type stripping takes memory that an installed member does not need. So run one process first, to fill the compile
+ * cache for the others.
  */
 beforeAll(() => withCluster({ nodes: 1, disk: "real" }, async (cluster) => void (await cluster.stop("n1"))));
 

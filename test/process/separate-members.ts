@@ -90,7 +90,7 @@ export class SeparateMembers {
     if (code !== 0) throw new Error(output);
   }
 
-  /** Stops all members in good order. */
+  /** Stops all members gracefully. */
   async stop(): Promise<void> {
     const running = [...this.#running.values()];
     this.#running.clear();

@@ -12,7 +12,7 @@ import { get, put } from "./http.ts";
 const STRANGER = memberId("f".repeat(32));
 const MAX = Number.MAX_SAFE_INTEGER;
 
-/** Makes a link to a member that claims to come from `from`, and sends one message. Resolves once that is handled. */
+/** Connects to a member, posing as `from`, and sends one message. Resolves once that is handled. */
 async function sendAs(cluster: TestCluster, target: string, from: MemberId, message: Message): Promise<void> {
   const status = await cluster.status(target);
   const ws = new WebSocket(`${cluster.node(target).url.replace("http", "ws")}/v1/peer`);
@@ -54,7 +54,7 @@ it("a stranger cannot stop a cluster without a key, move its ballot, or make a m
     expect((await put(url, "k", "after")).status).toBe(200);
     expect((await cluster.status(leader)).ballot).toEqual(before.ballot);
 
-    // Somebody who claims to be a member can disturb, but neither end a process nor use up the rounds.
+    // An impostor can disrupt the cluster, but cannot crash a process or exhaust the rounds.
     const [stopped = "", target = ""] = cluster.names.filter((name) => name !== leader);
     const id = memberId((await cluster.status(stopped)).id);
     await cluster.stop(stopped);

@@ -106,7 +106,7 @@ describe("a rolling update from the previous release", () => {
         code: "SYNOD_ERR_UPDATING",
         body: expect.stringMatching(/n2, n3|n3, n2/) as string,
       });
-      // Until the last member is updated, each of them can go back.
+      // Until the last member is updated, each of them can roll back.
       await restart(cluster, "n1", "previous");
       for (const name of ["n1", "n2"]) await restart(cluster, name, "this");
       expect(await grantLease(cluster.node("n2").url)).toMatchObject({ code: "SYNOD_ERR_UPDATING" });

@@ -46,7 +46,7 @@ class Load {
     for (const key of keys) this.acknowledged.push(`${revision} ${key}`);
   }
 
-  /** Resolves after some further writes. */
+  /** Resolves after a few more writes. */
   async goesOn(): Promise<void> {
     const enough = this.acknowledged.length + WRITES_PER_FAULT;
     await until("the load goes on", async () => (this.acknowledged.length >= enough ? null : "too few writes"));
@@ -58,7 +58,7 @@ class Load {
   }
 }
 
-/** A line for each change, in order. Checks that each has the value before it. */
+/** A line for each change, in order. Checks that each includes the previous value. */
 class Journal {
   readonly lines: string[] = [];
   revision = 0;

@@ -5,7 +5,7 @@ import { selfSigned } from "../../src/api/self-signed.ts";
 
 const CREDENTIALS = selfSigned();
 
-/** A proxy on the way to a member. Records all bytes, and can decrypt the traffic with a certificate of its own. */
+/** A proxy in front of a member. Records all bytes, and can decrypt the traffic with a certificate of its own. */
 export class Wire {
   decrypts = false;
   readonly #target: number;
@@ -38,7 +38,7 @@ export class Wire {
     return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  /** All bytes so far, of both directions. */
+  /** All bytes so far, in both directions. */
   get bytes(): Buffer {
     return Buffer.concat(this.#seen);
   }

@@ -64,7 +64,7 @@ describe("a rolling update to a release with another message format", () => {
 describe("a rolling update from a release that knows only version 1 of the state", () => {
   it("raises the state once all members understand the next version, and then none can roll back", async () => {
     const reports = await updates({ ...PEER_CODEC, newest: 1 }, PEER_CODEC);
-    // A member that is gone for good holds the raise back until it is removed.
+    // A member that is gone for good blocks the new state version until it is removed.
     expect(reports.filter(({ stateVersion }) => stateVersion === 2).length).toBeGreaterThan(SEEDS / 2);
     expect(reports.some(({ reached }) => reached.has("effect refusedFolder"))).toBe(true);
   });

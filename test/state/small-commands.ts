@@ -5,7 +5,7 @@ import type { RangeQuery } from "../../src/state/records.ts";
 import { checkTransaction } from "../../src/state/transactions/check.ts";
 import type { Compare, Operation, Transaction } from "../../src/state/transactions/transaction.ts";
 
-/** Commands about a few keys, leases and revisions, so that they often concern each other. */
+/** Commands about a few keys, leases and revisions, so that they often interact. */
 
 const small = (min: number, max: number): fc.Arbitrary<number> => fc.integer({ min, max });
 const type = <T extends string>(name: T): fc.Arbitrary<T> => fc.constant(name);
@@ -77,7 +77,7 @@ function isValid(candidate: Transaction): boolean {
 const retry = fc.constant({ kind: "none" } as const);
 const ballot = fc.constantFrom(1, 1, 1, 2).map((round) => new Uint8Array(23).fill(round));
 
-/** All commands that `ReferenceState` knows. Transactions are valid, as those that a member proposes. */
+/** All commands that `ReferenceState` knows. Transactions are valid, like those that a member proposes. */
 export const smallCommand: fc.Arbitrary<Command> = fc.oneof(
   { weight: 8, arbitrary: fc.record({ type: type("transaction"), transaction: transaction.filter(isValid), retry }) },
   { weight: 2, arbitrary: fc.record({ type: type("put"), key, value, prevRevision: fc.constant(null), retry }) },

@@ -140,7 +140,7 @@ describe("raising the version to 2", () => {
   test("leads to the same state whether a member restored a snapshot before or after it", () => {
     const [steady, early, late] = [old(), old(), old()];
     const machines = [steady, early, late];
-    // Written in another order than that of the keys, which is the order in a snapshot.
+    // Written out of key order, because a snapshot sorts by key.
     for (const key of ["c", "a", "b"]) for (const machine of machines) machine.apply(put(key, "1"));
     early.state = restore(bytesOfSnapshot(early.state.snapshot()));
     for (const machine of machines) machine.apply(RAISE);

@@ -53,7 +53,7 @@ export function superfluous(
     });
 }
 
-/** Every object in a namespace, of all kinds that there are. */
+/** Every object of every kind in a namespace. */
 export function everythingIn(namespace: string): readonly KubernetesObject[] {
   const kinds = kubectl(["api-resources", "--namespaced", "--verbs=list,delete", "--output=name"]);
   const list = kubectl(["get", kinds.output.trim().split("\n").join(","), "--namespace", namespace, "--output=json"]);

@@ -4,7 +4,7 @@ import { encodeHello } from "../../src/transport/hello.ts";
 import { bytes, idOf, Member, type MemberOptions, rawHello } from "./member.ts";
 import { RawPeer } from "./raw-peer.ts";
 
-/** So long that a test would time out before it passes. */
+/** Longer than the test's own timeout. */
 const NEVER_MS = 600_000;
 
 async function member(options: MemberOptions): Promise<Member> {

@@ -32,7 +32,7 @@ export interface MemberOptions {
   readonly clock?: Clock;
   readonly keys?: LinkKeys;
   readonly names?: NameLookup;
-  /** Whether the port takes TLS. Default: true. */
+  /** Whether the port accepts TLS. Default: true. */
   readonly tls?: boolean;
   readonly onMessage?: (from: MemberId, message: Uint8Array) => void;
 }

@@ -10,7 +10,7 @@ export class RawPeer {
   readonly ws: WebSocket;
   readonly frames: Buffer[] = [];
   readonly closed: Promise<{ code: number; reason: string }>;
-  /** Of an encrypted connection. */
+  /** Applies only to an encrypted connection. */
   channel: Uint8Array | null = null;
   #waiters: { count: number; resolve: () => void }[] = [];
 

@@ -100,7 +100,7 @@ async function requireRules({ keys, now, pause }: FromBackup, url: string): Prom
   );
 }
 
-/** Whether an earlier run got so far that the cluster no longer needs the seed. */
+/** Whether an earlier run got far enough that the cluster no longer needs the seed. */
 function hasReplaced(options: FromBackup, url: string, cluster: string, seed: MemberInfo): Promise<boolean> {
   const member = new MemberClient(url, { timeoutMs: CALL_MS, keys: options.keys });
   return retry({ forMs: options.timeoutMs }, async () => {

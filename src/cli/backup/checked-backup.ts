@@ -8,7 +8,7 @@ import type { CheckedBackup } from "../../node/recovery/drill.ts";
 import { NodeFileSystem } from "../../storage/disk/file-system.ts";
 
 export interface ScratchFlags {
-  /** The folder for temporary files. Default: that of the system. */
+  /** The folder for temporary files. Default: the system's. */
   readonly scratch?: string | undefined;
 }
 
@@ -18,7 +18,7 @@ export interface NewBackup extends ScratchFlags {
   readonly nameFor: (digest: string) => string;
 }
 
-/** Writes a backup to a temporary file, restores that in a scratch member, and only then adds it to the store. */
+/** Writes a backup to a temporary file, restores it in a scratch member, and only then adds it to the store. */
 export function saveChecked({ parts, store, nameFor, scratch }: NewBackup): Promise<CheckedBackup & { name: string }> {
   return withScratch(scratch, async (folder) => {
     const staged = await store.stage(folder);

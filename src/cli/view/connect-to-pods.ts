@@ -14,7 +14,7 @@ const RENEW_AFTER_MS = (TOKEN_SECONDS * 1_000) / 2;
 
 /**
  * Opens tunnels to the members, and gives all requests of this process the cluster's CA and a token. Throws
- * `SYNOD_ERR_KUBERNETES` if the user of the kubeconfig lacks a right for that.
+ * `SYNOD_ERR_KUBERNETES` if the user of the kubeconfig lacks the necessary permissions.
  */
 export async function connectToPods(flags: KubernetesFlags): Promise<PodNodes> {
   const { config, namespace: current } = await connectionFromEnvironment();
@@ -24,7 +24,7 @@ export async function connectToPods(flags: KubernetesFlags): Promise<PodNodes> {
   const ca = connect?.data?.["ca.crt"];
   // The controller of an earlier release publishes no CA, and its members need no token.
   if (ca !== undefined) {
-    // Not from the ConfigMap: an attacker who edits it could ask for a token for the API server.
+    // Do not take the audience from the ConfigMap: an attacker who edits it could ask for a token for the API server.
     const audience = audienceOf(name, namespace);
     const token = await renewing(() => client.token({ namespace, name: serviceAccount }, audience, TOKEN_SECONDS));
     setDefaultCredentials({ ca, token, servername: clientHost({ metadata: { name, namespace } }) });
@@ -42,7 +42,7 @@ export function endpointsOf(nodes: PodNodes): string {
   return urls.join(",");
 }
 
-/** Requests the first token at once, so that a missing right is reported as such. */
+/** Requests the first token at once, so that a missing permission gets a clear error. */
 async function renewing(request: () => Promise<string>): Promise<() => Promise<string>> {
   const fresh = async () => ({ atMs: Date.now(), token: await request() });
   let latest = await fresh();

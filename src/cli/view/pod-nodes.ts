@@ -91,7 +91,7 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
   async #memberOf({ metadata, status }: V1Pod): Promise<Member> {
     const { name = "", uid = "", deletionTimestamp } = metadata ?? {};
     const isRunning = status?.phase === "Running" && deletionTimestamp === undefined;
-    // A tunnel goes by the pod's name, so a client's endpoints stay valid when the pod is replaced.
+    // A tunnel finds its pod by name, so a client's endpoints stay valid when the pod is replaced.
     const tunnel = this.#tunnels.get(name) ?? (await PodTunnel.open(this.#config, this.#namespace, name, MEMBER_PORT));
     this.#tunnels.set(name, tunnel);
     if (this.#closing.signal.aborted) tunnel.close();

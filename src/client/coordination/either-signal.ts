@@ -1,6 +1,6 @@
 /**
  * A signal that is aborted when either of two others is. Unlike `AbortSignal.any`, it leaves nothing behind for the
- * garbage collector when it ends, which makes it several times as fast for short use.
+ * garbage collector when it ends, which makes it several times faster for short-lived signals.
  */
 export class EitherSignal {
   readonly #controller = new AbortController();

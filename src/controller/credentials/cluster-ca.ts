@@ -6,14 +6,14 @@ import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Files } from "./files.ts";
 
 const DAY_MS = 86_400_000;
-/** How long clients get to learn of a new CA before certificates come from it. */
+/** How long clients get to learn of a new CA before it starts to sign certificates. */
 const GRACE_MS = DAY_MS;
 /** How long the old CA stays trusted after the new one was published. */
 const OVERLAP_MS = 30 * DAY_MS;
 /** A CA is replaced this long before it expires. */
 const REPLACE_BEFORE_MS = 365 * DAY_MS;
 const RENEW_AFTER_MS = 30 * DAY_MS;
-/** A certificate of this age has reached every running member. It starts an hour before it is issued. */
+/** A certificate of this age has reached every running member. The age includes an hour of backdating. */
 const LOADED_AFTER_MS = 2 * 3_600_000;
 const MAX_PREVIOUS = 8;
 
@@ -28,7 +28,7 @@ export interface ClusterCa {
   readonly rotatedAt: string;
 }
 
-/** The three objects that tell how far a rotation is. */
+/** The three objects that record the progress of a rotation. */
 export interface CaObjects {
   readonly ca: Files;
   readonly key: Files;
@@ -36,10 +36,11 @@ export interface CaObjects {
 }
 
 /**
- * The CA that the cluster should have now. Nothing comes from memory, so the controller may crash after any write.
+ * The CA that the cluster should have now. It depends only on stored objects, so the controller may crash after any
+ * write.
  *
- * A lost CA is a rotation like any other. The old certificate then comes from the members' Secret. It never comes from
- * the ConfigMap, because more people may edit that.
+ * Losing the CA triggers an ordinary rotation. The old certificate then comes from the members' Secret. It never comes
+ * from the ConfigMap, because more people may edit that.
  */
 export async function desiredCa(
   { metadata, spec }: PaxosCluster,
@@ -58,7 +59,7 @@ export async function desiredCa(
   return mayDropPrevious(stored, key[TLS_FILE] ?? "", nowMs) ? { ...stored, previous: [] } : stored;
 }
 
-/** Whether a certificate can stay. It goes by signatures, because all CAs of a cluster have the same name. */
+/** Whether a certificate can be kept. Checks signatures, because all CAs of a cluster have the same name. */
 export function isCurrent(certificate: X509Certificate, ca: ClusterCa, nowMs: number): boolean {
   if (!isValidAt(certificate, nowMs)) return false;
   if (isSignedBy(certificate, ca.previous)) return nowMs - ca.publishedMs < GRACE_MS;

@@ -27,7 +27,9 @@ const NO_TOKEN_KEYS: Remark = {
     "Bind the ClusterRole system:service-account-issuer-discovery to the controller's ServiceAccount.",
 };
 
-/** Compares the stored credentials with the spec and the date, and issues what is due. Writes nothing. */
+/**
+ * Compares the stored credentials with the spec and the date, and issues any certificates that are due. Writes nothing.
+ */
 export async function prepareCredentials(
   cluster: PaxosCluster,
   stored: StoredCredentials,
@@ -39,8 +41,9 @@ export async function prepareCredentials(
   const issued = ca.taken || connect.taken ? null : await prepareCertificates(cluster, stored, nowMs);
   const rules = { [ACCESS_FILE]: JSON.stringify(access) };
   const keyFiles: Files = { ...rules, ...issued?.keyFiles };
-  // New rules go first and alone, so that a problem with a certificate cannot delay a revocation. Otherwise the CA is
-  // stored before clients trust it, and trusted before members use it. A missing Secret is created with the key.
+  // New rules get a separate, first write, so that a problem with a certificate cannot delay a revocation. Otherwise
+  // the CA is stored before clients trust it, and trusted before members use it. A missing Secret is created with the
+  // key.
   const toKey = (files: Files): Write[] => (key.live === null ? [] : [{ to: key, files }]);
   const due = (all: readonly Write[]): Write[] => all.filter((each) => !each.to.taken && isNeeded(cluster, each));
   const urgent = due(toKey(rules));

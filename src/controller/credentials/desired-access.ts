@@ -10,7 +10,7 @@ import type { IssuerKeys } from "./token-issuer.ts";
 
 export type ExistingObjects = Pick<Observed, "objects" | "claims" | "secret">;
 
-/** The content of `access.json`. While the API server provides no signing keys, the stored ones stay. */
+/** The content of `access.json`. Keeps the stored signing keys if the API server provides none. */
 export function desiredAccess(
   cluster: PaxosCluster,
   existing: ExistingObjects,

@@ -43,7 +43,7 @@ export async function serverCertificate(
   return { pem: joinPem(pair), externalCa: "", problems };
 }
 
-/** The certificate and key of an etcd client, under the names that a TLS Secret has. */
+/** The certificate and key of an etcd client, with the file names of a TLS Secret. */
 export async function clientCertificate(name: string, ca: ClusterCa, files: Files, nowMs: number): Promise<Files> {
   const { cert, key } =
     keep(pairIn(files), (stored) => isCurrent(stored, ca, nowMs) && stored.subject === `CN=${name}`) ??
@@ -51,7 +51,7 @@ export async function clientCertificate(name: string, ca: ClusterCa, files: File
   return { "tls.crt": cert, "tls.key": key };
 }
 
-/** The certificate in a Secret such as cert-manager writes, or what is wrong with that Secret. */
+/** Reads the certificate from a cert-manager style Secret, or says why the Secret is unusable. */
 function readExternal(files: Files, host: string, nowMs: number): ServerCertificate | string {
   const pair = pairIn(files);
   if (pair === null) return "is missing, or has no tls.crt with a matching tls.key";

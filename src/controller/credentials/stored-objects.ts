@@ -22,7 +22,7 @@ export interface StoredCredentials {
   readonly ca: Stored;
   readonly connect: Stored;
   readonly key: Stored;
-  /** By the name of the client. */
+  /** Keyed by client name. */
   readonly etcdClients: readonly (readonly [string, Stored])[];
   /** The Secret in `security.tlsSecret`. Empty if there is none. */
   readonly external: Files;

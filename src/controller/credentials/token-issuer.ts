@@ -3,7 +3,7 @@ import type { Clock } from "../../clock/clock.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { KubeError } from "../kube/kube-error.ts";
 
-/** With these, members verify ServiceAccount tokens without the API server. */
+/** The issuer and keys that let members verify ServiceAccount tokens without calling the API server. */
 export type IssuerKeys = Required<Pick<AccessFile, "issuer" | "tokenKeys">>;
 
 /** All clusters share the response for this long. */

@@ -51,8 +51,8 @@ export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1Cr
 }
 
 /**
- * The job gets a token that only allows backups. A cluster that still accepts plain clients may have members that know
- * no tokens, so there it gets the cluster key.
+ * The job gets a token that only allows backups. A cluster that still accepts plain clients may have members that do
+ * not support tokens, so its job gets the cluster key.
  */
 function accessToMembers(cluster: PaxosCluster): PodAccess & { readonly args: readonly string[] } {
   const { name, namespace } = cluster.metadata;

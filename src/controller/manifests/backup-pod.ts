@@ -12,7 +12,7 @@ export interface BackupPod {
   readonly args: readonly string[];
   readonly env?: V1Container["env"];
   readonly place: BackupPlace;
-  /** Further volumes, and where to mount them. */
+  /** Additional volumes, and where to mount them. */
   readonly volumes: readonly V1Volume[];
   readonly mounts: readonly V1VolumeMount[];
   readonly assignsUsers: boolean;

@@ -11,7 +11,7 @@ export const DATA_FOLDER = `${DATA_MOUNT.mountPath}/data`;
 const FOLDER_WAIT_SECONDS = 120;
 /** Time for a member to start, including the wait for the lock and reading a large log. */
 const STARTUP_SECONDS = 600;
-/** An argument on purpose: a release that would serve everybody does not know it, and so does not start. */
+/** This is a flag on purpose. An older release rejects it and exits, instead of serving everybody. */
 export const SECURE_FLAG = "--secure";
 
 /** The member's container. It complies with the restricted Pod Security Standard. */

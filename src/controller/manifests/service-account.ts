@@ -13,7 +13,7 @@ export function serviceAccount(cluster: PaxosCluster): V1ServiceAccount {
   };
 }
 
-/** The service account of backup pods, so that members never get the rights to a bucket. Null if there are none. */
+/** Backup pods have their own service account, so members never get access to a bucket. Null without such pods. */
 export function backupServiceAccount(cluster: PaxosCluster): V1ServiceAccount | null {
   const { metadata, spec } = cluster;
   if (spec.backup === undefined && spec.restoreFrom === undefined) return null;

@@ -14,7 +14,7 @@ export interface FollowedPod extends PodAddress {
 export interface EventStreamsOptions {
   readonly clock: Clock;
   readonly urlOf: (pod: FollowedPod) => string;
-  /** The keys of the pod's cluster, asked before each connection. Never rejects. */
+  /** Returns the keys of the pod's cluster. Called before each connection. Never rejects. */
   readonly keysOf?: (pod: FollowedPod) => Promise<KeyRing | null>;
   /** The stream of a pod was opened, or it reported an event after which the leader or the members may be different. */
   readonly onChange: (pod: FollowedPod) => void;

@@ -36,7 +36,7 @@ function changeKey(
   return requested !== null && requested !== rotatedAt ? [{ type: "rotateKey", rotatedAt: requested }] : [];
 }
 
-/** Asks the kubelet of each pod that lacks a part of the Secret to mount it again. */
+/** Asks the kubelet to refresh the Secret in each pod that has a stale copy. */
 function announceKey(situation: Situation, { current, madeMs }: ObservedSecret): readonly Action[] {
   const { pods, members } = situation;
   const { nowMs, credentials } = situation.observed;

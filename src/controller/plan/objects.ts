@@ -20,7 +20,7 @@ export interface ObjectsPlan {
   readonly statefulSetUsable: boolean;
   /** In addition, its pod template does not change in this pass. */
   readonly templateUnchanged: boolean;
-  /** A backup is being restored. The StatefulSet is created afterwards. Null otherwise. */
+  /** Null unless a backup is being restored. The StatefulSet is created after the restore. */
   readonly restoring: Remark | null;
   readonly problems: readonly Remark[];
   /** Kubernetes is still deleting objects of an earlier PaxosCluster of this name. They are recreated afterwards. */

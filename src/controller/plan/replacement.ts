@@ -15,7 +15,8 @@ interface LostVoter {
 
 /**
  * When a voter has lost its volume, replaces it with the new member in its pod. The swap is one membership change, so a
- * majority is never harder to reach than before. One replacement at a time, and one that has begun continues first.
+ * majority is never harder to reach than before. Only one replacement runs at a time, and one in progress takes
+ * priority.
  */
 export function planReplacement(situation: Situation): Step | null {
   const { stable } = situation;

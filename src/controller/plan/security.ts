@@ -4,7 +4,7 @@ import type { Situation } from "./situation.ts";
 import { type Remark, type Step, type Verdict, wait } from "./step.ts";
 
 const FILES = ["access", "tls", "ca"] as const;
-/** Time between passes while members lack new files. */
+/** Time between passes until all members have loaded the new files. */
 const POLL_MS = 1_000;
 
 export function planCredentials({ observed: { credentials } }: Situation): readonly Action[] {
@@ -28,7 +28,7 @@ export function awaitCredentials(situation: Situation): Step | null {
   return wait("DistributingCredentials", message, POLL_MS);
 }
 
-/** The condition Secure. It goes by what the members report, not by what the spec asks for. */
+/** The condition Secure. It reflects what the members report, not what the spec asks for. */
 export function secureOf(situation: Situation): Verdict {
   const { credentials, nowMs } = situation.observed;
   const members = [...situation.members.values()];

@@ -147,7 +147,7 @@ export function clientHost({
 export function serverNames({ metadata: { name, namespace }, spec }: PaxosCluster): readonly string[] {
   const { client, leader, members } = namesOf(name);
   const domains = [namespace, `${namespace}.svc`, `${namespace}.svc.${spec.clusterDomain ?? USUAL_DOMAIN}`];
-  // TLS clients reject a wildcard that only one label follows.
+  // TLS clients require at least two labels after a wildcard.
   const pods = Array.from({ length: MAX_MEMBERS }, (_, ordinal) => `${podName(name, ordinal)}.${members}`);
   return [
     client,

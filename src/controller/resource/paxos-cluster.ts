@@ -81,7 +81,10 @@ export interface PaxosClusterSpec {
   readonly restoreFrom?: RestoreSpec;
 }
 
-/** Where backups are: exactly one of the two. Clusters can share a place, because each has its own folder. */
+/**
+ * Where backups are stored. Set exactly one of the two fields. Clusters can share a location, because each has its own
+ * folder.
+ */
 export interface BackupPlace {
   /** A volume claim in the namespace. It belongs to the user. */
   readonly claimName?: string;

@@ -6,8 +6,8 @@ import { AuthError, type Reason } from "./auth-error.ts";
 type Audience = "anyone" | "users" | "root";
 
 /**
- * The audience of each method or service while authentication is enabled. The rest needs the root role. The `Store` and
- * the state machine check the keys.
+ * Says who may call each method or service while authentication is enabled. All others need the root role. The `Store`
+ * and the state machine check the keys.
  */
 const AUDIENCES: readonly (readonly [prefix: string, Audience])[] = [
   ["/etcdserverpb.KV/", "users"],

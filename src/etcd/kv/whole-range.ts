@@ -28,7 +28,7 @@ export async function readWholeRange(
   return { items: only === "keys" ? items.map(withoutValue) : items, more: items.length < all.items.length };
 }
 
-/** Takes the memory for items of a response. Throws if there is none left. */
+/** Reserves memory for the items of a response. Throws if there is none left. */
 export function reserveItems(store: Store, items: readonly RangeItem[]): void {
   store.reserve(sizeOf(items) + items.length * ITEM_OBJECT_BYTES);
 }

@@ -83,7 +83,7 @@ export class EtcdPort {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Refuses new calls in a way that lets clients send them to another member. Open calls go on. */
+  /** Refuses new calls in a way that lets clients send them to another member. Open calls continue. */
   drain(): void {
     this.#server.close();
     this.#gateway.drain();

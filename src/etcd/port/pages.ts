@@ -41,7 +41,7 @@ async function findProblem(member: EtcdMember, query: URLSearchParams): Promise<
   );
 }
 
-/** The page of a probe, and one below it for each of its checks. */
+/** A probe's page, plus a subpage for each of its checks. */
 function probePages(path: string, checks: readonly Check[]): [string, PageHandler][] {
   const single = checks.map((check): [string, PageHandler] => [`${path}/${check}`, probe([check])]);
   return [[path, probe(checks)], ...single];

@@ -86,7 +86,7 @@ export class EtcdWatch implements WatchReader, Holder {
     this.#store.member.heldEvents.release(this);
   }
 
-  /** Whether the client was sent all changes up to `revision`, and the watch does not start later than the next one. */
+  /** Whether the client was sent all changes up to `revision`, and the watch starts at or before `revision + 1`. */
   isAt(revision: number): boolean {
     return !this.#evicted && this.#held.length === 0 && this.source.position().revision === revision + 1;
   }

@@ -1,8 +1,8 @@
 /** A watch that collects the events of a large revision. */
 export interface Holder {
-  /** Whether it waits for its client to read. */
+  /** Whether it is waiting for its client to read. */
   readonly congested: boolean;
-  /** It must drop its events and give up. */
+  /** Tells the watch to drop its events and stop. */
   evict(): void;
 }
 

@@ -33,7 +33,7 @@ const IGNORED: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Makes a new cluster of one member from a backup. Its revisions start far above all that the old cluster can have
+ * Makes a new cluster of one member from a backup. Its revisions start far above all that the old cluster could have
  * handed out since, so clients cannot take old data for new. Leases end with their keys, and so do sessions.
  *
  * Wherever it is interrupted, the folder has either no data or all of it. Throws `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if

@@ -2,7 +2,7 @@ import { mix } from "../digest.ts";
 
 const BUCKET = 8;
 const FIRST_BUCKETS = 128;
-/** A hint is a key's number, and above it six more bits of the key's hash. */
+/** A hint holds a key's number in its low bits, and six more bits of the key's hash in its high bits. */
 const NUMBER_BITS = 26;
 const NUMBER_MASK = (1 << NUMBER_BITS) - 1;
 

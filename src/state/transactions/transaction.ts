@@ -15,7 +15,7 @@ export type Compare = KeyRange & { readonly relation: Relation } & (
     | { readonly target: "value"; readonly operand: Uint8Array }
   );
 
-/** One step of a transaction. Steps run in their order, and each sees the effects of those before it. */
+/** One step of a transaction. Steps run in order, and each sees the effects of those before it. */
 export type Operation =
   | {
       readonly type: "put";

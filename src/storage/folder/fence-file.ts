@@ -38,7 +38,7 @@ export async function readFence(fileSystem: FileSystem, folder: string): Promise
   }
 }
 
-/** The permanent fence that follows from an error of the storage; null when the member may vote after a restart. */
+/** The permanent fence that a storage error causes; null when the member may vote after a restart. */
 export function fenceOf(error: unknown): Fence | null {
   if (isCorrupt(error)) return { kind: "corrupt", reason: error.message };
   if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_FENCED") return null;

@@ -76,7 +76,7 @@ export class MachineDisk {
     this.#disk.kill();
   }
 
-  /** Any part of the unsynced data is lost. */
+  /** An arbitrary part of the unsynced data is lost. */
   losePower(): void {
     this.#disk.losePower();
   }

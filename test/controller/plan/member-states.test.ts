@@ -96,7 +96,7 @@ function combinations(count: number): State[][] {
   return count === 0 ? [[]] : combinations(count - 1).flatMap((states) => STATES.map((state) => [...states, state]));
 }
 
-/** The expected actions, derived in another way than the plan does. */
+/** The expected actions, derived independently of the plan. */
 function expected(states: readonly State[]): string[] {
   const restarting = states.includes("ending");
   const failed = states.indexOf("disk");

@@ -8,7 +8,7 @@ import type { Group, Pod, GroupMember, World } from "./world.ts";
 /** An action that was refused. As in production, this ends the pass. */
 export class Refused extends Error {}
 
-/** Carries out one action like the API server and the members would, including their refusals. */
+/** Carries out one action as the API server and the members would, including their refusals. */
 export function perform(world: World, action: Action): void {
   switch (action.type) {
     case "apply":

@@ -4,7 +4,7 @@ import { Fixture, memberIdOf } from "./fixture.ts";
 
 /** The timeouts of the calls that are not answered here: the list of members, and a change. */
 const UNANSWERED_MS = [2_500, 5_000];
-/** How much sooner than in reality these calls time out. */
+/** The factor by which the test shortens these timeouts. */
 const HASTE = 10;
 
 describe("members that do not answer in time", () => {

@@ -83,7 +83,7 @@ export class ChaosRun {
     return row;
   }
 
-  /** Checks the writes that were made under a lock. Resolves with what happened, in words. */
+  /** Checks the writes that were made under a lock. Resolves with a summary. */
   checkHolders(): Promise<string> {
     return this.#holders.check();
   }
@@ -94,7 +94,7 @@ export class ChaosRun {
   }
 }
 
-/** Why a need cannot be met with this cluster and these images, or null if it can. */
+/** Why a requirement cannot be met with this cluster and these images, or null if it can. */
 function whyImpossible(need: Need | undefined, target: Target, images: Images): string | null {
   switch (need) {
     case undefined:

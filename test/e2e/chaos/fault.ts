@@ -4,7 +4,7 @@ import type { ControllerUnderTest } from "../support/controller-under-test.ts";
 import type { LoadRun } from "../support/load-run.ts";
 import type { PaxosUnderTest } from "../support/paxos-under-test.ts";
 
-/** A requirement of a fault on the cluster under test. Without it, the fault is reported as skipped. */
+/** Something that a fault requires of the test cluster. Without it, the fault is reported as skipped. */
 export type Need =
   /** Access to the node's machine: processes, packets, and parts of Kubernetes. */
   | "node"

@@ -28,7 +28,7 @@ export class Holders {
     this.#namespace = namespace;
   }
 
-  /** Resolves when the first writes have been watched. */
+  /** Resolves when the watcher has seen the first writes. */
   static async start({ namespace, image, cluster, endpoints }: HoldersOptions): Promise<Holders> {
     const holders = new Holders(namespace);
     const env = [{ name: "SYNOD_ENDPOINT", value: endpoints.map((endpoint) => `https://${endpoint}`).join(",") }];
@@ -49,7 +49,7 @@ export class Holders {
   }
 
   /**
-   * Resolves with what they did, in words. Rejects if two of them wrote as holders at the same time, or if an
+   * Resolves with a summary of what they did. Rejects if two of them wrote as holders at the same time, or if an
    * acknowledged write is lost.
    */
   async check(): Promise<string> {

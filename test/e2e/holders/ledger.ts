@@ -28,8 +28,8 @@ function entries(log: string, pattern: RegExp): readonly Entry[] {
 }
 
 /**
- * What is wrong with a ledger, whose entries are in the order of the watch. Null if each write happened under the lock,
- * once, and no acknowledged one is missing.
+ * Describes the problem in a ledger whose entries are in watch order. Null if each write happened under the lock, once,
+ * and no acknowledged one is missing.
  */
 export function problemOf(ledger: readonly Entry[], acknowledged: readonly Entry[]): string | null {
   const holders = new Map<number, string>();

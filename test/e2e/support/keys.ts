@@ -3,8 +3,8 @@ import type { SynodError } from "../../../src/errors/synod-error.ts";
 import type { PaxosUnderTest } from "./paxos-under-test.ts";
 
 /**
- * Writes and reads keys with the CLI inside a member's pod, at that member. A Service would need a second to notice a
- * pod that became ready.
+ * Runs the CLI inside a member's pod to write and read keys directly on that member. A Service would need a second to
+ * notice a pod that became ready.
  */
 export class Keys {
   readonly #cluster: PaxosUnderTest;
@@ -21,7 +21,7 @@ export class Keys {
     return (await this.#synod("kv", "get", key)).trim();
   }
 
-  /** Asks for a lease, which only version 2 of the state knows. Resolves with the error code; null: it is granted. */
+  /** Asks for a lease, which needs version 2 of the state. Resolves with the error code, or null on success. */
   grantLease(): Promise<string | null> {
     const headers = { "content-type": "application/json" };
     const call = { method: "POST", headers, body: Buffer.from('{"ttlMs": 60000}'), timeoutMs: 30_000 } as const;

@@ -11,7 +11,7 @@ import { BoundError, until } from "./until.ts";
 import { type Gap, longestGap } from "./write-gap.ts";
 
 const FETCH_EVERY_MS = 500;
-/** How often to ask the pod for its time. The fastest answer gives the most accurate offset between the clocks. */
+/** How many times to ask the pod for its time. The fastest answer gives the most accurate offset between the clocks. */
 const CLOCK_QUESTIONS = 5;
 
 export interface LoadRunOptions extends Pick<LoadSettings, "endpoints" | "seed"> {

@@ -5,8 +5,8 @@ import { MEMBER_PORT } from "../../../src/controller/resource/names.ts";
 import { target } from "./target.ts";
 
 /**
- * Gives `use` a URL of the member in a pod: its own if the node is this machine, and otherwise that of a tunnel. The
- * API server's proxy cannot be used, because it passes on no credentials.
+ * Calls `use` with the URL of a pod's member: direct if the node is this machine, and through a tunnel otherwise. The
+ * API server's proxy does not work here, because it does not forward credentials.
  */
 export async function withMemberUrl<T>({ metadata, status }: V1Pod, use: (url: string) => Promise<T>): Promise<T> {
   const { name = "", namespace = "" } = metadata ?? {};

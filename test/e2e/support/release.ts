@@ -10,7 +10,7 @@ export interface ReleaseOptions {
   /** Folder of the chart. Default: the repository's chart. */
   readonly chart?: string;
   readonly values?: Readonly<Record<string, unknown>>;
-  /** Further options of `helm install`. */
+  /** Extra options for `helm install`. */
   readonly options?: readonly string[];
 }
 

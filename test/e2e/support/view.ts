@@ -43,7 +43,7 @@ export class View {
     this.clusters = follow(`/apis/synod.dev/v1alpha1/namespaces/${namespace}/paxosclusters`);
   }
 
-  /** Calls `callback` after every change. Returns a function that ends this. */
+  /** Calls `callback` after every change. Returns a function that unsubscribes. */
   onChange(callback: () => void): () => void {
     this.#changes.on(CHANGED, callback);
     return () => this.#changes.off(CHANGED, callback);
@@ -64,7 +64,7 @@ export class View {
     }
   }
 
-  /** False while the API server does not answer, so that the copy can be out of date. */
+  /** False while the API server is not responding. The copy can then be stale. */
   get fresh(): boolean {
     return this.#mirrors().every((mirror) => mirror.fresh);
   }

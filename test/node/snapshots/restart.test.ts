@@ -22,7 +22,7 @@ it("a restarted member applies the log that it found on disk before it takes a s
   });
   expect(forgetEntries).toHaveBeenCalledOnce();
   lone.stats = { ...lone.stats, bytesSinceSnapshot: 2 ** 30 };
-  // Time passes with each look at the clock, so the member applies only a few entries in each turn.
+  // Each clock read advances the time, so the member applies only a few entries in each turn.
   let looks = 0;
   Object.defineProperty(lone, "nowMs", { get: () => (looks += 1), set: () => {} });
   lone.defer = setImmediate;

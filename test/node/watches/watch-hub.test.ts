@@ -287,7 +287,10 @@ class RandomRun {
     }
   }
 
-  /** At the end everybody has everything, or was told that it is gone. `FakeReader` compares the changes. */
+  /**
+   * In the end, each watch has received all changes or was told that they were compacted. `FakeReader` compares the
+   * changes.
+   */
   finish(): void {
     for (const reader of this.readers) {
       reader.isSlow = false;

@@ -8,10 +8,10 @@ import type { Patch } from "./plant.ts";
 // patch, too. `patches.test.ts` shows the rest.
 
 const SOURCES = join(import.meta.dirname, "../../../src");
-/** The part of the tokens that must be equal for renames to be followed. */
+/** The fraction of tokens that must match for renames to be followed. */
 const MIN_EQUAL = 0.75;
 const IDENTIFIER = /^#?[A-Za-z_$][\w$]*$/;
-/** A patch as it stands in the file of its planted bug. */
+/** A patch as it is written in the file of its planted bug. */
 const PATCH = /\{\s*file: "[^"]+",\s*replace:(?:[^"'`}]|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|`(?:[^`\\]|\\.)*`)*\}/g;
 
 for (const name of readdirSync(import.meta.dirname).filter(
@@ -49,7 +49,7 @@ function findFile(file: string, replace: string): string | null {
   return found.length === 1 ? (found[0] ?? null) : null;
 }
 
-/** Old and new names. Null if the two differ in more than names, or in so many that the code is probably another. */
+/** Old and new names. Null if the two differ in more than names, or in so many that it is probably different code. */
 function renames(before: readonly string[], after: readonly string[]): Map<string, string> | null {
   if (before.filter((token, index) => token === after[index]).length < before.length * MIN_EQUAL) return null;
   const names = new Map<string, string>();

@@ -1,6 +1,6 @@
 import type { Patch } from "./plant.ts";
 
-/** Seen from `src`. This file must not import it: the bug has to be planted before any module of `src` is loaded. */
+/** Relative to `src`. This file must not import it: the bug has to be planted before any module of `src` is loaded. */
 const COMMAND = "../test/simulator/plants/led-command.ts";
 
 /**

@@ -222,7 +222,7 @@ test("each of many keys is found, and no other", () => {
 });
 
 test("counts stay right while most keys are deleted", () => {
-  // Nodes of this size also lose levels of the tree again.
+  // With nodes of this size, the tree also shrinks in height.
   const store = new KeyStore({ leafKeys: 8, branchChildren: 8 });
   const left = Array.from({ length: 600 }, (_, index) => keyFromText(String((index * 37) % 600).padStart(3, "0")));
   for (const key of left) store.put(key, key, NO_LEASE);

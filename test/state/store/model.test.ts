@@ -120,7 +120,7 @@ class Pair {
     this.#frozen.push({ frozen, bytes: bytesOf(frozen) });
   }
 
-  /** Goes on with a restored store. It writes the same bytes as the old one. */
+  /** Continues with a restored store. It writes the same bytes as the old one. */
   #restore(): void {
     expect(this.store.commit()).toBe(this.model.commit());
     const bytes = bytesOf(this.store.freeze());
