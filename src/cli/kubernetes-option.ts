@@ -17,7 +17,7 @@ export function withKubernetesOptions(command: Command): Command {
 
 /** Lets every command with --endpoint reach a cluster on Kubernetes, as in `synod --kubernetes demo kv get x`. */
 export function acceptKubernetes(program: Command, finished: AbortSignal | undefined): void {
-  program.option("--kubernetes <name>", "connect to this PaxosCluster, with the rights of your kubeconfig");
+  program.option("--kubernetes <name>", "connect to this PaxosCluster; your kubeconfig requests the token");
   withKubernetesOptions(program).hook("preAction", async (_program, command) => {
     const { kubernetes, ...flags } = program.opts<Partial<KubernetesFlags>>();
     if (kubernetes === undefined) {

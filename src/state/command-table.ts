@@ -5,6 +5,8 @@ import { CALLER_CODE, commandStart } from "./users/caller.ts";
 interface CommandTraits {
   /** First byte of the encoded command. */
   readonly code: number;
+  /** The first state version that knows it. A new command needs a new version (rule 25a, rolling updates). */
+  readonly since: number;
   /** The type of its result, unless the state machine refuses it. Each command has a type of its own. */
   readonly result: Exclude<Result["type"], "refused" | "denied">;
   /** Applying it can make the state larger. `growth.ts` looks closer at transactions. */
@@ -25,6 +27,7 @@ interface CommandTraits {
 export const COMMANDS = {
   put: {
     code: 1,
+    since: 1,
     result: "written",
     growsState: true,
     repeatable: "withToken",
@@ -33,6 +36,7 @@ export const COMMANDS = {
   },
   delete: {
     code: 2,
+    since: 1,
     result: "deleted",
     growsState: false,
     repeatable: "withToken",
@@ -41,6 +45,7 @@ export const COMMANDS = {
   },
   openSession: {
     code: 3,
+    since: 1,
     result: "sessionOpened",
     growsState: true,
     repeatable: "never",
@@ -49,6 +54,7 @@ export const COMMANDS = {
   },
   closeSession: {
     code: 4,
+    since: 1,
     result: "sessionClosed",
     growsState: false,
     repeatable: "never",
@@ -57,6 +63,7 @@ export const COMMANDS = {
   },
   advanceTime: {
     code: 5,
+    since: 1,
     result: "timeAdvanced",
     growsState: false,
     repeatable: "never",
@@ -65,6 +72,7 @@ export const COMMANDS = {
   },
   transaction: {
     code: 6,
+    since: 2,
     result: "transaction",
     growsState: true,
     repeatable: "withToken",
@@ -73,6 +81,7 @@ export const COMMANDS = {
   },
   grantLease: {
     code: 7,
+    since: 2,
     result: "leaseGranted",
     growsState: true,
     repeatable: "withToken",
@@ -81,6 +90,7 @@ export const COMMANDS = {
   },
   renewLease: {
     code: 8,
+    since: 2,
     result: "leaseRenewed",
     growsState: false,
     repeatable: "always",
@@ -89,6 +99,7 @@ export const COMMANDS = {
   },
   revokeLease: {
     code: 9,
+    since: 2,
     result: "leaseRevoked",
     growsState: false,
     repeatable: "always",
@@ -97,6 +108,7 @@ export const COMMANDS = {
   },
   compact: {
     code: 10,
+    since: 2,
     result: "compacted",
     growsState: false,
     repeatable: "always",
@@ -105,6 +117,7 @@ export const COMMANDS = {
   },
   raiseStateVersion: {
     code: 11,
+    since: 1,
     result: "stateVersionRaised",
     growsState: false,
     repeatable: "always",
@@ -113,6 +126,7 @@ export const COMMANDS = {
   },
   renewLeases: {
     code: 12,
+    since: 2,
     result: "leasesRenewed",
     growsState: false,
     repeatable: "always",
@@ -121,6 +135,7 @@ export const COMMANDS = {
   },
   changeUsers: {
     code: 13,
+    since: 3,
     result: "usersChanged",
     growsState: true,
     repeatable: "never",
@@ -163,8 +178,8 @@ export function traitsOf(command: Uint8Array): CommandTraits | undefined {
 /** The version of the state that knows this encoded command. Every version can be raised. */
 export function stateVersionOf(command: Uint8Array): number {
   const code = command[0] as number;
-  if (code === CALLER_CODE || code === COMMANDS.changeUsers.code) return USERS_STATE_VERSION;
-  return code <= LAST_CODE_OF_VERSION_1 || code === COMMANDS.raiseStateVersion.code ? 1 : 2;
+  if (code === CALLER_CODE) return USERS_STATE_VERSION;
+  return BY_CODE[code]?.since ?? (code <= LAST_CODE_OF_VERSION_1 ? 1 : DEFAULT_STATE_VERSION);
 }
 
 /** Whether this encoded command may be sent again when its outcome is unknown (rule 22, exactly once). */
