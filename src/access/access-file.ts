@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { SynodError } from "../errors/synod-error.ts";
 
-/** The files of a key folder that secure clients. docs/security.md describes them. */
+/** The files in a key folder that secure client access. docs/security.md describes them. */
 export const ACCESS_FILE = "access.json";
 export const TLS_FILE = "tls.pem";
 export const CA_FILE = "ca.crt";
@@ -31,7 +31,10 @@ export interface AccessFile {
   /** The `aud` and `iss` that ServiceAccount tokens must have. Both are required with `tokenKeys`. */
   readonly audience?: string;
   readonly issuer?: string;
-  /** A second audience, valid only for the ServiceAccounts of one namespace. Their manifests need not name it then. */
+  /**
+   * A second audience, valid only for the ServiceAccounts of one namespace. With it, their manifests do not have to
+   * name that namespace.
+   */
   readonly local?: { readonly namespace: string; readonly audience: string };
   /** The public keys that sign ServiceAccount tokens, as a JWKS. */
   readonly tokenKeys?: { readonly keys: readonly object[] };
@@ -54,8 +57,8 @@ export function sha256(text: string): string {
 }
 
 /**
- * Parses `access.json`, or throws `SYNOD_ERR_BAD_REQUEST`. Unknown fields at the top are ignored, so that a newer
- * controller can add some. In a rule they are errors, because a misspelled `prefix` would grant all keys.
+ * Parses `access.json`, or throws `SYNOD_ERR_BAD_REQUEST`. Unknown top-level fields are ignored, so that a newer
+ * controller can add new ones. In a rule they are errors, because a misspelled `prefix` would grant all keys.
  */
 export function parseAccessFile(text: string): AccessFile {
   const file = fieldsOf(parseJson(text), "the file");

@@ -19,7 +19,7 @@ export interface CallerHost {
 
 const MAX_LOGGED_KEY_BYTES = 128;
 
-/** A principal with its current rights, and with everything that must end when it loses some. */
+/** A principal, its current rights, and the open connections that must close when it loses a right. */
 export class AdmittedCaller implements Caller, Authority {
   readonly principal: Principal;
   readonly service: Service;
@@ -86,7 +86,9 @@ export class AdmittedCaller implements Caller, Authority {
     };
   }
 
-  /** Ends everything that is open if the token has expired or a rule is gone. New rules end nothing. */
+  /**
+   * Closes the caller's open connections if its token has expired or a rule was removed. Adding a rule closes nothing.
+   */
   review(nowMs: number): void {
     const { principal } = this;
     const isExpired = "expiresMs" in principal && principal.expiresMs <= nowMs;
@@ -96,7 +98,7 @@ export class AdmittedCaller implements Caller, Authority {
     this.#reviewed = this.#rights;
     if (isIntact) return;
     this.#host.connected.delete(this);
-    // One end can cancel others: a WebSocket closes its watches.
+    // One callback can unregister others: closing a WebSocket also closes its watches.
     for (const end of [...(this.#ends ?? [])]) if (this.#ends?.delete(end) === true) end();
   }
 

@@ -13,7 +13,7 @@ export interface AuditOutput {
   readonly metrics: { refused(reason: RefusalReason): void; servedPlain(): void };
 }
 
-/** Each reason has its own budget, so that anonymous callers cannot drown out what known clients try. */
+/** Each reason has its own budget, so that anonymous callers cannot drown out the refusals of known clients. */
 const LINES_PER_SECOND = 10;
 
 /** Logs and counts refusals. It never sees tokens or values. */
@@ -34,7 +34,7 @@ export class AuditLog {
     if (count <= LINES_PER_SECOND) this.#output.log.warn({ audit: reason, ...entry }, "request refused");
   }
 
-  /** A caller may take a backup, or change members or leadership. */
+  /** Logs that a caller was allowed to take a backup, or to change membership or leadership. */
   privileged(entry: AuditEntry): void {
     this.#output.log.info({ audit: "allowed", ...entry }, "privileged request");
   }

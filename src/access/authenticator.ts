@@ -10,7 +10,7 @@ const MAX_LIFETIME_S = 24 * 60 * 60;
 const CLOCK_TOLERANCE_S = 60;
 const ALGORITHMS = ["RS256", "ES256", "ES384", "ES512"];
 const MAX_CACHED = 4096;
-/** Limits on concurrent signature checks. The one per address keeps a flood from locking out other clients. */
+/** Limits on concurrent signature checks. The per-address limit keeps a flood from locking out other clients. */
 const MAX_CHECKS = 1024;
 const MAX_CHECKS_PER_ADDRESS = 64;
 
@@ -19,7 +19,7 @@ export class Authenticator {
   readonly #file: AccessFile;
   readonly #nowMs: () => number;
   readonly #staticNames: ReadonlyMap<string, string>;
-  /** By the hash of the token. Only valid tokens get in, so an attacker cannot evict any. */
+  /** Keyed by token hash. Only valid tokens are cached, so an attacker cannot evict entries. */
   readonly #verified = new Map<string, ServiceAccount>();
   readonly #checks = new Map<string, { readonly address: string; readonly result: Promise<Principal> }>();
   readonly #trust = new Map<string | undefined, string>();
@@ -43,13 +43,13 @@ export class Authenticator {
     return this.#checks.get(hash)?.result ?? this.#check(token, hash, address);
   }
 
-  /** Whether this version of the file still accepts the token of a principal, apart from its expiry. */
+  /** Whether this version of the file still accepts a principal's token, ignoring its expiry. */
   accepts(principal: Principal): boolean {
     if (principal.kind === "token") return this.#staticNames.get(principal.sha256) === principal.name;
     return principal.kind !== "serviceAccount" || principal.trust === this.trustIn(principal.keyId);
   }
 
-  /** A hash of everything that makes the tokens of one signing key valid. */
+  /** A hash of all the settings that determine whether tokens signed with this key are valid. */
   trustIn(keyId: string | undefined): string {
     const known = this.#trust.get(keyId);
     if (known !== undefined) return known;

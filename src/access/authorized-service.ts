@@ -34,7 +34,7 @@ import type { KeySet, Rights } from "./rights.ts";
 export interface Authority extends Omit<Caller, "service"> {
   /** The rights at this moment. */
   readonly rights: Rights;
-  /** Separates this caller's idempotency keys from those of others. Null leaves them as they are. */
+  /** Separates this caller's idempotency keys from those of other callers. Null leaves the keys unchanged. */
   readonly scope: string | null;
   /** Logs a denial and returns its error. */
   deny(denial: Denial): SynodError;
@@ -60,7 +60,7 @@ export class AuthorizedService implements Service {
     if (rights.write.isAll) return this.#service.write(this.#scoped(command), done);
     const leases = new Set<LeaseId>();
     const decoded = decodeCommand(withoutCaller(command));
-    // A command from the etcd port has the member's own session, which its client cannot choose.
+    // A command from the etcd port uses the member's own session, which the etcd client cannot choose.
     const namesSession = isClientCommand(command) && "retry" in decoded && decoded.retry.kind === "session";
     const denial = namesSession ? NO_SESSIONS : judgeCommand(rights, decoded, leases);
     if (denial !== null) return done(this.#caller.deny(denial));
@@ -122,7 +122,7 @@ export class AuthorizedService implements Service {
     return { from: watch.from, position: () => watch.position(), resume: () => watch.resume(), close };
   }
 
-  /** Events are about members and leaders. They have no keys. */
+  /** Events are about members and leaders. They contain no keys. */
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {
     const stop = this.#service.events(listener, afterId);
     const forget = this.#caller.onRevoked(stop);

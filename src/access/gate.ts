@@ -28,7 +28,7 @@ const ANONYMOUS: Principal = { kind: "anonymous" };
 const MAX_SHARED = 4096;
 
 /**
- * The one way into a member. It finds out who a caller is, and hands out a `Service` with that caller's rights. It
+ * The single entry point to a member. It identifies the caller and returns a `Service` with that caller's rights. It
  * refuses with `SYNOD_ERR_TLS_REQUIRED`, `SYNOD_ERR_UNAUTHENTICATED` or `SYNOD_ERR_FORBIDDEN`.
  */
 export class Gate implements Gatekeeper {
@@ -36,7 +36,7 @@ export class Gate implements Gatekeeper {
   readonly #keys: KeyRing | null;
   readonly #nowMs: () => number;
   readonly #host: CallerHost;
-  /** The connections on which a key was proven, with its fingerprint. */
+  /** Maps each connection whose caller proved that it holds a cluster key to that key's fingerprint. */
   readonly #proven = new WeakMap<Socket, string>();
   readonly #shared = new Map<string, Caller>();
 
@@ -125,7 +125,7 @@ export class Gate implements Gatekeeper {
         return proveKeys(this.#keys, "member", channel);
       }
     }
-    // The code tells the caller whether plain HTTP is worth a try.
+    // The error code tells the caller whether plain HTTP is worth a try.
     const code = this.clients === "Require" ? "SYNOD_ERR_FORBIDDEN" : "SYNOD_ERR_UNAUTHORIZED";
     return this.#refuse(new SynodError(code, "The proof matches no key of this member."), socket.remoteAddress);
   }

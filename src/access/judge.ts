@@ -5,7 +5,7 @@ import { type LeaseId, NO_LEASE } from "../state/records.ts";
 import type { Operation, Transaction } from "../state/transactions/transaction.ts";
 import type { Rights } from "./rights.ts";
 
-/** A denied action. `action` completes "X may not …". `key` is one that the caller sent. */
+/** A denied action. `action` completes "X may not …". `key` is a key that the caller sent. */
 export interface Denial {
   readonly action: string;
   readonly key?: Uint8Array;
@@ -18,8 +18,9 @@ export interface Denial {
 export const NO_SESSIONS: Denial = { action: "use sessions, which need write access to all keys" };
 
 /**
- * Judges a command of a caller that may not write all keys. Null means allowed, provided that the caller may write the
- * keys of all leases that this adds to `leases`. Commands that are not listed here are denied.
+ * Checks a command from a caller without write access to all keys. Adds the leases that the command uses to `leases`.
+ * Null means allowed, provided that the caller may also write the keys of those leases. Commands that are not listed
+ * here are denied.
  */
 export function judgeCommand(rights: Rights, command: Command, leases: Set<LeaseId>): Denial | null {
   switch (command.type) {
@@ -27,7 +28,7 @@ export function judgeCommand(rights: Rights, command: Command, leases: Set<Lease
     case "delete":
       return judgeRange(rights, "write", oneKey(command.key));
     case "transaction":
-      // Even one that only reads is written to the log, and can push the retry tokens of others out of the state.
+      // Even a read-only transaction is written to the log, and can evict other clients' retry tokens from the state.
       return judgeTransaction(rights, command.transaction, leases) ?? forWriters(rights, "run transactions");
     case "openSession":
     case "closeSession":
@@ -46,7 +47,7 @@ export function judgeCommand(rights: Rights, command: Command, leases: Set<Lease
   }
 }
 
-/** Judges a query of a caller that may not write all keys. The keys of a lease are judged in the result. */
+/** Checks a query from a caller without write access to all keys. A lease's keys are checked later, in the result. */
 export function judgeQuery(rights: Rights, query: Query): Denial | null {
   const { type } = query;
   if (query.type === "range") return judgeRange(rights, "read", query);
@@ -64,7 +65,7 @@ function forWriters(rights: Rights, action: string): Denial | null {
   return rights.write.isEmpty ? { action } : null;
 }
 
-/** Judges both branches, so that the verdict does not depend on the state. */
+/** Checks both branches, so that the verdict does not depend on the state. */
 function judgeTransaction(rights: Rights, transaction: Transaction, leases: Set<LeaseId>): Denial | null {
   let denial: Denial | null = null;
   for (const compare of transaction.compares) denial ??= judgeRange(rights, "read", compare);

@@ -21,7 +21,7 @@ export class LastGoodFile<T> {
     this.#parse = parse;
   }
 
-  /** Resolves with whether `value` changed. Never rejects. */
+  /** Resolves with true if `value` changed. Never rejects. */
   async refresh(folder: string): Promise<boolean> {
     try {
       const text = await this.#read(join(folder, this.#name));

@@ -15,12 +15,14 @@ export interface ServiceAccount {
   readonly name: string;
   /** When its token expires, in milliseconds since 1970. */
   readonly expiresMs: number;
-  /** The `kid` of its token, and `Authenticator.trustIn` of it when the token was verified. */
+  /** The token's `kid`, and the value of `Authenticator.trustIn` for that `kid` when the token was verified. */
   readonly keyId: string | undefined;
   readonly trust: string;
 }
 
-/** A unique name for logs and errors, such as `serviceAccount:shop/worker`. It survives the renewal of a token. */
+/**
+ * A unique name for logs and errors, such as `serviceAccount:shop/worker`. It stays the same when a token is renewed.
+ */
 export function nameOf(principal: Principal): string {
   if (principal.kind === "serviceAccount") return `serviceAccount:${principal.namespace}/${principal.name}`;
   return "name" in principal ? `${principal.kind}:${principal.name}` : principal.kind;

@@ -6,7 +6,7 @@ interface Grant {
   readonly prefix?: string;
 }
 
-/** The keys under some prefixes. */
+/** The set of keys covered by a list of prefixes. */
 export class KeySet {
   readonly isAll: boolean;
   readonly isEmpty: boolean;
@@ -19,7 +19,7 @@ export class KeySet {
     this.#ranges = prefixes.map((prefix) => keysWithPrefix(Buffer.from(prefix)));
   }
 
-  /** Whether one prefix covers all possible keys of `range`. The stored keys play no part, so this reveals none. */
+  /** Whether one prefix covers all possible keys of `range`. It never looks at stored keys, so it cannot leak them. */
   covers(range: KeyRange): boolean {
     return this.isAll || this.#ranges.some((allowed) => isInside(range, allowed));
   }
@@ -32,7 +32,7 @@ function isInside(range: KeyRange, allowed: KeyRange): boolean {
   return compareKeys(range.start, allowed.start) >= 0 && compareKeys(range.end, allowed.end) <= 0;
 }
 
-/** A principal's rights: the sum of its rules. */
+/** A principal's rights: the union of its rules. */
 export class Rights {
   static readonly NONE = new Rights([]);
   static readonly ALL_KEYS = new Rights([{ may: "write" }]);
@@ -57,7 +57,7 @@ export class Rights {
     return this.#grants.size === 0;
   }
 
-  /** Whether these rights still have every grant of `earlier`. */
+  /** Whether these rights still include every grant in `earlier`. */
   keeps(earlier: Rights): boolean {
     return this === earlier || [...earlier.#grants].every((grant) => this.#grants.has(grant));
   }

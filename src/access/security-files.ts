@@ -5,7 +5,7 @@ import type { SecurityStatus } from "../client/types.ts";
 import { ACCESS_FILE, type AccessFile, CA_FILE, parseAccessFile, TLS_FILE } from "./access-file.ts";
 import { LastGoodFile } from "./last-good-file.ts";
 
-/** When a certificate is valid, in milliseconds since 1970. */
+/** A certificate's validity period, in milliseconds since 1970. */
 export interface Validity {
   readonly startMs: number;
   readonly expiresMs: number;
@@ -13,15 +13,15 @@ export interface Validity {
 
 type Certificate = Validity & { readonly pair: CertifiedKey };
 
-/** Only the cluster key gets in. */
+/** Admits only callers with the cluster key. */
 const CLOSED: AccessFile = { clients: "Require", rules: [] };
-/** The limit of a Kubernetes Secret. */
+/** The size limit of a Kubernetes Secret. */
 const MAX_BYTES = 1024 * 1024;
 /** Peers see this certificate too, and OpenSSL refuses a chain of over 100 KiB. */
 const MAX_TLS_BYTES = 64 * 1024;
 const CURVES: readonly unknown[] = ["prime256v1", "secp384r1", "secp521r1"];
 
-/** The files of a key folder that secure clients: `access.json`, `tls.pem` and `ca.crt`. */
+/** The files in a key folder that secure client access: `access.json`, `tls.pem` and `ca.crt`. */
 export class SecurityFiles {
   readonly #folder: string | undefined;
   readonly #access = new LastGoodFile(ACCESS_FILE, MAX_BYTES, parseAccessFile);
@@ -35,7 +35,9 @@ export class SecurityFiles {
     this.#folder = folder;
   }
 
-  /** If `access.json` is broken, or is missing although `secure` is set, only the cluster key gets in. */
+  /**
+   * If `access.json` is broken, or is missing although `secure` is set, only callers with the cluster key are admitted.
+   */
   static async read(folder: string | undefined, secure = false): Promise<SecurityFiles> {
     const files = new SecurityFiles(folder);
     await files.refresh();
@@ -43,7 +45,7 @@ export class SecurityFiles {
     return files;
   }
 
-  /** Null if the member asks no client for an identity. */
+  /** Null if the member does not require clients to authenticate. */
   get access(): AccessFile | null {
     return this.#access.value ?? (this.#failsClosed ? CLOSED : null);
   }
@@ -60,7 +62,7 @@ export class SecurityFiles {
     return this.#ca.value;
   }
 
-  /** Calls `listener` whenever a new version of a file is in use. Returns a function that stops this. */
+  /** Calls `listener` whenever a new version of a file is in use. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
@@ -73,7 +75,7 @@ export class SecurityFiles {
 
   async #refresh(): Promise<void> {
     if (this.#folder === undefined) return;
-    // The rules come last, because new ones may send clients to TLS.
+    // Load the rules last, because new rules may require clients to use TLS.
     for (const file of [this.#ca, this.#tls, this.#access]) {
       if (await file.refresh(this.#folder)) for (const listener of this.#listeners) listener();
     }
@@ -96,7 +98,7 @@ export class SecurityFiles {
     return this.access === null ? null : `${TLS_FILE} is missing.`;
   }
 
-  /** An expired certificate is better than none, because clients then say what is wrong. */
+  /** An expired certificate is better than none, because clients can then report what is wrong. */
   #parseTls(text: string): Certificate {
     const certificate = parseCertificate(text);
     const problem = validityProblem(certificate);
@@ -119,7 +121,7 @@ function parseCertificate(text: string): Certificate {
   return { pair, startMs: validFromDate.getTime(), expiresMs: validToDate.getTime() };
 }
 
-/** OpenSSL loads other keys too, but then fails every handshake. That would cut the links between members. */
+/** OpenSSL loads other key types too, but then fails every handshake. That would break the links between members. */
 function worksWithTls13({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject): boolean {
   if (type === "rsa") return (details?.modulusLength ?? 0) >= 2048;
   return type === "ed25519" || CURVES.includes(details?.namedCurve);

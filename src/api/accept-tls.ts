@@ -12,9 +12,9 @@ const MIN_VERSION = "TLSv1.3";
 export interface TlsEvents {
   /** The certificate for the next handshake, if it can change. */
   certificate?(): Credentials | null;
-  /** TLS begins on this connection. */
+  /** Called when a TLS handshake starts on this connection. */
   begins(socket: Socket): void;
-  /** The handshake is done. `secure` is the decrypted side of `socket`, and becomes the socket of its requests. */
+  /** The handshake is done. `secure` is the decrypted side of `socket`, and requests arrive on it from now on. */
   secured(socket: Socket, secure: Socket): void;
 }
 
@@ -34,7 +34,7 @@ export function acceptTls(server: Server, credentials: Credentials, events?: Tls
   });
 }
 
-/** Takes over the connections of `server`. Returns the function that reads HTTP from one, as Node would have done. */
+/** Takes over the connections of `server`. Returns a function that hands a connection to Node's usual HTTP handling. */
 export function takeListener(server: Server): (socket: Socket) => void {
   const listeners = server.listeners("connection");
   server.removeAllListeners("connection");

@@ -13,13 +13,13 @@ const BYTES_PER_MS = (32 * 1024 * 1024) / 1_000;
 /** Timers fire late. The stream catches up by at most this much, so a stall never leads to a burst. */
 const CATCH_UP_MS = 10;
 
-/** All in milliseconds. */
+/** All times are in milliseconds. */
 export interface BackupTimes {
   readonly chunkMs: number;
   readonly backupMs: number;
 }
 
-/** Answers `GET /v1/backup`, one at a time. */
+/** Serves `GET /v1/backup`, one request at a time. */
 export class BackupStream {
   readonly #service: Service;
   readonly #times: BackupTimes;
@@ -53,8 +53,8 @@ export class BackupStream {
   }
 
   /**
-   * If the client is too slow or the backup fails, the connection is cut. The backup then lacks its end, so it cannot
-   * be mistaken for a complete one.
+   * If the client is too slow or the backup fails, the connection is dropped. The backup is then missing its trailer,
+   * so it cannot be mistaken for a complete one.
    */
   async #send(response: ServerResponse, bytes: Iterable<Uint8Array>): Promise<void> {
     const { chunkMs, backupMs } = this.#times;
@@ -69,7 +69,7 @@ export class BackupStream {
         if (!(await written(response, part))) return;
         const nowMs = performance.now();
         dueMs = Math.max(dueMs, nowMs - CATCH_UP_MS) + part.length / BYTES_PER_MS;
-        // Always yield: with a fast client, the member would do nothing else until the end.
+        // Always yield. Otherwise a fast client would keep the member from doing anything else until the backup ends.
         await (dueMs > nowMs ? pause(dueMs - nowMs) : nextTurn());
       }
       response.end();
@@ -83,7 +83,10 @@ export class BackupStream {
   }
 }
 
-/** Resolves when the operating system has the bytes, so that their memory can be used again. False if it never will. */
+/**
+ * Resolves once the operating system has accepted the bytes, so the buffer can be reused. Resolves with false if they
+ * cannot be written.
+ */
 function written(response: ServerResponse, bytes: Uint8Array): Promise<boolean> {
   if (response.destroyed) return Promise.resolve(false);
   return new Promise((resolve) => {

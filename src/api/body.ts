@@ -3,14 +3,14 @@ import { SynodError } from "../errors/synod-error.ts";
 import { MAX_VALUE_BYTES } from "../state/limits.ts";
 
 /**
- * How much of an oversized body is still read, in bytes. Many clients read the response only after they have sent all
- * of it.
+ * How much of an oversized body is still read, in bytes. Many clients read the response only after they have sent the
+ * whole body.
  */
 const MAX_DISCARDED_BYTES = 8 * 1024 * 1024;
 
 /**
- * Reads the body of a request as a value and calls `done` once. The size is that of the bytes received, whatever
- * Content-Length says. A body that is too large for a value fails with `SYNOD_ERR_VALUE_TOO_LARGE`.
+ * Reads the body of a request as a value and calls `done` once. It counts the bytes actually received and ignores
+ * Content-Length. A body that is too large for a value fails with `SYNOD_ERR_VALUE_TOO_LARGE`.
  */
 export function readValueBody(payload: Readable, done: (error: Error | null, body?: Buffer) => void): void {
   let chunks: Buffer[] = [];

@@ -24,7 +24,9 @@ export function readBootstrapBody(body: unknown): { bootstrap: BootstrapRecord; 
   };
 }
 
-/** Reads the body of `POST /v1/peers`: `{peers: [{id, address}, …]}`, for at most as many members as a cluster has. */
+/**
+ * Reads the body of `POST /v1/peers`: `{peers: [{id, address}, …]}`. The list is limited to the maximum cluster size.
+ */
 export function readPeersBody(body: unknown): readonly PeerAddress[] {
   const { peers } = fields(body, "The body");
   if (!Array.isArray(peers) || peers.length > 2 * MAX_MEMBERS)

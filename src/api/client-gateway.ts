@@ -10,12 +10,12 @@ import { refuseSocket } from "./http-errors.ts";
 import { badRequest } from "./request-fields.ts";
 
 const MAX_LINK_WATCH_BYTES = 512 * 1024;
-/** How long one turn of the event loop sends changes to watches (rule 26, bounded work). */
+/** The time budget per turn of the event loop for sending changes to watches (rule 26, bounded work). */
 const WATCHES_BUDGET_MS = 4;
 
 /**
- * All client connections of a member. Replies that are ready in the same turn of the event loop, such as those of one
- * slot, go out together at its end.
+ * All client connections of a member. Replies that are ready in the same turn of the event loop, such as the replies
+ * for one slot, go out together at the end of that turn.
  */
 export class ClientGateway implements LinkHost {
   readonly #memory: ClientMemory;
@@ -28,7 +28,7 @@ export class ClientGateway implements LinkHost {
   readonly #links = new Set<ClientLink>();
   readonly #probe: NodeJS.Timeout;
   #toFlush: ClientLink[] = [];
-  /** Links with changes for their watches. */
+  /** Links that have changes waiting to be sent to their watches. */
   readonly #watching = new Set<ClientLink>();
   #stopping = false;
 
@@ -73,7 +73,7 @@ export class ClientGateway implements LinkHost {
     return Math.min(MAX_LINK_WATCH_BYTES, this.#memory.answerBytes / this.#links.size);
   }
 
-  /** Refuses new requests, answers the outstanding ones, and closes each connection after its last answer. */
+  /** Refuses new requests, answers the outstanding ones, and closes each connection after its last response. */
   close(): void {
     if (this.#stopping) return;
     this.#stopping = true;

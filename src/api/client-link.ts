@@ -45,9 +45,9 @@ const PROTOCOL_ERROR = 1002;
 export interface LinkHost {
   /** Arranges one call of `link.flush` at the end of this turn of the event loop. */
   scheduleFlush(link: ClientLink): void;
-  /** The same for changes to watches, which can take several turns if there are many links. */
+  /** Like `scheduleFlush`, but for watch changes. Sending them can take several turns if there are many links. */
   scheduleWatches(link: ClientLink): void;
-  /** Above this number of unsent bytes, the watches of a link wait. */
+  /** A link's watches pause while it has more than this many unsent bytes. */
   readonly watchBytes: number;
 }
 
@@ -61,11 +61,11 @@ export class ClientLink {
   #batch = new ByteWriter(BATCH_BYTES);
   /** Bytes of a message that has not arrived completely. */
   #incoming = 0;
-  /** The part of `#batch` that `#holding` counts already. */
+  /** The part of `#batch` that `#holding` has already counted. */
   #counted = 0;
   #flushScheduled = false;
   #outstanding = 0;
-  /** Why the link takes no new requests, or null while it does. */
+  /** Why the link refuses new requests, or null while it accepts them. */
   #stopping: SynodError | null = null;
   #closing = false;
   #answered = true;
@@ -87,7 +87,7 @@ export class ClientLink {
     return this.#outstanding;
   }
 
-  /** Called for all bytes that arrive, before the message that they complete. */
+  /** Called for each chunk of incoming bytes, before any message that the chunk completes is handled. */
   received(bytes: number): void {
     this.#incoming += bytes;
     this.#holding.add(bytes);

@@ -1,18 +1,18 @@
 import type { Socket } from "node:net";
 
 /**
- * All memory that clients occupy through their connections: partly received requests and unread responses. Each
- * connection has bounds of its own, but thousands of them could still fill the memory.
+ * Tracks the memory that clients use through their connections: partly received requests and unread responses. Each
+ * connection has its own limits, but thousands of connections could still exhaust memory.
  *
  * Responses may use half of the limit. Beyond that, a connection gets no more than its fair share of that half. The
- * rest is for what cannot be refused, such as the results of writes. When that is used up too, the connection that
+ * rest is for data that cannot be refused, such as the results of writes. When that is used up too, the connection that
  * holds the most is closed.
  */
 export class ClientMemory {
   readonly #limitBytes: number;
   readonly #onLimit: () => void;
   readonly #holdings = new WeakMap<Socket, Holding>();
-  /** The connections that hold something. */
+  /** The connections that currently hold memory. */
   readonly #holders = new Set<Holding>();
   /** How many connections hold each piece of shared memory. */
   readonly #shared = new Map<ArrayBufferLike, number>();
@@ -24,7 +24,7 @@ export class ClientMemory {
     this.#onLimit = onLimit;
   }
 
-  /** The sum of all connections, in bytes. */
+  /** The total across all connections, in bytes. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -34,7 +34,7 @@ export class ClientMemory {
     return this.#limitBytes / 2;
   }
 
-  /** The account of this connection. It releases all its memory when it closes. */
+  /** Returns the memory account for this connection. All of its memory is released when the connection closes. */
   of(socket: Socket): Holding {
     let holding = this.#holdings.get(socket);
     if (holding === undefined) {
@@ -44,7 +44,7 @@ export class ClientMemory {
     return holding;
   }
 
-  /** Whether `holding` may queue a response of this size. False if the response can be refused and is too large. */
+  /** Whether `holding` may queue a response of this size. Applies only to responses that can be refused. */
   admits(holding: Holding, bytes: number): boolean {
     if (this.#bytes + bytes <= this.answerBytes) return true;
     const others = this.#holders.size - (this.#holders.has(holding) ? 1 : 0);
@@ -64,7 +64,9 @@ export class ClientMemory {
     }
   }
 
-  /** For `Holding` only. Returns what the shared memory adds to the sum: nothing if another connection holds it too. */
+  /**
+   * For `Holding` only. Returns how many bytes the buffer adds to the total: 0 if another connection already holds it.
+   */
   share(buffer: ArrayBufferLike): number {
     const holders = this.#shared.get(buffer) ?? 0;
     this.#shared.set(buffer, holders + 1);
@@ -84,7 +86,7 @@ export class ClientMemory {
   }
 }
 
-/** The account of one connection. */
+/** Tracks the memory that one connection holds. */
 export class Holding {
   readonly #memory: ClientMemory;
   readonly #socket: Socket;
@@ -116,7 +118,7 @@ export class Holding {
 
   /**
    * Counts a response until the returned function is called. Other connections may send the same bytes, such as a
-   * stored value or a change with many watchers. Their memory counts once.
+   * stored value or a change with many watchers. Shared bytes are counted only once.
    */
   hold(answer: string | Uint8Array): () => void {
     if (typeof answer === "string") {

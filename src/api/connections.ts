@@ -30,7 +30,7 @@ export class Connections {
   readonly #limit: number;
   readonly #onLimit: () => void;
   readonly #entries = new Map<Socket, Entry>();
-  /** Both in the order in which they began to wait. */
+  /** Both sets are ordered by when the connections started waiting, oldest first. */
   readonly #waiting = { silent: new Set<Socket>(), idle: new Set<Socket>() };
   /** The TLS connections without an admitted request, oldest first, with their IP addresses. */
   readonly #strangers = new Map<Socket, string | undefined>();
@@ -56,8 +56,8 @@ export class Connections {
   }
 
   /**
-   * A connection starts TLS. If too many have not been admitted, closes the oldest one from the address that has the
-   * most. So a flood from some addresses does not cut the handshakes of others.
+   * Called when a connection starts TLS. If too many TLS connections are not yet admitted, closes the oldest one from
+   * the address that has the most. This way, a flood from a few addresses cannot abort other clients' handshakes.
    */
   beginsTls(socket: Socket): void {
     if (!this.isSilent(socket)) return;
@@ -75,14 +75,14 @@ export class Connections {
     this.#strangers.delete(this.#connection(requestSocket));
   }
 
-  /** Counts the connection as idle during a request that anybody may send, so that it takes no room from clients. */
+  /** Counts the connection as idle while it serves a public request, so that it does not use up a client slot. */
   servesPublic(requestSocket: Socket): void {
     const socket = this.#connection(requestSocket);
     const entry = this.#entries.get(socket);
     if (entry !== undefined) this.#enter(socket, entry, "idle");
   }
 
-  /** From now on, `secure` is the socket of the requests on this connection. */
+  /** From now on, requests on this connection arrive on the `secure` socket. */
   secured(socket: Socket, secure: Socket): void {
     this.#below.set(secure, socket);
   }

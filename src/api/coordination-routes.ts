@@ -20,7 +20,7 @@ import { readTransactionRequest } from "./transaction-body.ts";
 /** Room for a transaction with the largest value, as base64. */
 const MAX_TRANSACTION_BODY_BYTES = 4 * 1024 * 1024;
 
-/** The routes of transactions, leases and compaction. */
+/** The routes for transactions, leases and compaction. */
 export function coordinationRoutes(): readonly Route[] {
   return [
     {

@@ -13,7 +13,10 @@ export class EventHistory {
   #events: ServiceEvent[] = [];
   #nextId: number;
 
-  /** `nowMs` is the wall clock. Ids start at its microseconds, so that they keep growing after a restart. */
+  /**
+   * `nowMs` is the wall clock. Ids start at the current time in microseconds, so that they keep increasing after a
+   * restart.
+   */
   constructor(member: string, nowMs: () => number, capacity = DEFAULT_CAPACITY) {
     this.#member = member;
     this.#nowMs = nowMs;
@@ -39,7 +42,7 @@ export class EventHistory {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** The list may hold up to twice the capacity, so that not every event has to trim it. */
+  /** The list may hold up to twice the capacity, so that it need not be trimmed on every event. */
   #kept(): ServiceEvent[] {
     return this.#events.slice(-this.#capacity);
   }

@@ -5,9 +5,9 @@ import type { Service, ServiceEvent } from "./service.ts";
 const MAX_QUEUED_BYTES = 512 * 1024;
 
 /**
- * One response to `GET /v1/events`. After the events that the reader missed comes an event `leader` with the current
- * leader, so that the reader need not wait for the next election. It has no id and so does not affect where to resume.
- * The stream ends when the reader disconnects or reads too slowly, or with `end`.
+ * One response to `GET /v1/events`. It first replays the events that the reader missed, then sends a `leader` event
+ * with the current leader, so that the reader need not wait for the next election. That event has no id and so does not
+ * affect where to resume. The stream ends when the reader disconnects or reads too slowly, or when `end` is called.
  */
 export class EventStream {
   readonly #response: ServerResponse;

@@ -6,7 +6,7 @@ import type { Route } from "./routes.ts";
 
 const MAX_STREAMS = 256;
 
-/** The open streams of `GET /v1/events`. One timer sends the heartbeats of all. */
+/** The open `GET /v1/events` streams. A single timer sends the heartbeats for all of them. */
 export class EventStreams {
   readonly #memory: ClientMemory;
   readonly #streams = new Set<EventStream>();

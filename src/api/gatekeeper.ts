@@ -5,8 +5,8 @@ import type { Credentials } from "./self-signed.ts";
 import type { Service } from "./service.ts";
 
 /**
- * The access that a route requires. `client`: any right, because the caller's service checks the keys. `backup`: that
- * right. `clusterKey`: the route changes members or leadership.
+ * The access that a route requires. `client`: any right, because the caller's service checks the keys. `backup`: the
+ * backup right. `clusterKey`: the route changes members or leadership.
  */
 export type Need = "client" | "backup" | "clusterKey";
 
@@ -22,13 +22,16 @@ export interface Caller {
 
 /** Decides who may use the API. `Gate` in src/access implements it. */
 export interface Gatekeeper {
-  /** The certificate for clients, or null. A new certificate is a new object. */
+  /** The certificate for clients, or null. The object is replaced whenever the certificate changes. */
   readonly certificate: Credentials | null;
   /** Throws or rejects with a `SynodError`. Returns a promise only if it has to verify a signature. */
   admit(request: IncomingMessage): Caller | Promise<Caller>;
-  /** Checks a proof of the cluster key, and returns the member's own. Throws a `SynodError` if it is wrong. */
+  /**
+   * Verifies the caller's proof of the cluster key and returns the member's own proof. Throws a `SynodError` if the
+   * caller's proof is invalid.
+   */
   proveKey(socket: Socket, proof: string): string;
-  /** Whether the cluster key was proven on this connection. */
+  /** Whether the caller on this connection has proved that it holds the cluster key. */
   hasKey(socket: Socket): boolean;
 }
 
@@ -45,7 +48,10 @@ export function openGate(service: Service): Gatekeeper {
   };
 }
 
-/** Ends the connections and watches of a revoked caller. All clients know this code, and reconnect after it. */
+/**
+ * The error that ends the connections and watches of a revoked caller. All clients know this code, and reconnect when
+ * they see it.
+ */
 export function revokedError(): SynodError {
   return new SynodError(
     "SYNOD_ERR_STOPPING",

@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { parseHostPort } from "../client/host-port.ts";
 
-/** Bounds the cache of earlier answers. */
+/** The maximum number of cached results. */
 const MAX_KNOWN = 1_000;
 
 export interface HostNamesOptions {
@@ -14,9 +14,9 @@ export interface HostNamesOptions {
 }
 
 /**
- * The host names by which requests may call a member. A web page can point its own name at an address in its visitor's
- * network (DNS rebinding). The browser then treats the member as the page's own server, and lets the page read and
- * write. But its requests still have the page's name in the `Host` header.
+ * The host names that requests may use to address a member. A web page can point its own name at an address in its
+ * visitor's network (DNS rebinding). The browser then treats the member as the page's own server, and lets the page
+ * read and write. But its requests still have the page's name in the `Host` header.
  */
 export class HostNames {
   readonly #options: HostNamesOptions;
@@ -57,8 +57,8 @@ function namesOfMember({ name, address }: { readonly name: string; readonly addr
 }
 
 /**
- * The names of the cluster's Services on Kubernetes, if a member has the address of a pod there:
- * POD.CLUSTER-members.NAMESPACE.svc, perhaps with a domain.
+ * The names of the cluster's Services on Kubernetes, if `host` is a pod's address: POD.CLUSTER-members.NAMESPACE.svc,
+ * optionally followed by a domain.
  */
 function serviceNames(host: string): string[] {
   const [pod = "", members = "", namespace = "", svc, ...domain] = host.split(".");

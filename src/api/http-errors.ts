@@ -2,7 +2,7 @@ import type { Duplex } from "node:stream";
 import type { FastifyError, FastifyReply } from "fastify";
 import { SynodError } from "../errors/synod-error.ts";
 
-/** Answers with the error's status and JSON body. */
+/** Responds with the error's status and JSON body. */
 export function sendError(reply: FastifyReply, error: SynodError): void {
   const busy = error.code === "SYNOD_ERR_BUSY";
   if (busy) void reply.header("retry-after", "1");
@@ -11,8 +11,8 @@ export function sendError(reply: FastifyReply, error: SynodError): void {
 }
 
 /**
- * Turns anything thrown, such as an error of fastify, into a `SynodError`. Returns null for an error that is a bug in
- * synod and must be logged.
+ * Turns anything thrown, such as a fastify error, into a `SynodError`. Returns null for an error that is a bug in synod
+ * and must be logged.
  */
 export function toSynodError(error: unknown): SynodError | null {
   if (error instanceof SynodError) return error;
@@ -25,7 +25,7 @@ export function toSynodError(error: unknown): SynodError | null {
   return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
 }
 
-/** Answers on a raw socket, for which there is no response object, and closes it. */
+/** Sends an error on a raw socket, for which there is no response object, and closes it. */
 export function refuseSocket(socket: Duplex, error: SynodError): void {
   socket.end(rawErrorResponse(error), () => socket.destroy());
 }

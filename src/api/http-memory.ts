@@ -4,7 +4,7 @@ import type { ClientMemory, Holding } from "./client-memory.ts";
 
 declare module "fastify" {
   interface FastifyRequest {
-    /** The account of this request's connection. */
+    /** The memory account for this request's connection. */
     readonly holding: Holding;
   }
 }
@@ -18,8 +18,8 @@ export function noRoom(): SynodError {
 }
 
 /**
- * Counts incoming bodies and unread responses. Refuses those that are too large for the memory that is left, unless the
- * request may have changed something: then its client must get the response.
+ * Tracks the memory of incoming bodies and unread responses. Refuses those that are too large for the memory that is
+ * left, unless the request may have changed something: then its client must get the response.
  */
 export function countMemory(app: FastifyInstance, memory: ClientMemory): void {
   app.decorateRequest("holding", {

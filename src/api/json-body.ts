@@ -9,7 +9,7 @@ const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 export type Body = Readonly<Record<string, unknown>>;
 
 /**
- * Makes `app` take any body as JSON. Its content type may be anything, because `curl --data` says that it is a form. An
+ * Makes `app` parse every body as JSON. Its content type may be anything, because `curl --data` labels it as a form. An
  * empty body counts as none.
  */
 export function acceptJsonBody(app: FastifyInstance): void {
@@ -32,7 +32,7 @@ export function ignoreContentType(app: FastifyInstance): void {
   });
 }
 
-/** Refuses unknown fields: a misspelt condition must not turn a conditional change into an unconditional one. */
+/** Refuses unknown fields: a misspelled condition must not turn a conditional change into an unconditional one. */
 export function readBody(body: unknown, allowed: readonly string[], what = "The body"): Body {
   if (body === undefined || body === null) return {};
   if (typeof body !== "object" || Array.isArray(body)) throw badRequest(`${what} must be a JSON object.`);
@@ -64,7 +64,7 @@ export function readBoolean(value: unknown, what: string): boolean {
   throw badRequest(`${what} must be true or false.`);
 }
 
-/** A lease id in hexadecimal, as answers contain it. */
+/** A lease id in hexadecimal, the format used in responses. */
 export function readLeaseId(value: unknown, what: string): LeaseId {
   const id = typeof value === "string" ? leaseFromText(value) : null;
   if (id === null) throw badRequest(`${what} must be the id of a lease, a string of up to 16 hex digits.`);

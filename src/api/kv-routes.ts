@@ -31,7 +31,7 @@ const NO_BYTES = new Uint8Array(0);
 const CONDITIONS = ["prevRevision", "lockKey", "fencingToken"];
 const RANGE_PARAMETERS = ["prefix", "limit", "after", "cursor", "revision", "only", "consistency"];
 
-/** The routes of keys. They need the body parser of `acceptAnyBody`. */
+/** The key-value routes. They need the body parser that `acceptAnyBody` installs. */
 export function kvRoutes(): readonly Route[] {
   return [
     {
@@ -77,7 +77,7 @@ export function kvRoutes(): readonly Route[] {
   ];
 }
 
-/** Makes `app` take any body as a value, byte for byte. Its content type may be anything, or absent. */
+/** Makes `app` treat every body as a value, byte for byte. Its content type may be anything, or absent. */
 export function acceptAnyBody(app: FastifyInstance): void {
   ignoreContentType(app);
   app.addContentTypeParser("*", (_request, payload, done) => readValueBody(payload, done));
@@ -161,7 +161,7 @@ function read(
   service.read(query, parameters.consistency(), (outcome) => {
     if (reply.raw.destroyed) return;
     if (outcome instanceof SynodError) return sendError(reply, outcome);
-    // Refuse it before it becomes JSON, which costs much more than the read.
+    // Refuse an oversized result before serializing it to JSON, which costs much more than the read itself.
     if (!holding.admits(answerBytes(outcome))) sendError(reply, noRoom());
     else answer(reply, outcome as QueryResult & { readonly type: "range" });
   });

@@ -8,7 +8,7 @@ import type { Service, Watch } from "./service.ts";
 
 /** The part of a `ClientLink` that its watches use. */
 export interface WatchOutput {
-  /** Whether the send buffer is full. The link calls `resume` once that has changed. */
+  /** Whether the send buffer is full. The link calls `resume` once it has drained. */
   isFull(): boolean;
   begun(id: number, from: HistoryPosition): void;
   /** Sends the same changes to some watches. The bytes are shared with other connections. */
@@ -46,7 +46,7 @@ export class LinkWatches {
     this.#output.begun(id, watch.from);
   }
 
-  /** Returns false if there is no such watch: the member may just have ended it. */
+  /** Returns false if there is no such watch: the member may have just ended it. */
   close(id: number): boolean {
     // The pending changes may be for this watch, too.
     this.flush();
@@ -54,7 +54,7 @@ export class LinkWatches {
     return this.#open.delete(id);
   }
 
-  /** Ends all watches. With an error, their reader is told. */
+  /** Ends all watches. If `error` is given, it is sent to the client. */
   closeAll(error: SynodError | null): void {
     for (const id of [...this.#open.keys()]) {
       this.close(id);

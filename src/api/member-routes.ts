@@ -6,7 +6,7 @@ import type { Service } from "./service.ts";
 
 const MAX_BODY_BYTES = 64 * 1024;
 
-/** The routes about the member that answers: its status, its identity, its bootstrap and its reset. */
+/** The routes for this member itself: its status, its identity, its bootstrap and its reset. */
 export function memberRoutes(service: Service): readonly Route[] {
   return [
     {

@@ -7,7 +7,9 @@ import type { ChangePlan, Service } from "./service.ts";
 
 const MAX_BODY_BYTES = 4 * 1024;
 
-/** The routes that list and change the members. A change is answered once it is done (rule 16a, change done). */
+/**
+ * The routes that list and change the members. The response is sent once the change is done (rule 16a, change done).
+ */
 export function membershipRoutes({ membership }: Service): readonly Route[] {
   return [
     {

@@ -5,7 +5,7 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Route } from "./routes.ts";
 
-/** Where `src/page/build.mjs` writes its files, seen from the sources and from the compiled files. */
+/** Where `src/page/build.mjs` writes its files, relative to the sources and to the compiled files. */
 const FOLDERS = ["../../dist", ".."].map((path) => join(import.meta.dirname, path));
 
 /** The page that teaches Paxos, and the slides of the talk about it. */

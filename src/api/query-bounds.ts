@@ -4,7 +4,7 @@ import { checkRange } from "../state/transactions/check.ts";
 import { badRequest } from "./request-fields.ts";
 import type { Query, QueryResult } from "./service.ts";
 
-/** Checks the bounds of a query. Throws `SYNOD_ERR_KEY_LENGTH`, or `SYNOD_ERR_BAD_REQUEST` for the limit. */
+/** Checks the bounds of a query. Throws `SYNOD_ERR_KEY_LENGTH`, or `SYNOD_ERR_BAD_REQUEST` for an invalid limit. */
 export function checkQuery(query: Query): void {
   if (query.type !== "range") return;
   checkRange(query);

@@ -3,7 +3,7 @@ import { keyToText } from "../state/key.ts";
 import { type KeyRecord, NO_LEASE, type RangeItem, type RangeResult } from "../state/records.ts";
 import type { OperationResult, TransactionResult } from "../state/transactions/transaction.ts";
 
-/** `cursor` leads to the next page. It is the last key in base64url, which needs no escaping in a URL. */
+/** `cursor` points to the next page. It is the last key in base64url, which needs no escaping in a URL. */
 export function rangeDocument({ revision, items, more, count }: RangeResult): object {
   const last = items.at(-1);
   const document = { revision, count, items: items.map(itemDocument), more };

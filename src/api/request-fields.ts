@@ -24,7 +24,7 @@ export class QueryParameters {
   readonly #values = new Map<string, Uint8Array>();
 
   /**
-   * Throws `SYNOD_ERR_BAD_REQUEST` for a repeated parameter, and for one that is not in `allowed`: a misspelt
+   * Throws `SYNOD_ERR_BAD_REQUEST` for a repeated parameter, and for one that is not in `allowed`: a misspelled
    * `prevRevision` must not turn a conditional write into an unconditional one.
    */
   constructor(url: string, allowed: readonly string[]) {
@@ -81,8 +81,8 @@ export function refuseParameters(url: string | undefined): void {
 }
 
 /**
- * Parses a decimal number from 0 to 2^53 - 1 without leading zeros. Otherwise throws `SYNOD_ERR_BAD_REQUEST`, naming
- * `what`.
+ * Parses a decimal number from 0 to 2^53 - 1 without leading zeros. Otherwise throws `SYNOD_ERR_BAD_REQUEST`, with
+ * `what` as the field name.
  */
 export function parseInteger(text: string, what: string): number {
   const value = Number(text);
@@ -104,7 +104,7 @@ export function splitTarget(target: string): { readonly path: string; readonly h
 
 /** The key in a URL: everything between `prefix` and the query, percent-decoded. It can contain slashes. */
 export function keyOfUrl(url: string, prefix: string): Uint8Array {
-  // The router has decoded the path before it chose the route.
+  // The router matches on the decoded path, so the raw URL may not start with the prefix.
   if (!url.startsWith(prefix)) throw badRequest(`Write ${prefix} without percent-encoding.`);
   const mark = url.indexOf("?");
   return percentDecode(url.slice(prefix.length, mark === -1 ? undefined : mark), "key");
@@ -139,8 +139,8 @@ function hexDigit(code: number | undefined): number {
 }
 
 /**
- * Whether a browser sent the request for a web page from another server. Such requests may not write or connect.
- * Otherwise any web page could use a cluster in its visitor's own network.
+ * Whether a browser sent the request on behalf of a web page from another origin. Such requests may not write or
+ * connect. Otherwise any web page could use a cluster in its visitor's own network.
  */
 export function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
   const { origin, host } = headers;

@@ -1,19 +1,22 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Caller, Need } from "./gatekeeper.ts";
 
-/** One route of the HTTP API. Each `…-routes.ts` file lists those of one resource; `server.ts` lists the resources. */
+/**
+ * One route of the HTTP API. Each `…-routes.ts` file lists the routes for one resource; `server.ts` lists the
+ * resources.
+ */
 export interface Route {
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
   readonly path: string;
   /** A `public` route needs neither TLS nor an identity, and has no `request.caller`. */
   readonly access: "public" | Need;
-  /** Set on routes that must answer even if clients have reached their connection limit. */
+  /** Set on routes that must respond even if clients have reached their connection limit. */
   readonly probe?: true;
   /** Set on GET routes that answer HEAD as well. */
   readonly head?: true;
   /** The largest body in bytes; fastify's default is 1 MiB. */
   readonly bodyLimit?: number;
-  /** Its result is sent as JSON, unless it answers through `reply` itself. */
+  /** The return value is sent as JSON, unless the handler responds through `reply` itself. */
   readonly handler: (request: FastifyRequest, reply: FastifyReply) => unknown;
 }
 
@@ -23,7 +26,7 @@ declare module "fastify" {
     readonly access?: Route["access"];
   }
   interface FastifyRequest {
-    /** Reach keys only through this caller's service. */
+    /** Handlers must access keys only through this caller's service. */
     caller: Caller;
   }
 }

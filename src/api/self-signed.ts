@@ -22,8 +22,8 @@ const COMMON_NAME = Buffer.from("550403", "hex");
 const ECDSA_WITH_SHA256 = Buffer.from("2a8648ce3d040302", "hex");
 
 /**
- * Makes a new key and a certificate for it. TLS requires a certificate, but nobody checks this one: it names nobody and
- * never expires, so that neither names nor clocks can keep members from connecting.
+ * Generates a new key and a certificate for it. TLS requires a certificate, but nobody checks this one: it identifies
+ * nobody and never expires, so that neither names nor clocks can keep members from connecting.
  */
 export function selfSigned(): Credentials {
   const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
@@ -41,13 +41,13 @@ export function selfSigned(): Credentials {
   };
 }
 
-/** One element: its tag, its length and its content. */
+/** Encodes one DER element: tag, length and content. */
 function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts);
   return Buffer.concat([Buffer.of(tag, ...lengthBytes(content.length)), content]);
 }
 
-/** From 128 on, the first byte says how many bytes the length has. */
+/** For lengths of 128 or more, the first byte gives the number of length bytes that follow. */
 function lengthBytes(length: number): number[] {
   if (length < 0x80) return [length];
   return length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];

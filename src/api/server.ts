@@ -42,8 +42,8 @@ const MAX_URL_PART_LENGTH = 8192;
 const MAX_HEADERS = 256;
 const DEFAULT_HEADERS_TIMEOUT_MS = 10_000;
 /**
- * A connection is closed if the headers of its first request are not complete after this many times the timeout for
- * headers. By then, Node has answered and closed those that began with HTTP at once.
+ * A connection is closed if the headers of its first request are still incomplete after this multiple of the header
+ * timeout. Connections that started sending HTTP right away have been timed out and closed by Node before then.
  */
 const SILENT_FACTOR = 1.2;
 const REQUEST_TIMEOUT_MS = 60_000;
@@ -59,28 +59,31 @@ const DEFAULT_CLIENT_PROBE_MS = 30_000;
 
 export interface ApiOptions {
   /**
-   * Accepts the WebSocket handshakes of peers at `path`, and owns their sockets from then on. `close` cuts those still
-   * open.
+   * Accepts the WebSocket handshakes of peers at `path`, and owns their sockets from then on. `close` destroys any that
+   * are still open.
    */
   readonly peers?: {
     readonly path: string;
     readonly accept: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
   };
-  /** With these, the port also accepts TLS. They serve peers until the gate has a certificate. */
+  /** If set, the port also accepts TLS. These credentials are used for peers until the gate has a certificate. */
   readonly credentials?: Credentials;
   /** Called with errors that are bugs in synod. The client only gets `SYNOD_ERR_INTERNAL`. */
   readonly onFault?: (error: unknown, request: { readonly method: string; readonly url: string }) => void;
   /** Decides who may do what. If absent, everybody may do everything. */
   readonly gate?: Gatekeeper;
-  /** The limit for clients, probes and peers together. A member needs more files than these; see `connectionLimit`. */
+  /**
+   * The combined connection limit for clients, probes and peers. A member needs additional file descriptors for itself;
+   * see `connectionLimit`.
+   */
   readonly maxConnections?: number;
-  /** Whether requests may call this member by the name in this `Host` header. If absent, every name is allowed. */
+  /** Whether requests may address this member by the name in this `Host` header. If absent, every name is allowed. */
   readonly allowsHost?: (header: string | undefined) => boolean;
-  /** Called whenever clients are refused or closed because of a limit. */
+  /** Called whenever clients are refused or disconnected because of a limit. */
   readonly onLimit?: (limit: "connections" | "memory") => void;
   /** The limit for unread responses and unfinished requests of all clients together, in bytes. */
   readonly maxClientBytes?: number;
-  /** How long `close` waits for outstanding answers. */
+  /** How long `close` waits for outstanding responses. */
   readonly closeGraceMs?: number;
   readonly eventHeartbeatMs?: number;
   readonly watchHeartbeatMs?: number;
@@ -94,7 +97,7 @@ export interface ApiOptions {
 export interface Api {
   readonly server: Server;
   /**
-   * Port 0 selects a free one; the result has its number. Rejects with the error of `net.Server`, for example
+   * Port 0 selects a free port, which the result reports. Rejects with the error from `net.Server`, for example
    * EADDRINUSE.
    */
   listen(address: {
@@ -103,13 +106,13 @@ export interface Api {
   }): Promise<{ readonly host: string; readonly port: number }>;
   /**
    * Stops accepting requests, answers the outstanding ones, ends event streams and watches, and closes client
-   * connections (code 1001). After `closeGraceMs` it cuts whatever is still open. Repeated calls return the same
-   * promise.
+   * connections (code 1001). After `closeGraceMs` it force-closes whatever is still open. Repeated calls return the
+   * same promise.
    */
   close(): Promise<void>;
 }
 
-/** The routes that take JSON bodies, by resource. To add a resource, write a file like theirs and list it here. */
+/** The routes that take JSON bodies, by resource. To add a resource, write a similar routes file and list it here. */
 export function jsonRoutes(service: Service): readonly Route[] {
   return [...memberRoutes(service), ...probeRoutes(service), ...membershipRoutes(service), ...coordinationRoutes()];
 }
@@ -253,7 +256,10 @@ class ApiServer implements Api {
     });
   }
 
-  /** Passes a request on, unless its connection has sent too many. The parser then still delivers what it has read. */
+  /**
+   * Dispatches a request, unless its connection has too many outstanding. Even after the connection is destroyed, the
+   * parser delivers the requests that it has already read.
+   */
   #handle(request: IncomingMessage, response: ServerResponse, handler: RequestListener): void {
     const { socket } = request;
     useOriginForm(request);
@@ -286,7 +292,7 @@ class ApiServer implements Api {
     });
   }
 
-  /** Why a request that is not a peer's is refused; null if it is not. */
+  /** Returns the reason for refusing a client request, or null to accept it. Not used for peers. */
   #refuseClient({ socket, headers, rawHeaders, url }: IncomingMessage, isProbe: boolean): SynodError | null {
     if (rawHeaders.length > 2 * MAX_HEADERS) return badRequest(`A request can have at most ${MAX_HEADERS} headers.`);
     const lacksCertificate = socket instanceof TLSSocket && this.#gate.certificate === null;
@@ -364,8 +370,8 @@ class ApiServer implements Api {
       });
     }
     const { peers } = this.#options;
-    // Peers may call this member by a name that it does not know. Browsers always send an origin here, and peers never
-    // do.
+    // Peers may address this member by a name that it does not know. Browsers always send an origin here, and peers
+    // never do.
     if (peers !== undefined && path === peers.path && request.headers.origin === undefined) {
       this.#connections.admitted(request.socket);
       return peers.accept(request, socket, head);
@@ -374,9 +380,9 @@ class ApiServer implements Api {
   }
 
   /**
-   * Answers on a connection that sent invalid HTTP or headers that are too large, or that was too slow. If the
-   * connection had a valid request before, it is closed without a response, which the client could mistake for the
-   * response to that request.
+   * Sends an error on a connection that sent invalid HTTP or headers that are too large, or that was too slow. If the
+   * connection had a valid request before, it is closed without a response, because the client could mistake the error
+   * for the response to that request.
    */
   #refuseConnection(error: NodeJS.ErrnoException, socket: Socket): void {
     if (error.code === "ECONNRESET" || !socket.writable || !this.#connections.isSilent(socket))
@@ -385,7 +391,7 @@ class ApiServer implements Api {
   }
 }
 
-/** Rewrites a request whose target is a whole URL to the usual form, with the host in its header. */
+/** Rewrites a request whose target is a whole URL to the usual form, with the host in the `Host` header. */
 function useOriginForm(request: IncomingMessage): void {
   const { path, host } = splitTarget(request.url ?? "");
   if (host === null) return;
@@ -393,11 +399,11 @@ function useOriginForm(request: IncomingMessage): void {
   request.headers.host = host;
 }
 
-/** Only WebSocket handshakes count as upgrades. Tools that offer h2c, for example, get an answer over HTTP/1.1. */
+/** Only WebSocket handshakes count as upgrades. Tools that offer h2c, for example, get a response over HTTP/1.1. */
 function serverOptions(headersTimeoutMs: number): ServerOptions {
   return {
     headersTimeout: headersTimeoutMs,
-    // Node's own interval is 30 s, and no timeout is shorter than that.
+    // By default Node checks only every 30 s, so a shorter timeout would not fire on time.
     connectionsCheckingInterval: headersTimeoutMs / 10,
     requestTimeout: REQUEST_TIMEOUT_MS,
     keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,

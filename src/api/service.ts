@@ -48,7 +48,7 @@ export interface Readiness {
 
 /** An event in the life of a member, for people and tools that follow it. `type` determines the other fields. */
 export interface ServiceEvent {
-  /** Grows by one with each event. After a restart it continues with a higher number. */
+  /** Increases by one with each event. After a restart it continues with a higher number. */
   readonly id: number;
   /** Wall clock, milliseconds since 1970. */
   readonly timeMs: number;
@@ -71,7 +71,7 @@ export interface LeaderNews {
   readonly ballot: NamedBallot;
 }
 
-/** The conditions of a change of members. */
+/** The preconditions for a membership change. */
 export interface ChangePlan {
   /** The slot of the configuration that the caller has seen. If there is a newer one, the change is refused. */
   readonly plannedFrom?: number;
@@ -87,8 +87,9 @@ export interface ChangePlan {
 export interface Membership {
   members(): Promise<Members>;
   /**
-   * Adds the new member at `address` (host:port) as a learner. With `id`, only if the member there has that id. `added`
-   * is its id. If it is a member already, only its address changes, and only with `id`.
+   * Adds the new member at `address` (host:port) as a learner. If `id` is given, the member at that address must have
+   * that id. `added` is the new member's id. If it is already a member, only its address is updated, and only if `id`
+   * is given.
    */
   add(
     newcomer: { readonly address: string; readonly id?: MemberId },
@@ -103,18 +104,18 @@ export interface Membership {
 
 /** Receives the events of one watch. Its methods must not throw. */
 export interface WatchReader {
-  /** Returns false, and takes nothing, while the send buffer is full. Call `Watch.resume` later. */
+  /** Returns false without accepting the batch while the send buffer is full. Call `Watch.resume` later. */
   take(batch: ChangeBatch): boolean;
-  /** The member ended the watch. Nothing follows. */
+  /** The member ended the watch. No further events follow. */
   ended(error: SynodError): void;
 }
 
-/** See src/backup/backup-format.ts for the bytes. Each chunk is valid until the next step. */
+/** See src/backup/backup-format.ts for the format. Each chunk is valid only until the iterator advances. */
 export interface Backup {
   readonly bytes: Iterable<Uint8Array>;
-  /** The same keys and leases, for other formats. Call `checkMemory` now and then while you read them. */
+  /** The same keys and leases, for other formats. Call `checkMemory` periodically while you read them. */
   readonly keyspace: FrozenKeyspace;
-  /** Throws `SYNOD_ERR_BUSY` if the member needs the memory of this state back. */
+  /** Throws `SYNOD_ERR_BUSY` if the member needs to reclaim the memory that this state holds. */
   readonly checkMemory: () => void;
   readonly release: () => void;
 }
@@ -138,8 +139,8 @@ export type WatchRequest = Omit<WatchQuery, "from"> & { readonly from: HistoryPo
  */
 export interface Service {
   /**
-   * The state with all writes that were acknowledged before this call, as a backup. Rejects like a read. The member
-   * keeps the memory of this state until `release` is called, even if not all of it was read.
+   * Takes a backup that includes every write acknowledged before this call. Rejects with the same errors as a read. The
+   * member keeps this state in memory until `release` is called, even if not all of it was read.
    *
    * A caller that asks only for the `keyspace` may get no `bytes`. The right to read all keys is enough for that.
    */
@@ -168,8 +169,8 @@ export interface Service {
   bootstrap(bootstrap: BootstrapRecord, memberId: MemberId): Promise<void>;
 
   /**
-   * Checks whether this member reaches its peers at these addresses, and returns those that it does not reach. It will
-   * dial the others there, whatever address the configuration has.
+   * Checks whether this member can reach its peers at these addresses, and returns the unreachable ones. From then on,
+   * it dials the reachable peers at these addresses, regardless of the configuration.
    */
   meet(peers: readonly PeerAddress[]): Promise<readonly UnreachablePeer[]>;
 
@@ -184,7 +185,7 @@ export interface Service {
 
   /**
    * Follows this member's events, starting after the event `afterId` if that is given. Missed events that are still
-   * stored are passed to `listener` before this method returns. Returns a function that stops it. `EventHistory`
+   * stored are passed to `listener` before this method returns. Returns a function that unsubscribes. `EventHistory`
    * implements this.
    */
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void;

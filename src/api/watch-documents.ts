@@ -20,10 +20,10 @@ export function encodeBatch(batch: ChangeBatch, format: WatchFormat, withPreviou
   return bytes;
 }
 
-/** A document without changes: there were none since the last one, up to the position. */
+/** A progress document. It says that nothing changed between the previous document and this position. */
 export function progressText({ revision, skip }: HistoryPosition, format: WatchFormat): string {
   const through = revision - 1;
-  // Within a revision, there is nothing to resume after.
+  // A client cannot resume from the middle of a revision, so no event id is sent there.
   return documentText({ revision: through, changes: [] }, format, skip === 0 ? through : null);
 }
 

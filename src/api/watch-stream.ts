@@ -5,7 +5,7 @@ import type { Holding } from "./client-memory.ts";
 import type { Service, Watch, WatchReader, WatchRequest } from "./service.ts";
 import { encodeBatch, errorText, progressText, type WatchFormat } from "./watch-documents.ts";
 
-/** Above this number of unsent bytes, the watch waits for its reader. */
+/** The watch pauses while more than this many bytes are unsent. */
 const MAX_UNSENT_BYTES = 64 * 1024;
 
 export interface WatchStreamOptions extends WatchRequest {

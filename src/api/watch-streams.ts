@@ -10,7 +10,7 @@ import { WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
 const MAX_STREAMS = 1000;
 const HEARTBEAT_MS = 5000;
 
-/** The open responses to `GET /v1/watch`. One timer sends the heartbeats of all. */
+/** The open responses to `GET /v1/watch`. A single timer sends the heartbeats for all of them. */
 export class WatchStreams {
   readonly #memory: ClientMemory;
   readonly #streams = new Set<WatchStream>();

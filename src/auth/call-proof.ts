@@ -5,7 +5,7 @@ import type { KeyRing } from "./key-ring.ts";
 export const PROOF_PATH = "/v1/key-proof";
 export const PROOF_HEADER = "synod-proof";
 
-/** A proof names its author, so that nobody can send it back. */
+/** A proof says which side created it, so that it cannot be replayed to its sender. */
 export type Side = "caller" | "member";
 
 /** The header with one proof for each key. It is valid only on the TLS connection that has this `channel` id. */

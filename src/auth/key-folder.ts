@@ -55,7 +55,7 @@ export interface KeyFolderPort {
   /** Runs `task` every `periodMs` until the returned function is called. */
   every(periodMs: number, task: () => void): () => void;
   changed(fingerprints: readonly string[]): void;
-  /** Called once for a series of failures. The keys read before stay in use. */
+  /** Called once per run of consecutive failures. The previously loaded keys stay in use. */
   failed(error: unknown): void;
 }
 

@@ -7,12 +7,13 @@ interface RingKey {
   readonly authorization: string;
 }
 
-/** The keys of the last two reads, each with up to two keys. */
+/** Room for the last two reads of the key folder, each of which yields up to two keys. */
 const MAX_KEYS = 4;
 
 /**
- * The keys that a process accepts. It uses the first, which is the newest, itself. The keys of the previous read stay
- * valid, because members read a new key at different times and must be able to talk to each other meanwhile.
+ * The keys that a process accepts. For its own requests it uses the first key, which is the newest. The keys from the
+ * previous read stay valid, because members read a new key at different times and must be able to talk to each other
+ * meanwhile.
  */
 export class KeyRing {
   /** Set if the cluster requires TLS. Calls with these keys then never fall back to plain HTTP. */
@@ -45,7 +46,7 @@ export class KeyRing {
     return this.#keys.map((key) => key.authorization);
   }
 
-  /** Whether a call with this `Authorization` header may change members and leadership. Takes constant time. */
+  /** Whether a call with this `Authorization` header may change members and leadership. Runs in constant time. */
   authorizes(header: string | undefined): boolean {
     if (header === undefined) return false;
     return this.#keys.filter((key) => equalTexts(key.authorization, header)).length > 0;

@@ -21,7 +21,7 @@ export function parseKey(text: string, source: string): Key {
   return Uint8Array.from(Buffer.from(digits, "hex"));
 }
 
-/** Identifies a key in public: 16 hex digits of a hash, which reveal nothing about a random key. */
+/** A public identifier for a key: 16 hex digits of a hash, which reveal nothing about a random key. */
 export function fingerprint(key: Key): string {
   return createHash("sha256").update("synod key fingerprint").update(key).digest("hex").slice(0, FINGERPRINT_DIGITS);
 }

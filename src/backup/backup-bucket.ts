@@ -58,7 +58,7 @@ export class BackupBucket implements BackupStore {
     return Promise.resolve(join(scratch, "upload"));
   }
 
-  /** Uploads the file, reads it back and compares. Deletes an upload that the bucket has damaged. */
+  /** Uploads the file, reads it back and compares the two. Deletes the upload if it is corrupt. */
   async add(name: string, staged: string): Promise<void> {
     const sent = await reading(staged, () => measure(createReadStream(staged), MAX_UPLOAD_BYTES));
     if (sent.bytes > MAX_UPLOAD_BYTES)
@@ -84,7 +84,7 @@ export class BackupBucket implements BackupStore {
     );
   }
 
-  /** Returns false if the object exists already. */
+  /** Returns false if the object already exists. */
   #upload(name: string, staged: string, { bytes, md5 }: Measured): Promise<boolean> {
     const headers = { ...this.#object(name), ContentLength: bytes, ContentMD5: md5, IfNoneMatch: "*" };
     return this.#request("upload", name, async ({ abortSignal, track }) => {
@@ -117,7 +117,7 @@ function connect(): S3 {
   const ignore = (): void => {};
   return new S3({
     region: env["AWS_REGION"] || env["AWS_DEFAULT_REGION"] || "us-east-1",
-    // Other servers rarely have a host name for each bucket, and many reject the SDK's default checksums.
+    // Non-AWS servers rarely have a host name for each bucket, and many reject the SDK's default checksums.
     forcePathStyle: Boolean(env["AWS_ENDPOINT_URL_S3"] || env["AWS_ENDPOINT_URL"]),
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",

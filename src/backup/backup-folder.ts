@@ -7,7 +7,7 @@ import { NodeFileSystem } from "../storage/disk/file-system.ts";
 import type { BackupStore, StoredFile } from "./backup-store.ts";
 import { reading, writing } from "./local-files.ts";
 
-/** A backup that is not complete or not checked yet. Earlier releases named it after its time. */
+/** Matches a backup that is not complete or not checked yet. Earlier releases named it after its timestamp. */
 const STAGED = /^(synod-[0-9a-f-]{36}|[\dT-]{19}Z)\.backup\.tmp$/;
 /** A member aborts a backup after ten minutes, so a file that has not changed for this long is abandoned. */
 const LEFTOVER_AFTER_MS = 60 * 60_000;
@@ -37,7 +37,10 @@ export class BackupFolder implements BackupStore {
     return reading(path, () => consume(createReadStream(path, { highWaterMark: READ_BYTES })));
   }
 
-  /** Creates the folder and deletes what interrupted backups left. The file is in the folder, so `add` is a rename. */
+  /**
+   * Creates the folder and deletes leftovers from interrupted backups. The staged file is in the same folder, so `add`
+   * only has to rename it.
+   */
   stage(): Promise<string> {
     return writing(this.#folder, async () => {
       await mkdir(this.#folder, { recursive: true });

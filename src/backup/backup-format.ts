@@ -10,7 +10,7 @@ import { createHash } from "node:crypto";
  */
 export const FIRST_LINE = "synod backup 1\n";
 export const DIGEST_BYTES = 32;
-/** Bound on the first two lines together. */
+/** The maximum combined size of the first two lines. */
 export const MAX_HEAD_BYTES = 2 * 1024 * 1024;
 
 /** The second line of a backup. */
@@ -19,11 +19,11 @@ export interface BackupFacts {
   readonly cluster: string;
   /** The name of the member that wrote it. */
   readonly member: string;
-  /** The revision of the newest change in it. */
+  /** The revision of the newest change in the backup. */
   readonly revision: number;
-  /** How many keys it has. */
+  /** The number of keys in the backup. */
   readonly keys: number;
-  /** When it was taken, by the clock of that member, in ISO 8601. */
+  /** When the backup was taken according to that member's clock, in ISO 8601. */
   readonly takenAt: string;
   /** The release of synod that wrote it. */
   readonly release: string;
@@ -31,7 +31,7 @@ export interface BackupFacts {
   readonly rules?: readonly unknown[] | undefined;
 }
 
-/** The bytes of a backup. Like the chunks of `state`, each one is valid until the next step. */
+/** The bytes of a backup. Like the chunks of `state`, each chunk is valid only until the iterator advances. */
 export function* backupBytes(facts: BackupFacts, state: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
   const digest = createHash("sha256");
   const head = Buffer.from(`${FIRST_LINE}${JSON.stringify(facts)}\n`);

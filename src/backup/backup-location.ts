@@ -25,7 +25,7 @@ export async function openStore(folder: string): Promise<BackupStore> {
   return new BackupBucket(bucket, parts.map((part) => `${part}/`).join(""));
 }
 
-/** Splits the location of one backup, which need not exist. */
+/** Splits a backup's location into its store and its name. The backup need not exist. */
 export async function locateBackup(location: string): Promise<StoredBackup> {
   if (URL_LIKE.test(location) && (await isFolder(location)))
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", "The name of a backup in a bucket must end with .backup.");
@@ -34,7 +34,7 @@ export async function locateBackup(location: string): Promise<StoredBackup> {
 
 /**
  * Reads a whole backup into memory. For a folder, reads its newest scheduled backup. `-` is standard input. Throws
- * `SYNOD_ERR_BAD_BACKUP` and the errors of the store.
+ * `SYNOD_ERR_BAD_BACKUP` and any error from the store.
  */
 export async function readBackup(location: string): Promise<ReadBackup> {
   if (location === "-") return reading("standard input", () => readParts(process.stdin));
@@ -51,7 +51,7 @@ async function newestIn(folder: string): Promise<StoredBackup> {
   return { store, name };
 }
 
-/** A bucket has no real folders, so there the name decides. */
+/** A bucket has no real folders, so for a bucket this is decided by the name alone. */
 async function isFolder(location: string): Promise<boolean> {
   if (URL_LIKE.test(location)) return parseUrl(location).parts.length === 0 || !location.endsWith(".backup");
   return (await reading(location, () => stat(location))).isDirectory();
@@ -60,8 +60,8 @@ async function isFolder(location: string): Promise<boolean> {
 function parseUrl(url: string): { readonly bucket: string; readonly parts: readonly string[] } {
   const [, bucket, path = ""] = BUCKET_URL.exec(url) ?? [];
   const parts = path.split("/").filter((part) => part !== "");
-  // Some servers and proxies resolve dots, which could lead into another bucket. The URL may hold a password, so the
-  // message does not repeat it.
+  // Some servers and proxies resolve dot segments, which could lead into another bucket. The URL may hold a password,
+  // so the message does not repeat it.
   if (bucket === undefined || parts.some((part) => part === "." || part === ".."))
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", 'Give a plain path, or s3://BUCKET/PATH without "." or ".." in it.');
   return { bucket, parts };

@@ -12,7 +12,7 @@ const NOTHING = Buffer.alloc(0);
 export interface ReadBackup {
   readonly facts: BackupFacts;
   readonly state: StateMachine;
-  /** The SHA-256 at its end, in hex. */
+  /** The SHA-256 at the end of the file, in hex. */
   readonly digest: string;
 }
 
@@ -24,17 +24,20 @@ export async function readParts(parts: AsyncIterable<Uint8Array>): Promise<ReadB
 }
 
 /**
- * Reads a backup and restores its state in memory: a backup counts only if that works. The bytes may come in pieces of
- * any size. Throws `SYNOD_ERR_BAD_BACKUP`, and cannot be used after that.
+ * Reads a backup and restores its state in memory: a backup is considered valid only if that works. The bytes may come
+ * in pieces of any size. Throws `SYNOD_ERR_BAD_BACKUP`, and cannot be used after that.
  */
 export class BackupReader {
   readonly #digest = createHash("sha256");
   readonly #restorer = new StateRestorer();
   #facts: BackupFacts | null = null;
-  /** Bytes that are not used yet: the incomplete head, and later the last bytes so far, which may be the digest. */
+  /**
+   * Bytes that have not been consumed yet. At first this is the incomplete header. Later it is the most recent bytes,
+   * which may turn out to be the digest.
+   */
   #held: Buffer = NOTHING;
 
-  /** Takes the next bytes and keeps no view of them. */
+  /** Consumes the next chunk without keeping a reference to it. */
   push(bytes: Uint8Array): void {
     if (this.#facts === null) {
       this.#held = Buffer.concat([this.#held, bytes]);

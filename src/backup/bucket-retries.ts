@@ -6,7 +6,7 @@ export interface BucketLimits {
   readonly attempts: number;
   /** The pause before the first retry, in milliseconds. It doubles with each retry. */
   readonly backOffMs: number;
-  /** An attempt fails if no bytes move for this long, in milliseconds. */
+  /** An attempt fails if no bytes are transferred for this long, in milliseconds. */
   readonly idleMs: number;
 }
 
@@ -16,17 +16,18 @@ export const BUCKET_LIMITS: BucketLimits = { attempts: 4, backOffMs: 500, idleMs
 const TRANSIENT_STATUSES: ReadonlySet<number> = new Set([408, 409, 429]);
 const MAX_REASON_CHARS = 300;
 
-/** One try of a request. */
+/** One attempt at a request. */
 export interface Attempt {
   /** Aborts when the attempt is over. */
   readonly abortSignal: AbortSignal;
-  /** Passes a body on, and restarts the idle timeout with each part. */
+  /** Streams a body through, and resets the idle timeout on each chunk. */
   track(parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
 }
 
 /**
  * Retries a request to S3 after network errors, timeouts and server errors. The SDK cannot do this for streamed bodies.
- * Throws `SYNOD_ERR_BUCKET`, which says that synod cannot do `what`. A `SynodError` of the request is final.
+ * Throws `SYNOD_ERR_BUCKET`, with `what` naming the failed action. A `SynodError` thrown by the request is not
+ * retried.
  */
 export async function withRetries<T>(
   what: string,
@@ -65,7 +66,7 @@ async function tryOnce<T>(idleMs: number, request: (attempt: Attempt) => Promise
   }
 }
 
-/** The HTTP status in an error of the SDK, or undefined if there was no response. */
+/** The HTTP status in an SDK error, or undefined if there was no response. */
 export function statusOf(error: unknown): number | undefined {
   return (error as { $metadata?: { httpStatusCode?: number } } | null)?.$metadata?.httpStatusCode;
 }
@@ -73,7 +74,7 @@ export function statusOf(error: unknown): number | undefined {
 function isTransient(error: Error): boolean {
   if (error.name === "CredentialsProviderError") return false;
   const status = statusOf(error);
-  // With a status below 300, the body was cut off.
+  // An error with a status below 300 means that the body was truncated.
   return status === undefined || status < 300 || status >= 500 || TRANSIENT_STATUSES.has(status);
 }
 

@@ -4,10 +4,12 @@ import { isNoSpace } from "../storage/errors.ts";
 
 /** One large sync at the end would stall the log of a member on the same disk. */
 const SYNC_BYTES = 1024 * 1024;
-/** A backup has all data. The group can read it, because pods that share a volume may run as different users. */
+/**
+ * A backup contains all the data. The group can read it, because pods that share a volume may run as different users.
+ */
 const FILE_MODE = 0o640;
 
-/** Writes a new file durably. Throws `SYNOD_ERR_NO_SPACE`, `SYNOD_ERR_DISK`, and the errors of `parts`. */
+/** Writes a new file durably. Throws `SYNOD_ERR_NO_SPACE`, `SYNOD_ERR_DISK`, and any error from `parts`. */
 export function writeParts(path: string, parts: AsyncIterable<Uint8Array>): Promise<void> {
   return writing(path, async () => {
     const file = await open(path, "wx", FILE_MODE);

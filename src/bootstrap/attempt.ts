@@ -3,10 +3,13 @@ import { MemberClient } from "../client/member-client.ts";
 import type { MemberIdentity } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
 
-/** One call to a member that may still be starting: its result, or the error if the same call may succeed later. */
+/**
+ * The outcome of one call to a member that may still be starting: its result, or the error if the same call may succeed
+ * later.
+ */
 export type Attempt<T> = { readonly result: T } | { readonly transient: SynodError };
 
-/** Throws errors that a retry would not fix, for example when something other than a synod member answers at `url`. */
+/** Throws errors that a retry would not fix, for example when something other than a synod member responds at `url`. */
 export async function attempt<T>(url: string, call: () => Promise<T>): Promise<Attempt<T>> {
   try {
     return { result: await call() };
@@ -31,7 +34,7 @@ export function requireStateVersion(url: string, { name, newestStateVersion }: M
   );
 }
 
-/** The identity of the member at `url`, or null if it does not answer now. */
+/** The identity of the member at `url`, or null if it does not respond right now. */
 export async function askIdentity(fetch: Fetch, url: string, timeoutMs: number): Promise<MemberIdentity | null> {
   const asked = await attempt(url, () => new MemberClient(url, { fetch, timeoutMs }).identity());
   return "result" in asked ? asked.result : null;

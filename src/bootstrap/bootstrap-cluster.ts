@@ -18,21 +18,21 @@ export interface BootstrapOptions {
   readonly urls: readonly string[];
   readonly fetch: Fetch;
   readonly files: RecordFiles;
-  /** The cluster's keys. Absent or null: it has none. */
+  /** The cluster's keys. Absent or null if it has none. */
   readonly keys?: KeyRing | null;
-  /** Returns a random cluster id. Its state starts at `stateVersion`. */
+  /** Returns a random cluster id. The cluster's state starts at `stateVersion`. */
   readonly drawClusterId: (stateVersion: number) => string;
   /** Monotonic milliseconds. */
   readonly now: () => number;
   readonly pause: (ms: number) => Promise<void>;
-  /** Total time to wait for members that do not answer, in milliseconds. */
+  /** Total time to wait for members that do not respond, in milliseconds. */
   readonly timeoutMs: number;
   readonly report?: (line: string) => void;
 }
 
 /** Pause between attempts to reach a member. */
 const RETRY_MS = 100;
-/** Time limit of one call. */
+/** Timeout for one call. */
 const CALL_MS = 5_000;
 
 /**
@@ -44,9 +44,10 @@ const CALL_MS = 5_000;
  *
  * - `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if a reachable member belongs to another cluster;
  * - `SYNOD_ERR_WRONG_MEMBER_ID` if a member is not the recorded one, because its data folder was lost or replaced;
- * - `SYNOD_ERR_VERSION` if a member runs an older release than when the record was made, and does not know the state;
+ * - `SYNOD_ERR_VERSION` if a member runs an older release than when the record was made, and does not support the state
+ *   version;
  * - `SYNOD_ERR_BAD_REQUEST` if the members cannot reach each other at these addresses;
- * - `SYNOD_ERR_UNREACHABLE` if members still do not answer after `timeoutMs`.
+ * - `SYNOD_ERR_UNREACHABLE` if members still do not respond after `timeoutMs`.
  */
 export async function bootstrapCluster(options: BootstrapOptions): Promise<BootstrapRecord> {
   checkUrls(options.urls);
@@ -67,7 +68,7 @@ export async function bootstrapCluster(options: BootstrapOptions): Promise<Boots
   return bootstrap;
 }
 
-/** Asks the members who they are, in the order of their URLs. They must be distinct, and belong to no cluster. */
+/** Fetches each member's identity, in the order of the URLs. The members must be distinct and not yet in a cluster. */
 export async function findNewMembers(options: BootstrapOptions, deadline: number): Promise<MemberIdentity[]> {
   checkUrls(options.urls);
   const found = await forEveryMember(options, deadline, (url) => askNotBootstrapped(options, url));
@@ -90,7 +91,7 @@ async function drawBootstrapRecord(options: BootstrapOptions, deadline: number):
     name: identity.name,
     address: addressOf(options.urls[index] ?? ""),
   }));
-  // The addresses are recorded for good, so check them now.
+  // The addresses are recorded permanently, so check them now.
   await requireReach(voters, () => forEveryMember(options, deadline, (url) => introduce(url, voters, options)));
   const bootstrap = {
     cluster: options.drawClusterId(

@@ -13,12 +13,12 @@ import { introduce, requireReach } from "./reach.ts";
 const CALL_MS = 5_000;
 
 export interface MoveOptions {
-  /** URLs of members of one cluster, at their current addresses. Those that did not move may be included. */
+  /** URLs of members of one cluster, at their current addresses. Members that did not move may be included. */
   readonly urls: readonly string[];
   readonly fetch: Fetch;
-  /** The cluster's keys. Absent or null: it has none. */
+  /** The cluster's keys. Absent or null if it has none. */
   readonly keys?: KeyRing | null;
-  /** For the changes of the configuration. They need a leader, which the cluster may first have to elect. */
+  /** Retry options for the configuration changes. These need a leader, which the cluster may have to elect first. */
   readonly retry: RetryOptions;
 }
 
@@ -27,9 +27,9 @@ export interface MoveOptions {
  * it also helps when all members have moved and cannot find each other. Then it writes the addresses into the
  * configuration. Calling it again is safe.
  *
- * Throws `SYNOD_ERR_UNREACHABLE` if a member does not answer, `SYNOD_ERR_BAD_REQUEST` if the members do not belong to
- * one cluster or do not reach each other, `SYNOD_ERR_HOST_NAME` if one does not know its new name yet, and the errors
- * of `AdminClient.add`.
+ * Throws `SYNOD_ERR_UNREACHABLE` if a member does not respond, `SYNOD_ERR_BAD_REQUEST` if the members do not belong to
+ * one cluster or cannot reach each other, `SYNOD_ERR_HOST_NAME` if a member does not know its new name yet, and any
+ * error from `AdminClient.add`.
  */
 export async function moveMembers({ urls, fetch, keys = null, retry }: MoveOptions): Promise<Members> {
   const members = await identifyAll(urls, fetch);
@@ -39,7 +39,7 @@ export async function moveMembers({ urls, fetch, keys = null, retry }: MoveOptio
   let turn = 0;
   const client = new AdminClient(() => urls[turn++ % urls.length] ?? "", { retry, keys });
   const { members: recorded } = await client.members();
-  // A single member cannot tell whether the others reach it.
+  // A single member cannot tell whether the others can reach it.
   if (members.length === 1 && recorded.length > 1)
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", "Give the URLs of the other members, too. Nothing was changed.");
   for (const { id, address } of members) {
@@ -70,7 +70,7 @@ async function identifyAll(urls: readonly string[], fetch: Fetch): Promise<reado
   return found.map(({ id, name }, index) => ({ id, name, address: addressOf(urls[index] ?? "") }));
 }
 
-/** A member answers only to names that it knows. It would learn the new ones from this very command. */
+/** A member accepts only host names that it knows, but it would only learn the new names from this command. */
 function newName(url: string, urls: readonly string[]): SynodError {
   const names = urls.map((one) => new URL(one).hostname).filter((name) => isIP(name.replace(/^\[|\]$/g, "")) === 0);
   return new SynodError(

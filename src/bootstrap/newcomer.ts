@@ -7,12 +7,12 @@ import type { MemberId } from "../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { askIdentity, attempt, requireStateVersion } from "./attempt.ts";
 
-/** Time limit of each call to the new member, in milliseconds. */
+/** Timeout for each call to the new member, in milliseconds. */
 const CALL_MS = 3_000;
 const ATTEMPTS = 3;
 
 /**
- * Checks the process at `url` before it is added to `cluster`. Throws `SYNOD_ERR_UNREACHABLE` if it does not answer,
+ * Checks the process at `url` before it is added to `cluster`. Throws `SYNOD_ERR_UNREACHABLE` if it does not respond,
  * `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if it belongs to another cluster, `SYNOD_ERR_WRONG_MEMBER_ID` if its id is not
  * `expected`, and `SYNOD_ERR_VERSION` if it does not understand a state of `stateVersion`.
  */
@@ -43,8 +43,8 @@ export async function askNewcomer(
 }
 
 /**
- * Sends an added member its bootstrap record, unless it has that already. Call this only once the configuration that
- * names the new member is chosen. Throws `SYNOD_ERR_CHANGE_UNKNOWN` if the member did not take the record; calling
+ * Sends an added member its bootstrap record, unless it already has it. Call this only once the configuration that
+ * names the new member is chosen. Throws `SYNOD_ERR_CHANGE_UNKNOWN` if the member did not accept the record; calling
  * again is safe.
  */
 export async function sendBootstrapRecord(
@@ -71,7 +71,7 @@ export async function sendBootstrapRecord(
   );
 }
 
-/** The codes with which a call fails when no answer came. No member answers `POST /v1/bootstrap` with them. */
+/** Whether the call failed because no response arrived. No member returns these codes for `POST /v1/bootstrap`. */
 function isNoAnswer({ code }: SynodError): boolean {
   return code === "SYNOD_ERR_UNREACHABLE" || code === "SYNOD_ERR_OUTCOME_UNKNOWN";
 }

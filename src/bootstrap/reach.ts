@@ -12,7 +12,7 @@ const ATTEMPTS = 3;
 
 /**
  * Tells the member at `url` where its peers are, and returns those that it cannot reach there. Null if it does not
- * answer now. A release that does not support this request reaches all of them, as far as we know.
+ * respond right now. A release that does not support this request is assumed to reach all of them.
  */
 export async function introduce(
   url: string,
@@ -29,7 +29,7 @@ export async function introduce(
 
 /**
  * Throws `SYNOD_ERR_BAD_REQUEST` if a member cannot reach another one at its address. `introduceAll` returns, for each
- * of the members, the peers that it does not reach. It is called again if there are any, because they may be busy.
+ * of the members, the peers that it cannot reach. It is called again if there are any, because they may be busy.
  *
  * A typical cause is an address that only works on the caller's machine: localhost, or the published ports of
  * containers.

@@ -10,9 +10,9 @@ export type RecordFiles = Pick<FileSystem, "makeFolder" | "readFile" | "open" | 
 const FORMAT = 1;
 
 /**
- * Writes the bootstrap record durably: to a temporary file that is synced and renamed, then syncs the folder. Only a
- * record that survives any crash may be sent to members. Otherwise the next run would create a second cluster (rule 13,
- * lost disk, new member).
+ * Writes the bootstrap record durably: writes, syncs and renames a temporary file, then syncs the folder. Only a record
+ * that survives any crash may be sent to members. Otherwise the next run would create a second cluster (rule 13, lost
+ * disk, new member).
  */
 export async function writeRecord(files: RecordFiles, path: string, bootstrap: BootstrapRecord): Promise<void> {
   const folder = dirname(path);
@@ -32,8 +32,8 @@ export async function writeRecord(files: RecordFiles, path: string, bootstrap: B
 
 /**
  * Reads the bootstrap record in `path`, or returns null if there is no file. Syncs the folder first, because after a
- * crash between rename and sync the file name may not be durable yet. Throws `SYNOD_ERR_CORRUPT` if the file is
- * anything else; it is never overwritten.
+ * crash between rename and sync the file name may not be durable yet. Throws `SYNOD_ERR_CORRUPT` if the file is not a
+ * valid record; it is never overwritten.
  */
 export async function readRecord(files: RecordFiles, path: string): Promise<BootstrapRecord | null> {
   const bytes = await files.readFile(path);

@@ -9,13 +9,13 @@ const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
 const CA_LIFETIME_MS = 10 * YEAR_MS;
-/** Long, because a cluster can outlive its controller. */
+/** The lifetime is long because a cluster can outlive its controller. */
 const LEAF_LIFETIME_MS = 2 * YEAR_MS;
-/** The limit of X.509. */
+/** The maximum length that X.509 allows. */
 const MAX_COMMON_NAME = 64;
 
 export interface Validity {
-  /** Milliseconds since 1970. The certificate is valid from an hour earlier, for machines whose clock is behind. */
+  /** Milliseconds since 1970. The certificate is backdated by an hour, for machines whose clock is behind. */
   readonly now?: number;
   /** Counted from `now`. The default is ten years for a CA, and two years for other certificates. */
   readonly lifetimeMs?: number;
@@ -78,7 +78,8 @@ async function issue(
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
-      // During a rotation, clients trust two CAs of the same name. This says which one signed the certificate.
+      // During a rotation, clients trust two CAs with the same name. This extension says which one signed the
+      // certificate.
       await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
       ...extensions,
     ],

@@ -9,7 +9,7 @@ export interface CertifiedKey {
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-/** The content of `tls.pem`. Key and certificate share a file, so that no reader sees one new and the other old. */
+/** The content of `tls.pem`. Key and certificate share a file, so that no reader sees a mismatched pair. */
 export function joinPem({ cert, key }: CertifiedKey): string {
   return `${key.trim()}\n${cert.trim()}\n`;
 }

@@ -10,7 +10,7 @@ import type { MemberEntry, Members } from "./types.ts";
 
 /** Longer than a member itself spends on a change: finding the leader, and giving a new member the bootstrap record. */
 const CALL_MS = 35_000;
-/** A member that answers with one of these errors no longer serves. Other members still may. */
+/** A member that responds with one of these errors no longer serves requests, but other members may. */
 const RETIRED: ReadonlySet<ErrorCode> = new Set(["SYNOD_ERR_LEFT", "SYNOD_ERR_FENCED"]);
 /** How often to check whether a learner has caught up. */
 const POLL_MS = 100;
@@ -25,7 +25,7 @@ export interface CatchUpOptions extends ChangeOptions {
 export interface AdminClientOptions {
   /** Default: no retries. */
   readonly retry?: RetryOptions;
-  /** The cluster's keys. Absent or null: it has none. */
+  /** The cluster's keys. Absent or null if it has none. */
   readonly keys?: KeyRing | null;
   /**
    * Called when the member at `url` has left the cluster or is fenced. Return true if `endpoint` will now choose
@@ -43,7 +43,7 @@ export class AdminClient {
   readonly #retry: RetryOptions;
   readonly #keys: KeyRing | null;
   readonly #onRetired: (url: string) => boolean;
-  /** The highest configuration number seen in an answer. */
+  /** The highest configuration number seen in a response. */
   #latest = 0;
 
   constructor(
@@ -61,7 +61,7 @@ export class AdminClient {
   }
 
   /**
-   * Whether a member missing from this list is certainly not in the cluster. Only the current leader's list proves
+   * Whether a member missing from this list is definitely not in the cluster. Only the current leader's list proves
    * that.
    */
   isConclusive({ configuration, pending }: Members): boolean {
@@ -69,10 +69,10 @@ export class AdminClient {
   }
 
   /**
-   * Resolves a name to the member's id. If a voter and a learner share the name, `role` decides. A name that no member
-   * or several members have is returned as it is: the cluster's answer to the change then says what is wrong.
+   * Resolves a name to the member's id. If a voter and a learner share the name, `role` decides. An unknown or
+   * ambiguous name is returned unchanged: the cluster's response to the change then says what is wrong.
    *
-   * Look the id up before a change that may be retried. Once the member has left, its name finds no member, or a new
+   * Look the id up before a change that may be retried. Once the member has left, its name matches no member, or a new
    * one.
    */
   async idOf(member: string, role?: "voter" | "learner"): Promise<string> {
@@ -84,8 +84,8 @@ export class AdminClient {
   }
 
   /**
-   * Adds the new member at `address`. It becomes a learner. If it was added before, keeps its current role; with its
-   * `id`, gets this address.
+   * Adds the member at `address` as a learner. A member that was already added keeps its current role, and if its `id`
+   * is given, its address is updated.
    */
   async add(address: string, options: ChangeOptions & { readonly id?: string | undefined } = {}): Promise<MemberEntry> {
     const { members, added } = await this.#callForMembers((member) => member.add(address, options));
@@ -113,9 +113,9 @@ export class AdminClient {
   }
 
   /**
-   * Promotes a learner as soon as it has caught up. Throws `SYNOD_ERR_LEARNER_LAGS` if it has not after `waitMs`, and
-   * `SYNOD_ERR_NO_LEADER` if by then it is missing from the list of members, but no leader confirms that it was
-   * removed.
+   * Promotes a learner as soon as it has caught up. Throws `SYNOD_ERR_LEARNER_LAGS` if it is still behind after
+   * `waitMs`, and `SYNOD_ERR_NO_LEADER` if by then it is missing from the list of members, but no leader confirms that
+   * it was removed.
    */
   async promoteWhenCaughtUp({ id, name }: MemberEntry, { waitMs, ...options }: CatchUpOptions): Promise<Members> {
     const untilMs = performance.now() + waitMs;

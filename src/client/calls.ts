@@ -14,14 +14,14 @@ import { type Clock, systemClock } from "../clock/clock.ts";
 
 const DEFAULT_TIMEOUT_MS = 10_000;
 const DEFAULT_OUTSTANDING = 1024;
-/** Below the limit of a connection, which may still hold requests of calls that have timed out. */
+/** Lower than the per-connection limit, because a connection may still hold requests from calls that timed out. */
 const MAX_CALLS = 4000;
 const FIRST_RETRY_MS = 10;
 const MAX_RETRY_MS = 250;
 const MAX_DOUBLINGS = 5;
 const CLOSE_GRACE_MS = 1000;
 
-/** Errors of a member that currently serves no requests. Another member may. */
+/** Errors that mean this member is not serving requests right now, although another member might. */
 const MEMBER_ERRORS: ReadonlySet<string> = new Set([
   "SYNOD_ERR_NO_LEADER",
   "SYNOD_ERR_STOPPING",
@@ -34,15 +34,15 @@ const MEMBER_ERRORS: ReadonlySet<string> = new Set([
 
 export interface ClientOptions {
   /**
-   * `host:port` or URL of one or more members. Any member serves any request. Default: those in the environment
-   * variable SYNOD_ENDPOINT, separated by commas, or else in the file `url` of the credentials folder.
+   * `host:port` or URL of one or more members. Any member serves any request. Default: the endpoints in the environment
+   * variable SYNOD_ENDPOINT, separated by commas, or else in the `url` file of the credentials folder.
    */
   readonly endpoints?: readonly string[];
   /** The CA and the token for a secure cluster. Default: the folder in the environment variable SYNOD_CREDENTIALS. */
   readonly credentials?: Credentials | undefined;
   /** Open a session, in which every write is executed exactly once even if it has to be sent again. Default: false. */
   readonly session?: boolean;
-  /** Time limit of a call, including retries. Default: 10 s. */
+  /** Timeout for a call, including retries. Default: 10 s. */
   readonly timeoutMs?: number;
   /** Limit on concurrent calls. Further calls fail with `SYNOD_ERR_BUSY`. Default: 1,024, at most 4,000. */
   readonly maxOutstanding?: number;
@@ -54,8 +54,8 @@ export interface CallOptions {
 }
 
 /**
- * The calls of a client. Sends each over the connection to one member, and again to the next member if the connection
- * breaks or the member does not serve, until the call has its answer or times out.
+ * Manages a client's calls. Each call is sent to one member, and resent to the next member if the connection breaks or
+ * the member is not serving. This continues until the call gets a response or times out.
  */
 export class Calls {
   readonly #connector: Connector;
@@ -66,9 +66,9 @@ export class Calls {
   readonly #operations = new Set<Operation>();
   /** Operations to send as soon as there is a connection. */
   readonly #waiting = new Set<Operation>();
-  /** Writes that first need a sequence number, and so a session with room for it. */
+  /** Writes that are waiting for a sequence number, which requires a session with room in its window. */
   readonly #unnumbered = new Set<Operation>();
-  /** Watches that wait for a connection. */
+  /** Watches that are waiting for a connection. */
   readonly #unconnected = new Set<Subscription>();
   #session: Session | null = null;
   #openingSession = false;
@@ -117,7 +117,7 @@ export class Calls {
     await this.#connector.close(CLOSE_GRACE_MS);
   }
 
-  /** Resolves with the answer, or rejects with a `SynodError`. */
+  /** Resolves with the response, or rejects with a `SynodError`. */
   run(work: Work, { timeoutMs }: CallOptions): Promise<Answer> {
     return new Promise((resolve, reject) => {
       if (this.#closed !== null) return reject(new SynodError("SYNOD_ERR_UNREACHABLE", "The client is closed."));
@@ -195,7 +195,7 @@ export class Calls {
     }
   }
 
-  /** If the answer is lost, the session was opened without this client knowing its id. It then expires on its own. */
+  /** If the response is lost, the session was opened without this client knowing its id. It then expires on its own. */
   #openSession(connection: ClientConnection): void {
     if (this.#openingSession) return;
     this.#openingSession = true;
@@ -267,13 +267,13 @@ function isSessionTaken({ session, settled }: Operation, outcome: Answer | Synod
   return outcome.type === "refused" && outcome.code === "SYNOD_ERR_OUTCOME_UNKNOWN";
 }
 
-/** The error of an attempt, including a refusal by the state machine; null if it succeeded. */
+/** The error from an attempt, including a refusal by the state machine; null if it succeeded. */
 function errorOf(outcome: Answer | SynodError): SynodError | null {
   if (outcome instanceof SynodError) return outcome;
   return "type" in outcome && outcome.type === "refused" ? refusalError(outcome) : null;
 }
 
-/** A timer with anything else, such as the text "5s", would fire at once. */
+/** Any other value, such as the string "5s", would make the timer fire immediately. */
 function checkTimeout(timeoutMs: number): number {
   if (typeof timeoutMs === "number" && timeoutMs >= 0) return timeoutMs;
   throw badRequest("timeoutMs must be a number of milliseconds, 0 or more.");

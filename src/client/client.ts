@@ -54,7 +54,7 @@ export interface TransactionAnswer extends TransactionResult {
 
 export interface WriteOptions extends CallOptions {
   /**
-   * Write only if the key's `modRevision` is this; 0 means that the key must not exist. Otherwise throws
+   * Write only if the key's `modRevision` equals this value; 0 means that the key must not exist. Otherwise throws
    * `SYNOD_ERR_PRECONDITION`.
    */
   readonly prevRevision?: number;
@@ -103,9 +103,9 @@ export interface WatchOptions {
 
 /**
  * A client of a synod cluster. It keeps a connection to one member, and fails over to the next one if that connection
- * breaks or the member does not serve. All errors are `SynodError`s.
+ * breaks or the member is not serving requests. All errors are `SynodError`s.
  *
- * Requests that were certainly not executed are retried until the call times out. A write that may have been executed
+ * Requests that were definitely not executed are retried until the call times out. A write that may have been executed
  * is retried only if that is safe: in a session, or with an idempotency key. Otherwise the call fails with
  * `SYNOD_ERR_OUTCOME_UNKNOWN`.
  */
@@ -153,7 +153,7 @@ export class SynodClient implements AsyncDisposable {
 
   /**
    * Changes and reads several keys at once: the steps in `then` if all conditions in `if` hold, those in `else`
-   * otherwise. `succeeded` says which, and `results` has one entry for each step. If `repeated` is true, the
+   * otherwise. `succeeded` says which branch ran, and `results` has one entry for each step. If `repeated` is true, the
    * transaction ran earlier, and the records that it read are not returned again.
    */
   async transaction(
@@ -175,7 +175,7 @@ export class SynodClient implements AsyncDisposable {
   }
 
   /**
-   * Lists the keys that start with a prefix, or those of a range, in byte order. To read a large range consistently,
+   * Lists the keys that start with a prefix, or the keys in a range, in byte order. To read a large range consistently,
    * pass the `revision` of the first page to the following ones.
    */
   async range(range: Bytes | RangeName, options: RangeOptions = {}): Promise<RangeResult> {
@@ -214,8 +214,8 @@ export class SynodClient implements AsyncDisposable {
   }
 
   /**
-   * Grants a lease. Keys that are put with its id are deleted when it ends: `ttlMs` after the last renewal, at the
-   * earliest. `ttlMs` must be from 1 second to 30 days.
+   * Grants a lease. Keys that are put with its id are deleted when it ends, which is no sooner than `ttlMs` after the
+   * last renewal. `ttlMs` must be from 1 second to 30 days.
    */
   async grantLease(
     { ttlMs, id = randomLeaseId() }: { ttlMs: number; id?: LeaseId },
@@ -229,7 +229,7 @@ export class SynodClient implements AsyncDisposable {
     return { id, ttlMs, remainingMs };
   }
 
-  /** Gives a lease its full TTL again. Throws `SYNOD_ERR_NO_SUCH_LEASE` if it has ended. */
+  /** Resets a lease to its full TTL. Throws `SYNOD_ERR_NO_SUCH_LEASE` if it has ended. */
   async renewLease(id: LeaseId, options: CallOptions = {}): Promise<{ readonly id: LeaseId; readonly ttlMs: number }> {
     const { ttlMs } = await this.#write({ type: "renewLease", id: checkLease(id) }, "leaseRenewed", options);
     return { id, ttlMs };
@@ -237,7 +237,7 @@ export class SynodClient implements AsyncDisposable {
 
   /**
    * Ends a lease and deletes its keys. Throws `SYNOD_ERR_NO_SUCH_LEASE` if it has already ended. A retry after a lost
-   * answer throws it too, although this call ended the lease.
+   * response throws it too, although this call ended the lease.
    */
   async revokeLease(
     id: LeaseId,
@@ -251,7 +251,7 @@ export class SynodClient implements AsyncDisposable {
     return { revision, deleted };
   }
 
-  /** A lease with its time left; `lease` is null if it has ended. With `keys`, also the keys that belong to it. */
+  /** Returns a lease and its remaining time; `lease` is null if it has ended. With `keys`, also returns its keys. */
   async lease(
     id: LeaseId,
     { keys = false, ...options }: Omit<ReadOptions, "revision"> & { readonly keys?: boolean } = {},
@@ -271,15 +271,15 @@ export class SynodClient implements AsyncDisposable {
   }
 
   /**
-   * Follows all keys of a range, or with a prefix. It begins at once; see `Watch` for how to read it. It survives
-   * member restarts without a missed, duplicated or reordered change. A client can have 10,000 watches.
+   * Watches all keys in a range or under a prefix. The watch starts at once; see `Watch` for how to read it. It
+   * survives member restarts without a missed, duplicated or reordered change. A client can have 10,000 watches.
    */
   watch(range: Bytes | RangeName, { current = false, from, previous = true, signal }: WatchOptions = {}): Watch {
     if (current && from !== undefined)
       throw badRequest("A watch begins either with the current keys or at a revision.");
     if (from !== undefined && (!Number.isSafeInteger(from) || from < 1))
       throw badRequest("from must be an integer, 1 or more.");
-    // The member would refuse more, and each of them would keep retrying.
+    // The member would refuse any further watches, and each refused watch would keep retrying.
     if (this.#watches.size >= MAX_WATCHES)
       throw new SynodError(
         "SYNOD_ERR_BUSY",
@@ -304,7 +304,8 @@ export class SynodClient implements AsyncDisposable {
   }
 
   /**
-   * Waits for a lock and takes it. Only one process at a time holds the lock of a name, and the others wait in order.
+   * Waits for a lock and takes it. Only one process at a time holds a lock with a given name, and the others wait in
+   * order.
    *
    * The holder has to stop its work when `lock.lost` is aborted. It must not rely on that alone: pass `lock.guard` with
    * each write.
@@ -313,7 +314,9 @@ export class SynodClient implements AsyncDisposable {
     return this.#coordination.lock(name, options);
   }
 
-  /** Waits until this process leads, among all that call this with the same name. Otherwise like `lock`. */
+  /**
+   * Waits until this process is elected leader among all callers that use the same name. Otherwise works like `lock`.
+   */
   elect(name: string, options: ElectionOptions = {}): Promise<Leadership> {
     return this.#coordination.elect(name, options);
   }
@@ -324,15 +327,16 @@ export class SynodClient implements AsyncDisposable {
   }
 
   /**
-   * Yields the current leader, and then each change, until the signal is aborted. Waits out any outage of the cluster.
-   * It may skip changes in quick succession, but never the last one.
+   * Yields the current leader, and then each change, until the signal is aborted. Waits out any cluster outage. It may
+   * skip changes in quick succession, but never the last one.
    */
   watchLeader(name: string, { signal }: { readonly signal?: AbortSignal } = {}): AsyncIterable<Leader | null> {
     return this.#coordination.watchLeader(name, signal ?? new AbortController().signal);
   }
 
   /**
-   * Writes a key that exists while this process lives. If it expires during an outage, it is written again afterwards.
+   * Writes a key that exists as long as this process is alive. If it expires during an outage, it is written again
+   * afterward.
    */
   register(key: string, value: string, options: RegistrationOptions = {}): Promise<Registration> {
     return this.#coordination.register(key, value, options);
@@ -345,7 +349,7 @@ export class SynodClient implements AsyncDisposable {
 
   /**
    * Fails the calls in progress, ends all watches, closes the session and all connections. Takes at most about a
-   * second. Release locks first: those that are still held are free only after their TTL.
+   * second. Release locks first: any that are still held become free only after their TTL.
    */
   close(): Promise<void> {
     this.#coordination.close();

@@ -22,8 +22,8 @@ export interface LockGuard extends Guard {
 }
 
 /**
- * Checks a guard. Throws `SYNOD_ERR_BAD_REQUEST` for a token that no lock has. The token 0, perhaps a variable that was
- * never set, would otherwise let the write happen just because nobody holds the lock.
+ * Checks a guard. Throws `SYNOD_ERR_BAD_REQUEST` for a token that no lock can have. The token 0, perhaps a variable
+ * that was never set, would otherwise let the write happen just because nobody holds the lock.
  */
 export function lockGuardOf({ key, token }: Guard): LockGuard {
   if (!(Number.isSafeInteger(token) && token >= 1))
@@ -47,8 +47,8 @@ export type KeyWrite =
   | { readonly type: "delete"; readonly key: Uint8Array };
 
 /**
- * The command for a write. With a lease or a guard it is a transaction. Any other is a simple command, which costs
- * less.
+ * Builds the command for a write. A write with a lease or a guard becomes a transaction. Any other write becomes a
+ * simple command, which is cheaper.
  */
 export function commandOf(write: KeyWrite, { guard, prevRevision }: WriteConditions): Write {
   const { type, key } = write;
@@ -66,8 +66,8 @@ export function commandOf(write: KeyWrite, { guard, prevRevision }: WriteConditi
 }
 
 /**
- * The new revision and, for a delete, the number of deleted keys. `result` answers the command of `commandOf`. Throws
- * `SYNOD_ERR_LOCK_LOST` or `SYNOD_ERR_PRECONDITION` if a condition did not hold.
+ * The new revision and, for a delete, the number of deleted keys. `result` is the result of the command built by
+ * `commandOf`. Throws `SYNOD_ERR_LOCK_LOST` or `SYNOD_ERR_PRECONDITION` if a condition did not hold.
  */
 export function resultOfWrite(
   { type }: KeyWrite,
@@ -92,7 +92,9 @@ export function guardTransaction(transaction: Transaction, guard: LockGuard | nu
   return { compares: [held], success: [{ type: "transaction", ...transaction }], failure: [] };
 }
 
-/** The result of `transaction` in `guardTransaction`. Throws `SYNOD_ERR_LOCK_LOST` if it did not run. */
+/**
+ * Extracts the result of the transaction wrapped by `guardTransaction`. Throws `SYNOD_ERR_LOCK_LOST` if it did not run.
+ */
 export function resultOfGuarded<T extends TransactionResult>(result: T, guard: LockGuard | null): T {
   if (guard === null) return result;
   const [inner] = result.results;
@@ -101,8 +103,8 @@ export function resultOfGuarded<T extends TransactionResult>(result: T, guard: L
 }
 
 /**
- * The result of the write in the transaction. `SYNOD_ERR_PRECONDITION` has the key's revision, unless this answers a
- * retry, for which records are not remembered.
+ * The result of the write in the transaction. `SYNOD_ERR_PRECONDITION` includes the key's revision, except on a retry,
+ * because the stored result has no records.
  */
 function resultOfConditional(result: TransactionResult, { guard }: WriteConditions): OperationResult {
   const { succeeded, results } = resultOfGuarded(result, guard);

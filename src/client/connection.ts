@@ -43,9 +43,9 @@ type Pending = (
 export interface WatchEvents {
   /** Every change from this position on will be delivered. */
   begun(from: HistoryPosition): void;
-  /** Keys and values are views into the received message. Copy what you keep. */
+  /** Keys and values are views into the received message. Copy anything that you want to keep. */
   changes(batch: ChangeBatch): void;
-  /** The member or the connection ended the watch. Nothing follows. */
+  /** The member or the connection ended the watch. No further events follow. */
   ended(error: SynodError): void;
 }
 
@@ -77,7 +77,7 @@ export class ClientConnection {
   /** The watches that the member knows of; null for those that this side has ended. */
   readonly #watches = new Map<number, WatchEvents | null>();
   #batch = new ByteWriter(BATCH_BYTES);
-  /** Number of the message being filled. Earlier ones may have been sent. */
+  /** The sequence number of the message being filled. Earlier ones may have been sent. */
   #batchNumber = 1;
   #flushScheduled = false;
   #lastId = 0;
@@ -121,7 +121,7 @@ export class ClientConnection {
     return !this.#closed && this.#stopping === null && this.#socket.readyState === WebSocket.OPEN;
   }
 
-  /** Number of requests without an answer. */
+  /** Number of requests without a response. */
   get outstanding(): number {
     return this.#pending.size;
   }
@@ -134,7 +134,7 @@ export class ClientConnection {
     this.#schedule();
   }
 
-  /** Values in the answer are views into the received message. Copy what you keep. */
+  /** Values in the response are views into the received message. Copy anything that you want to keep. */
   read(query: Query, consistency: Consistency, done: ReadCallback): void {
     const refusal = this.#refusal();
     if (refusal !== null) return done(refusal);
@@ -175,7 +175,7 @@ export class ClientConnection {
 
   /**
    * Detects a member that has vanished without closing the connection. Call this at regular intervals. With requests or
-   * watches open it sends a ping, and cuts the connection if nothing at all has arrived by the next call.
+   * watches open it sends a ping, and drops the connection if nothing at all has arrived by the next call.
    */
   probe(): void {
     if (!this.isOpen) return;
@@ -194,7 +194,7 @@ export class ClientConnection {
     this.#closeIfDone();
   }
 
-  /** Closes at once, without waiting for answers. */
+  /** Closes at once, without waiting for responses. */
   cut(reason: string): void {
     this.#reason = reason;
     this.#socket.terminate();
@@ -213,7 +213,9 @@ export class ClientConnection {
     return id;
   }
 
-  /** A watch can outlive four billion requests, and keeps its id. */
+  /**
+   * Ids wrap around after four billion requests. A watch can live longer than that, so skip ids that are still in use.
+   */
   #nextId(): number {
     do this.#lastId = this.#lastId === MAX_ID ? 1 : this.#lastId + 1;
     while (this.#watches.has(this.#lastId));

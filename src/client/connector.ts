@@ -12,7 +12,10 @@ const PROBE_INTERVAL_MS = 1000;
  * no longer in use.
  */
 const HEDGE_AFTER_MS = 250;
-/** One member may have a wrong clock or stale rules, and one endpoint can stand for several members. */
+/**
+ * Tolerate a few extra denials: one member may have a wrong clock or stale rules, and one endpoint can front several
+ * members.
+ */
 const EXTRA_DENIALS = 3;
 
 export interface ConnectorAccess {
@@ -36,7 +39,7 @@ export class Connector {
   #wasAdmitted = false;
   #next = 0;
   #attempts = 0;
-  /** The connection in use. It may just have closed. */
+  /** The connection in use. It may have just closed. */
   #chosen: ClientConnection | null = null;
   readonly #opening = new Set<ClientConnection>();
   /** Cancels the timer for the next attempt to connect. */
@@ -69,8 +72,8 @@ export class Connector {
   }
 
   /**
-   * Call this if the member does not serve. New requests go to the next endpoint; outstanding ones can still be
-   * answered.
+   * Call this if the member is not serving requests. New requests go to the next endpoint; outstanding ones can still
+   * be answered.
    */
   abandon(connection: ClientConnection): void {
     if (connection !== this.#chosen || this.#urls.length === 1) return;
@@ -79,7 +82,7 @@ export class Connector {
     this.#connectLater();
   }
 
-  /** Closes each connection after its last answer, or after `graceMs` at most. */
+  /** Closes each connection after its last response, or after `graceMs` at most. */
   async close(graceMs: number): Promise<void> {
     this.#closed = true;
     this.#cancelDelay();
@@ -131,7 +134,7 @@ export class Connector {
     this.#cancelDelay = this.#clock.schedule(delayMs, () => this.#connect());
   }
 
-  /** Fails over without delay when a working connection breaks. Backs off only while no member serves. */
+  /** Fails over without delay when a working connection breaks. Backs off only while no member is serving requests. */
   #delayMs(): number {
     if (this.#attempts === 0 && this.#urls.length > 1) return 0;
     const delayMs = Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** Math.min(this.#attempts, MAX_DOUBLINGS));
@@ -151,7 +154,9 @@ export class Connector {
     if (this.#all.size === 0) this.#onDrained();
   }
 
-  /** A token that worked before may only be late for its renewal. Watches and locks wait that out like any outage. */
+  /**
+   * If the token worked before, its renewal may just be late. Watches and locks ride this out like any other outage.
+   */
   #denied(error: SynodError): void {
     if (this.#wasAdmitted && error.code === "SYNOD_ERR_UNAUTHENTICATED") return;
     this.#denials += 1;

@@ -1,7 +1,7 @@
 import type { KeyRecord, RangeItem } from "./types.ts";
 
 /*
- * Values in an answer are views of the received message. Callers get copies, because a view would keep the whole
+ * Values in a response are views into the received message. Callers get copies, because a view would keep the whole
  * message in memory.
  */
 

@@ -5,9 +5,9 @@ import type { KeyRing } from "../auth/key-ring.ts";
 import { SynodError } from "../errors/synod-error.ts";
 
 export interface TokenCredentials {
-  /** The CAs to trust, as PEM. Default: those that Node.js trusts. */
+  /** The CAs to trust, as PEM. Default: the CAs that Node.js trusts. */
   readonly ca?: string | undefined;
-  /** A function is called for each new connection, so it can return a renewed token. */
+  /** If this is a function, it is called for each new connection, so it can return a renewed token. */
   readonly token?: string | (() => string | Promise<string>) | undefined;
   /** The name that the member's certificate must have. Default: the endpoint's host, or `localhost` for loopback. */
   readonly servername?: string | undefined;
@@ -29,20 +29,20 @@ export function setDefaultCredentials(credentials: AnyCredentials | undefined): 
   processDefault = credentials;
 }
 
-/** The keys if there are any. Otherwise the default of the process, or the folder in SYNOD_CREDENTIALS. */
+/** Returns the cluster keys if given, otherwise the process-wide default, or else the folder in SYNOD_CREDENTIALS. */
 export function defaultCredentials(keys?: KeyRing | null): AnyCredentials | undefined {
   if (keys !== undefined && keys !== null) return { keys };
   return processDefault ?? (process.env["SYNOD_CREDENTIALS"] || undefined);
 }
 
-/** The endpoints in the file `url` of a credentials folder, if it has one. */
+/** The endpoints in the `url` file of a credentials folder, if it has one. */
 export function endpointsIn(credentials: AnyCredentials | undefined): string | undefined {
   if (typeof credentials !== "string") return undefined;
   const path = join(credentials, "url");
   return existsSync(path) ? readFileSync(path, "utf8").trim() : undefined;
 }
 
-/** Reads the current CA and token. Throws `SYNOD_ERR_UNAUTHENTICATED`, whose message never has the token. */
+/** Reads the current CA and token. Throws `SYNOD_ERR_UNAUTHENTICATED`, whose message never includes the token. */
 export async function loadCredentials(
   credentials: Credentials,
 ): Promise<TokenCredentials & { readonly token: string | undefined }> {

@@ -14,13 +14,16 @@ export interface Dialed {
 }
 
 const MAX_HEAD_CHARS = 16 * 1024;
-/** The responses to a proof from members that are too old for it, or have another key and still serve plain HTTP. */
+/**
+ * Matches the response from a member that is too old to support proofs, or that has a different key and still serves
+ * plain HTTP.
+ */
 const SERVES_PLAIN = /^HTTP\/1\.1 40[014] /;
 const PROOF_LINE = new RegExp(`^${PROOF_HEADER}: (.*)$`, "im");
 
 /**
- * Connects to a member and verifies it, before any request or token is sent. Rejects with the reason of `signal`, or
- * with a `SynodError` that means that nothing was executed.
+ * Connects to a member and verifies it, before any request or token is sent. Rejects with `signal.reason`, or with a
+ * `SynodError` that means that nothing was executed.
  */
 export async function dial(url: URL, credentials: AnyCredentials, signal: AbortSignal): Promise<Dialed> {
   try {
@@ -42,7 +45,10 @@ async function dialWithToken(url: URL, credentials: Credentials, signal: AbortSi
   return { socket, headers: token === undefined ? {} : { authorization: `Bearer ${token}` } };
 }
 
-/** Both sides prove the key, so the certificate does not matter. An expired one must not block its own repair. */
+/**
+ * Both sides prove that they hold the key, so the certificate is not checked. An expired certificate must not block the
+ * requests needed to replace it.
+ */
 async function dialWithKeys(url: URL, keys: KeyRing, signal: AbortSignal): Promise<Socket> {
   const socket = connectTls({ ...addressOf(url), rejectUnauthorized: false, minVersion: "TLSv1.3" });
   const outcome = await exchangeProofs(socket, url, keys, signal).catch((error: Error) => {
@@ -105,7 +111,7 @@ function addressOf(url: URL): { readonly host: string; readonly port: number } {
   return { host: url.hostname.replace(/^\[|\]$/g, ""), port: Number(url.port || (isSecure(url) ? 443 : 80)) };
 }
 
-/** TLS allows no IP address as a server name. Without a name, Node looks for the address in the certificate. */
+/** TLS does not allow an IP address as a server name. Without a name, Node looks for the address in the certificate. */
 function nameOf(host: string): string | undefined {
   if (host === "127.0.0.1" || host === "::1") return "localhost";
   return isIP(host) === 0 ? host : undefined;

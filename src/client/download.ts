@@ -8,13 +8,13 @@ export interface Download {
   readonly url: URL;
   /** The cluster's keys; null if it has none. */
   readonly keys: KeyRing | null;
-  /** How long to wait for each part of the answer, in milliseconds. */
+  /** How long to wait for each part of the response, in milliseconds. */
   readonly timeoutMs: number;
   readonly fetch?: Fetch;
 }
 
 /**
- * Streams a response of any size. Throws the error that the member answers with, and `SYNOD_ERR_UNREACHABLE` if there
+ * Streams a response of any size. Throws the error that the member responds with, and `SYNOD_ERR_UNREACHABLE` if there
  * is no response or it is truncated.
  */
 export async function* download(options: Download): AsyncGenerator<Uint8Array, void, undefined> {

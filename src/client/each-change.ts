@@ -5,7 +5,7 @@
 export function eachOf<T>(lists: AsyncGenerator<readonly T[], void>): AsyncIterator<T, void> {
   let items: readonly T[] = [];
   let at = 0;
-  /** The search for the next list with items; null while there is none. */
+  /** The pending search for the next non-empty list, or null if no search is running. */
   let search: Promise<boolean> | null = null;
 
   async function findItems(): Promise<boolean> {

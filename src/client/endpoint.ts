@@ -1,7 +1,7 @@
 import { SynodError } from "../errors/synod-error.ts";
 import { CLIENT_PATH } from "./protocol.ts";
 
-/** The endpoints in a text, separated by commas, spaces or line breaks. */
+/** Splits a list of endpoints separated by commas, spaces or line breaks. */
 export function splitEndpoints(text: string): string[] {
   return text.split(/[\s,]+/).filter((endpoint) => endpoint !== "");
 }

@@ -11,7 +11,7 @@ export interface StreamEvent {
   readonly data: string;
 }
 
-/** Limit on the length of a line. Events of synod are far shorter. */
+/** Limit on the length of a line. synod's events are far shorter. */
 const MAX_PENDING_CHARS = 1024 * 1024;
 const DIAL_MS = 10_000;
 

@@ -14,8 +14,8 @@ export function defaultFetch(keys?: KeyRing | null): Fetch {
 }
 
 /**
- * A `fetch` that uses credentials, as the global one takes no CA. It opens a connection for each request and follows no
- * redirects. A body must be a string or bytes.
+ * A `fetch` that uses credentials, needed because the global one does not accept a CA. It opens a connection for each
+ * request and follows no redirects. A body must be a string or bytes.
  */
 export function fetchWith(credentials: AnyCredentials): (url: string, init?: RequestInit) => Promise<Response> {
   return async (target, init = {}) => {

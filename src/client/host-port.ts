@@ -30,7 +30,7 @@ export function parseListen(text: string): HostPort {
   return address;
 }
 
-/** Says why a process cannot listen on an address, and what to do, from the error of `net.Server`. */
+/** Turns a `net.Server` error into one that explains why the process cannot listen on the address, and what to do. */
 export function listenError({ host, port }: HostPort, error: Error): SynodError {
   return new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot listen on ${host}, port ${port}: ${reasonOf(error)}`);
 }

@@ -24,7 +24,7 @@ export interface RawAnswer extends Answer {
   readonly status: number;
 }
 
-/** An HTTP error without a synod error code: something other than a synod process answered. */
+/** An HTTP error without a synod error code: something other than a synod process responded. */
 export class ForeignAnswer extends SynodError {}
 
 /** Failures that happen before any byte of the request is sent. */
@@ -38,23 +38,23 @@ const NOT_CONNECTED = new Set([
 ]);
 
 /**
- * Errors of a failed TLS handshake, which mean that the member has not seen the request: it answered in plain text, or
- * it has only the certificate that members make for the links between them.
+ * Errors from a failed TLS handshake, which mean that the member has not seen the request: it responded in plain text,
+ * or it has only the certificate that members generate for the links between them.
  */
 const NO_HTTPS = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "DEPTH_ZERO_SELF_SIGNED_CERT"]);
 
 /**
- * Sends one request, once, and resolves with the answer if it is a success. Otherwise throws:
+ * Sends one request without retries, and resolves with a successful response. Otherwise throws:
  *
- * - the error that the answer carries, or a `ForeignAnswer`;
- * - `SYNOD_ERR_UNREACHABLE` when no answer came and nothing was changed: no connection was made, or it was a GET;
- * - `SYNOD_ERR_OUTCOME_UNKNOWN` when no answer came to any other request.
+ * - the error that the response carries, or a `ForeignAnswer`;
+ * - `SYNOD_ERR_UNREACHABLE` when no response arrived and nothing was changed: no connection was made, or it was a GET;
+ * - `SYNOD_ERR_OUTCOME_UNKNOWN` when no response arrived to any other request.
  */
 export async function send(call: Call): Promise<Answer> {
   return requireOk(call.url, await exchange(call));
 }
 
-/** Like `send`, but also resolves with answers that are HTTP errors. */
+/** Like `send`, but also resolves with responses that are HTTP errors. */
 export async function exchange(call: Call): Promise<RawAnswer> {
   const { method, url, body, headers = {}, timeoutMs, signal, fetch = defaultFetch() } = call;
   const timeout = AbortSignal.timeout(timeoutMs);
@@ -71,13 +71,13 @@ export async function exchange(call: Call): Promise<RawAnswer> {
   }
 }
 
-/** Throws the error that an answer carries, if it is not a success. */
+/** Throws the error that a response carries, if it is not a success. */
 export function requireOk(url: URL, answer: RawAnswer): Answer {
   if (answer.status < 200 || answer.status > 299) throw answeredError(url, answer.status, answer.body);
   return answer;
 }
 
-/** The error for a request that got no complete answer; see `send`. */
+/** The error for a request that got no complete response; see `send`. */
 export function noAnswer(
   { method, url, timeoutMs }: Pick<Call, "method" | "url" | "timeoutMs">,
   error: unknown,

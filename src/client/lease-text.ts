@@ -2,12 +2,12 @@ import type { LeaseId } from "./types.ts";
 
 const HEX = /^[0-9a-f]{1,16}$/i;
 
-/** A lease id as people see it, and as it appears at the end of a lock's key: its 64 bits in lower-case hexadecimal. */
+/** Formats a lease id for display, and for use at the end of a lock's key: its 64 bits in lower-case hexadecimal. */
 export function leaseToText(id: LeaseId): string {
   return BigInt.asUintN(64, id).toString(16);
 }
 
-/** The idempotency key of a grant for which the caller gave none. `nonce` is that of the grant. */
+/** The default idempotency key for a lease grant, used if the caller gave none. `nonce` is the grant's nonce. */
 export function grantKey(id: LeaseId, nonce: number): string {
   return `lease ${leaseToText(id)} ${nonce}`;
 }

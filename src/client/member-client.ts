@@ -7,16 +7,16 @@ import { type Answer, type Call, type Fetch, send } from "./http-call.ts";
 import type { MemberIdentity, Members, PeerAddress, Status, UnreachablePeer } from "./types.ts";
 
 export interface MemberClientOptions {
-  /** Time limit of each call, in milliseconds. */
+  /** Timeout for each call, in milliseconds. */
   readonly timeoutMs: number;
-  /** The cluster's keys, which authorize changes. Absent or null: the cluster has none. */
+  /** The cluster's keys, which authorize changes. Absent or null if it has none. */
   readonly keys?: KeyRing | null | undefined;
-  /** Aborts the calls under way. */
+  /** Aborts the calls in progress. */
   readonly signal?: AbortSignal | undefined;
   readonly fetch?: Fetch | undefined;
 }
 
-/** Conditions of a change. */
+/** The preconditions for a membership change. */
 export interface ChangeOptions {
   /** Refuse the change unless this configuration, a number from `members()`, is still the current one. */
   readonly configuration?: number | undefined;
@@ -42,8 +42,8 @@ interface MemberBody {
 }
 
 /**
- * The administration routes of one member. Each method makes one call, once, and throws the coded errors of `send`.
- * `AdminClient` adds retries and the choice of a member.
+ * The administration routes of one member. Each method makes a single request without retries, and throws the same
+ * coded errors as `send`. `AdminClient` adds retries and member selection.
  */
 export class MemberClient {
   readonly #url: string;
@@ -94,7 +94,7 @@ export class MemberClient {
     return parse<{ unreachable: readonly UnreachablePeer[] }>(this.#url, answer).unreachable;
   }
 
-  /** Makes a member that was removed, or is fenced for good, delete its data and exit. */
+  /** Makes a member that was removed, or is permanently fenced, delete its data and exit. */
   async reset(memberId: string): Promise<{ readonly name: string; readonly reset: string }> {
     return parse(this.#url, await this.#write("POST", "/v1/reset", { memberId }));
   }
@@ -107,7 +107,7 @@ export class MemberClient {
     return this.#change("POST", "/v1/members", { address, ...(id === undefined ? {} : { id }), ...fieldsOf(options) });
   }
 
-  /** Makes a learner a voter; with `replaces`, in the place of that voter. */
+  /** Promotes a learner to voter. With `replaces`, it takes that voter's place. */
   promote(
     id: string,
     { replaces, ...options }: ChangeOptions & { readonly replaces?: string | undefined } = {},
@@ -123,7 +123,7 @@ export class MemberClient {
     return this.#change("DELETE", `/v1/members/${encodeURIComponent(id)}?${query.toString()}`);
   }
 
-  /** Resolves once the voter `id` leads. */
+  /** Resolves once the voter `id` is the leader. */
   transferLeadership(id: string): Promise<Members> {
     return this.#change("POST", `/v1/members/${encodeURIComponent(id)}/transfer-leadership`, {});
   }
@@ -133,7 +133,7 @@ export class MemberClient {
   }
 
   /**
-   * A change of members or leadership is never made twice, so it may be repeated when its answer was lost. The error
+   * A membership or leadership change is never made twice, so it may be repeated when its response was lost. The error
    * code says so: `SYNOD_ERR_CHANGE_UNKNOWN` instead of `SYNOD_ERR_OUTCOME_UNKNOWN`.
    */
   async #change<T extends Members>(method: "POST" | "DELETE", path: string, body?: object): Promise<T> {
@@ -160,7 +160,7 @@ export class MemberClient {
   }
 }
 
-/** A member's status, or null if it does not answer in time: it may be paused, starting or gone. */
+/** A member's status, or null if it does not respond in time: it may be paused, starting or gone. */
 export function fetchStatus(url: string, timeoutMs: number, signal?: AbortSignal): Promise<Status | null> {
   return new MemberClient(url, { timeoutMs, signal }).status().catch(() => null);
 }

@@ -11,7 +11,7 @@ type SocketOptions = WebSocket.ClientOptions & { readonly handshakeTimeout: numb
 const ACCESS_STATUSES: ReadonlySet<number | undefined> = new Set([401, 403, 426]);
 const MAX_REFUSAL_BYTES = 16 * 1024;
 
-/** Opens a client's WebSocket. If the member denies access, the event `error` has the member's `SynodError`. */
+/** Opens a client's WebSocket. If the member denies access, the `error` event carries the member's `SynodError`. */
 export function openSocket(url: string, credentials: AnyCredentials | undefined, options: SocketOptions): WebSocket {
   const socket = credentials === undefined ? new WebSocket(url, options) : openWith(url, credentials, options);
   socket.on("unexpected-response", (request, response) => {
@@ -63,7 +63,7 @@ async function refusalOf(url: string, response: IncomingMessage): Promise<Error>
   return answeredError(new URL(url), status, body);
 }
 
-/** Whether the error says that the client's credentials or rights are not enough. */
+/** Whether the error says that the client's credentials or rights are insufficient. */
 export function isDenial(error: unknown): error is SynodError {
   return error instanceof SynodError && ACCESS_STATUSES.has(error.kind.status);
 }

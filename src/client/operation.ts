@@ -10,7 +10,7 @@ export type Answer = Result | QueryResult | Status;
 
 type WithToken = Extract<Command, { readonly retry: RetryToken }>;
 
-/** A command of a client, without its retry token if its kind has one. */
+/** A client command, minus the retry token for command types that have one. */
 export type Write =
   | { [T in WithToken["type"]]: Omit<Extract<WithToken, { readonly type: T }>, "retry"> }[WithToken["type"]]
   | Extract<Command, { readonly type: "renewLease" | "revokeLease" | "compact" }>;
@@ -20,7 +20,7 @@ export type Work =
   | { readonly op: "read"; readonly query: Query; readonly consistency: Consistency }
   | { readonly op: "status" };
 
-/** One call of the client, with all its attempts. */
+/** One client call, including all of its attempts. */
 export class Operation {
   readonly work: Work;
   readonly #settle: (outcome: Answer | SynodError) => void;
@@ -34,7 +34,7 @@ export class Operation {
   #lastError: SynodError | null = null;
   /** Number of failed attempts. */
   failures = 0;
-  /** These cancel the timers of this operation. */
+  /** These functions cancel the operation's timers. */
   cancelDeadline: () => void = () => {};
   cancelRetry: () => void = () => {};
 
@@ -129,7 +129,7 @@ export class Operation {
     );
   }
 
-  /** Ends the operation because access was denied. That says nothing about an earlier attempt. */
+  /** Ends the operation because access was denied. An earlier attempt may still have been executed. */
   deny(error: SynodError): void {
     const isUnknown = this.work.op === "write" && this.#possiblyExecuted;
     this.#lastError = error;
@@ -138,7 +138,7 @@ export class Operation {
 
   #encode(retry: RetryToken): void {
     if (this.work.op !== "write") return;
-    // Kinds without a retry token ignore it.
+    // Command types that have no retry token ignore `retry`.
     this.#command = encodeCommand({ ...this.work.write, retry } as Command);
   }
 }

@@ -25,10 +25,10 @@ import { type OldForm, readOldGet, readOldRange } from "./version-1-reads.ts";
 
 export const CLIENT_PATH = "/v1/client";
 
-/** Size limit of a message to a member. */
+/** Size limit for a message to a member. */
 export const MAX_MESSAGE_BYTES = 2 * 1024 * 1024;
 
-/** Size limit of a message from a member. The largest has a change with two of the largest values. */
+/** Size limit for a message from a member. The largest message holds a change with two maximum-size values. */
 export const MAX_REPLY_BYTES = 4 * 1024 * 1024;
 
 /** Limit on the unanswered requests of one connection. Further ones are refused with `SYNOD_ERR_BUSY`. */
@@ -43,7 +43,7 @@ export const CONNECTION_ID = 0;
 /** Highest `limit` of a range request. */
 export const MAX_RANGE_LIMIT = 10_000;
 
-/** The `limit` of a range request that names none. */
+/** The default `limit` for a range request. */
 export const DEFAULT_RANGE_LIMIT = 100;
 
 export type Request =
@@ -53,7 +53,7 @@ export type Request =
       readonly id: number;
       readonly consistency: Consistency;
       readonly query: Query;
-      /** The answer must have this form, for an older client. */ readonly oldForm?: OldForm;
+      /** The response must have this form, for an older client. */ readonly oldForm?: OldForm;
     }
   | { readonly op: "status"; readonly id: number }
   | { readonly op: "watch"; readonly id: number; readonly watch: WatchOptions }
@@ -89,7 +89,7 @@ export function writeWatchRequest(writer: ByteWriter, id: number, options: Watch
   writeWatchOptions(writer.u8(WATCH).u32(id), options);
 }
 
-/** `id` is that of the watch. */
+/** `id` is the id of the watch to end. */
 export function writeUnwatchRequest(writer: ByteWriter, id: number): void {
   writer.u8(UNWATCH).u32(id);
 }

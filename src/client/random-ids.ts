@@ -7,7 +7,7 @@ export function randomLeaseId(): LeaseId {
   return id === 0n ? 1n : id;
 }
 
-/** A random number from 0 to 2^48 - 1, which recognises a repeated grant. */
+/** A random number from 0 to 2^48 - 1, used to detect a retried grant. */
 export function randomNonce(): number {
   return randomBytes(6).readUIntLE(0, 6);
 }

@@ -1,7 +1,7 @@
 import { SynodError } from "../errors/synod-error.ts";
 import type { Result } from "../state/results.ts";
 
-/** The error of a command that the state machine refused. */
+/** The error for a command that the state machine refused. */
 export function refusalError({ code, revision }: Result & { readonly type: "refused" }): SynodError {
   switch (code) {
     case "SYNOD_ERR_PRECONDITION":

@@ -16,7 +16,7 @@ import { type OldForm, writeOldReply } from "./version-1-reads.ts";
  *       read    as query-codec.ts encodes it
  *       status  JSON text
  *       error   code text, message text, retryable u8, outcomeUnknown u8, details JSON text (empty: none)
- *       get, range   answers to older clients, see version-1-reads.ts
+ *       get, range   responses to older clients, see version-1-reads.ts
  *
  * watch-messages.ts describes the replies to watches.
  */
@@ -26,7 +26,7 @@ export type Reply =
   | { readonly type: "read"; readonly id: number; readonly result: QueryResult }
   | { readonly type: "status"; readonly id: number; readonly status: Status }
   | { readonly type: "watching"; readonly id: number; readonly from: HistoryPosition }
-  /** `ids` has the other watches that get the same changes. */
+  /** `ids` lists the other watches that get the same changes. */
   | { readonly type: "changes"; readonly id: number; readonly ids: readonly number[]; readonly batch: ChangeBatch }
   | { readonly type: "unwatched"; readonly id: number }
   | { readonly type: "error"; readonly id: number; readonly error: SynodError };
@@ -70,7 +70,10 @@ export function writeWatchingReply(writer: ByteWriter, id: number, from: History
   writePosition(writer.u8(WATCHING).u32(id), from);
 }
 
-/** The part of a `changes` reply that names its watches. The output of `writeChanges` follows, the same for all. */
+/**
+ * The part of a `changes` reply that names its watches. It is followed by the output of `writeChanges`, which is the
+ * same for all watches.
+ */
 export function writeChangesHead(writer: ByteWriter, [first = 0, ...others]: readonly number[]): void {
   writer.u8(CHANGES).u32(first).u32(others.length);
   for (const id of others) writer.u32(id);
@@ -108,7 +111,7 @@ function readIds(reader: ByteReader): readonly number[] {
   return Array.from({ length: reader.count(4) }, () => reader.u32());
 }
 
-/** An error code of a newer version is mapped to a known code with the same advice about retries. */
+/** An error code from a newer version is mapped to a known code with the same retry semantics. */
 function readError(reader: ByteReader): SynodError {
   const code = reader.text();
   const message = reader.text();

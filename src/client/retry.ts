@@ -9,17 +9,18 @@ export interface RetryOptions {
   /** Aborting it ends the retries with `SYNOD_ERR_STOPPING`. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Restricts retries to unknown outcomes: an error is final until an attempt fails that may have taken effect. Called
-   * with the first error of that kind.
+   * If set, retries start only once an attempt fails with an unknown outcome. Any error before that is final. Called
+   * with the first error whose outcome is unknown.
    */
   readonly onOutcomeUnknown?: (error: SynodError) => void;
 }
 
 /**
- * Retries `attempt` until it succeeds, fails for good, or time is up. Use it only for attempts that are safe to repeat.
+ * Retries `attempt` until it succeeds, fails permanently, or time is up. Use it only for attempts that are safe to
+ * repeat.
  *
  * After the timeout it throws the last error that left the outcome unknown, if there was one: a later "nothing was
- * changed" is only about its own attempt.
+ * changed" applies only to its own attempt.
  */
 export async function retry<T>(
   { forMs, signal, onOutcomeUnknown }: RetryOptions,

@@ -28,7 +28,9 @@ export function podPlaceIn(searchDomains: readonly string[]): string | null {
   return searchDomains.find((domain) => /^[^.]+\.svc\../.test(domain)) ?? null;
 }
 
-/** The DNS domain of the Kubernetes cluster, from the search domains of a pod; null where `podPlaceIn` is. */
+/**
+ * The DNS domain of the Kubernetes cluster, from the search domains of a pod; null whenever `podPlaceIn` returns null.
+ */
 export function clusterDomainIn(searchDomains: readonly string[]): string | null {
   return podPlaceIn(searchDomains)?.replace(/^[^.]+\.svc\./, "") ?? null;
 }

@@ -36,11 +36,11 @@ export class Subscription {
   readonly #host: WatchHost;
   readonly #options: WatchOptions;
   readonly #events: SubscriptionEvents;
-  /** The position to continue at. */
+  /** The position to resume from. */
   #next: HistoryPosition | null;
   #state: "idle" | "watching" | "waiting" | "stopped" = "idle";
   #failures = 0;
-  /** Ends the watch on its member, or the wait for the next attempt. */
+  /** Cancels the watch on its member, or the pending retry. */
   #cancel: () => void = () => {};
 
   constructor(host: WatchHost, options: WatchOptions, events: SubscriptionEvents) {
@@ -51,7 +51,7 @@ export class Subscription {
     host.connect(this);
   }
 
-  /** Watches over this connection, unless the watch was stopped meanwhile. */
+  /** Starts the watch on this connection, unless the watch was stopped meanwhile. */
   attach(connection: ClientConnection): void {
     if (this.#state !== "idle") return;
     this.#state = "watching";

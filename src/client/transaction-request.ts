@@ -11,7 +11,7 @@ export type Test<T> = T | { readonly not: T } | { readonly greater: T } | { read
 
 /**
  * A condition on a key, or on every key of a range. A key that does not exist has 0 as its revisions, version and
- * lease, and no condition on its value holds. A range without keys counts as such a key.
+ * lease, and every condition on its value is false. An empty range is treated like a missing key.
  */
 export type Condition = RangeName &
   (
@@ -38,8 +38,8 @@ export interface TransactionRequest {
 }
 
 /**
- * Turns a request into the transaction of the state machine. Throws `SYNOD_ERR_TRANSACTION` for a condition or step
- * that has no known form.
+ * Turns a request into a state machine transaction. Throws `SYNOD_ERR_TRANSACTION` for an unrecognized condition or
+ * step.
  */
 export function buildTransaction(request: TransactionRequest): Transaction {
   return {

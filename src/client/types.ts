@@ -1,7 +1,7 @@
 import type { MemberId } from "../paxos/ids.ts";
 import type { Role } from "../paxos/interface.ts";
 
-/** A `local` read returns the state of the member that answers, which can be stale. A `linearizable` read never is. */
+/** A `local` read returns the state of the member that responds, which can be stale. A `linearizable` read never is. */
 export type Consistency = "linearizable" | "local";
 
 export type { LeaseStatus, Query, QueryResult } from "../state/queries.ts";
@@ -17,7 +17,7 @@ export interface MemberStatus {
 
 export interface PeerStatus extends MemberStatus {
   readonly link: LinkState;
-  /** Whether the link is up and encrypted. Members of older releases do not report this. */
+  /** Whether the link is up and encrypted. Members running older releases do not report this. */
   readonly encrypted?: boolean;
   /** How far the peer's clock is ahead of this member's, in milliseconds. Set only if they differ by over a minute. */
   readonly clockSkewMs?: number;
@@ -36,7 +36,7 @@ export interface NamedBallot {
 }
 
 /**
- * A member of the configuration and its progress. The progress comes from the leader: it is null if no leader answers,
+ * A member of the configuration and its progress. The progress comes from the leader: it is null if no leader responds,
  * or if the leader has not heard from the member yet.
  */
 export interface MemberEntry {
@@ -49,21 +49,21 @@ export interface MemberEntry {
   readonly behind: number | null;
   /** Milliseconds since the leader last heard from it. */
   readonly heardMs: number | null;
-  /** Close to the leader and heard from recently. A learner in this state can be promoted. */
+  /** Whether the member is nearly up to date and has responded recently. A learner in this state can be promoted. */
   readonly caughtUp: boolean | null;
 }
 
 export interface Members {
   /** The slot of the configuration, which identifies it. A change can require that this is still the current one. */
   readonly configuration: number;
-  /** Whether the last change is still in progress. Null if no leader answers; the list may be outdated then. */
+  /** Whether the last change is still in progress. Null if no leader responds; the list may be outdated then. */
   readonly pending: boolean | null;
   readonly members: readonly MemberEntry[];
   /** Ids of the most recently removed members. */
   readonly removed: readonly string[];
 }
 
-/** The name and ids of a member, and what it understands: the JSON of `GET /v1/bootstrap`. */
+/** The name and ids of a member, and the state version that it supports: the JSON of `GET /v1/bootstrap`. */
 export interface MemberIdentity {
   readonly name: string;
   readonly id: MemberId;
@@ -79,14 +79,14 @@ export interface PeerAddress {
   readonly address: string;
 }
 
-/** A peer that does not answer at its address, and the reason. */
+/** A peer that does not respond at its address, and the reason. */
 export interface UnreachablePeer extends PeerAddress {
   readonly problem: string;
 }
 
 /** The security files that a member has loaded from its key folder. */
 export interface SecurityStatus {
-  /** `Open`: the member has no `access.json`, so it asks no client for an identity. */
+  /** `Open`: the member has no `access.json`, so it does not require clients to authenticate. */
   readonly clients: "Open" | "Accept" | "Require";
   /** Fingerprints of the `access.json`, `tls.pem` and `ca.crt` in use. Null if there is none. */
   readonly access: string | null;
@@ -119,13 +119,16 @@ export interface Status {
   /** The reason why the member has fenced itself, or null. */
   readonly fenced: string | null;
   /**
-   * The same with its kind. A restart can cure `disk`. A member that is `corrupt` or `copied` never votes again under
-   * this id.
+   * The fence's reason together with its kind. A restart can clear a `disk` fence. A member that is `corrupt` or
+   * `copied` never votes again under this id.
    */
   readonly fence: { readonly kind: "corrupt" | "copied" | "disk"; readonly reason: string } | null;
-  /** Fingerprints of the keys that the member accepts, the one it uses first. Empty if the cluster has no key. */
+  /**
+   * Fingerprints of the keys that the member accepts, starting with the one that it uses. Empty if the cluster has no
+   * key.
+   */
   readonly keys: readonly string[];
-  /** Members of older releases do not report this. */
+  /** Members running older releases do not report this. */
   readonly security?: SecurityStatus;
   /** The disk is full except for a reserve, so the member refuses writes that make the state grow. */
   readonly diskFull: boolean;
@@ -137,7 +140,7 @@ export interface Status {
   /** The URL at which the member serves etcd's API, if it does. */
   readonly etcd?: string;
   readonly version: string;
-  /** The version of the member's state. It rises once every member of the cluster understands the next one. */
+  /** The version of the member's state. It is raised once every member of the cluster understands the next one. */
   readonly stateVersion: number;
   /** The newest version of the state that the member understands. */
   readonly newestStateVersion: number;

@@ -15,7 +15,7 @@ import type { KeyRecord } from "../state/records.ts";
  *     record   createRevision u53, modRevision u53, version u53, value bytes
  */
 
-/** The two forms of such a read. */
+/** The two kinds of legacy read. */
 export type OldForm = "get" | "range";
 
 export function readOldGet(reader: ByteReader): Query {
@@ -29,7 +29,7 @@ export function readOldRange(reader: ByteReader): Query {
   return { type: "range", ...rangeAfter(range, after), revision: 0, limit };
 }
 
-/** Appends the answer in the form of the request, without its kind and id. */
+/** Appends the response in the format that matches the request, without its kind and id. */
 export function writeOldReply(writer: ByteWriter, form: OldForm, result: QueryResult & { type: "range" }): void {
   const { revision, items, more } = result;
   writer.u53(revision);

@@ -5,7 +5,7 @@ import type { Change } from "../state/records.ts";
 import type { ChangeBatch, HistoryPosition, WatchQuery } from "./watch-types.ts";
 
 /*
- * Watches over a client connection. One connection can have many. The client begins a watch with a request, whose id
+ * The messages for watches. One connection can have many. The client begins a watch with a request, whose id
  * names the watch from then on, and ends it with another.
  *
  *     watch     op u8, id u32, flags u8, start bytes, end bytes, position if flag 1 is set
@@ -13,9 +13,9 @@ import type { ChangeBatch, HistoryPosition, WatchQuery } from "./watch-types.ts"
  *               8 without the previous records
  *     unwatch   op u8, id u32 of the watch
  *
- * The member answers with
+ * The member responds with
  *
- *     watching  kind u8, id u32, position       every change from the position on will come
+ *     watching  kind u8, id u32, position       every change from the position on will be sent
  *     changes   kind u8, id u32, count u32, further ids u32 each, then the changes:
  *               next position, count u32, change each
  *     unwatched kind u8, id u32                 answers unwatch; the last message of a watch

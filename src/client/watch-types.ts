@@ -4,7 +4,7 @@ import type { Change } from "../state/records.ts";
 /**
  * A place in the history of the store, between two changes. Everything before it belongs to revisions below `revision`,
  * or is one of the first `skip` changes of that revision. A revision has the same changes in the same order on every
- * member, so a watch can continue from a position anywhere.
+ * member, so a watch can resume from a position on any member.
  */
 export interface HistoryPosition {
   readonly revision: number;
@@ -18,7 +18,7 @@ export function isBefore(left: HistoryPosition, right: HistoryPosition): boolean
 export interface WatchQuery extends KeyRange {
   /** Where the watch begins. If the store has not reached that position yet, the watch waits. */
   readonly from: HistoryPosition;
-  /** Leaves out all other changes. */
+  /** Report only this type of change. */
   readonly only?: "puts" | "deletes";
 }
 
@@ -41,7 +41,7 @@ export interface RevisionChanges {
   readonly isComplete: boolean;
 }
 
-/** Divides the changes of a batch by revision. */
+/** Groups the changes of a batch by revision. */
 export function revisionsOf({ next, changes }: ChangeBatch): readonly RevisionChanges[] {
   const revisions: RevisionChanges[] = [];
   for (let from = 0; from < changes.length;) {

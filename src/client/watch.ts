@@ -37,7 +37,7 @@ export interface WatchedRevision {
   readonly changes: readonly WatchedChange[];
 }
 
-/** A revision, or a part of one that comes in several. */
+/** A whole revision, or one part of a revision that arrives in several parts. */
 interface Received {
   readonly revision: number;
   readonly changes: readonly WatchedChange[];
@@ -51,8 +51,8 @@ const MAX_WAITING_BYTES = 1024 * 1024;
 const CHANGE_BYTES = 256;
 
 /**
- * The changes of some keys, from oldest to newest, each once. Use it in a `for await` loop, which throws a `SynodError`
- * if the watch cannot continue. Leaving the loop ends the watch.
+ * Yields each change to the watched keys exactly once, oldest first. Use it in a `for await` loop, which throws a
+ * `SynodError` if the watch cannot continue. Leaving the loop ends the watch.
  *
  * If the loop is slow, the cluster keeps the changes, not this process. If the loop is so slow that they are compacted
  * before it has seen them, it throws `SYNOD_ERR_COMPACTED`.
@@ -60,12 +60,12 @@ const CHANGE_BYTES = 256;
 export class Watch implements AsyncIterable<WatchedChange> {
   /**
    * Resolves once every later change is certain to be seen, even one made through another member. Rejects if the watch
-   * cannot continue. With `current`, the loop must have read those keys first.
+   * cannot continue. With `current`, the loop must have read the existing keys first.
    */
   readonly begun: Promise<void>;
   readonly #subscribe: (from: HistoryPosition | null) => Subscription;
   readonly #onClose: () => void;
-  /** The keys to begin with, until they are read. */
+  /** The existing keys to yield first. Null once they have been read. */
   #current: AsyncIterable<RangeResult> | null;
   #subscription: Subscription | null;
   #received: Received[] = [];
@@ -127,8 +127,8 @@ export class Watch implements AsyncIterable<WatchedChange> {
 
   /**
    * Loops over whole revisions instead of single changes. Also reports progress while the watched keys do not change. A
-   * revision is kept in memory until it is complete, so use the other loop where one transaction can change millions of
-   * keys.
+   * revision is kept in memory until it is complete, so use the per-change iterator if one transaction can change
+   * millions of keys.
    */
   async *revisions(): AsyncGenerator<WatchedRevision, void> {
     let changes: WatchedChange[] = [];
@@ -207,7 +207,7 @@ function currentChange({ modRevision, ...item }: RangeItem): WatchedChange {
   return { type: "current", revision: modRevision, previous: null, ...item };
 }
 
-/** Watches that got a change in the same message share its copy. */
+/** Watches that received a change in the same message share one copy of it. */
 const copies = new WeakMap<Change, WatchedChange>();
 
 function copyOf(change: Change): WatchedChange {

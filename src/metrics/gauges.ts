@@ -9,7 +9,7 @@ type NumberField = {
   [Field in keyof MemberSample]: MemberSample[Field] extends number | boolean ? Field : never;
 }[keyof MemberSample];
 
-/** The gauges that show one number or flag of the sample. */
+/** The gauges that each expose one number or flag from the sample. */
 const NUMBERS: Readonly<Record<NumberField, readonly [name: string, help: string]>> = {
   ready: ["synod_ready", "1 while GET /readyz returns 200, which means that the member can serve requests."],
   diverged: [
@@ -71,7 +71,7 @@ const NUMBERS: Readonly<Record<NumberField, readonly [name: string, help: string
   unchosenBytes: ["synod_unchosen_bytes", "The bytes of commands the leader has proposed that are not chosen yet."],
 };
 
-/** The gauges that are set from one sample at each scrape, except those of peers. */
+/** The gauges that are set from one sample at each scrape, except the per-peer gauges. */
 export class MemberGauges {
   readonly #registry: Registry;
   readonly #numbers: readonly (readonly [NumberField, Gauge])[];
@@ -111,7 +111,7 @@ export class MemberGauges {
     );
   }
 
-  /** Series that the sample no longer has disappear. */
+  /** Removes any series that is no longer in the sample. */
   set(sample: MemberSample, longestTurnSeconds: number): void {
     for (const [field, gauge] of this.#numbers) gauge.set(Number(sample[field]));
     this.#build.set({ version: sample.version, node_version: process.version }, 1);

@@ -39,7 +39,7 @@ const STEP_DOWN_REASONS: readonly StepDownReason[] = [
   "removed",
 ];
 
-/** The label `kind` of an applied command, by the type of its result. */
+/** The `kind` label of an applied command, by the type of its result. */
 const COMMAND_KINDS: readonly (readonly [result: Result["type"], kind: string])[] = [
   ...Object.values(COMMANDS).map(({ result, metric }) => [result, metric] as const),
   ["refused", "refused"],
@@ -52,7 +52,7 @@ const DELAY_RESOLUTION_MS = 10;
 
 /**
  * The metrics of one member. Each member has a registry of its own, because tests run several members in one process.
- * Metrics must cost little: gauges are read only at a scrape, and a counter is a plain number until then. Histograms
+ * Metrics must be cheap: gauges are read only at scrape time, and a counter is a plain number until then. Histograms
  * cost more, so they get one value for each slot or sync, never one for each command.
  */
 export class MemberMetrics {
@@ -191,7 +191,7 @@ export class MemberMetrics {
     this.#syncFailures.add();
   }
 
-  /** Called after each turn of the event loop in which the member worked. */
+  /** Called after each turn of the event loop in which the member did any work. */
   turnEnded(seconds: number): void {
     if (seconds > this.#longestTurnSeconds) this.#longestTurnSeconds = seconds;
     this.#turnSeconds.observe(seconds);

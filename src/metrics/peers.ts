@@ -18,7 +18,7 @@ const COUNTS: Readonly<Record<CountField, readonly [name: string, help: string]>
   connects: ["synod_peer_connects_total", "Times that a link to the peer was established."],
 };
 
-/** The metrics of links, with one series for each other member, and for each removed member that is still linked. */
+/** Link metrics, with one series for each other member, and for each removed member that is still linked. */
 export class PeerMetrics {
   readonly #linkUp: Gauge<"peer">;
   readonly #refused: Gauge<"peer">;
@@ -45,7 +45,7 @@ export class PeerMetrics {
     });
   }
 
-  /** Series of peers that the sample no longer has disappear. */
+  /** Removes the series for peers that are no longer in the sample. */
   set(peers: readonly PeerSample[]): void {
     for (const gauge of [this.#linkUp, this.#refused, this.#lag, this.#queuedBytes]) gauge.reset();
     for (const [, counter] of this.#counts) counter.reset();

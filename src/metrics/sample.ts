@@ -1,7 +1,7 @@
 import type { Role } from "../paxos/interface.ts";
 import type { StateCounts } from "../state/state-tables.ts";
 
-/** The links to all members of one name, added up. Counts start at 0 when the process starts. */
+/** Link statistics, summed over all members with the same name. Counts start at 0 when the process starts. */
 export interface PeerSample {
   readonly name: string;
   readonly up: boolean;
@@ -55,21 +55,21 @@ export interface MemberSample extends StateCounts {
   readonly watches: number;
   /** How many revisions the slowest watch is behind. */
   readonly watchLag: number;
-  /** The age of the first change that the slowest watch has not been sent, in seconds. */
+  /** The age of the oldest change not yet sent to the slowest watch, in seconds. */
   readonly watchLagSeconds: number;
   /** The oldest revision that can be read. */
   readonly compactRevision: number;
-  /** The memory of the keys that exist, and of older versions. */
+  /** The memory used by current keys and by their older versions. */
   readonly currentBytes: number;
   readonly historyBytes: number;
-  /** The memory of the whole state, and how much it may take. */
+  /** The memory used by the whole state, and its quota. */
   readonly stateBytes: number;
   readonly stateQuotaBytes: number;
   readonly logBytes: number;
   readonly logSegments: number;
   readonly bytesSinceSnapshot: number;
   readonly snapshotBytes: number;
-  /** Bytes of log records that wait for the current sync to end. */
+  /** Bytes of log records that are waiting for the current sync to end. */
   readonly unsyncedBytes: number;
   /** Bytes of proposed commands that are not chosen yet. 0 unless this member is the leader. */
   readonly unchosenBytes: number;

@@ -32,10 +32,10 @@ export function drawNonceSeed(): number {
 }
 
 /**
- * Measures the time for which this process was awake: a step longer than `maxStepMs` counts as `maxStepMs`.
+ * Measures how long this process was awake: a step longer than `maxStepMs` counts as `maxStepMs`.
  *
  * After a pause of the process or a long turn of the event loop, the leader's heartbeats may still be waiting to be
- * read. The paused time must not count towards the election timeout.
+ * read. The paused time must not count toward the election timeout.
  */
 export class AwakeTime {
   readonly #maxStepMs: number;

@@ -13,7 +13,7 @@ export function nameBallot(configuration: Configuration, { round, memberId }: Ba
 }
 
 /**
- * Describes the leader that a member follows. Right after it promises a new candidate's ballot, a member still names
+ * Describes the leader that a member follows. Right after it promises a new candidate's ballot, a member still reports
  * its old leader. That leader does not own the ballot, so it is left out.
  */
 export function leaderNews(
@@ -33,7 +33,7 @@ export function leaderNews(
   };
 }
 
-/** The fields of an event of the core, with member ids replaced by names. */
+/** The fields of a core event, with member ids replaced by names. */
 export function nameEvent(configuration: Configuration, event: PaxosEvent): Record<string, unknown> {
   const fields: Record<string, unknown> = {};
   for (const [field, value] of Object.entries(event)) {

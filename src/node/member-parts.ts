@@ -11,7 +11,7 @@ import type { PeerCodec } from "./peers/peer-codec.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import type { WriteEnd } from "./writes/write-router.ts";
 
-/** The links to peers, as a member uses them. src/transport implements them. */
+/** A member's interface to its peer links. src/transport implements it. */
 export interface PeerLinks {
   /**
    * Returns false if the message was dropped, because there is no link or too much is queued. `decoded` is the same
@@ -27,7 +27,7 @@ export interface PeerLinks {
   noteRecords?(from: MemberId, records: number): void;
 }
 
-/** Receives what happens in a member, for metrics, logs and events. The member does not depend on it. */
+/** Observes a member's activity, for metrics, logs and events. The member does not depend on it. */
 export interface MemberObserver {
   event(event: PaxosEvent): void;
   proposalsEnded(outcome: WriteEnd, commands: number): void;
@@ -42,7 +42,9 @@ export interface MemberObserver {
   brokeRules(peer: MemberId, fault: string): void;
   /** The member's disk became full, or has free space again. */
   diskSpace(full: boolean): void;
-  /** The state of some member has reached its memory quota, or all have room again. Only the leader reports it. */
+  /**
+   * The state of some member has reached its memory quota, or all members have room again. Only the leader reports it.
+   */
   memorySpace?(full: boolean): void;
   /** The member stopped voting and serving. */
   fenced(fence: Fence): void;
@@ -61,7 +63,7 @@ export interface MemberParts {
   readonly observer: MemberObserver;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
-  /** Default: that of a large machine. */
+  /** Default: the plan for a large machine. */
   readonly memory?: MemoryPlan;
   /** Frees the memory of objects that are no longer in use. Default: leave that to the process. */
   readonly collectGarbage?: () => void;

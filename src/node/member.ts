@@ -39,12 +39,12 @@ import { DEFAULT_WRITE_LIMITS, type WriteDone, WriteRouter } from "./writes/writ
 const MAX_TICK_STEPS = 3;
 /** How often a member checks its timeouts and snapshots. */
 const SWEEP_MS = 50;
-/** A margin above the rounding errors of added times. */
+/** A margin that covers the rounding errors from adding up times. */
 const ROUNDING_MS = 0.001;
 const DRAIN_POLL_MS = 5;
 /**
- * After this many election timeouts without contact, a member ends its watches. Contact lasts one timeout, so this
- * makes three without hearing a leader.
+ * After this many election timeouts without contact, a member ends its watches. Contact is considered lost only after
+ * one timeout, so that is three timeouts in total without hearing from a leader.
  */
 const LONELY_TIMEOUTS = 2;
 /** The first version of the message format in which members report their memory. */
@@ -60,7 +60,7 @@ const REPORT_MS = 1_000;
  */
 export class Member {
   readonly self: MemberId;
-  /** See the constructor for why the first state is not among them. */
+  /** The initial state is left out on purpose; see the constructor. */
   readonly #parts: Omit<MemberParts, "state">;
   readonly #clock: NodeClock;
   readonly #core: PaxosCore;
@@ -85,7 +85,9 @@ export class Member {
   readonly #maxLonelyMs: number;
   /** When this member was last in contact with a leader, in awake time. */
   #contactMs = 0;
-  /** The highest slot known to be chosen at the first check during contact with a leader; null before that check. */
+  /**
+   * The highest slot known to be chosen when a check first found this member in contact with a leader; null until then.
+   */
   #firstChosen: Slot | null = null;
   #stopTicks: () => void = () => {};
   #sweptAtMs = 0;
@@ -98,7 +100,7 @@ export class Member {
   #stopped = false;
 
   /**
-   * Takes the first state out of `parts` at once. Otherwise any function that refers to `parts` would keep that state
+   * Takes the initial state out of `parts` at once. Otherwise any function that refers to `parts` would keep that state
    * in memory after a snapshot has replaced it.
    */
   constructor({ state, ...parts }: MemberParts) {
@@ -217,7 +219,7 @@ export class Member {
     this.#schedule();
   }
 
-  /** The members as this member knows them. Only the leader knows how far behind each one is. */
+  /** This member's view of the membership. Only the leader knows how far behind each one is. */
   membersView(): MembersView {
     const { configuration, configurationSlot, configurationDone, chosenThrough } = this.#core.status();
     return {
@@ -366,7 +368,7 @@ export class Member {
     }
   }
 
-  /** A message that breaks the rules must not reach the core, which relies on them. */
+  /** A message that violates the protocol must not reach the core, which assumes that its input is valid. */
   #refusePeer(peer: MemberId, fault: string): void {
     this.#parts.observer.brokeRules(peer, fault);
     this.#parts.links.drop?.(peer, fault);
@@ -378,7 +380,7 @@ export class Member {
     return this.#core.peers.some(({ id }) => id === peer) || configuration.removed.includes(peer);
   }
 
-  /** A link to `peer` is up, and both sides write `version` of the message format. */
+  /** A link to `peer` is up, and both sides use `version` of the message format. */
   linkUp(peer: MemberId, version: number): void {
     this.#linked.up(peer, version);
     this.#space.report([peer]);
@@ -403,7 +405,7 @@ export class Member {
     if (this.#stopped) return;
     this.#core.step({ type: "durable", record });
     for (const message of this.#held.release(record)) this.#linked.transmit(message);
-    // Flush at once: a whole batch of writes waits for this acknowledgement. There is only one per sync, so waiting
+    // Flush at once: a whole batch of writes waits for this acknowledgment. There is only one per sync, so waiting
     // would batch nothing.
     this.#parts.links.flush();
     this.#schedule();
@@ -426,7 +428,7 @@ export class Member {
     return this.#space.full;
   }
 
-  /** The memory of this member's state, and the member's quota for it. */
+  /** The memory used by this member's state, and the member's quota for it. */
   get memoryUse(): MemoryUse {
     return this.#memory.own;
   }
@@ -455,7 +457,7 @@ export class Member {
     if (fence !== null) this.fence(fence);
   }
 
-  // The turn.
+  // One turn of the event loop.
 
   #schedule(): void {
     if (this.#scheduled || this.#stopped) return;
@@ -481,9 +483,10 @@ export class Member {
   }
 
   /**
-   * Tells the followers of chosen changes. They apply a change, and tell their watchers, only when they hear that it is
-   * chosen. Usually the next accept says so. If there is none within a millisecond, a heartbeat does. While there are
-   * leases, somebody is probably waiting for a lock, so an idle leader does not wait for the next accept.
+   * Notifies the followers of chosen changes. They apply a change, and tell their watchers, only when they hear that it
+   * is chosen. Usually the next accept tells them. If no accept is sent within a millisecond, a heartbeat is sent
+   * instead. While there are leases, somebody is probably waiting for a lock, so an idle leader does not wait for the
+   * next accept.
    */
   #announceSoon(): void {
     const { unannounced, unchosenBytes } = this.#core;
@@ -519,7 +522,7 @@ export class Member {
       this.#followConfiguration();
     if (effects.fetchSnapshot !== null) this.#snapshots.fetch(effects.fetchSnapshot.from, effects.fetchSnapshot.slot);
     this.#publish(effects.events);
-    // Run another turn: writes that were certainly not executed go to the next leader, if there is one by then.
+    // Run another turn: writes that were definitely not executed go to the next leader, if there is one by then.
     if (effects.failedProposals.length > 0 || effects.events.length > 0) this.#schedule();
   }
 
@@ -567,7 +570,7 @@ export class Member {
     );
   }
 
-  /** Replaces a tick before `quietUntilMs`: only the clock advances. */
+  /** Stands in for a tick that was skipped before `quietUntilMs`. It only advances the clock. */
   passTick(nowMs: number): void {
     this.#core.step({ type: "tick", nowMs: this.#awake.advance(nowMs), random: this.#clock.random() });
     this.#logClock.tick(nowMs);
@@ -616,9 +619,9 @@ export class Member {
   // Snapshots.
 
   /**
-   * Replaces the state with a snapshot that is on disk. The old state goes first, because both may not fit in memory
-   * (rule 15a, full memory). Until the new one is loaded, this member votes but serves nothing. If its process ends in
-   * between, the next one starts from the snapshot.
+   * Replaces the state with a snapshot that is on disk. The old state is discarded first, because there may not be
+   * enough memory for both (rule 15a, full memory). Until the new one is loaded, this member votes but serves no
+   * requests. If its process ends in between, the next process starts from the snapshot.
    */
   async #replaceState(handle: SnapshotHandle): Promise<void> {
     if (this.#stopped) return;
@@ -630,7 +633,7 @@ export class Member {
       this.#reads.stop(starting);
       this.#watches.endAll(starting);
       try {
-        // In a later turn, nothing on the stack refers to the old state any more.
+        // Wait for a later turn, when nothing on the stack refers to the old state anymore.
         await new Promise<void>((resolve) => this.#clock.defer(resolve));
         this.#parts.collectGarbage?.();
         const state = await restoreState(this.#parts.storage, limits);
@@ -679,7 +682,7 @@ export class Member {
     return { handle: { ...this.#applier.handle(), promised: this.#core.ballot }, snapshot: state.snapshot() };
   }
 
-  // The member as its parts see it.
+  // The ports through which the member's components access it.
 
   #applierPort(): ConstructorParameters<typeof Applier>[0] {
     return {
@@ -709,7 +712,7 @@ export class Member {
         this.#core.step({ type: "transferLeadership", target: null });
       },
       random: () => this.#clock.random(),
-      // This member's own snapshot may hold the wrong state too. Only a later one replaces it.
+      // This member's own snapshot may hold the wrong state too. Only a newer snapshot can replace it.
       replaceBy: (source) =>
         this.#snapshots.fetch(source, Math.max(this.#applier.slot, this.#core.status().snapshotSlot + 1) as Slot),
     };
@@ -726,7 +729,8 @@ export class Member {
       admitState: (version) => storage.admitState(version),
       send: (to, message) => this.#linked.send(to, message),
       propose: (version, done) => {
-        // Like a write from a peer, it is refused rather than forwarded: the next leader decides for itself.
+        // Like a write from a peer, this command is refused rather than forwarded. The next leader makes its own
+        // decision.
         this.#writes.submit(encodeCommand({ type: "raiseStateVersion", version }), done, true);
         this.#schedule();
       },
@@ -766,28 +770,33 @@ export class Member {
       isFreeing: () => this.#applier.freeing,
       isTight: () => this.#memory.tight,
       compact: (revision, done) => {
-        // Like a write from a peer, it is refused rather than forwarded: the next leader decides for itself.
+        // Like a write from a peer, this command is refused rather than forwarded. The next leader makes its own
+        // decision.
         this.#writes.submit(encodeCommand({ type: "compact", revision }), done, true);
         this.#schedule();
       },
     };
   }
 
-  /** Every folder admits a version before the log has it, and a leader's barrier follows all earlier entries. */
+  /**
+   * Whether the log may contain users that this member has not applied yet. That is ruled out if its data folder does
+   * not allow the state version with users, because every folder allows a version before the log uses it. It is also
+   * ruled out once the leader's barrier is applied, because the barrier follows all earlier entries.
+   */
   get #mayMissUsers(): boolean {
     if (this.#parts.storage.stateVersion < USERS_STATE_VERSION || this.state.version >= USERS_STATE_VERSION)
       return false;
     return !ballotsEqual(this.#applier.leaderBallot, this.#core.status().ballot);
   }
 
-  /** Whether this member leads and has its state. */
+  /** Whether this member is the leader and its state is loaded. */
   get #leads(): boolean {
     return this.#core.leads && !this.#applier.replacing;
   }
 
   /**
-   * Whether the log has grown so much since the last snapshot that writes must wait for the next one. The log since
-   * then is in memory.
+   * Whether the log has grown so much since the last snapshot that writes must wait for the next one. All entries since
+   * the last snapshot are kept in memory.
    */
   get #logIsFull(): boolean {
     return this.#parts.storage.stats().bytesSinceSnapshot >= 1.5 * this.#plan.logBytes;

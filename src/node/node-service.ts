@@ -65,11 +65,11 @@ export interface NodeServiceOptions {
   readonly fetch: Fetch;
   /** The URL at which this member serves etcd's API, or null. */
   etcdUrl?(): string | null;
-  /** Asks another member for the list of members; null when it does not answer. */
+  /** Asks another member for the list of members; null when it does not respond. */
   askMembers(member: MemberInfo): Promise<Members | null>;
-  /** Dials `member` at another address than the one in the configuration. */
+  /** Dials `member` at a different address from the one in the configuration. */
   movePeer(member: MemberInfo, address: string): void;
-  /** Marks the folder's data for deletion and has the process restarted. */
+  /** Marks the folder's data for deletion and requests a process restart. */
   reset(): Promise<void>;
   /** Creates the member, once it has its bootstrap record. */
   begin(bootstrap: BootstrapRecord): Promise<{ member: Member; links(): LinkStatus[] }>;
@@ -126,7 +126,7 @@ export class NodeService implements Service {
     return new SynodError(this.#storage.bootstrap === null ? "SYNOD_ERR_NOT_BOOTSTRAPPED" : "SYNOD_ERR_STARTING");
   }
 
-  /** Why this member no longer votes; null while it does. */
+  /** Why this member no longer votes; null if it is not fenced. */
   get fence(): Fence | null {
     return this.#member?.fenceNow ?? this.#fence;
   }
@@ -152,7 +152,7 @@ export class NodeService implements Service {
     this.#links = links;
   }
 
-  /** Counts and publishes an event of the core. */
+  /** Counts and publishes a core event. */
   observe(event: PaxosEvent): void {
     this.memberMetrics.paxosEvent(event);
     const configuration = this.configuration;
@@ -176,7 +176,7 @@ export class NodeService implements Service {
     this.#member.write(command, (outcome) => done(outcome instanceof SynodError ? this.#explain(outcome) : outcome));
   }
 
-  /** Without a leader, says which voters are missing. */
+  /** If the error is that there is no leader, adds the missing voters to its message. */
   #explain(error: SynodError): SynodError {
     const lost = error.code === "SYNOD_ERR_NO_LEADER" ? explainLostVoters(this.status()) : null;
     return lost === null ? error : new SynodError(error.code, `${error.message} ${lost}`, error.details);
@@ -241,7 +241,7 @@ export class NodeService implements Service {
     };
   }
 
-  /** The members of the cluster, as this one knows them. */
+  /** This member's view of the cluster's membership. */
   get configuration(): Configuration {
     return this.#member?.status().configuration ?? this.#storage.bootstrap?.configuration ?? NO_MEMBERS;
   }

@@ -6,43 +6,43 @@ import { EitherSignal } from "./either-signal.ts";
 import { KeptLease, type LeaseContext, type LeaseOptions } from "./kept-lease.ts";
 import { untilSuccess, type RetryOptions } from "./until-success.ts";
 
-/** Pause before a contender that lost its place enters again, in milliseconds. */
+/** Pause before a contender that lost its place rejoins the queue, in milliseconds. */
 const AGAIN_MS = 100;
 /** How long to wait for the cluster when the caller does not wait for the lock, in milliseconds. */
 const ANSWER_MS = 10_000;
 
 export interface LockOptions extends LeaseOptions {
   /**
-   * How long to wait for the lock, in milliseconds. Then the call rejects with `SYNOD_ERR_LOCK_HELD`. 0 takes the lock
-   * only if it is free. Default: no limit.
+   * How long to wait for the lock, in milliseconds. After that, the call rejects with `SYNOD_ERR_LOCK_HELD`. 0 takes
+   * the lock only if it is free. Default: no limit.
    */
   readonly waitMs?: number;
   /** Ends the wait. The call then rejects with the signal's reason. */
   readonly signal?: AbortSignal;
-  /** A lease for several locks, from `client.keepLease`. Default: a lease for this lock alone. */
+  /** A lease shared by several locks, from `client.keepLease`. Default: a lease for this lock alone. */
   readonly lease?: KeptLease;
   /** Called with each error that is retried, for example while the cluster has no leader. */
   readonly onRetry?: (error: SynodError) => void;
 }
 
-/** The first place among the contenders for a name. */
+/** The position at the head of the queue for a lock or an election. */
 export interface Place {
   readonly lease: KeptLease;
   readonly contender: Contender;
-  /** Whether the lease belongs to the caller, and stays when the place is given up. */
+  /** Whether the lease belongs to the caller, and so is kept when the place is given up. */
   readonly shared: boolean;
 }
 
 /**
- * Enters a contender for a name, and resolves once it is the first. Waits out any outage of the cluster: a contender
- * whose lease ended meanwhile enters again, behind the others.
+ * Queues a contender for a name, and resolves once it is first in line. Waits out any cluster outage: a contender whose
+ * lease ended in the meantime rejoins at the back of the queue.
  */
 export async function acquire(
   context: LeaseContext,
   name: string,
   { value, ...options }: LockOptions & { readonly value: string },
 ): Promise<Place> {
-  // Every key that begins with a slash would count as another contender.
+  // With an empty name, every key that begins with a slash would count as another contender.
   if (name === "")
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", "The name of a lock or an election must not be empty.");
   const { client, clock } = context;
@@ -105,12 +105,12 @@ export function grantLease(context: LeaseContext, options: LeaseOptions, retries
   });
 }
 
-/** Errors after which a contender can enter again. */
+/** Errors after which a contender can rejoin the queue. */
 function isLoss(error: unknown): boolean {
   return error instanceof SynodError && ["SYNOD_ERR_LOCK_LOST", "SYNOD_ERR_NO_SUCH_LEASE"].includes(error.code);
 }
 
-/** The timeout of an acquisition, and the error to throw when it expires. */
+/** The timeout for an acquisition, and the error to throw when it expires. */
 class Wait {
   readonly retries: RetryOptions;
   readonly #timeout = new AbortController();
@@ -139,7 +139,7 @@ class Wait {
     return this.retries.signal;
   }
 
-  /** The contender has entered: from now on, others are the reason for the wait. */
+  /** Called once the contender is queued. From now on, a timeout means that somebody else holds the lock. */
   entered(): void {
     this.#failure = "SYNOD_ERR_LOCK_HELD";
   }

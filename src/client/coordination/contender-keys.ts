@@ -1,8 +1,7 @@
 /**
- * Gives each contender on a shared lease a key of its own. With a common key, two calls would both hold the lock.
+ * Gives each contender on a shared lease a key of its own. With the same key, two calls would both hold the lock.
  *
- * The next contender gets the same key again: the cluster keeps the history of each key that ever existed until it is
- * compacted.
+ * Freed keys are reused, because the cluster keeps the history of each key that ever existed until it is compacted.
  */
 export class ContenderKeys {
   readonly #taken = new Set<string>();
@@ -17,7 +16,7 @@ export class ContenderKeys {
     return key;
   }
 
-  /** The key does not exist any more. */
+  /** Makes the key available for reuse once it has been deleted. */
   free(key: string): void {
     this.#taken.delete(key);
   }

@@ -17,11 +17,11 @@ export interface ContenderOptions {
   readonly lease: KeptLease;
   /** Whether the lease may have other keys, too, perhaps under the same name. */
   readonly shared: boolean;
-  /** Enter only if there is no other contender, so that no other one queues behind an attempt that gives up at once. */
+  /** Join the queue only if it is empty, so that nobody ends up waiting behind an attempt that gives up immediately. */
   readonly onlyIfFree: boolean;
 }
 
-/** The contender right before another one. */
+/** The contender directly ahead of another in the queue. */
 interface Ahead {
   /** Null if there is none. */
   readonly key: Uint8Array | null;
@@ -33,7 +33,7 @@ interface Ahead {
 
 /**
  * One contender for a lock or an election: a key under `name/` with a lease. The key with the lowest create revision
- * holds the lock. etcd's clients use the same keys, so theirs and ours exclude each other.
+ * holds the lock. etcd's clients use the same keys, so their locks and ours exclude each other.
  *
  * All calls are safe to repeat. None of them mistakes the recorded result of an earlier attempt for the current state.
  */
@@ -42,10 +42,13 @@ export class Contender {
   readonly #client: CoordinationClient;
   readonly #prefix: string;
   readonly #options: ContenderOptions;
-  /** The same for all attempts to create the key: a late copy of the request does nothing after `leave`. */
+  /** Shared by all attempts to create the key, so a delayed duplicate of the request has no effect after `leave`. */
   readonly #idempotencyKey = randomUUID();
   #revision = 0;
-  /** The contender ahead when the key was created. Used once: after an error, it may be too old to watch from. */
+  /**
+   * The contender that was ahead when the key was created. Used once: after an error, its revision may be too old to
+   * watch from.
+   */
   #found: Ahead | null = null;
 
   constructor(client: CoordinationClient, options: ContenderOptions) {
@@ -61,7 +64,7 @@ export class Contender {
     return this.#revision;
   }
 
-  /** Creates the key. Resolves with whether it is the first one, so that there is no need to wait. */
+  /** Creates the key. Resolves with true if it is first in line, in which case there is no need to wait. */
   async enter(): Promise<boolean> {
     const { succeeded, repeated, results, revision } = await this.#create();
     if (this.#revision === 0) return false;
@@ -102,12 +105,12 @@ export class Contender {
   }
 
   /**
-   * Deletes the key. If it is not known whether `enter` has created it, finishes that first. On a shared lease, the
-   * next contender can have the same key, which a late copy of this request must not delete.
+   * Deletes the key. If it is not known whether `enter` has created it, completes the creation first. On a shared
+   * lease, the next contender can have the same key, which a delayed duplicate of this request must not delete.
    */
   async leave(): Promise<void> {
     if (this.#revision === 0) await this.#create();
-    // Not a guarded delete: the cluster needs more time for that, and it does not matter here who deleted the key.
+    // This is not a guarded delete, which would be slower. It does not matter here who deleted the key.
     const { key, revision: createRevision } = this;
     if (createRevision !== 0)
       await this.#client.transaction({ if: [{ key, createRevision }], then: [{ delete: key }] });
@@ -132,14 +135,14 @@ export class Contender {
       { idempotencyKey: this.#idempotencyKey },
     );
     if (answer.succeeded) this.#revision = answer.revision;
-    // Either there are others, or the cluster has forgotten an earlier attempt that succeeded.
+    // Either there are other contenders, or the cluster has forgotten an earlier attempt that succeeded.
     else this.#revision = (await this.#client.get(this.key))?.createRevision ?? 0;
     return answer;
   }
 
   /**
-   * The contender right before this one. Any member's state will do, however old: create revisions only grow, so a key
-   * that was first stays first. Only the newest state can show that this contender's key is gone.
+   * Finds the contender directly ahead of this one. Any member's state will do, however stale: create revisions only
+   * grow, so a key that was first stays first. Only the newest state can show that this contender's key is gone.
    */
   async #ahead(): Promise<Ahead> {
     const ahead = (await this.#readAhead("local")) ?? (await this.#readAhead("linearizable"));

@@ -9,7 +9,7 @@ interface TimeLimit {
   readonly timeoutMs?: number;
 }
 
-/** The calls of `SynodClient` that leases, locks and elections are made of. */
+/** The `SynodClient` methods that leases, locks and elections are built on. */
 export interface CoordinationClient {
   grantLease(lease: { readonly ttlMs: number }): Promise<{ readonly id: LeaseId; readonly ttlMs: number }>;
   renewLease(id: LeaseId, options?: TimeLimit): Promise<unknown>;

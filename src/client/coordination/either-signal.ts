@@ -18,7 +18,7 @@ export class EitherSignal {
     return this.#controller.signal;
   }
 
-  /** The signal is no longer aborted after this. */
+  /** Detaches from the source signals, so that they no longer abort this one. */
   end(): void {
     for (const source of this.#sources) source.removeEventListener("abort", this.#onAbort);
   }

@@ -9,24 +9,24 @@ const DEFAULT_TTL_MS = 10_000;
 
 /**
  * Fractions of the TTL, counted from when the last acknowledged renewal was sent. The cluster does not end the lease
- * before the whole TTL is over, and its keeper must hear of the loss a tenth of the TTL earlier. The rest of the margin
- * is for late timers and for clocks that run at different speeds.
+ * before the whole TTL is over, and its holder must learn of the loss a tenth of the TTL earlier. The rest of the
+ * margin is for late timers and for clocks that run at different speeds.
  */
 const RENEW_AFTER = 1 / 3;
 const LOST_AFTER = 0.85;
-/** After an error, or without an answer. A late answer still counts. */
+/** When to retry a renewal after an error, and when to resend one with no response. A late response still counts. */
 const RETRY_AFTER = 1 / 20;
 const REPEAT_AFTER = 1 / 6;
 /** After a pause, a renewal must confirm the lease within this fraction of the TTL. */
 const CONFIRM_WITHIN = 1 / 5;
 
-/** Time limit of the call that ends a lease, in milliseconds. If the call fails, the lease ends by itself. */
+/** Timeout for the call that ends a lease, in milliseconds. If the call fails, the lease ends by itself. */
 const END_TIMEOUT_MS = 3_000;
 
 export interface LeaseOptions {
   /** The lease ends this long after its last renewal, in milliseconds. Default: 10,000. */
   readonly ttlMs?: number;
-  /** Asked before each renewal. While it resolves with false or rejects, the lease is not renewed. */
+  /** Called before each renewal. While it resolves with false or rejects, the lease is not renewed. */
   readonly renewWhile?: () => Promise<boolean>;
 }
 
@@ -50,7 +50,7 @@ interface Sending {
  * when it calls `end`.
  *
  * Time counts from when the last acknowledged renewal was first sent, on the monotonic clock. After a pause of the
- * process or its machine, the lease is in doubt until a renewal that was sent afterwards is acknowledged.
+ * process or its machine, the lease is in doubt until a renewal that was sent afterward is acknowledged.
  */
 export class KeptLease implements AsyncDisposable {
   readonly id: LeaseId;
@@ -110,7 +110,7 @@ export class KeptLease implements AsyncDisposable {
     return this.remainingMs > 0;
   }
 
-  /** The time for which `held` stays true without a further renewal, in milliseconds. */
+  /** How long `held` stays true without another renewal, in milliseconds. */
   get remainingMs(): number {
     const leftMs = this.#msUntil(LOST_AFTER);
     return this.#over || this.#inDoubt ? 0 : Math.max(0, leftMs);
@@ -153,7 +153,7 @@ export class KeptLease implements AsyncDisposable {
   }
 
   /**
-   * Ends the lease and deletes its keys. Never rejects: if the cluster does not answer within 3 s, the lease ends by
+   * Ends the lease and deletes its keys. Never rejects: if the cluster does not respond within 3 s, the lease ends by
    * itself after its TTL.
    */
   async end(): Promise<void> {
@@ -177,7 +177,7 @@ export class KeptLease implements AsyncDisposable {
     return this.#sent.pauses < this.#context.pauses.count;
   }
 
-  /** The time until this fraction of the TTL is over. Negative afterwards. */
+  /** The time until this fraction of the TTL has elapsed. Negative afterward. */
   #msUntil(fraction: number): number {
     return this.#sent.ms + fraction * this.ttlMs - this.#context.pauses.nowMs();
   }

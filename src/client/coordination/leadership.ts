@@ -34,7 +34,7 @@ export class Leadership extends Lock {
   }
 }
 
-/** Finds the current leader; null if there is none. `revision` is that of the read. */
+/** Finds the current leader; null if there is none. `revision` is the store's revision at the time of the read. */
 export async function findLeader(
   client: CoordinationClient,
   name: string,
@@ -55,8 +55,8 @@ export async function findLeader(
 }
 
 /**
- * Yields the current leader, and then each change, until the signal is aborted. Waits out any outage of the cluster. It
- * may skip changes in quick succession, but never the last one.
+ * Yields the current leader, and then each change, until the signal is aborted. Waits out any cluster outage. It may
+ * skip changes in quick succession, but never the last one.
  */
 export async function* watchLeader(
   { client, clock, closed }: LeaseContext,
@@ -80,7 +80,10 @@ export async function* watchLeader(
   }
 }
 
-/** Resolves when the leader's key changes or vanishes. Without a leader, the next one is the first key that appears. */
+/**
+ * Resolves when the leader's key changes or vanishes. If there is no leader, the first key to appear becomes the
+ * leader.
+ */
 async function untilChanged(
   client: CoordinationClient,
   name: string,

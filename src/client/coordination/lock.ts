@@ -6,9 +6,9 @@ import type { LeaseContext } from "./kept-lease.ts";
 /**
  * A lock that this process holds, or has lost.
  *
- * A running process hears of the loss before anybody else can take the lock. But a process that was paused hears of it
- * too late, and a write can still be in flight. Only the fencing token stops those (rule 23, fencing tokens): pass
- * `guard` with each write to synod, and give `token` to other systems that can refuse a lower one.
+ * A running process learns of the loss before anybody else can take the lock. But a process that was paused learns of
+ * it too late, and a write can still be in flight. Only the fencing token stops such writes (rule 23, fencing tokens):
+ * pass `guard` with each write to synod, and give `token` to other systems that can refuse a lower one.
  */
 export class Lock implements AsyncDisposable {
   readonly name: string;
@@ -34,7 +34,7 @@ export class Lock implements AsyncDisposable {
     if (lost.aborted) onLost();
   }
 
-  /** The key that stands for this lock. Others can watch it. */
+  /** The key that represents this lock. Others can watch it. */
   get key(): string {
     return this.#place.contender.key;
   }
@@ -44,7 +44,7 @@ export class Lock implements AsyncDisposable {
     return this.#place.contender.revision;
   }
 
-  /** For the option `guard` of writes: they then happen only while this lock is held. */
+  /** Pass this as the `guard` option of a write, so that the write happens only while this lock is held. */
   get guard(): Guard {
     return { key: this.key, token: this.token };
   }
@@ -63,14 +63,14 @@ export class Lock implements AsyncDisposable {
     if (!this.held) throw this.lost.reason ?? new SynodError("SYNOD_ERR_LOCK_LOST", "The lock was released.");
   }
 
-  /** The time for which `held` stays true without a further renewal, in milliseconds. */
+  /** How long `held` stays true without another renewal, in milliseconds. */
   get remainingMs(): number {
     return this.#released === null && !this.lost.aborted ? this.#place.lease.remainingMs : 0;
   }
 
   /**
-   * The time until somebody else can take the lock, in milliseconds, for cleaning up after `lost`. It is 0 if that may
-   * have happened.
+   * The time until somebody else can take the lock, in milliseconds, for cleaning up after `lost`. It is 0 if somebody
+   * may already have taken it.
    */
   get graceMs(): number {
     return this.#deleted ? 0 : this.#place.lease.graceMs;
@@ -88,7 +88,7 @@ export class Lock implements AsyncDisposable {
     });
   }
 
-  /** Releases the lock. Never rejects: if the cluster does not answer, the lock ends with its TTL. */
+  /** Releases the lock. Never rejects: if the cluster does not respond, the lock expires after its TTL. */
   release(): Promise<void> {
     this.#stopListening();
     this.#released ??= giveUp(this.#context, this.#place);

@@ -1,7 +1,7 @@
 import type { Clock } from "../../clock/clock.ts";
 
 const TICK_MS = 250;
-/** A tick that comes this much later means that the process did not run, or was too busy to notice anything. */
+/** A tick that is this late means that the process did not run, or was too busy to notice anything. */
 const LATE_MS = 1_000;
 /**
  * The monotonic clock stands still while the machine sleeps, and the wall clock does not. A difference of this size
@@ -10,8 +10,8 @@ const LATE_MS = 1_000;
 const DIFFERENCE_MS = 100;
 
 /**
- * Notices that this process was paused: stopped by a signal, starved, or asleep with its machine. Time limits that were
- * computed before a pause can be wrong. A pause of a virtual machine that stops both clocks goes unnoticed.
+ * Notices that this process was paused: stopped by a signal, starved, or suspended along with its machine. Time limits
+ * that were computed before a pause can be wrong. A pause of a virtual machine that stops both clocks goes unnoticed.
  */
 export class PauseDetector {
   readonly #clock: Clock;
@@ -26,7 +26,7 @@ export class PauseDetector {
     this.#clock = clock;
   }
 
-  /** The number of pauses so far. Call `nowMs` first, which looks for one. */
+  /** The number of pauses so far. Call `nowMs` first, because it detects new pauses. */
   get count(): number {
     return this.#count;
   }
@@ -36,7 +36,7 @@ export class PauseDetector {
     return this.#endMs;
   }
 
-  /** The monotonic time. Looks for a pause since the last reading, and tells the listeners at once. */
+  /** The monotonic time. Checks for a pause since the last reading, and notifies the listeners at once. */
   nowMs(): number {
     const nowMs = this.#clock.now();
     if (this.#listeners.size === 0) return nowMs;

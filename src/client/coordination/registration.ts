@@ -16,8 +16,8 @@ export interface RegistrationOptions extends LeaseOptions {
 }
 
 /**
- * A key that exists while this process lives. It vanishes after its TTL when the process dies or is cut off. It comes
- * back when the cluster can be reached again, and when somebody else has deleted it.
+ * A key that exists as long as this process is alive. It vanishes after its TTL when the process dies or is cut off. It
+ * is recreated when the cluster can be reached again, and when somebody else has deleted it.
  */
 export class Registration implements AsyncDisposable {
   readonly key: string;
@@ -29,7 +29,7 @@ export class Registration implements AsyncDisposable {
   #writing: Promise<void> | null = null;
   #running: Promise<void> = Promise.resolve();
 
-  /** Writes the key under a lease of its own. Waits out any outage of the cluster. */
+  /** Writes the key under a lease of its own. Waits out any cluster outage. */
   static async start(
     context: LeaseContext,
     key: string,
@@ -63,19 +63,21 @@ export class Registration implements AsyncDisposable {
     this.#options = options;
   }
 
-  /** Whether the key certainly exists, unless somebody else deleted it. It then comes back with the next renewal. */
+  /**
+   * Whether the key certainly exists, unless somebody else deleted it. A deleted key is recreated at the next renewal.
+   */
   get registered(): boolean {
     return this.#lease.held;
   }
 
-  /** Changes the value. If the registration is lost at the moment, it comes back with the new value. */
+  /** Changes the value. If the registration is currently lost, it will be recreated with the new value. */
   async update(value: string): Promise<void> {
     this.#value = value;
     this.#writing ??= this.#write().finally(() => (this.#writing = null));
     await this.#writing;
   }
 
-  /** Deletes the key. Never rejects: if the cluster does not answer, the key vanishes after its TTL. */
+  /** Deletes the key. Never rejects: if the cluster does not respond, the key vanishes after its TTL. */
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#running;

@@ -7,15 +7,15 @@ const MAX_DOUBLINGS = 5;
 
 export interface RetryOptions {
   readonly clock: Clock;
-  /** Ends the retries. The call in progress is left alone. */
+  /** Ends the retries. The call in progress is not canceled. */
   readonly signal: AbortSignal;
   /** Called with each error that is retried. */
   readonly onRetry?: ((error: SynodError) => void) | undefined;
 }
 
 /**
- * Retries a call until it succeeds, waiting out any outage of the cluster. Use it only for calls that are safe to
- * repeat. Rejects with the signal's reason, or with an error that a retry cannot fix.
+ * Retries a call until it succeeds, waiting out any cluster outage. Use it only for calls that are safe to repeat.
+ * Rejects with the signal's reason, or with an error that a retry cannot fix.
  */
 export async function untilSuccess<T>({ clock, signal, onRetry }: RetryOptions, call: () => Promise<T>): Promise<T> {
   for (let failures = 0; ; failures++) {

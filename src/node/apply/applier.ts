@@ -25,9 +25,11 @@ export interface ApplierPort {
  * 26, bounded work).
  */
 const BUDGET_MS = 5;
-/** How much memory to free in one turn. A command leaves about one version to free and one to move. */
+/**
+ * How many steps of memory reclamation to run per turn. Each command leaves about one version to free and one to move.
+ */
 const RECLAIM_STEPS = 1_024;
-/** Commands between two checks of the clock. */
+/** How many commands to apply between clock checks. */
 const COMMANDS_PER_TIME_CHECK = 64;
 
 type AppliedPrefix = Omit<SnapshotHandle, "checksum" | "promised">;

@@ -4,12 +4,12 @@ import { readFile } from "node:fs/promises";
 const FILES = ["/sys/fs/cgroup/cpu.stat", "/sys/fs/cgroup/cpu/cpu.stat"];
 /** Time between two samples. */
 export const SAMPLE_MS = 10_000;
-/** One minute. */
+/** Enough samples to cover one minute. */
 const SAMPLES = 6;
 
 /** Counts since the container started. */
 export interface CpuPeriods {
-  /** Periods of the CPU limit, of usually 100 ms, in which the process ran. */
+  /** The number of CPU scheduling periods (usually 100 ms each) in which the process ran. */
   readonly all: number;
   /** Periods in which it used up its quota, so the kernel throttled it. */
   readonly stopped: number;
@@ -17,7 +17,7 @@ export interface CpuPeriods {
 
 /**
  * How often the kernel throttles this process because of a CPU limit. A member that is often throttled responds too
- * late to lead, although its CPU seems idle on average.
+ * slowly to be the leader, although its CPU seems idle on average.
  */
 export class CpuThrottling {
   readonly #read: () => Promise<CpuPeriods | null>;

@@ -67,14 +67,16 @@ export class DiskSpace {
   }
 
   /**
-   * Whether to accept leadership from a leader that offers it. Refuses if no quorum within reach has free space, unless
-   * no member could do better.
+   * Whether to accept leadership from a leader that offers it. Refuses if no reachable quorum has free space, unless no
+   * member could do better.
    */
   mayLead(configuration: Configuration): boolean {
     return this.#reachesSpace(configuration) || !this.#spaceMayRemain(configuration);
   }
 
-  /** Whether a quorum of voters might have free space. A voter counts as having some until it reports a full disk. */
+  /**
+   * Whether a quorum of voters might have free space. A voter is assumed to have space until it reports a full disk.
+   */
   #spaceMayRemain(configuration: Configuration): boolean {
     return isQuorum(configuration, (voter) => !this.#isFull(voter));
   }

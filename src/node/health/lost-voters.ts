@@ -2,8 +2,8 @@ import type { Status } from "../../client/types.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
 
 /**
- * If this member has no link to a majority, a sentence that names the voters that do not answer, and what to do.
- * Otherwise null.
+ * If this member cannot reach a majority, returns a message that lists the unresponsive voters and says what to do.
+ * Otherwise returns null.
  */
 export function explainLostVoters({
   id,

@@ -117,8 +117,8 @@ function reachableVoters({ storage, member, links, configuration, fence }: Sampl
 }
 
 /**
- * On the leader: how many slots each member is behind, by name, as far as members have reported in this ballot. Empty
- * on other members.
+ * On the leader: how many slots each member is behind, by name, based on what members have reported in this ballot.
+ * Empty on other members.
  */
 function slotsBehind(member: Member | null, configuration: Configuration): ReadonlyMap<string, number> {
   if (member === null || !member.leads) return new Map();

@@ -1,6 +1,6 @@
 /**
  * Files that a member opens for itself: about 40 for its log, snapshots, links to peers and calls to other members, and
- * more for a moment when it sends a snapshot or replaces links.
+ * briefly more when it sends a snapshot or replaces links.
  */
 const OWN_FILES = 128;
 /** Serve some clients even under a very low file limit, although the member then waits for files more often. */

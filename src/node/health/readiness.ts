@@ -9,7 +9,7 @@ const MAX_LAG_SLOTS = 1_000;
  * Whether a working member should receive client requests: it is a voter in contact with a quorum or with its leader,
  * and not far behind.
  *
- * Only readiness asks for a quorum. Liveness does not, because a restart would not bring the quorum back.
+ * Only readiness requires a quorum. Liveness does not, because a restart would not bring the quorum back.
  */
 export function judgeReadiness(core: CoreStatus, applied: Slot): Readiness {
   const reason = unreadyReason(core, applied);

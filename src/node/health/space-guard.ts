@@ -9,7 +9,7 @@ import type { PeerMessage } from "../peers/peer-messages.ts";
 
 /**
  * How long a leader with a full disk waits for a voter to take over before it asks another. That is longer than the
- * core waits for a transfer. A voter that did not take over is left alone for a while, twice as long after each
+ * core waits for a transfer. A voter that did not take over is skipped for a back-off period that doubles after each
  * attempt.
  */
 const HAND_OVER_MS = 1_000;
@@ -21,7 +21,7 @@ export interface SpaceGuardPort {
   configuration(): Configuration;
   leads(): boolean;
   stats(): Pick<StorageStats, "records" | "full" | "scarce">;
-  /** The members with a link. */
+  /** The members that this one has a link to. */
   peers(): Iterable<MemberId>;
   send(to: MemberId, message: PeerMessage): void;
   step(input: Input): void;
@@ -84,7 +84,7 @@ export class SpaceGuard {
     for (const peer of peers) this.#port.send(peer, { type: "disk", records, full });
   }
 
-  /** Whether to process a message. The others are dropped, like lost messages. */
+  /** Whether to process a message. A rejected message is dropped as if it had been lost. */
   mayTake(message: Message): boolean {
     if (message.type === "transferLeadership") return this.#space.mayLead(this.#port.configuration());
     return !this.#space.full || !this.#port.stats().scarce || !bringsGrowth(message);

@@ -10,7 +10,7 @@ export interface StateAgreementPort {
   send(to: MemberId, message: PeerMessage): void;
   /** Whether this member's state is known to be wrong and waits for a replacement. */
   paused(): boolean;
-  /** This member's state differs from that of others, so it must not be read. */
+  /** This member's state differs from other members' states, so it must not be read. */
   differs(error: SynodError): void;
   /** This member's state is the wrong one: stop applying entries, and stop leading. */
   pause(): void;

@@ -3,7 +3,7 @@ import type { MemberId, Slot } from "../../paxos/ids.ts";
 
 /** The distance between checkpoints: slots at which checksums are compared. */
 const CHECKPOINT_SLOTS = 64;
-/** Each level has a checkpoint for every eight of the level below. */
+/** Each level has one checkpoint for every eight in the level below. */
 const LEVEL_STEP = 8;
 /** The checkpoints of the highest level are 262,144 slots apart, more than a cluster applies between two reports. */
 const LEVELS = 5;
@@ -44,7 +44,7 @@ export class StateComparison {
     this.#self = self;
   }
 
-  /** Notes the checksum if `slot` is a checkpoint, and returns whether it is. */
+  /** Records the checksum and returns true if `slot` is a checkpoint. */
   applied(slot: Slot, checksum: number): boolean {
     if (slot % CHECKPOINT_SLOTS !== 0) return false;
     this.#newest.set(levelOf(slot), { slot, checksum });
@@ -73,7 +73,7 @@ export class StateComparison {
   }
 
   /**
-   * Judges this member's state, starting at its newest checkpoint and going back to the first one where a majority
+   * Checks this member's state, starting at its newest checkpoint and going back to the first one where a majority
    * agrees with it. Checksums are cumulative, so that agreement covers all earlier slots, and members that differ there
    * are known to be wrong.
    */
@@ -92,7 +92,10 @@ export class StateComparison {
     return firstDifference(unsettled, new Set());
   }
 
-  /** This member's newest checkpoint below `slot`. A linear search will do: `judge` rarely needs a second one. */
+  /**
+   * This member's newest checkpoint below `slot`. A linear search will do: `judge` rarely needs more than one
+   * checkpoint.
+   */
   #ownBelow(slot: number): Slot | null {
     let newest: Slot | null = null;
     for (const level of this.#levels) {
@@ -122,8 +125,8 @@ function groupVoters(checksums: ReadonlyMap<MemberId, number>, configuration: Co
 }
 
 /**
- * Returns "none" for the first checkpoint where the state of a member that is not known to be wrong differs from this
- * one's.
+ * Returns "none" at the first checkpoint where another member's state differs from this member's. Members that are
+ * already known to be wrong are ignored.
  */
 function firstDifference(
   checkpoints: readonly { readonly slot: Slot; readonly others: readonly MemberId[] }[],

@@ -5,7 +5,7 @@ import { SynodError } from "../../errors/synod-error.ts";
 
 const CALL_MS = 2_000;
 
-/** Asks the member at each address who it is. Returns those that do not answer, or are not the expected member. */
+/** Asks the member at each address for its identity. Returns the peers that do not respond or have the wrong id. */
 export async function findUnreachable(
   fetch: Fetch,
   peers: readonly PeerAddress[],

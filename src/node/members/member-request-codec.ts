@@ -12,7 +12,7 @@ const TRANSFER = 1;
 const ADD_LEARNER = 2;
 const PROMOTE = 3;
 const REMOVE = 4;
-/** Stands for a missing number. */
+/** The sentinel for a missing number. */
 const NONE = 2 ** 53 - 1;
 const MIN_PROGRESS_BYTES = 16 + 8 + 8 + 1;
 

@@ -17,7 +17,7 @@ export type MemberRequest =
 export interface MembersView {
   readonly configuration: Configuration;
   readonly configurationSlot: Slot;
-  /** Whether the last configuration change is done; null if the answer does not come from the leader. */
+  /** Whether the last configuration change is done; null if the response does not come from the leader. */
   readonly done: boolean | null;
   readonly chosenThrough: Slot;
   readonly progress: readonly MemberProgress[];
@@ -25,11 +25,11 @@ export interface MembersView {
 
 export type MemberAnswer = MembersView | SynodError;
 
-/** The member as these requests see it. */
+/** The parts of the member that `MemberRequests` uses. */
 export interface MemberRequestPort {
   nowMs(): number;
   leads(): boolean;
-  /** Whether this member was removed. The leader no longer talks to it, and it will not learn of a new one. */
+  /** Whether this member was removed. The leader no longer talks to it, and it will not learn of a new leader. */
   left(): boolean;
   /** The leader, if it is known and linked. */
   linkedLeader(): MemberId | null;
@@ -40,15 +40,15 @@ export interface MemberRequestPort {
   view(): MembersView;
 }
 
-/** The maximum number of open requests, for those from clients and those from peers separately. */
+/** The maximum number of open requests, counted separately for clients and for peers. */
 const MAX_REQUESTS = 64;
-/** The timeout of a request. */
+/** The timeout for a request. */
 const TIMEOUT_MS = 10_000;
 /** The timeout for listing the members. It is short, because the caller can fall back on what this member knows. */
 const VIEW_TIMEOUT_MS = 1_000;
 /** The pause before the next attempt when there is no leader to ask. */
 const RETRY_MS = 50;
-/** How long to wait for the leader's answer before asking again. */
+/** How long to wait for the leader's response before asking again. */
 const UNANSWERED_MS = 1_000;
 
 interface Open {
@@ -58,15 +58,15 @@ interface Open {
   attemptAtMs: number;
   /** Whether the request was ever sent or begun, so that it may have been executed. */
   attempted: boolean;
-  /** The leader that was asked and has not answered yet. */
+  /** The leader that was asked and has not responded yet. */
   asked: MemberId | null;
 }
 
 /**
- * Answers each membership request exactly once: here while this member leads, otherwise by asking the leader.
+ * Answers each membership request exactly once: locally if this member is the leader, otherwise by asking the leader.
  *
- * Repeating a change is safe, because the same change is never made twice. So requests are retried across changes of
- * leader until their deadline.
+ * Repeating a change is safe, because the same change is never made twice. So requests are retried across leader
+ * changes until their deadline.
  */
 export class MemberRequests {
   readonly #port: MemberRequestPort;
@@ -155,7 +155,7 @@ export class MemberRequests {
     done?.(outcome.ok ? this.#port.view() : new SynodError(FAILURE_CODES[outcome.failure]));
   }
 
-  /** The leader answers a request. */
+  /** Handles the leader's response to a request. */
   answered(from: MemberId, id: number, answer: MemberAnswer): void {
     if (this.#open.get(id)?.asked === from) this.#answered(id, answer);
   }
@@ -176,7 +176,7 @@ export class MemberRequests {
     open?.done(answer);
   }
 
-  /** The link to `peer` closed, so its open requests go to the next leader. */
+  /** The link to `peer` closed, so unanswered requests to that peer go to the next leader. */
   linkClosed(peer: MemberId): void {
     for (const open of this.#open.values()) if (open.asked === peer) open.attemptAtMs = this.#port.nowMs() + RETRY_MS;
   }
@@ -196,7 +196,7 @@ const CUT_OFF =
   "This member has left the cluster and cannot find out whether the change was made. Retry on another member: the same change is never made twice.";
 
 /**
- * The error for a request without an answer: `code`, or `SYNOD_ERR_CHANGE_UNKNOWN` with the given message for a change
+ * The error for a request without a response: `code`, or `SYNOD_ERR_CHANGE_UNKNOWN` with the given message for a change
  * that a leader may have received.
  */
 function unanswered({ request, attempted }: Open, code: ErrorCode, unknownOutcome: string): SynodError {

@@ -40,8 +40,8 @@ export class MembershipService implements Membership {
   }
 
   /**
-   * Lists the members as the leader knows them, or as this member does when no leader answers. Throws `SYNOD_ERR_LEFT`
-   * on a member that was removed.
+   * Lists the members from the leader's view, or from this member's own view if no leader responds. Throws
+   * `SYNOD_ERR_LEFT` on a member that was removed.
    */
   async members(): Promise<Members> {
     const member = this.#port.member();
@@ -82,8 +82,8 @@ export class MembershipService implements Membership {
   }
 
   /**
-   * The address to add a member at. One that is a member already keeps its address, unless the caller names its id:
-   * this process may reach it at addresses that the others cannot use, such as localhost.
+   * The address to record when adding a member. An existing member keeps its address unless the caller gives its id,
+   * because this process may reach it at an address that the others cannot use, such as localhost.
    */
   #keptAddress(memberId: MemberId, address: string): string {
     const { configuration } = this.#port.member().membersView();
@@ -177,8 +177,8 @@ function hasReported({ heardAgoMs, chosenThrough }: MemberProgress, role: "voter
 }
 
 /**
- * The ids with which to retry a change of unknown outcome. If the change was made, a removed member can no longer be
- * found by name.
+ * The ids to use when retrying a change whose outcome is unknown. If the change was made, a removed member can no
+ * longer be found by name.
  */
 function idsOf(change: ConfigurationChange): Record<string, string> {
   if (change.type === "addLearner") return { memberId: change.member.id };

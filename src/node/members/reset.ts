@@ -16,7 +16,7 @@ export interface ResetPort {
   readonly bootstrapped: boolean;
   /** The configuration that removed this member; null if it knows of none. */
   readonly left: { readonly configuration: Configuration; readonly configurationSlot: Slot } | null;
-  /** Asks another member for the list of members; null when it does not answer. */
+  /** Asks another member for the list of members; null when it does not respond. */
   askMembers(member: MemberInfo): Promise<Members | null>;
 }
 
@@ -38,8 +38,8 @@ export async function checkReset(
       `This member's id is ${self}, not ${named}. Nothing was deleted.`,
     );
   if (fence !== null && fence.kind !== "disk") return;
-  // Without a bootstrap record it has never promised or accepted anything. It may have been removed again before it got
-  // its record, and would then wait for one forever.
+  // Without a bootstrap record, the member has never promised or accepted anything. It may have been removed before it
+  // got its record, and would then wait for one forever.
   if (!bootstrapped && fence === null) return;
   if (left === null) throw new SynodError("SYNOD_ERR_MEMBER_NEEDED");
   const answers = await Promise.all(left.configuration.voters.map((voter) => askMembers(voter)));
@@ -51,7 +51,7 @@ export async function checkReset(
   }
 }
 
-/** Asks the member at `address` (host:port) for the list of members. Null if there is no answer in time. */
+/** Asks the member at `address` (host:port) for the list of members. Null if there is no response in time. */
 export async function fetchMembers(fetch: Fetch, address: string | null): Promise<Members | null> {
   if (address === null) return null;
   const call = new MemberClient(`http://${address}`, { timeoutMs: MEMBERS_TIMEOUT_MS, fetch }).members();
@@ -59,7 +59,7 @@ export async function fetchMembers(fetch: Fetch, address: string | null): Promis
   return typeof answer?.configuration === "number" && Array.isArray(answer.members) ? (answer as Members) : null;
 }
 
-/** `pending` is null if the answering member found no leader to ask. */
+/** `pending` is null if the responding member found no leader to ask. */
 function confirmsRemoval({ configuration, pending, members }: Members, self: MemberId, leftAt: Slot): boolean {
   return pending === false && configuration >= leftAt && members.every(({ id }) => id !== self);
 }

@@ -4,16 +4,16 @@ import type { MemberId } from "../../paxos/ids.ts";
 import { DEFAULT_STATE_VERSION, NEWEST_STATE_VERSION } from "../../state/command-table.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 
-/** The member as the raise sees it. */
+/** The parts of the member that `StateRaise` uses. */
 export interface StateRaisePort {
   leads(): boolean;
-  /** The other members, including one that is just being added. */
+  /** The other members, including one that is currently being added. */
   peers(): readonly MemberInfo[];
   /** The newest state version that a peer and this member both understand; null without a link. */
   understoodBy(peer: MemberId): number | null;
   /** The version of this member's state. */
   stateVersion(): number;
-  /** The version that this member's folder admits. */
+  /** The newest state version that this member's data folder allows. */
   folderVersion(): number;
   /** See `MemberFolder.admitState`. */
   admitState(version: number): Promise<void>;
@@ -29,7 +29,7 @@ export interface StateRaisePort {
  * 1. The leader waits until it has a link to every other member, learners included, and all of them understand the
  *    version.
  * 2. It asks each member to lock older releases out of its data folder. From here on, no member can roll back.
- * 3. When all have done so, it proposes the raise. The state changes at that entry of the log, on every member alike.
+ * 3. When all have done so, it proposes the raise. The state changes at that entry of the log, on every member.
  *
  * The leader goes beyond `DEFAULT_STATE_VERSION` only on demand.
  *
@@ -38,7 +38,7 @@ export interface StateRaisePort {
 export class StateRaise {
   readonly #newest: number;
   readonly #port: StateRaisePort;
-  /** The version that the folder of each linked peer admits, as far as the peer has confirmed it. */
+  /** The state version that each linked peer has confirmed its data folder allows. */
   readonly #admitted = new Map<MemberId, number>();
   #target = DEFAULT_STATE_VERSION;
   #admitting = false;
@@ -50,7 +50,7 @@ export class StateRaise {
     this.#port = port;
   }
 
-  /** Takes the next step that is possible. Called about once a second, and when a link has come up. */
+  /** Moves the version upgrade forward if possible. Called about once a second, and when a link has come up. */
   advance(): void {
     if (!this.#port.leads()) return;
     const version = this.#wanted();
@@ -60,8 +60,8 @@ export class StateRaise {
   }
 
   /**
-   * A command needs `version`. Starts the raise if every member understands it now. Otherwise nothing is remembered: a
-   * failed request must not rule out a rollback days later.
+   * Called when a command needs `version`. Starts the upgrade if every member understands it now. Otherwise the request
+   * is forgotten: a failed request must not rule out a rollback days later.
    */
   demand(version: number): void {
     if (version <= this.#target || !this.#port.leads() || this.#understood() < version) return;
@@ -73,13 +73,13 @@ export class StateRaise {
     return Math.max(this.#port.stateVersion(), Math.min(this.#target, this.#understood()));
   }
 
-  /** The newest version that all members understand; the current one while a member has no link. */
+  /** The newest version that all members understand, or the current version while any member is disconnected. */
   #understood(): number {
     const understood = this.#port.peers().map(({ id }) => this.#port.understoodBy(id) ?? 0);
     return Math.max(this.#port.stateVersion(), Math.min(this.#newest, ...understood));
   }
 
-  /** The linked peers that understand `version`, but have not confirmed that their folders admit it. */
+  /** The linked peers that understand `version`, but have not confirmed that their data folders allow it. */
   #undecided(version: number): readonly MemberInfo[] {
     return this.#port
       .peers()
@@ -123,7 +123,7 @@ export class StateRaise {
     this.#proposeIfReady();
   }
 
-  /** A peer without a link may come back with another release. */
+  /** A disconnected peer may come back running a different release. */
   linkClosed(peer: MemberId): void {
     this.#admitted.delete(peer);
   }

@@ -1,8 +1,8 @@
-/** The state as the keeper sees it. */
+/** The parts of the state that `HistoryKeeper` uses. */
 export interface HistoryView {
   readonly revision: number;
   readonly compactRevision: number;
-  /** `history` is the memory that history takes, in bytes. */
+  /** `history` is the memory that history uses, in bytes. */
   readonly bytes: { readonly history: number };
 }
 
@@ -13,7 +13,7 @@ export interface HistoryKeeperPort {
   mayCompact(): boolean;
   /** Whether the last compaction is still freeing memory. */
   isFreeing(): boolean;
-  /** Whether some member is close to its quota, so that history must make room. */
+  /** Whether some member is close to its quota, so that history must be compacted to make room. */
   isTight(): boolean;
   /** Proposes a compaction. `done` is called once it is applied or has failed. */
   compact(revision: number, done: () => void): void;
@@ -37,13 +37,13 @@ const NOTES = 10;
 /**
  * Decides when history is compacted (rule 15a, full memory). It drops expired history, the older half when there is too
  * much of it, and all of it when a member is close to its quota. Only the leader proposes a compaction. All members
- * note which revision was current when, so a new leader continues where the last one stopped. After a restart, history
- * counts as new.
+ * periodically record the current revision, so a new leader continues where the last one stopped. After a restart, all
+ * history is treated as new.
  */
 export class HistoryKeeper {
   readonly #port: HistoryKeeperPort;
   readonly #limits: HistoryLimits;
-  /** The oldest first. */
+  /** Revision samples, oldest first. */
   readonly #notes: { readonly atMs: number; readonly revision: number }[] = [];
   #compacting = false;
 
@@ -52,7 +52,7 @@ export class HistoryKeeper {
     this.#limits = limits;
   }
 
-  /** Called often: the shorter the interval, the sooner there is room. */
+  /** Call this often: the shorter the interval, the sooner memory is freed. */
   tick(): void {
     const history = this.#port.history();
     this.#note(history.revision);
@@ -68,11 +68,11 @@ export class HistoryKeeper {
     const last = this.#notes.at(-1);
     if (last === undefined || nowMs - last.atMs >= this.#limits.keepMs / NOTES)
       this.#notes.push({ atMs: nowMs, revision });
-    // Keep one note that is old enough.
+    // Keep only the newest of the samples that are past the retention period.
     while (this.#notes[1] !== undefined && nowMs - this.#notes[1].atMs >= this.#limits.keepMs) this.#notes.shift();
   }
 
-  /** The revision before which history is too old; 0 if none is. */
+  /** History before the returned revision has expired. Returns 0 if nothing has. */
   #expired(): number {
     const [oldest] = this.#notes;
     const expired = oldest !== undefined && this.#port.nowMs() - oldest.atMs >= this.#limits.keepMs;

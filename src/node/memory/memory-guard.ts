@@ -3,7 +3,7 @@ import type { MemberId } from "../../paxos/ids.ts";
 import type { StateBytes } from "../../state/state-tables.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 
-/** How much memory a member's state takes, and how much it may take, in bytes. */
+/** The memory that a member's state uses, and its quota, in bytes. */
 export interface MemoryUse {
   readonly usedBytes: number;
   readonly quotaBytes: number;
@@ -12,12 +12,12 @@ export interface MemoryUse {
 export interface MemoryGuardPort {
   configuration(): Configuration;
   leads(): boolean;
-  /** The memory of this member's state. */
+  /** The memory used by this member's state. */
   stateBytes(): StateBytes;
-  /** The linked members that understand the message `memory`. */
+  /** The linked members that understand the `memory` message. */
   peers(): Iterable<MemberId>;
   send(to: MemberId, message: PeerMessage): void;
-  /** On the leader: growth is refused from now on, or accepted again. */
+  /** Called on the leader when it starts or stops refusing commands that grow the state. */
   changed(full: boolean): void;
 }
 
@@ -25,10 +25,10 @@ export interface MemoryGuardPort {
 const TIGHT_SHARE = 0.9;
 
 /**
- * Keeps the state within the memory of every member (rule 15a, full memory). Each member reports to its peers how much
- * memory its state may take. The leader refuses commands that grow the state while its own state takes as much as the
- * smallest quota, before it proposes them. It does not ask how much the others use: they have the same state, or will
- * have it soon. A member that is down still counts, as it must find room when it comes back.
+ * Keeps the state small enough to fit in every member's memory (rule 15a, full memory). Each member reports its quota
+ * to its peers. Once the leader's own state reaches the smallest quota, it refuses commands that grow the state instead
+ * of proposing them. It does not ask how much memory the others use: they have the same state, or soon will. A member
+ * that is down still counts, because the state must fit when it comes back.
  */
 export class MemoryGuard {
   readonly #quotaBytes: number;
@@ -43,17 +43,17 @@ export class MemoryGuard {
     this.#port = port;
   }
 
-  /** This member's own use and quota. */
+  /** This member's own memory usage and quota. */
   get own(): MemoryUse {
     return { usedBytes: usedBytes(this.#port.stateBytes()), quotaBytes: this.#quotaBytes };
   }
 
-  /** Whether the state has no room left in some member, as far as this member knows. */
+  /** Whether the state has reached any member's quota, as far as this member knows. */
   get full(): boolean {
     return this.own.usedBytes >= this.#smallestQuota;
   }
 
-  /** Whether the state is so close to the smallest quota that history must make room. */
+  /** Whether the state is so close to the smallest quota that history must be compacted to make room. */
   get tight(): boolean {
     return this.own.usedBytes >= this.#smallestQuota * TIGHT_SHARE;
   }

@@ -1,8 +1,11 @@
 const MIB = 1024 * 1024;
 
-/** The memory of a member without any state: Node.js, its code, and the young objects of requests. */
+/** The baseline memory of a member with no state: Node.js, the code, and short-lived request objects. */
 const PROCESS_BYTES = 128 * MIB;
-/** Even a member with hardly any memory gets this much for its state, and an error instead of a crash at the start. */
+/**
+ * Even a member with hardly any memory gets this much for its state, so that it returns an error instead of crashing at
+ * startup.
+ */
 const MIN_REST_BYTES = 32 * MIB;
 
 /**
@@ -14,7 +17,7 @@ const LOG_SHARE = 1 / 8;
 const WANTED_LOG_SHARE = 1 / 12;
 const WRITES_SHARE = 1 / 16;
 const CLIENTS_SHARE = 1 / 16;
-/** The share of the quota that history may take. */
+/** The share of the quota that history may use. */
 const HISTORY_SHARE = 1 / 4;
 
 /** The store can address less than 16 GiB of memory. */
@@ -31,20 +34,20 @@ const MIN_CLIENTS_BYTES = 8 * MIB;
 export interface MemoryPlan {
   /** All memory that the process may use. */
   readonly processBytes: number;
-  /** Commands that grow the state are refused once it takes this much. */
+  /** Commands that grow the state are refused once it reaches this size. */
   readonly quotaBytes: number;
-  /** The oldest history is compacted once all history takes this much. */
+  /** The oldest history is compacted once the total history reaches this size. */
   readonly historyBytes: number;
   /**
    * A snapshot is taken once the log has grown by this much, because the log since the last one is in memory. Writes
    * wait once it reaches 1.5 times this size.
    */
   readonly logBytes: number;
-  /** Log entries that are kept while a peer receives the snapshot before them. */
+  /** The budget for log entries that are retained while a peer downloads the snapshot that precedes them. */
   readonly wantedLogBytes: number;
-  /** Client writes that wait for their answer. */
+  /** The budget for client writes that are waiting for a response. */
   readonly writesBytes: number;
-  /** Unread responses and partly received requests. */
+  /** The budget for unread responses and partly received requests. */
   readonly clientsBytes: number;
 }
 
@@ -53,8 +56,8 @@ export const LARGE_MEMORY: MemoryPlan = planMemory(4_096 * MIB, 2_048 * MIB);
 
 /**
  * `processBytes` is the memory that the process may use. `heapBytes` is the limit of the JavaScript heap. Leases and
- * sessions live there, and the garbage collector needs as much room again, so they count twice towards the quota. That
- * keeps them below half of the limit if the quota is not above it.
+ * sessions live there, and the garbage collector needs as much room again, so they count twice toward the quota. As
+ * long as the quota does not exceed the heap limit, they therefore use less than half of the heap.
  */
 export function planMemory(processBytes: number, heapBytes: number): MemoryPlan {
   const rest = Math.max(MIN_REST_BYTES, processBytes - PROCESS_BYTES);

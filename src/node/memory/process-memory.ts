@@ -4,8 +4,8 @@ import { runInNewContext } from "node:vm";
 import { type MemoryPlan, planMemory } from "./memory-plan.ts";
 
 /**
- * Divides the memory of this process. It may use `givenBytes`, or if that is undefined what its container allows, or
- * all of the machine's.
+ * Plans how this process uses its memory. The total is `givenBytes` if set, otherwise the container's limit, or else
+ * all of the machine's memory.
  */
 export function planProcessMemory(givenBytes: number | undefined): MemoryPlan {
   return planMemory(
@@ -22,8 +22,8 @@ export function allowedBytes(constrained: number, total: number): number {
 let collect: (() => void) | null = null;
 
 /**
- * Collects garbage now, which blocks the process for about 50 ms. V8 would wait until the memory outside of its heap
- * has grown a lot, and so keep a discarded state until the next one is complete.
+ * Collects garbage now, which blocks the process for about 50 ms. On its own, V8 would wait until the memory outside of
+ * its heap has grown a lot, and so keep a discarded state until the next one is fully loaded.
  */
 export function collectGarbage(): void {
   if (collect === null) {

@@ -10,7 +10,7 @@ export class LinkedPeers {
   readonly #codec: PeerCodec;
   readonly #dropped: (reason: string) => void;
   readonly #versions = new Map<MemberId, number>();
-  /** The last message of the core that was sent. It often goes to several members, and is encoded once. */
+  /** Caches the last core message sent. A message often goes to several members, but is encoded only once. */
   #encoded: { readonly message: Message; readonly version: number; readonly bytes: Uint8Array } | null = null;
 
   /** `dropped` is called for messages that were not sent, because there is no link or too much is queued. */
@@ -20,7 +20,7 @@ export class LinkedPeers {
     this.#dropped = dropped;
   }
 
-  /** The link to `peer` is up, and both sides write `version`. */
+  /** The link to `peer` is up, and both sides use `version`. */
   up(peer: MemberId, version: number): void {
     this.#versions.set(peer, version);
   }
@@ -42,12 +42,12 @@ export class LinkedPeers {
     return this.#versions.keys();
   }
 
-  /** Decodes a message. Its byte arrays are views of `bytes`. Throws `DecodeError`. */
+  /** Decodes a message. Its byte arrays are views into `bytes`. Throws `DecodeError`. */
   read(from: MemberId, bytes: Uint8Array): PeerMessage {
     return this.#codec.decode(bytes, this.#versionFor(from));
   }
 
-  /** Sends a message of the core. */
+  /** Sends a message from the core. */
   transmit({ to, message }: OutgoingMessage): void {
     const outer: PeerMessage = { type: "paxos", message };
     const version = this.#versionFor(to);

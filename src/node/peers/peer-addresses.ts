@@ -3,8 +3,8 @@ import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 
 /**
- * The current addresses of the peers. The configuration has an address for each, but members can come back at others:
- * after new DHCP leases, for example.
+ * The current addresses of the peers. The configuration has an address for each, but members can come back at different
+ * addresses, after new DHCP leases, for example.
  */
 export class PeerAddresses {
   readonly #peersFile: string | undefined;
@@ -13,8 +13,8 @@ export class PeerAddresses {
   readonly #moved = new Map<MemberId, { readonly from: string; readonly to: string }>();
 
   /**
-   * `peersFile` maps member names to host:port, and wins over all other sources for the names that it has. `relocate`
-   * corrects the address in the configuration.
+   * `peersFile` maps member names to host:port, and takes precedence over all other sources for the names that it
+   * lists. `relocate` corrects the address in the configuration.
    */
   constructor(peersFile: string | undefined, relocate: (address: string) => string) {
     this.#peersFile = peersFile;

@@ -3,12 +3,12 @@ import type { PeerStatus } from "../../client/types.ts";
 
 const ASK_EVERY_MS = 20_000;
 const TIMEOUT_MS = 5_000;
-/** Tokens tolerate a smaller difference. */
+/** Smaller clock skew is not reported, because token validation tolerates it. */
 const REPORTED_SKEW_MS = 60_000;
 
 /**
- * Compares the peers' clocks with this member's, by the `Date` header of a response. Consensus needs no clock, but a
- * member with a wrong one refuses valid tokens.
+ * Compares the peers' clocks with this member's, using the `Date` header of a response. Consensus needs no clock, but a
+ * member with a wrong clock refuses valid tokens.
  */
 export class PeerClocks {
   readonly #fetch: Fetch;
@@ -19,13 +19,13 @@ export class PeerClocks {
     this.#fetch = fetch;
   }
 
-  /** The field for a peer's status. */
+  /** The `clockSkewMs` field for a peer's status. */
   statusOf(id: string): Pick<PeerStatus, "clockSkewMs"> {
     const clockSkewMs = this.#peers.get(id)?.skewMs ?? 0;
     return Math.abs(clockSkewMs) > REPORTED_SKEW_MS ? { clockSkewMs } : {};
   }
 
-  /** Asks the linked peers that are due, and forgets all others. */
+  /** Queries the linked peers that are due for a check, and forgets peers that are no longer linked. */
   update(peers: readonly PeerStatus[]): void {
     const linked = peers.filter(({ link }) => link === "up");
     for (const id of this.#peers.keys()) if (!linked.some((peer) => peer.id === id)) this.#peers.delete(id);

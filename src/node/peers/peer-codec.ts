@@ -4,22 +4,22 @@ import { decodePeerMessage, encodePeerMessage, type PeerMessage } from "./peer-m
  * The format of messages between members. Two members use the newest version that both know, so that a cluster can be
  * upgraded one member at a time: a release that changes the format still reads and writes the previous version.
  *
- * A member that knows version `n` of the format also understands version `n` of the state. So members learn from the
- * handshake of their links who understands what (rule 25a, rolling updates).
+ * A member that knows version `n` of the format also understands version `n` of the state. So the link handshake tells
+ * members which versions each peer supports (rule 25a, rolling updates).
  */
 export interface PeerCodec {
   readonly oldest: number;
   readonly newest: number;
   /** The result may be sent to several peers that use the same version. */
   encode(message: PeerMessage, version: number): Uint8Array;
-  /** Byte arrays in the message are views of `bytes`. Throws `DecodeError`. */
+  /** Byte arrays in the message are views into `bytes`. Throws `DecodeError`. */
   decode(bytes: Uint8Array, version: number): PeerMessage;
 }
 
 /**
- * The codec of a member that acts like a release which knows only the versions up to `held`. That keeps the state from
- * being raised, so that all members can roll back to that release. It has no effect on a member whose folder already
- * admits `current`. Undefined: nothing is held.
+ * Returns a codec that makes this member act like a release that supports versions only up to `held`. This keeps the
+ * state version from being raised, so all members can roll back to that release. The cap is never lower than `current`,
+ * the version that the data folder already allows. If `held` is undefined, there is no cap.
  */
 export function codecUpTo(held: number | undefined, current: number): PeerCodec {
   const newest = Math.min(PEER_CODEC.newest, Math.max(held ?? Infinity, current));

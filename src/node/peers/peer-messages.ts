@@ -17,7 +17,7 @@ import type { MemberAnswer, MemberRequest } from "../members/member-requests.ts"
 import type { SnapshotHandle } from "../../paxos/records.ts";
 import { readResult, writeResult, type Result } from "../../state/results.ts";
 
-/** Messages between members: those of the Paxos core, and those that only nodes exchange. */
+/** Messages between members: the Paxos core's messages, and node-level messages that the core never sees. */
 export type PeerMessage =
   | { readonly type: "paxos"; readonly message: Message }
   /** Client writes that a follower passes to the leader. Never sent twice (rule 22, exactly once). */
@@ -34,7 +34,7 @@ export type PeerMessage =
     }
   /** The requested snapshot does not exist, or no longer does. */
   | { readonly type: "snapshotUnavailable"; readonly minSlot: Slot }
-  /** A membership request for the leader. Sent again if no answer comes. */
+  /** A membership request for the leader. Sent again if no response comes. */
   | { readonly type: "memberRequest"; readonly id: number; readonly request: MemberRequest }
   | { readonly type: "memberAnswer"; readonly id: number; readonly answer: MemberAnswer }
   /** The running checksum of the state after `slot` (rule 6, same slot, same state). */
@@ -46,9 +46,9 @@ export type PeerMessage =
   | { readonly type: "disk"; readonly records: number; readonly full: boolean }
   /** The leader asks a member to lock out releases that do not support this state version. */
   | { readonly type: "admitState"; readonly version: number }
-  /** The member has done that (rule 25a, rolling updates). */
+  /** The member confirms that it has locked out those releases (rule 25a, rolling updates). */
   | { readonly type: "stateAdmitted"; readonly version: number }
-  /** How much memory the sender's state may take (rule 15a, full memory). */
+  /** How much memory the sender's state may use (rule 15a, full memory). */
   | { readonly type: "memory"; readonly quotaBytes: number };
 
 // The first byte of a message gives its type.
@@ -139,7 +139,7 @@ function sizeHint(message: PeerMessage): number {
   return HEAD_BYTES;
 }
 
-/** Decodes a message from a peer. Its byte arrays are views of `bytes`. Throws `DecodeError`. */
+/** Decodes a message from a peer. Its byte arrays are views into `bytes`. Throws `DecodeError`. */
 export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
   const reader = new ByteReader(bytes);
   const kind = reader.u8();

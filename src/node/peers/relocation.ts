@@ -6,7 +6,8 @@ const POD_ADDRESS = /^([^.]+)\.([^.]+)\.([^.]+\.svc\..+)(:\d+)$/;
 /**
  * Corrects the addresses of pods in the configuration, after all members have moved to another namespace or Kubernetes
  * cluster: their volumes were moved, or restored from a backup. The members of a cluster share a headless Service, so
- * its pods are wherever this member is. This way it never talks to members that still run in the old location.
+ * the other pods must be in the same location as this one. This way, the member never talks to members that still run
+ * in the old location.
  */
 export class Relocation {
   /** Where this process runs, as NAMESPACE.svc.DOMAIN; null outside of Kubernetes. */

@@ -18,7 +18,7 @@ import type { NodeService } from "../node-service.ts";
 const DEFAULT_PROGRESS_MS = 5_000;
 const MIN_PROGRESS_MS = 100;
 const MAX_PROGRESS_MS = 3_600_000;
-/** The share of the process's memory that large responses may take, and gRPC's limit on one of them. */
+/** The share of the process's memory that large responses may use, and gRPC's size limit for a single response. */
 const LARGE_RESPONSE_SHARE = 1 / 8;
 const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
 /** How long a peer's URL is used before the peer is asked again, in milliseconds. */

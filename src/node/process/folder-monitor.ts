@@ -7,7 +7,7 @@ const LOOK_MS = 1_000;
 
 /**
  * Calls `lost` if the data folder of a running member is deleted, moved or unmounted. The disk does not report that:
- * the log's file is still open, so writes succeed, and are lost when the process ends. Returns a function that stops
+ * the log's file is still open, so writes succeed, but are lost when the process ends. Returns a function that stops
  * the checks.
  */
 export function monitorFolder(
@@ -27,7 +27,7 @@ export function monitorFolder(
   return clock.every(LOOK_MS, () => void look());
 }
 
-/** Never opens the lock file: closing it again would release the lock. */
+/** Never opens the lock file: closing it would release the lock. */
 async function isMissing(fileSystem: Pick<FileSystem, "list">, folder: string): Promise<boolean> {
   try {
     return !(await fileSystem.list(folder)).includes(LOCK_FILE);

@@ -5,7 +5,7 @@ import type { NodeService } from "../node-service.ts";
 
 const PERIOD_MS = 1_000;
 
-/** Keeps the gate up to date, and logs each change and each problem once. Returns a function that stops this. */
+/** Keeps the gate up to date, and logs each change and each problem once. Returns a function that stops the updates. */
 export function followAccess(gate: Gate, log: Logger, service: NodeService): () => void {
   let logged = { files: "", problems: [] as readonly string[] };
   const report = (): void => {

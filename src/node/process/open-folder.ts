@@ -7,7 +7,7 @@ import { openStorage, type StorageOptions } from "../../storage/open.ts";
 import { systemClock } from "../clock.ts";
 import { openWhenFree } from "./folder-wait.ts";
 
-/** An open data folder. One with a `fence` is only locked: its contents must not be used. */
+/** An open data folder. If it has a `fence`, it is locked, but its contents must not be used. */
 export type Folder = Storage | (MemberFolder & { readonly fence: Fence });
 
 export interface FolderOptions {

@@ -17,8 +17,8 @@ const RESTART_EXIT_CODE = 75;
 export interface NodeProcessOptions {
   readonly name: string;
   /**
-   * Also stop when standard input closes. The process manager holds the other end, which closes however the manager
-   * dies.
+   * Also stop when standard input closes. The process manager holds the other end, which closes no matter how the
+   * manager dies.
    */
   readonly stopWithParent: boolean;
   /** How long a graceful stop may take before the process is killed, in milliseconds. */
@@ -88,7 +88,7 @@ function killProcess(why: string): void {
   setTimeout(() => process.kill(process.pid, "SIGKILL"), KILL_DELAY_MS);
 }
 
-/** A closed output must not end the process, least of all before its graceful stop. */
+/** A closed stdout or stderr must not kill the process, especially not before it has shut down gracefully. */
 function ignoreBrokenOutput(): void {
   process.stdout.on("error", () => {});
   process.stderr.on("error", () => {});

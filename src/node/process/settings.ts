@@ -59,8 +59,8 @@ function checkHistory(minutes: number): number {
 
 const MAX_ELECTION_TIMEOUT_MS = 60_000;
 /**
- * An election timeout spans at least this many heartbeats, so that one lost or late heartbeat does not cost a leader
- * its place.
+ * An election timeout spans at least this many heartbeats, so that one lost or late heartbeat does not depose the
+ * leader.
  */
 const MIN_RATIO = 3;
 

@@ -63,7 +63,9 @@ export interface NodeOptions extends EtcdOptions {
   readonly keyFolder?: string;
   /** While the key folder has no valid `access.json`, admit only callers with the cluster key. */
   readonly secure?: boolean;
-  /** Host names by which clients may call this member, in addition to the built-in ones. `*` allows every name. */
+  /**
+   * Host names that clients may use to address this member, in addition to the built-in ones. `*` allows every name.
+   */
   readonly allowHost?: readonly string[];
   readonly logLevel?: string;
   /** How long to wait for the data folder while another process holds it, in seconds. Default 0. */
@@ -74,7 +76,9 @@ export interface NodeOptions extends EtcdOptions {
   readonly limits?: Partial<Limits>;
   /** Keeps the cluster's state at this version, so that its members can roll back to an earlier release. */
   readonly holdStateVersion?: number;
-  /** The memory that the process may use, in MiB. Default: what its container allows, or all of the machine's. */
+  /**
+   * The memory that the process may use, in MiB. Default: the container's limit, or else all of the machine's memory.
+   */
   readonly memoryMib?: number;
   /** How long the history of keys is kept, in minutes. Default: 10. */
   readonly historyMinutes?: number;
@@ -124,7 +128,7 @@ interface NodeParts {
   readonly disk: DeferredListener;
 }
 
-/** The parts of one member's process. `start` and `#stop` show the order in which they begin and end. */
+/** The parts of one member's process. `start` and `#stop` show the order in which they start and stop. */
 class Node {
   readonly #parts: NodeParts;
   readonly #log: Logger;
@@ -297,7 +301,7 @@ class Node {
         },
       },
       gate: this.#access,
-      // Without a cluster there is no data to protect, and the member does not know its names yet.
+      // Without a cluster there is no data to protect, and the member does not know its host names yet.
       allowsHost: (header) => this.#service.identity().cluster === null || names.allows(header),
       maxClientBytes: this.#parts.settings.memory.clientsBytes,
       maxConnections: this.#maxConnections(),
@@ -391,7 +395,7 @@ class Node {
     this.#reset.resolve();
   }
 
-  /** Picks up new keys from the key folder. Returns a function that stops this. */
+  /** Picks up new keys from the key folder. Returns a function that stops the polling. */
   #followKeys(): () => void {
     const { settings, options } = this.#parts;
     const { keys } = settings;

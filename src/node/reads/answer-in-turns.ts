@@ -10,11 +10,11 @@ const TURN_BUDGET_MS = 8;
 type Done = (outcome: QueryResult | SynodError) => void;
 
 /**
- * Answers queries. One that looks at many keys takes several turns, and so do many queries that arrive together: a
- * client can send thousands at once, and heartbeats must not wait for their answers.
+ * Answers queries. A query that scans many keys is spread over several turns of the event loop, and so is a burst of
+ * queries: a client can send thousands at once, and heartbeats must not wait for their responses.
  */
 export class AnswersInTurns {
-  /** When this turn ends for reads; 0 before its first one. */
+  /** When this turn's time budget for reads runs out; 0 before the turn's first read. */
   #untilMs = 0;
   #waiting: (() => void)[] = [];
 

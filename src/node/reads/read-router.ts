@@ -18,7 +18,7 @@ interface Read {
   readonly deadlineMs: number;
 }
 
-/** The member as the router sees it. */
+/** The parts of the member that `ReadRouter` uses. */
 export interface ReadPort {
   nowMs(): number;
   /** Whether this member leads or has a link to the leader. */
@@ -31,15 +31,15 @@ export interface ReadPort {
 /**
  * Answers each linearizable read exactly once (rule 11, linearizable reads).
  *
- * All reads of one turn share one request to the core. The answer names a slot, and the reads wait until this member
- * has applied it. If the leader does not answer, the request goes to the next leader.
+ * All reads of one turn share one request to the core. The response names a slot, and the reads wait until this member
+ * has applied it. If the leader does not respond, the request goes to the next leader.
  */
 export class ReadRouter {
   readonly #port: ReadPort;
   readonly #limits: ReadLimits;
   #waiting: Read[] = [];
   readonly #asked = new Map<number, Read[]>();
-  /** Reads that wait for a slot to be applied, sorted by slot. */
+  /** Reads that are waiting for a slot to be applied, sorted by slot. */
   #confirmed: { slot: number; reads: Read[] }[] = [];
   #nextId = 1;
   #held = 0;
@@ -74,7 +74,7 @@ export class ReadRouter {
     this.#port.ask(id);
   }
 
-  /** Takes the core's answer. Reads that it refused wait for the next turn, until their deadline. */
+  /** Handles the core's response. Reads that it refused wait for the next turn, until their deadline. */
   outcome(outcome: ReadOutcome): void {
     const reads = this.#asked.get(outcome.readId);
     this.#asked.delete(outcome.readId);
@@ -84,7 +84,7 @@ export class ReadRouter {
       return;
     }
     this.#confirmed.push({ slot: outcome.slot, reads });
-    // Nearly sorted already: slots only go back when the leader changes.
+    // Nearly sorted already: slots only decrease when the leader changes.
     this.#confirmed.sort((a, b) => a.slot - b.slot);
   }
 
@@ -106,7 +106,7 @@ export class ReadRouter {
   expire(): void {
     if (this.#held === 0) return;
     const nowMs = this.#port.nowMs();
-    // Answer them at the end, because `answer` may submit another read.
+    // Fail the expired reads at the end, because `answer` may submit another read.
     const expired: Read[] = [];
     const inTime = (read: Read): boolean => {
       if (read.deadlineMs > nowMs) return true;

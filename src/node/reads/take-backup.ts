@@ -4,14 +4,14 @@ import { type BackupFacts, backupBytes } from "../../backup/backup-format.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import type { Member } from "../member.ts";
 
-/** A backup waits for a command that is only partly applied. How often to poll, and for how long. */
+/** A backup waits for a command that is only partly applied. These are the poll interval and the timeout. */
 const APPLYING_PAUSE_MS = 10;
 const APPLYING_WAIT_MS = 10_000;
 
-/** The member as a backup sees it. */
+/** The parts of the member that a backup uses. */
 export type BackedUp = Pick<Member, "state" | "refusal" | "memoryFull">;
 
-/** The member's state as a backup. Throws if the member cannot be read now. */
+/** Takes a backup of the member's state. Throws if the member cannot be read now. */
 export async function takeBackup(
   member: BackedUp,
   about: Pick<BackupFacts, "cluster" | "member" | "release" | "rules">,

@@ -17,7 +17,7 @@ import { restoreBackup } from "./restore-backup.ts";
 import { openIdle } from "./sole-member.ts";
 
 const NAME = "scratch";
-/** The member writes a few entries, so it need not reserve much space for its log. */
+/** The member writes only a few entries, so it need not reserve much space for its log. */
 const STORAGE = { segmentBytes: 256 * 1024 };
 /** How long the member may take to elect itself and commit a write. */
 const WRITE_MS = 60_000;
@@ -50,7 +50,7 @@ export type CheckedBackup = Omit<ReadBackup, "state">;
  * Proves that a backup can be restored. Restores it to a folder, starts a member on that folder, compares the state and
  * commits a write. The member has no port, so nobody else can read the data.
  *
- * Throws `SYNOD_ERR_BAD_BACKUP`, and the errors of `read` and of the disk.
+ * Throws `SYNOD_ERR_BAD_BACKUP`, and any error from `read` or the disk.
  */
 export async function drill(options: DrillOptions): Promise<CheckedBackup> {
   const { expected, ...checked } = await restore(options);
@@ -104,7 +104,7 @@ async function withMember({ fileSystem, folder }: DrillOptions, use: (member: Me
   }
 }
 
-/** Opens a session. That goes through the log like any write, and needs neither a free key nor a permission. */
+/** Opens a session. That goes through the log like any write, and needs neither an unused key nor a permission. */
 function write(member: Member): Promise<Result> {
   return new Promise((resolve, reject) => {
     const command = encodeCommand({ type: "openSession" });

@@ -27,7 +27,7 @@ export interface RecoveryPlan {
    * been chosen.
    */
   readonly knownChosen: Slot;
-  /** Slots above `knownChosen` that are missing in the folder, although it has later ones. */
+  /** Slots above `knownChosen` that are missing from the folder, although it has later ones. */
   readonly missing: readonly Slot[];
 }
 
@@ -37,7 +37,7 @@ export interface RecoverOptions {
   readonly folder: string;
   /** The address of the member in the new cluster, as host:port. Default: the one in the old configuration. */
   readonly address?: string;
-  /** Returns a random cluster id. Its state starts at `stateVersion`. */
+  /** Returns a random cluster id. The cluster's state starts at `stateVersion`. */
   readonly drawClusterId: (stateVersion: number) => string;
   /** Called before anything is changed. */
   readonly confirm: (plan: RecoveryPlan) => Promise<boolean>;
@@ -52,11 +52,11 @@ export interface Recovered {
 }
 
 /**
- * Turns one member's data folder into a new cluster of that member alone, with the state in the folder, a new cluster
- * id and a new member id. Returns null if `confirm` refuses.
+ * Turns one member's data folder into a new single-member cluster, with the state in the folder, a new cluster id and a
+ * new member id. Returns null if `confirm` refuses.
  *
- * The switch is atomic: wherever the recovery is interrupted, the folder holds either the old contents or the new ones.
- * Throws `SYNOD_ERR_FOLDER_LOCKED`, `SYNOD_ERR_NOT_BOOTSTRAPPED`, and the errors of opening the folder.
+ * The switch is atomic: no matter when the recovery is interrupted, the folder holds either the old contents or the new
+ * ones. Throws `SYNOD_ERR_FOLDER_LOCKED`, `SYNOD_ERR_NOT_BOOTSTRAPPED`, and any error from opening the folder.
  */
 export async function recoverFolder(options: RecoverOptions): Promise<Recovered | null> {
   const { fileSystem, folder } = options;

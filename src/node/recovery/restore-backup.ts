@@ -11,19 +11,22 @@ import { openIdle, writeSoleMember } from "./sole-member.ts";
 export interface RestoreOptions {
   readonly fileSystem: FileSystem;
   readonly backup: Pick<ReadBackup, "state">;
-  /** For an import: revisions and leases continue as they are. */
+  /** Used for imports: preserves revisions and leases unchanged. */
   readonly keepRevisions?: boolean;
   /** The data folder. It must not have any data. */
   readonly folder: string;
   readonly name: string;
   /** The address of the member, as host:port. */
   readonly address: string;
-  /** Returns a random cluster id. Its state starts at `stateVersion`. */
+  /** Returns a random cluster id. The cluster's state starts at `stateVersion`. */
   readonly drawClusterId: (stateVersion: number) => string;
   readonly storage?: StorageOptions | undefined;
 }
 
-/** An empty folder may have these: remains of an interrupted restore, and the folder of every new file system. */
+/**
+ * A folder still counts as empty if it contains these: leftovers from an interrupted restore, and the folder that every
+ * new file system starts with.
+ */
 const IGNORED: ReadonlySet<string> = new Set([
   LOCK_FILE,
   `${LOCK_FILE}-journal`,
@@ -33,11 +36,12 @@ const IGNORED: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Makes a new cluster of one member from a backup. Its revisions start far above all that the old cluster could have
- * handed out since, so clients cannot take old data for new. Leases end with their keys, and so do sessions.
+ * Creates a single-member cluster from a backup. Its revisions start far above any that the old cluster could have
+ * handed out since, so clients cannot mistake old data for new. All leases and sessions end, and leased keys are
+ * deleted.
  *
- * Wherever it is interrupted, the folder has either no data or all of it. Throws `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if
- * the folder has data, and the errors of opening it.
+ * No matter when the restore is interrupted, the folder has either no data or all of it. Throws
+ * `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the folder has data, and any error from opening it.
  */
 export async function restoreBackup(
   options: RestoreOptions,

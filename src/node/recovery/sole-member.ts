@@ -13,10 +13,10 @@ const BOOTSTRAPPED = 0 as Slot;
 
 export interface SoleMember {
   readonly fileSystem: FileSystem;
-  /** The folder to write. Deletes what an earlier attempt left there. */
+  /** The folder to write. Leftovers from an earlier attempt are deleted. */
   readonly folder: string;
   readonly name: string;
-  /** Its address as host:port. */
+  /** The member's address as host:port. */
   readonly address: string;
   /** The state of an earlier cluster, which this function changes. */
   readonly state: StateMachine;
@@ -24,15 +24,15 @@ export interface SoleMember {
   readonly keepRevisions?: boolean | undefined;
   /** The slot at which the new log begins, and the ballot of the last barrier before it. */
   readonly start: Pick<SnapshotHandle, "slot" | "leaderBallot">;
-  /** The ballots of the member are above this round. */
+  /** The member's ballots start above this round. */
   readonly round: number;
-  /** Returns a random cluster id. Its state starts at `stateVersion`. */
+  /** Returns a random cluster id. The cluster's state starts at `stateVersion`. */
   readonly drawClusterId: (stateVersion: number) => string;
   readonly storage?: StorageOptions | undefined;
 }
 
 /**
- * Opens the data folder of a member that does not run. That completes a switch to new contents, if one was committed,
+ * Opens the data folder of a member that is not running. That completes a switch to new contents, if one was committed,
  * and verifies the contents.
  */
 export function openIdle(
@@ -67,7 +67,7 @@ export async function writeSoleMember(
     await firstRecord.durable;
     if (options.keepRevisions !== true) state.beginNewCluster(Date.now());
     const { leaderBallot } = start;
-    // Also a state without any command needs its snapshot: it has the numbers that must not be handed out again.
+    // Even a state that has applied no commands needs a snapshot, which records the numbers that must not be reused.
     const slot = Math.max(start.slot, 1) as Slot;
     const handle = { slot, leaderBallot, promised, cluster, configuration, configurationSlot: BOOTSTRAPPED };
     await storage.writeSnapshot({ ...handle, checksum: state.checksum }, asyncChunks(state));

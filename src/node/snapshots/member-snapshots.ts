@@ -22,9 +22,9 @@ export interface MemberSnapshotsPort extends Pick<SnapshotTakerPort, "freeze" | 
   send(to: MemberId, message: PeerMessage): void;
   /** A fetched snapshot is durable: replace the member's state with it. */
   install(handle: SnapshotHandle): Promise<void>;
-  /** Whether the state is behind a snapshot of this slot, or wrong. */
+  /** Whether the state is wrong, or older than a snapshot at this slot. */
   needs(slot: Slot): boolean;
-  /** Peers are reading a snapshot of this slot, so the log above it must be kept; null when none is. */
+  /** Peers are reading a snapshot at this slot, so later log entries must be kept. Null if no peer is reading one. */
   wanted(above: Slot | null): void;
   /** Whether clients are waiting for this member. */
   busy(): boolean;
@@ -83,8 +83,8 @@ export class MemberSnapshots {
   }
 
   /**
-   * Fetches a snapshot at or above `minSlot`, unless a fetch is running already. A fetch from a peer that no longer
-   * answers gives way to one from another peer: the first may have left the cluster.
+   * Fetches a snapshot at or above `minSlot`, unless a fetch is already running. A fetch from a peer that no longer
+   * responds is replaced by a fetch from another peer, because the first peer may have left the cluster.
    */
   fetch(from: MemberId, minSlot: Slot): void {
     if (this.#fetch?.stalled === true && this.#fetch.from !== from) this.#fetch.abandon();
@@ -104,7 +104,7 @@ export class MemberSnapshots {
     );
   }
 
-  /** Takes a peer's message about snapshots. */
+  /** Handles a snapshot message from a peer. */
   take(
     from: MemberId,
     message: Extract<PeerMessage, { type: "snapshotRequest" | "snapshotChunk" | "snapshotUnavailable" }>,
@@ -116,7 +116,7 @@ export class MemberSnapshots {
 
   /** Takes a snapshot if one is due, and retries or ends a fetch. */
   tick(): void {
-    // A new snapshot would cut the log that the peer needs after the one that it is reading.
+    // A new snapshot would truncate log entries that the peer needs once it has read the current snapshot.
     if (!this.#server.isYoung || this.#taker.isRequested) this.#taker.tick();
     this.#fetch?.tick();
     if (this.#fetch?.ended === true) this.#fetch = null;

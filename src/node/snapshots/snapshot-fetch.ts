@@ -3,11 +3,11 @@ import type { SnapshotHandle } from "../../paxos/records.ts";
 import { SnapshotCheck } from "../../state/snapshot-check.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 
-/** How long to wait for an answer before repeating a request. */
+/** How long to wait for a response before repeating a request. */
 const RETRY_MS = 1_000;
-/** How many repeats may stay unanswered before the fetch is abandoned. The peer may be restarting. */
+/** How many retries may go unanswered before the fetch is abandoned. The peer may be restarting. */
 const MAX_RETRIES = 15;
-/** How many repeats may stay unanswered before another peer's snapshot is preferred. */
+/** How many retries may go unanswered before another peer's snapshot is preferred. */
 const PATIENT_RETRIES = 5;
 /**
  * Received parts become garbage, and V8 would let up to 64 MiB of it pile up. That is too much on top of the old state.
@@ -17,7 +17,7 @@ const MAX_GARBAGE_BYTES = 16 * 1024 * 1024;
 export interface SnapshotFetchPort {
   nowMs(): number;
   send(to: MemberId, message: PeerMessage): void;
-  /** Whether the state is still behind a snapshot of this slot, or wrong. */
+  /** Whether the state is still wrong, or older than a snapshot at this slot. */
   needs(slot: Slot): boolean;
   /** Writes the snapshot to disk. Resolves once it is synced and verified. */
   write(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void>;
@@ -32,7 +32,8 @@ type Chunk = Extract<PeerMessage, { type: "snapshotChunk" }>;
 
 /**
  * Fetches one snapshot from one peer. Requests it in parts, and writes each part to disk as it arrives. The state is
- * restored from there, after the old state is discarded, because both may not fit in memory (rule 15a, full memory).
+ * restored from disk after the old state is discarded, because there may not be enough memory for both (rule 15a, full
+ * memory).
  */
 export class SnapshotFetch {
   readonly from: MemberId;
@@ -66,14 +67,14 @@ export class SnapshotFetch {
     return this.#ended;
   }
 
-  /** Whether the peer has not answered for so long that it may be gone for good. */
+  /** Whether the peer has not responded for so long that it may be gone for good. */
   get stalled(): boolean {
     return this.#retries > PATIENT_RETRIES;
   }
 
   /**
    * Whether all parts have arrived. From then on the fetch cannot be abandoned: the snapshot will be on disk, so the
-   * state must follow.
+   * state must be replaced to match.
    */
   get #complete(): boolean {
     return this.#handle !== null && this.#offset === this.#size;
@@ -106,8 +107,8 @@ export class SnapshotFetch {
   async #finish(handle: SnapshotHandle): Promise<void> {
     try {
       await this.#port.write(handle, this.#parts());
-      // If this member has meanwhile taken a snapshot of its own at this slot or above, the storage keeps that one and
-      // reads no part of this one.
+      // If this member has meanwhile taken a snapshot of its own at this slot or above, the storage keeps the local
+      // snapshot and never reads the fetched one.
       if (!this.#consumed) return;
       await this.#port.install(handle);
     } catch (error) {
@@ -145,7 +146,7 @@ export class SnapshotFetch {
   }
 
   /**
-   * Repeats an unanswered request, or abandons the fetch after too many of them. Also abandons it if the member catches
+   * Retries an unanswered request, or abandons the fetch after too many retries. Also abandons it if the member catches
    * up from the log first: as long as the snapshot is being written, this member cannot take its own.
    */
   tick(): void {

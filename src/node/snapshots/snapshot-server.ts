@@ -4,7 +4,7 @@ import type { PeerMessage } from "../peers/peer-messages.ts";
 
 /** Bytes of snapshot data per message. */
 export const SNAPSHOT_PART_BYTES = 192 * 1024;
-/** The maximum number of transfers at a time. One without a request for `IDLE_MS` is closed. */
+/** The maximum number of concurrent transfers. A transfer that gets no request for `IDLE_MS` is closed. */
 const MAX_TRANSFERS = 16;
 const IDLE_MS = 10_000;
 
@@ -15,7 +15,7 @@ export interface SnapshotServerPort {
   send(to: MemberId, message: PeerMessage): void;
   /** Asks for a new snapshot as soon as possible. */
   requestSnapshot(): void;
-  /** The lowest slot of the snapshots that peers are reading, or null. The log above it must be kept for them. */
+  /** The lowest slot of the snapshots that peers are reading, or null. Later log entries must be kept for them. */
   wanted(above: Slot | null): void;
   /** Whether clients are waiting for this member. */
   busy(): boolean;
@@ -24,15 +24,16 @@ export interface SnapshotServerPort {
 }
 
 /**
- * The longest delay before each part while clients wait for this member, and the time that all delays of a transfer may
- * take. The log above the snapshot must be kept until its end, so a large snapshot is sent faster.
+ * The maximum delay before each part while clients are waiting for this member, and the maximum total delay per
+ * transfer. The log entries after the snapshot must be kept until the transfer ends, so a large snapshot is sent at a
+ * higher rate.
  */
 const PACE_MS = 15;
 const ALL_PAUSES_MS = 3_000;
 /**
- * A peer that gets a snapshot needs the log above it next. For this long after the beginning of a transfer, this member
- * takes no new snapshot, so that its log is not cut. If the log then takes too much memory, writes wait. A slow peer
- * must not make them wait for longer.
+ * After a peer receives a snapshot, it needs the log entries that follow it. So for this long after a transfer starts,
+ * this member takes no new snapshot, which would truncate its log. If the log uses too much memory in the meantime,
+ * writes wait. This limit keeps a slow peer from blocking them any longer.
  */
 const YOUNG_MS = 20_000;
 
@@ -59,7 +60,7 @@ export class SnapshotServer {
     return this.#transfers.size + this.#busy.size > 0;
   }
 
-  /** Whether a transfer began a short time ago. */
+  /** Whether a transfer started within the last `YOUNG_MS`. */
   get isYoung(): boolean {
     const nowMs = this.#port.nowMs();
     return [...this.#transfers.values()].some(({ startedAtMs }) => nowMs - startedAtMs < YOUNG_MS);

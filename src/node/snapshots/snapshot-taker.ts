@@ -19,15 +19,15 @@ export interface SnapshotTakerPort {
 
 /** How much the log grows between two snapshots, in bytes. */
 export interface SnapshotPace {
-  /** At least this much. */
+  /** The minimum growth. */
   readonly everyBytes: number;
-  /** And at most this much, because the log since the last snapshot is in memory (rule 15a, full memory). */
+  /** The maximum growth, because the log since the last snapshot is kept in memory (rule 15a, full memory). */
   readonly maxLogBytes: number;
 }
 
 /**
  * Takes snapshots, one at a time, so that the log stays bounded (rule 20, verified snapshot). One is due when the log
- * has grown by half the size of the last one, within the bounds of the pace.
+ * has grown by half the size of the last one, within the bounds of `SnapshotPace`.
  */
 export class SnapshotTaker {
   readonly #port: SnapshotTakerPort;
@@ -58,9 +58,9 @@ export class SnapshotTaker {
   get busy(): boolean {
     if (this.#running !== null || this.#requested) return true;
     const { everyBytes, maxLogBytes } = this.#pace;
-    // The log since the last snapshot is in memory, and a restart applies it again, which takes longer than reading a
+    // The log since the last snapshot is in memory, and a restart replays it, which takes longer than reading a
     // snapshot. On the other hand, snapshots should not write more than twice as much as the log does. With little
-    // memory, half the size of a snapshot would be too late.
+    // memory, the member cannot wait until the log reaches half the size of a snapshot.
     const worthwhile = Math.max(everyBytes, this.#port.snapshotBytes() / 2);
     return this.#port.bytesSinceSnapshot() >= Math.min(worthwhile, maxLogBytes);
   }

@@ -14,8 +14,8 @@ interface Node<T> {
 }
 
 /**
- * Finds the ranges that contain a key without checking each one. It is a treap: a search tree by `start` that random
- * priorities keep balanced. Every node knows where the ranges below it end.
+ * Finds the ranges that contain a key without checking each one. It is a treap: a search tree ordered by `start` that
+ * random priorities keep balanced. Every node knows where the ranges below it end.
  */
 export class RangeIndex<T extends KeyRange> {
   readonly #random: () => number;
@@ -71,7 +71,7 @@ function split<T>(node: Node<T> | null, start: Uint8Array): [Node<T> | null, Nod
   return [before, updated(node)];
 }
 
-/** Joins two trees. No range of `left` starts after one of `right`. */
+/** Joins two trees. No range in `left` starts after any range in `right`. */
 function join<T>(left: Node<T> | null, right: Node<T> | null): Node<T> | null {
   if (left === null) return right;
   if (right === null) return left;

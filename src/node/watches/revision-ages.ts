@@ -1,4 +1,4 @@
-/** One entry is kept for each second in which the store changed, so these are the last ten minutes at least. */
+/** One entry is kept for each second in which the store changed, so this covers at least the last ten minutes. */
 const MAX_ENTRIES = 600;
 const MS_PER_ENTRY = 1_000;
 
@@ -6,7 +6,7 @@ const MS_PER_ENTRY = 1_000;
 export class RevisionAges {
   readonly #entries: { readonly revision: number; readonly atMs: number }[] = [];
 
-  /** Notes that the store is now at `revision`. Call it often: the ages are as exact as the calls are frequent. */
+  /** Records that the store is now at `revision`. The more often this is called, the more accurate the ages are. */
   note(revision: number, nowMs: number): void {
     const last = this.#entries.at(-1);
     if (last !== undefined && (revision <= last.revision || nowMs < last.atMs + MS_PER_ENTRY)) return;
@@ -15,8 +15,8 @@ export class RevisionAges {
   }
 
   /**
-   * How long ago the store reached `revision`, in milliseconds and up to a second too low. For revisions older than all
-   * entries, the age of the oldest entry.
+   * How long ago the store reached `revision`, in milliseconds. The result can be up to a second too low. For revisions
+   * older than all entries, returns the age of the oldest entry.
    */
   ageMs(revision: number, nowMs: number): number {
     const reached = this.#entries.find((entry) => entry.revision >= revision);

@@ -14,11 +14,11 @@ export interface ChangeSource {
   changes(from: number, skip?: number): Iterable<Change>;
 }
 
-/** One watch of one reader. */
+/** A single watch and its reader. */
 export class Watcher {
   readonly query: WatchQuery;
   readonly reader: WatchReader;
-  /** Where the watcher continues. While it is in a scan, that may be further along. */
+  /** Where the watcher resumes. While it is part of a scan, the scan's position may be further along. */
   position: HistoryPosition;
   /** The last position that the reader was sent. */
   told: HistoryPosition;
@@ -52,7 +52,7 @@ interface Group extends KeyRange {
 
 /** A batch of this size is sent before another revision is added. */
 const FULL_BYTES = 256 * 1024;
-/** A batch of this size is sent although more changes of its revision follow. */
+/** A batch of this size is sent even if more changes of its revision follow. */
 const SPLIT_BYTES = 1024 * 1024;
 /** How many changes of one revision are read before the time is checked. */
 const CHANGES_PER_TIME_CHECK = 1024;
@@ -61,8 +61,8 @@ const REVISIONS_PER_TIME_CHECK = 32;
 const CHANGE_BYTES = 64;
 
 /**
- * Reads the history once for many watchers. Those that are further along wait until the scan reaches them. Each call of
- * `run` ends after a given time, and then nothing that was read is left unsent.
+ * Reads the history once for many watchers. Watchers that are further along wait until the scan reaches them. Each call
+ * of `run` has a time limit, and sends everything that it has read before it returns.
  */
 export class Scan {
   readonly #groups = new Map<string, Group>();
@@ -215,7 +215,7 @@ export class Scan {
     group.bytes += CHANGE_BYTES + key.length + (record?.value.length ?? 0) + (previous?.value.length ?? 0);
   }
 
-  /** Sends what was collected for a group. The next change to read is not part of it. */
+  /** Sends the changes collected for a group, up to but not including the scan's current position. */
   #send(group: Group): void {
     const batch = { next: this.position, changes: group.changes };
     const { from } = group;

@@ -15,9 +15,9 @@ export interface WatchHubPort {
   ended(error: SynodError): void;
 }
 
-/** A watch takes about 1 KiB. */
+/** A watch uses about 1 KiB of memory. */
 const MAX_WATCHES = 100_000;
-/** How long one turn of the event loop passes changes on (rule 26, bounded work). */
+/** The time budget per turn of the event loop for delivering changes (rule 26, bounded work). */
 const LIVE_BUDGET_MS = 3;
 const HISTORY_BUDGET_MS = 1;
 /** How long one scan of the history may run while watchers further behind are waiting. */
@@ -35,8 +35,9 @@ const MIN_PROGRESS_MS_PER_WATCHER = 0.05;
  * All watches of a member (rule 24, watches without gaps).
  *
  * One scan follows the newest changes. Watchers that start in the past, or whose readers were slow, are behind it. A
- * second scan reads the history for them, beginning where the one that has waited longest left off, until it meets the
- * first scan. A watcher whose reader is slow is in neither, so it costs nothing until the reader is ready again.
+ * second scan reads the history for them, beginning where the longest-waiting watcher left off, until it catches up
+ * with the first scan. A watcher whose reader is slow is in neither scan, so it costs nothing until the reader is ready
+ * again.
  */
 export class WatchHub {
   readonly #port: WatchHubPort;
@@ -44,7 +45,7 @@ export class WatchHub {
   #live: Scan;
   #history: Scan | null = null;
   #historyUntilMs = 0;
-  /** Watchers that wait for the next scan of the history. The first one has waited longest. */
+  /** Watchers that are waiting for the next scan of the history. The first one has waited longest. */
   readonly #behind = new Set<Watcher>();
   readonly #ages = new RevisionAges();
   #scheduled = false;
@@ -64,7 +65,7 @@ export class WatchHub {
     return this.#head().revision - this.#slowestRevision();
   }
 
-  /** The age of the first change that the slowest watcher has not been sent, in milliseconds (`RevisionAges`). */
+  /** The age of the oldest change not yet sent to the slowest watcher, in milliseconds (`RevisionAges`). */
   get lagMs(): number {
     return this.#ages.ageMs(this.#slowestRevision(), this.#port.nowMs());
   }
@@ -89,7 +90,7 @@ export class WatchHub {
     };
   }
 
-  /** Passes on the changes since the last call. Call it after the state has changed. */
+  /** Delivers the changes since the last call. Call it after the state has changed. */
   changed(): void {
     const source = this.#port.source();
     const head = this.#head();

@@ -1,16 +1,16 @@
 import { COMMANDS, isRenewal } from "../../state/command-table.ts";
 import type { Result } from "../../state/results.ts";
 
-/** The writes of a proposal, and its commands without log time. */
+/** The writes in a proposal, and its commands, excluding the one that advances log time. */
 interface Joined<T> {
-  /** In the order of their results. */
+  /** Ordered to match their results. */
   readonly writes: readonly T[];
   readonly commands: Uint8Array[];
 }
 
 /**
- * Puts all renewals among `writes` into one command, which costs the members less than one for each. It comes last, so
- * that a renewal still finds a lease that was granted right before it.
+ * Merges all renewals among `writes` into one command, which is cheaper for the members than one command per renewal.
+ * The merged command comes last, so that a renewal still finds a lease that was granted right before it.
  */
 export function joinRenewals<T extends { readonly command: Uint8Array }>(writes: readonly T[]): Joined<T> {
   const renewals = writes.filter(({ command }) => isRenewal(command));
@@ -22,7 +22,9 @@ export function joinRenewals<T extends { readonly command: Uint8Array }>(writes:
   };
 }
 
-/** A renewal is its code and the id of its lease. The joined command is its code and all ids. */
+/**
+ * A renewal is encoded as a command code and a lease id. The merged command is a command code followed by all the ids.
+ */
 function joined(renewals: readonly Uint8Array[]): Uint8Array {
   const bytes = renewals.reduce((sum, { length }) => sum + length - 1, 1);
   const command = new Uint8Array(bytes);

@@ -3,7 +3,7 @@ import { type Ballot, ballotsEqual, sortableBytes } from "../../paxos/ballot.ts"
 /** A leader's reading of log time. */
 export interface LogTime {
   readonly timeMs: number;
-  /** The leader's ballot, in the form that the command `advanceTime` has. Version 1 of the state does not keep it. */
+  /** The leader's ballot, encoded as in the `advanceTime` command. Version 1 of the state does not keep it. */
   readonly ballot?: Uint8Array;
 }
 
@@ -21,9 +21,9 @@ export interface LogTimeState {
 export const MAX_STEP_MS = 250;
 
 /**
- * Limit on how far log time can be ahead of the state while there are leases. A leader that serves applies a log time
- * several times per second. One that has lost its quorum does not, and its successor may adopt what it proposed:
- * without this bound, that would end the leases of clients that could not renew them.
+ * Limit on how far log time can be ahead of the state while there are leases. A healthy leader applies a log time
+ * update several times per second. A leader that has lost its quorum does not, and its successor may adopt what it
+ * proposed: without this bound, those proposals would expire the leases of clients that could not renew them.
  */
 const MAX_AHEAD_MS = 1_000;
 
@@ -32,11 +32,11 @@ const MAX_AHEAD_MS = 1_000;
  * follows the leader's monotonic clock.
  *
  * Wall clocks are not used, because they jump and differ between machines: a window of ten minutes could end at once.
- * Time in which nobody led does not count, nor does a pause of the leader. So whatever expires by log time lives a
- * little longer than configured, never shorter (rule 25, leases).
+ * Time without a leader does not count, nor does time during which the leader was paused. So whatever expires by log
+ * time lives a little longer than configured, never shorter (rule 25, leases).
  */
 export class LogClock {
-  /** The time that this process was awake, and when that was last brought up to date. */
+  /** How long this process has been awake, and when that value was last updated. */
   #awakeMs = 0;
   #tickedAtMs = 0;
   #ballot: Ballot | null = null;
@@ -44,7 +44,7 @@ export class LogClock {
   /** Log time minus awake time, for the leader of `#ballot`. */
   #offsetMs = 0;
 
-  /** Call this at every tick, on the leader and on others. */
+  /** Call this on every tick, whether or not this member is the leader. */
   tick(nowMs: number): void {
     // A late tick must not turn the clock back, or the time after it would count twice.
     if (nowMs <= this.#tickedAtMs) return;

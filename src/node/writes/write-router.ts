@@ -82,7 +82,7 @@ const NO_MEMORY =
   "The state has reached the members' memory quota. Nothing was changed. Delete keys, or give the members more memory.";
 
 interface Write {
-  /** The order of arrival. Writes that are sent together keep it. */
+  /** The order of arrival. Writes that are sent together stay in this order. */
   readonly order: number;
   /** The command as it was submitted. */
   readonly submitted: Uint8Array;
@@ -92,7 +92,7 @@ interface Write {
   readonly deadlineMs: number;
   /** A peer forwarded this write: propose it here or refuse it, but never forward it again. */
   readonly fromPeer: boolean;
-  /** An earlier attempt may have been executed. No later answer may then say that the write was not executed. */
+  /** An earlier attempt may have been executed. No later response may then say that the write was not executed. */
   maybeExecuted: boolean;
   answered: boolean;
 }
@@ -108,7 +108,7 @@ interface Batch {
   deadlineMs: number;
 }
 
-/** The member as the router sees it. */
+/** The parts of the member that `WriteRouter` uses. */
 export interface WritePort {
   nowMs(): number;
   /** The current log time, with this leader's ballot. Only valid while this member leads. */
@@ -122,7 +122,10 @@ export interface WritePort {
   campaigns(): boolean;
   /** The version of this member's state. */
   stateVersion(): number;
-  /** Whether the log may have users that this new leader has not applied yet. It must then drop no caller. */
+  /**
+   * Whether the log may have users that this new leader has not applied yet. If so, it must not strip the caller from
+   * any command.
+   */
   mayMissUsers(): boolean;
   /** The newest state version that a linked peer understands. */
   understoodBy(peer: MemberId): number;
@@ -162,7 +165,7 @@ export interface WritePort {
 export class WriteRouter {
   readonly #port: WritePort;
   readonly #limits: WriteLimits;
-  /** Neither proposed nor forwarded yet. */
+  /** Writes that have not been proposed or forwarded yet. */
   #waiting: Write[] = [];
   /** Whether `#waiting` must be sorted, because writes were put back into it. */
   #disordered = false;
@@ -178,8 +181,8 @@ export class WriteRouter {
   readonly #refusals = new Map<MemberId, number>();
 
   /**
-   * `firstId` must be random for each boot. A leader may answer a batch of the previous boot over a link of the current
-   * one, and that answer must not match a batch of the current boot.
+   * `firstId` must be random for each boot. A leader may answer a batch from the previous boot over a link from the
+   * current one, and that response must not match a batch from the current boot.
    */
   constructor(port: WritePort, firstId: number, limits: WriteLimits = DEFAULT_WRITE_LIMITS) {
     this.#port = port;
@@ -221,7 +224,9 @@ export class WriteRouter {
     this.#nextOrder += 1;
   }
 
-  /** Proposes or forwards as many waiting writes as fit one turn. Returns true if more can be sent in the next turn. */
+  /**
+   * Proposes or forwards as many waiting writes as fit in one turn. Returns true if more can be sent in the next turn.
+   */
   route(): boolean {
     if (this.#waiting.length === 0) return false;
     if (this.#disordered) this.#waiting.sort((a, b) => a.order - b.order);
@@ -256,7 +261,7 @@ export class WriteRouter {
 
   /**
    * Refuses commands that are too new for `version` of the state. They must not get into the log before all members
-   * understand them: older ones would refuse them, and their states would differ (rule 25a, rolling updates).
+   * understand them: older members would refuse them, and their states would differ (rule 25a, rolling updates).
    */
   #refuseAbove(version: number): void {
     for (const write of this.#waiting) fitCaller(write, version);
@@ -313,8 +318,8 @@ export class WriteRouter {
   }
 
   /**
-   * Takes the waiting writes for one turn: at least one, even if it exceeds the bytes of a turn, but none beyond
-   * `roomBytes`.
+   * Takes the waiting writes for one turn: at least one, even if it exceeds the per-turn byte limit, but never more
+   * than fit in `roomBytes`.
    */
   #takeTurn(roomBytes: number): Write[] {
     let bytes = 0;
@@ -328,7 +333,7 @@ export class WriteRouter {
     return this.#waiting.splice(0, count);
   }
 
-  /** Whether `keepTime` must be called although there are no writes. */
+  /** Whether `keepTime` must be called even if there are no writes. */
   get keepsTime(): boolean {
     return this.#port.leads() && this.#port.hasLeases();
   }
@@ -534,8 +539,9 @@ export class WriteRouter {
 }
 
 /**
- * Drops an anonymous caller while the state knows no callers, and so has no users either. The leader decides this at
- * each attempt. If the member that took the request did, a delayed write could slip in after `auth enable`.
+ * Strips an anonymous caller from the command while the state version does not support callers, and so has no users
+ * either. The leader decides this on each attempt. If the member that received the request decided it, a delayed write
+ * could slip in after `auth enable`.
  */
 function fitCaller(write: Write, version: number): void {
   if (version >= USERS_STATE_VERSION) write.command = write.submitted;
