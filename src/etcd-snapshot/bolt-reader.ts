@@ -13,14 +13,14 @@ import {
 
 /** bbolt uses the page size of the machine. */
 const PAGE_SIZES = [4096, 8192, 16384, 32768, 65536];
-/** A leaf has a few values at most once it is larger than a page. */
+/** A leaf that is larger than a page holds only a few values. */
 const MAX_NODE_BYTES = 64 * 1024 * 1024;
 const MAX_DEPTH = 32;
 
 /** A file that can be read at any position. */
 export interface ByteSource {
   readonly size: number;
-  /** Returns exactly `length` bytes, which never change. The range is inside the file. */
+  /** Returns exactly `length` bytes, which must not change afterward. The range is always inside the file. */
   read(position: number, length: number): Buffer;
 }
 
@@ -74,7 +74,7 @@ export class BoltReader {
     }
   }
 
-  /** A tree cannot have more nodes than the file has pages. `budget` counts them down. */
+  /** A tree cannot have more nodes than the file has pages. `budget` tracks how many more nodes we may visit. */
   *#leaves(node: Buffer, depth: number, budget: { nodes: number }): Generator<Buffer, void, undefined> {
     budget.nodes -= 1;
     if (depth > MAX_DEPTH || budget.nodes < 0) throw new DecodeError("its pages form a loop");
@@ -94,7 +94,7 @@ export class BoltReader {
   }
 }
 
-/** Both copies must be intact. With only one, there is no way to tell whether it is stale. */
+/** Both metadata pages must be intact. With only one, there is no way to tell whether it is stale. */
 function newestMeta(source: ByteSource): Buffer {
   const first = readMeta(source, 0);
   const second = readMeta(source, first.readUInt32LE(META.pageBytes));

@@ -13,7 +13,7 @@ import {
 } from "./bolt-format.ts";
 
 const PAGE_BYTES = 4096;
-/** Leaves of several pages need little padding. bbolt splits one when it changes it. */
+/** Multi-page leaves waste little space on padding. bbolt splits such a leaf when it modifies it. */
 const LEAF_BYTES = 8 * PAGE_BYTES;
 /** With etcd's keys, a branch with this many children fits into a page. */
 const MAX_CHILDREN = 100;
@@ -26,7 +26,7 @@ export type Buckets = Readonly<Record<string, () => Iterable<Entry>>>;
 /** A file whose size is known, and whose bytes are produced on demand. */
 export interface StreamedFile {
   readonly size: number;
-  /** Each chunk has up to 32 KiB, or one larger value. The caller may keep it. */
+  /** Each chunk holds up to 32 KiB, or a single larger value. The caller may keep the chunks. */
   readonly chunks: Iterable<Buffer>;
 }
 
@@ -45,7 +45,7 @@ interface TreeNode {
 
 type Nodes<Result> = Generator<TreeNode, Result, undefined>;
 
-/** Writes a bbolt file from front to back. Its first page points to its last, so a dry run measures it first. */
+/** Writes a bbolt file sequentially. The first page points to the last, so a dry run measures the file first. */
 export function* writeBolt(buckets: Buckets): Steps<StreamedFile> {
   let [root, pages] = [0, 0];
   for (const node of new Layout().file(buckets)) {
@@ -88,7 +88,7 @@ class Layout {
     return level[0]?.child as number;
   }
 
-  /** Returns the element for the node's parent. */
+  /** Returns the element that points to this node from its parent. */
   *#place(kind: number, elements: readonly Element[]): Nodes<Element> {
     const page = this.#nextPage;
     const pages = Math.ceil(elements.reduce<number>((sum, each) => sum + sizeOf(each), NODE.elements) / PAGE_BYTES);
@@ -113,7 +113,7 @@ function* fillLeaves(entries: Iterable<Element>): Generator<Element[], void, und
   yield leaf;
 }
 
-/** A branch with a single child would crash bbolt when it deletes keys there. */
+/** Splits evenly, because bbolt would crash when deleting keys under a branch with a single child. */
 function splitEvenly(children: readonly Element[]): Element[][] {
   const length = Math.ceil(children.length / MAX_CHILDREN);
   const startOf = (index: number): number => Math.floor((index * children.length) / length);

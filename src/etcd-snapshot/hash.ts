@@ -12,7 +12,7 @@ const TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
 });
 
 /**
- * etcd's HashKV at a revision that can be read: the CRC-32C of the bucket `key` up to there.
+ * etcd's HashKV at a readable revision: the CRC-32C of the `key` bucket up to that revision.
  *
  * Of the versions up to the compaction, etcd hashes those that are still current at `revision`. If no key exists at
  * `revision`, it hashes all of them except deletes.

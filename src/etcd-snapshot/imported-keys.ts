@@ -12,14 +12,14 @@ import type { EtcdLease } from "./records.ts";
 /** How many bytes of a key an error shows. */
 const SHOWN_KEY_BYTES = 100;
 
-/** Builds the first state of a cluster from etcd's changes, with etcd's revisions. */
+/** Builds a cluster's initial state from etcd's changes, keeping etcd's revisions. */
 export class ImportedKeys {
   readonly #tables = createTables(DEFAULT_STATE_LIMITS, 1);
   readonly store = this.#tables.keys;
 
   /**
-   * Adds all changes of the next revision. Throws `DecodeError` if they do not follow from the changes before, and
-   * `SYNOD_ERR_KEY_LENGTH` or `SYNOD_ERR_VALUE_TOO_LARGE` for one that synod cannot store.
+   * Adds all changes of the next revision. Throws `DecodeError` if they are inconsistent with earlier changes, and
+   * `SYNOD_ERR_KEY_LENGTH` or `SYNOD_ERR_VALUE_TOO_LARGE` for a change that synod cannot store.
    */
   add(revision: number, changes: readonly KeyVersion[]): void {
     if (revision !== this.store.revision + 1) throw new DecodeError(`revision ${this.store.revision + 1} is missing`);
@@ -30,7 +30,7 @@ export class ImportedKeys {
     }
   }
 
-  /** Adds what a compaction has left of a revision. These revisions come first, in order. */
+  /** Adds the changes of a revision that survived compaction. Add these revisions first, in order. */
   addCompacted(revision: number, changes: readonly KeyVersion[]): void {
     if (revision < 1) throw new DecodeError("a key has revision 0");
     // A watch from the compacted revision must see its deletes, and the store can only delete a key that exists.
@@ -43,7 +43,7 @@ export class ImportedKeys {
 
   /**
    * Returns the state, in which each lease has its full TTL. A key whose lease is not among `leases` was about to be
-   * deleted, so it gets the shortest TTL. Nothing can be added afterwards.
+   * deleted, so it gets the shortest TTL. Nothing can be added afterward.
    */
   finish(leases: Iterable<EtcdLease>): StateMachine {
     const tables = this.#tables;

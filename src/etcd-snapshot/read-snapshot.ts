@@ -23,7 +23,7 @@ export interface EtcdSnapshot {
   readonly leases: readonly EtcdLease[];
   /** The number of etcd's users. They are not imported. */
   readonly users: number;
-  /** False for a copy of a member's `db` file. Damaged values go unnoticed there. */
+  /** False for a copy of a member's `db` file, in which damaged values cannot be detected. */
   readonly hasChecksum: boolean;
 }
 
@@ -41,7 +41,7 @@ export function readSnapshotFile(path: string): EtcdSnapshot {
   }
 }
 
-/** Reads what `etcdctl snapshot save` wrote. Throws `SYNOD_ERR_BAD_BACKUP`, and the size errors of `ImportedKeys`. */
+/** Reads a file from `etcdctl snapshot save`. Throws `SYNOD_ERR_BAD_BACKUP`, or a size error from `ImportedKeys`. */
 export function readSnapshot(source: ByteSource): EtcdSnapshot {
   try {
     const bolt = new BoltReader(source);
@@ -71,7 +71,7 @@ function readKeys(bolt: BoltReader): ImportedKeys {
   return keys;
 }
 
-/** A compaction that has only begun counts too: some of the history is gone already. */
+/** An unfinished compaction counts too, because it has already deleted some of the history. */
 function readCompactRevision(bolt: BoltReader): number {
   const entries = [...bolt.entries("meta")].filter(({ key }) => COMPACTION_KEYS.includes(key.toString()));
   return Math.max(0, ...entries.map(({ value }) => decodeRevision(Buffer.from(value))));

@@ -5,7 +5,7 @@ import type { Entry } from "./bolt-format.ts";
 
 /** A snapshot is a bbolt file, followed by its SHA-256. */
 export const DIGEST_BYTES = 32;
-/** The keys in the bucket `meta` for the last compaction that finished, and the last that began. */
+/** The keys in the `meta` bucket that record the last finished and the last started compaction. */
 export const COMPACTION_KEYS = ["finishedCompactRev", "scheduledCompactRev"];
 
 const REVISION_BYTES = 17;
@@ -78,7 +78,7 @@ export function decodeLease({ value }: Entry): EtcdLease {
   return { id, ttlMs: counterOf((numbers.get(2) ?? 0n) * 1_000n) };
 }
 
-/** A protobuf message whose fields are numbered from 1. Leaves out those that are zero or empty. */
+/** Encodes a protobuf message whose fields are numbered from 1. Omits fields that are zero or empty. */
 function encodeFields(fields: readonly (Uint8Array | number | bigint)[]): Uint8Array {
   const writer = protobuf.Writer.create();
   let tag = 0;

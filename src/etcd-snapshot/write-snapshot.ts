@@ -9,7 +9,7 @@ import { storedVersions } from "./stored-versions.ts";
 /** `etcdutl snapshot restore` adds the members. Users and roles are not exported. */
 const EMPTY_BUCKETS = ["alarm", "auth", "authRoles", "authUsers", "cluster", "members", "members_removed"];
 
-/** The keys, their history and the leases as an etcd snapshot. Keep `keyspace` until the last chunk was read. */
+/** Encodes the keys, history and leases as an etcd snapshot. Keep `keyspace` until the last chunk has been read. */
 export function* writeSnapshot(keyspace: FrozenKeyspace): Steps<StreamedFile> {
   const { compactRevision } = keyspace.store;
   const versions = yield* keyspace.store.inRevisionOrder();
@@ -24,7 +24,7 @@ export function* writeSnapshot(keyspace: FrozenKeyspace): Steps<StreamedFile> {
   return { size: size + DIGEST_BYTES, chunks: withDigest(chunks) };
 }
 
-/** As bytes, negative ids sort last. */
+/** The entries are in byte order, so negative ids come last. */
 function* leaseEntries({ leases }: FrozenKeyspace): Generator<Entry, void, undefined> {
   for (const lease of leases) if (lease.id > 0n) yield encodeLease(lease);
   for (const lease of leases) if (lease.id < 0n) yield encodeLease(lease);

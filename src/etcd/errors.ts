@@ -6,7 +6,7 @@ import { Code } from "../grpc/call.ts";
 export class EtcdError extends Error {
   override name = "EtcdError";
   readonly code: Code;
-  /** The text for a watch that this error cancels. */
+  /** The reason sent to the client when this error cancels a watch. */
   readonly cancelReason: string = this.message;
 
   constructor(code: Code, message: string) {

@@ -10,7 +10,7 @@ import { shortId } from "./proto/integers.ts";
 import { WriteSession } from "./write-session.ts";
 import { HeldEvents } from "./watch/held-events.ts";
 
-/** The release of etcd whose API this is. Kubernetes and Patroni choose their features by it. */
+/** The etcd release whose API we implement. Kubernetes and Patroni use it to decide which features to enable. */
 export const ETCD_VERSION = "3.6.8";
 export const ETCD_STORAGE_VERSION = "3.6.0";
 
@@ -18,7 +18,7 @@ const MAX_HELD_EVENT_BYTES = 128 * 1024 * 1024;
 
 /** What etcd's API needs from the member's process. */
 export interface EtcdHost {
-  /** It checks no access rules. Requests for data go through the `Store` of their call. */
+  /** This service does not check access rules. Data requests must go through their call's `Store`. */
   readonly service: Service;
   /** The revision that this member has applied. */
   revision(): number;
@@ -31,7 +31,7 @@ export interface EtcdHost {
   onFault(error: unknown, method: string): void;
   /** How often idle watches get a progress notification, in milliseconds. */
   readonly progressMs: number;
-  /** The memory for all responses above 1 MiB together, in bytes. */
+  /** The total memory limit for responses larger than 1 MiB, in bytes. */
   readonly largeResponseBytes: number;
 }
 
@@ -102,7 +102,7 @@ export class EtcdMember {
     return { cluster_id: this.#cluster, member_id: this.id, revision, raft_term: this.#term };
   }
 
-  /** Resolves when this member has applied every write that was acknowledged before. Rejects like a read. */
+  /** Resolves once this member has applied every write acknowledged before this call. Fails the same way as a read. */
   catchUp(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.host.service.read(getQuery(ALL_KEYS.start), "linearizable", (outcome) =>

@@ -10,7 +10,7 @@ import { fail, type Method, serverStream, unary } from "./method.ts";
 import { toCount } from "./proto/integers.ts";
 import type { Store } from "./store.ts";
 
-/** An export keeps the member from freeing deleted keys, so their number and duration are bounded. */
+/** An export keeps the member from freeing deleted keys, so we limit the number and duration of exports. */
 const MAX_EXPORTS = 2;
 const EXPORT_MS = 10 * 60_000;
 /** How long an export works before it lets the event loop run (rule 26, bounded work). */
@@ -23,7 +23,7 @@ export const EXPORT_METHODS: readonly Method[] = [
     ["etcdserverpb.Maintenance/HashKV", "maintenance/hashkv", "HashKVRequest", "HashKVResponse"],
     ({ revision }: { readonly revision: Long }, store) => hash(toCount(revision), store),
   ),
-  // etcd hashes its whole database file here. The result is only good for comparing members, and so is this one.
+  // etcd hashes its whole database file here. Like etcd's hash, ours is only useful for comparing members.
   unary(["etcdserverpb.Maintenance/Hash", "maintenance/hash", "Empty", "HashResponse"], (_, store) => hash(0, store)),
 ];
 
@@ -76,7 +76,7 @@ class Export {
       store.member.exports -= 1;
       backup.release();
     };
-    // A call stays open until the client has read everything, so the timeout cannot wait for that.
+    // A call stays open until the client has read everything, so on timeout we release the state right away.
     const timeout = setTimeout(() => {
       fail(store, etcdError("request timed out"));
       end();
@@ -95,7 +95,7 @@ class Export {
     }
   }
 
-  /** Lets other work run. Throws if the state must not be read any longer. */
+  /** Yields to other work. Throws if the frozen state may no longer be read. */
   async pause(): Promise<void> {
     await nextTurn();
     if (this.#ended) throw etcdError("request timed out");

@@ -35,7 +35,7 @@ export const LEASE_METHODS: readonly Method[] = [
   unary(["etcdserverpb.Lease/LeaseLeases", "lease/leases", "Empty", "LeaseLeasesResponse"], list),
 ];
 
-/** Grants a lease for `ttl` seconds and returns its id. For `NO_LEASE`, it draws one. */
+/** Grants a lease for `ttl` seconds and returns its id. For `NO_LEASE`, it generates a random id. */
 export async function grantLease(store: Store, wanted: LeaseId, ttl: number): Promise<LeaseId> {
   const id = wanted === NO_LEASE ? randomLeaseId() : wanted;
   await store.write({ type: "grantLease", id, ttlMs: ttl * 1_000, nonce: randomNonce(), retry: NO_RETRY });
@@ -60,7 +60,7 @@ async function timeToLive(request: LeaseRequest & { readonly keys: boolean }, st
   const header = store.member.header(revision);
   if (lease === null) return { header, ID, TTL: -1 };
   if (more) throw tooManyToList(keys.length, "keys of a lease");
-  // Log time trails the clock, so some time has always passed.
+  // Log time lags behind the clock, so the real remaining time is always a little shorter.
   return { header, ID, TTL: seconds(lease.remainingMs - 1), grantedTTL: seconds(lease.ttlMs), keys };
 }
 
@@ -92,7 +92,7 @@ class KeepAliveStream implements Stream<LeaseRequest> {
 
   request({ ID }: LeaseRequest): void {
     const store = this.#store;
-    // A later header could have a revision at which the lease is already revoked.
+    // Build the header now. Later, it could report a revision at which the lease is already revoked.
     const header = store.member.header();
     const respond = (TTL: number): void => {
       this.#renewals -= 1;

@@ -39,7 +39,7 @@ async function status(_request: unknown, { member }: Store): Promise<object> {
     hasNoSpace(member) ? `memberID:${member.id.toString()} alarm:NOSPACE ` : null,
     fenced,
   ];
-  // etcdctl divides by the size.
+  // Never report 0, because etcdctl divides by the size.
   const dbSize = Math.max(1, usedBytes);
   return {
     header,

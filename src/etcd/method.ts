@@ -8,7 +8,7 @@ import type { Store } from "./store.ts";
 
 /** etcd's limit on a request, in bytes. */
 export const MAX_REQUEST_BYTES = 1536 * 1024;
-/** The transport accepts more, so that a request just above the limit gets the error that clients know. */
+/** The transport's limit is higher, so that a slightly oversized request gets the etcd error that clients expect. */
 export const MAX_MESSAGE_BYTES = MAX_REQUEST_BYTES + 512 * 1024;
 
 /** The gRPC name, the path in the JSON gateway below `/v3/` (if any), and the types of request and response. */

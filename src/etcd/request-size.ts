@@ -26,7 +26,7 @@ export function checkProtobufFields(type: Type, bytes: Uint8Array): void {
   }
 }
 
-/** Throws an `EtcdError` if a JSON text has too many values. Long strings are base64, so they add nothing here. */
+/** Throws an `EtcdError` if a JSON text has too many values. Long strings are base64, so they add no values. */
 export function checkJsonFields(type: Type, text: string): void {
   if (text.length > MAX_FIELDS && text.split(/[,[{]/, MAX_FIELDS + 1).length > MAX_FIELDS) throw tooManyFields(type);
 }

@@ -20,7 +20,7 @@ type AnswerTo<Q extends Query> = Extract<QueryResult, { type: Q["type"] }>;
  */
 export class Store {
   readonly member: EtcdMember;
-  /** It checks the access rules for the call's connection. */
+  /** This service enforces the access rules for the call's connection. */
   readonly service: Service;
   readonly call: Call;
   readonly identity: Identity;
@@ -42,13 +42,14 @@ export class Store {
     return this.#ending.signal;
   }
 
-  /** Executes a valid command. If the command has a retry token, that of the member's session replaces it. */
+  /** Executes a valid command. Its retry token, if any, is replaced with one from the member's session. */
   write<C extends Command>(command: C, caller: Caller = this.identity.caller): Promise<ResultOf<C>> {
     return new Promise((resolve, reject) => {
       const session = "retry" in command ? this.member.session() : null;
       const retry = session?.begin() ?? NO_RETRY;
       const bytes = encodeCommand(retry === NO_RETRY ? command : ({ ...command, retry } as C));
-      // The leader can only merge renewals that have no caller. One that races with `auth enable` changes no key.
+      // The leader can only merge renewals that have no caller. Omitting the caller is safe even in a race with `auth
+      // enable`, because a renewal changes no key.
       const isPlain = command.type === "renewLease" && !this.member.auth.users.enabled;
       this.service.write(isPlain ? bytes : withCaller(caller, bytes), (outcome) => {
         session?.end(retry, outcome);
@@ -87,7 +88,7 @@ export class Store {
     return this.member.watches.watch(this.service, this.identity, request, reader);
   }
 
-  /** Takes memory for a large response until the call is over. Throws if there is none left. */
+  /** Reserves memory for a large response until the call is over. Throws if there is none left. */
   reserve(bytes: number): void {
     if (this.#closed) throw canceled();
     if (this.member.reservedBytes + bytes > this.member.host.largeResponseBytes)

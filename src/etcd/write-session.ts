@@ -9,7 +9,7 @@ export const NO_RETRY: RetryToken = Object.freeze({ kind: "none" });
 const WINDOW = DEFAULT_STATE_LIMITS.sessionWindow;
 /** A session is replaced long before the cluster could end it for being idle. */
 const MAX_AGE_MS = DEFAULT_STATE_LIMITS.sessionIdleMs / 2;
-/** With these refusals, the state says that the session has ended, or that somebody else has used it. */
+/** These errors mean that the session has ended, or that someone else has used it. */
 const BROKEN: ReadonlySet<ErrorCode> = new Set([
   "SYNOD_ERR_SESSION_EXPIRED",
   "SYNOD_ERR_OUTCOME_UNKNOWN",

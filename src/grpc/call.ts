@@ -23,34 +23,34 @@ export const Code = {
 
 export type Code = (typeof Code)[keyof typeof Code];
 
-/** The server's side of one call. After the call has ended or was cancelled, its methods do nothing. */
+/** The server's side of one call. After the call has ended or was canceled, its methods do nothing. */
 export interface Call {
   /** The method, such as `/etcdserverpb.KV/Range`. */
   readonly path: string;
   /** The client's connection. With TLS, it is a `TLSSocket`. */
   readonly socket: Socket;
-  /** True while too much is unsent. The listener's `drained` follows. */
+  /** True while too much data is waiting to be sent. The listener's `drained` is called when that clears. */
   readonly congested: boolean;
   /** The value of a request header. `name` is in lower case. */
   metadata(name: string): string | undefined;
-  /** Sends one message, which consists of these parts. The caller must not change them afterwards. */
+  /** Sends one message, which consists of these parts. The caller must not change them afterward. */
   send(...parts: Uint8Array[]): void;
-  /** Ends the call after all messages that were sent. */
+  /** Ends the call once all queued messages have been sent. */
   end(code: Code, message?: string): void;
   /** Delivers no more messages until `resume`. Flow control then slows the client down. */
   pause(): void;
   resume(): void;
 }
 
-/** Receives what the client does in one call. Its methods must not throw. */
+/** Receives the client's events for one call. Its methods must not throw. */
 export interface CallListener {
-  /** `bytes` stay unchanged, but they can be a view into a larger buffer. Copy what you keep for long. */
+  /** `bytes` is never modified, but may be a view into a larger buffer. Copy any data that you keep for long. */
   message(bytes: Buffer): void;
-  /** The client sends no more messages. It still reads. */
+  /** The client has finished sending, but is still reading. */
   halfClosed(): void;
   /** The call is no longer congested. */
   drained(): void;
-  /** The call is over, for any reason. This comes exactly once, and last. */
+  /** The call has ended, for any reason. Called exactly once, after all other callbacks. */
   closed(): void;
 }
 

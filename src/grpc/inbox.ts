@@ -16,7 +16,10 @@ export class Inbox {
     return this.end - this.start;
   }
 
-  /** Copies the bytes, so that a few of them do not keep a whole read buffer alive. `expected` limits the growth. */
+  /**
+   * Copies the bytes, so that a small slice does not keep a whole read buffer alive. The inbox grows beyond `expected`
+   * bytes only if the data needs it.
+   */
   append(source: Buffer, start: number, end: number, expected: number): void {
     if (this.end + end - start > this.bytes.length) {
       const needed = this.length + end - start;

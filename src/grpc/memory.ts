@@ -40,7 +40,7 @@ export class Account {
     this.budget = budget;
   }
 
-  /** A negative number gives memory back. */
+  /** A negative number releases memory. */
   charge(bytes: number): void {
     if (this.#closed) return;
     this.used += bytes;

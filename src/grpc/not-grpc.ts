@@ -11,7 +11,7 @@ export function isGrpc({ method, contentType }: RequestHead): boolean {
   return method === "POST" && (contentType === "application/grpc" || /^application\/grpc[+;]/.test(contentType));
 }
 
-/** Responds to any other request with a hint. */
+/** Responds to a non-gRPC request with a hint. */
 export function refuseRequest(stream: Stream): StreamListener {
   return {
     refusable: false,

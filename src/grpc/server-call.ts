@@ -7,9 +7,9 @@ import type { Pin } from "./memory.ts";
 import { encodeStatus, RESPONSE_HEADERS } from "./status.ts";
 import type { Upload, Uploads } from "./uploads.ts";
 
-/** Each message starts with a flag for compression and its length. */
+/** Each message starts with a compression flag and the message length. */
 const PREFIX_BYTES = 5;
-/** The time that a client gets to finish a message, not counting the time in which we hold it back. */
+/** How long a client has to finish sending a message, excluding any time during which we block it. */
 const MESSAGE_SECONDS = 60;
 
 const prefix = Buffer.alloc(PREFIX_BYTES);
@@ -176,7 +176,7 @@ export class ServerCall implements Call, StreamListener {
     const max = this.#context.maxMessageBytes;
     if (bytes[at] !== 0)
       this.end(Code.unimplemented, "Compressed requests are not supported. Turn off compression in the client.");
-    // Programs look for this text from grpc-go.
+    // This is grpc-go's error text, which some programs match on.
     else if (length > max)
       this.end(Code.resourceExhausted, `grpc: received message larger than max (${length} vs. ${max})`);
     else this.#expected = PREFIX_BYTES + length;

@@ -11,7 +11,7 @@ import { encodeStatus } from "./status.ts";
 import { Uploads } from "./uploads.ts";
 
 const TICK_MS = 1000;
-/** How long a pong waits for a response to share a write with. */
+/** How long a pong is delayed so that it can share a socket write with a response. */
 const PONG_DELAY_MS = 5;
 const CLOSE_TIMEOUT_MS = 500;
 const NO_MEMORY = encodeStatus(Code.unavailable, "The server had no memory for this response. Try again.", true);
@@ -19,7 +19,10 @@ const NO_MEMORY = encodeStatus(Code.unavailable, "The server had no memory for t
 export interface GrpcLimits {
   /** A larger request message ends its call with RESOURCE_EXHAUSTED. */
   readonly maxMessageBytes: number;
-  /** The memory of all connections and calls. One response at a time may exceed it. Allow several messages. */
+  /**
+   * The memory limit for all connections and calls. One response at a time may exceed it. It should be large enough for
+   * several messages.
+   */
   readonly maxBufferedBytes: number;
 }
 
@@ -70,8 +73,8 @@ export class GrpcServer {
   }
 
   /**
-   * Takes over a TCP or TLS socket. Its HTTP/2 preface must be unread. It may be paused. Closes it if there are too
-   * many connections.
+   * Takes over a TCP or TLS socket, which may be paused. Its HTTP/2 preface must still be unread. Closes the socket if
+   * there are too many connections.
    */
   accept(socket: Socket): void {
     // Without this limit, a flood of idle connections would push out the busy ones, which hold more memory.
@@ -85,7 +88,8 @@ export class GrpcServer {
   }
 
   /**
-   * Refuses new connections and calls. Clients know that those did not run, and retry elsewhere. Open calls continue.
+   * Refuses new connections and calls. Clients know that refused calls did not run, and retry them elsewhere. Open
+   * calls continue.
    */
   drain(): void {
     this.#closing = true;
@@ -118,11 +122,11 @@ export class GrpcServer {
     this.#toFlush = [];
     for (const connection of connections) connection.flush();
     if (this.#refused.size > 0 && !this.#budget.tight && this.#budget.overdrawnBy === undefined) this.#endRefused();
-    // By then, the writes that the kernel took at once have freed their buffers.
+    // Check on the next tick, when the writes that completed immediately have freed their buffers.
     if (this.#budget.used > this.#budget.limit) process.nextTick(() => this.#checkMemory());
   }
 
-  /** Clients retry at once, so they learn of a refusal only when there is room again, or at the next tick. */
+  /** Clients retry immediately, so we delay refusals until memory is available or until the next tick. */
   #endRefused(): void {
     for (const stream of this.#refused) stream.end(NO_MEMORY);
     this.#refused.clear();

@@ -2,7 +2,7 @@ import type { Connection } from "./http2/connection.ts";
 import { ErrorCode } from "./http2/frames.ts";
 import type { Budget } from "./memory.ts";
 
-/** A client is slow if a response has waited this long for it. */
+/** A client counts as slow if it leaves a response unread for this long. */
 const SLOW_SECONDS = 10;
 
 const largestFirst = (connections: Iterable<Connection>): Connection[] =>
@@ -13,7 +13,7 @@ function evict(connection: Connection): void {
   connection.destroy();
 }
 
-/** Gets back under the limit, with the least harmful step first. It frees a little more, so that it runs rarely. */
+/** Brings memory back under the limit, least harmful step first. It frees a little extra so that it runs rarely. */
 export function shed(connections: Iterable<Connection>, budget: Budget): void {
   const enough = (): boolean => budget.used <= budget.limit * 0.875;
   for (const connection of connections) connection.output.shrink();

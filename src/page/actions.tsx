@@ -33,7 +33,7 @@ export function Actions({ frame, value, act }: Props) {
           Heal the network
         </Do>
       </div>
-      {/* Last, because this list changes its length with every move. */}
+      {/* This list comes last because its length changes with every move. */}
       <Messages frame={frame} act={act} />
     </div>
   );

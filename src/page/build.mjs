@@ -1,6 +1,6 @@
 // Builds the page and the talk: two self-contained HTML files. They work from disk, from any web server and
 // from a member, and load nothing else. `node src/page/build.mjs [FOLDER]` writes them, by default to `dist`.
-// This is plain JavaScript, for the Node.js that npm runs with.
+// This is plain JavaScript, so that it works on whichever Node.js version runs npm.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { renderSVG } from "uqr";
@@ -20,7 +20,7 @@ function scriptsIn(folder) {
   );
 }
 
-/** Compiles one file with everything that it imports. `minify` as in rolldown. */
+/** Compiles one file with everything that it imports. `minify` is the rolldown option. */
 async function compile(entry, { minify = true, plugins = [] } = {}) {
   const [{ output }] = await build({
     root: PAGE,
@@ -38,7 +38,7 @@ async function compile(entry, { minify = true, plugins = [] } = {}) {
   return output[0].code;
 }
 
-/** Keeps all names, so that the engine without a rule differs from the real one in a few places only. */
+/** Keeps all names, so that an engine with a disabled rule differs from the real one in only a few places. */
 const KEEP_NAMES = { mangle: false, compress: false, codegen: { removeWhitespace: true } };
 
 /** Compiles the engine, plus a diff for each disabled rule. The diffs come from the simulator's planted bugs. */
@@ -121,7 +121,7 @@ function withStill(tag, name, steps) {
   return tag + image(drawStill(script, { title, steps: steps.split(" ").map(Number) }), "still", title);
 }
 
-/** Where the audience finds the page. */
+/** The text that tells the audience where to find the page. */
 function addressText() {
   if (ADDRESS === "") return "Ask me for the file: it works without a network.";
   return `${image(renderSVG(ADDRESS), "code", "The address as a QR code")} <a href="${ADDRESS}">${ADDRESS}</a>`;

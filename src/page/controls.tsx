@@ -4,7 +4,7 @@ import { stepsUntil } from "./lanes.ts";
 import type { Recording } from "./recording.ts";
 import type { Time } from "./use-time.ts";
 
-/** The buttons that move time. They are always in the same place. */
+/** The playback buttons. They always stay in the same position. */
 export function Controls({ time, recording }: { time: Time; recording: Recording }) {
   const { at, isPlaying, isAtEnd, isAsked } = time;
   const root = useRef<HTMLElement>(null);
@@ -49,7 +49,7 @@ export function Controls({ time, recording }: { time: Time; recording: Recording
   );
 }
 
-/** On a slide with a demo, only keys pressed inside the demo move it. */
+/** On a slide, the demo responds only to keys pressed while it has the focus. */
 function useKeys(root: RefObject<HTMLElement | null>, keys: Readonly<Record<string, () => void>>): void {
   useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
@@ -67,7 +67,7 @@ function useKeys(root: RefObject<HTMLElement | null>, keys: Readonly<Record<stri
   });
 }
 
-/** Whether the focused control uses this key itself. The menu keeps ↑ and ↓, so ← and → can still move time. */
+/** Whether the focused control uses this key itself. The menu keeps ↑ and ↓, so ← and → still control playback. */
 function needsKey(control: Element, key: string): boolean {
   if (key === " ") return control.matches("button, summary, select, [type=checkbox]");
   return control.matches(key.startsWith("Arrow") ? "[type=range]" : "select");

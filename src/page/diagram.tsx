@@ -20,7 +20,7 @@ const TOP = 4;
 /** Two lines of text. */
 const TEXT_HEIGHT = 30;
 
-/** Time runs down. Each member has a lane, and an arrow runs from the row where it was sent to where it arrives. */
+/** Time flows downward. Each member has a lane, and each arrow runs from a message's send row to its arrival row. */
 export function Diagram({ members, rows, arrows, texts, isDown, hasNow, width, look = "lanes" }: Props) {
   const now = TOP + rows * ROW;
   const height = now + (hasNow ? 20 : 8);
@@ -41,7 +41,7 @@ export function Diagram({ members, rows, arrows, texts, isDown, hasNow, width, l
       {arrows.map((arrow) => (
         <Line key={arrow.key} arrow={arrow} members={members} />
       ))}
-      {/* Text comes last, so that no arrow crosses it out. */}
+      {/* Text is drawn last, so that no arrow covers it. */}
       {[...texts].map(([row, text]) => (
         <foreignObject key={row} y={yOf(row) - TEXT_HEIGHT / 2} width="100%" height={TEXT_HEIGHT}>
           <div class="event">

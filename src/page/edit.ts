@@ -3,8 +3,8 @@ import type { Command } from "../scenario/script.ts";
 import type { Recording } from "./recording.ts";
 
 /**
- * The script that leads to the frame `at` and then does `command`. This is how every gesture on the page becomes a line
- * of a scenario: the history, the link to share and the file for the tests are the same text.
+ * Returns the script that runs up to frame `at` and then executes `command`. Every action on the page becomes a
+ * scenario line this way, so the history, the shared link and the test file are all the same text.
  */
 export function continueFrom({ script, frames }: Recording, at: number, command: string): string {
   const frame = frames[at];

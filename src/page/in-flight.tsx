@@ -2,7 +2,7 @@ import { isHeartbeat } from "../scenario/network.ts";
 import { arrowOf } from "./lane-drawing.tsx";
 import type { Frame, UnderWay } from "./recording.ts";
 
-/** More would push the log off the screen. */
+/** Showing more messages would push the log off the screen. */
 const MAX_PER_LANE = 2;
 
 /** The messages in flight, each below the lane of its receiver. */

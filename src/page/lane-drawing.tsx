@@ -23,7 +23,7 @@ export function LaneDrawing({ lanes: { rows, underWay }, members, width, isStill
     const isLost = fate !== "delivered";
     return [{ ...arrowOf(message), key: index, sentIn: sentInRow, arrivesIn: row, isLost, look }];
   });
-  // Lines for older messages would bury the picture. `InFlight` lists them instead.
+  // Lines for older messages would clutter the picture. `InFlight` lists them instead.
   const coming = underWay
     .filter(({ sentInRow }) => sentInRow === rows.length - 1)
     .map(({ envelope, sentInRow, held }): Arrow => {

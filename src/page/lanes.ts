@@ -41,7 +41,7 @@ export function rowsOf(frames: readonly Frame[], shown: readonly number[]): Row[
   });
 }
 
-/** A message leaves when the members have reacted to a step, so its arrow begins in the row of that step. */
+/** A message is sent in reaction to a step, so its arrow starts in that step's row. */
 function rowSending(frames: readonly Frame[], shown: readonly number[], sentIn: number): number {
   const row = shown.findLastIndex((index) => index <= sentIn);
   // A folded command is shown by its last frame, which comes after the frames that sent its messages.

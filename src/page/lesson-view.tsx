@@ -17,7 +17,7 @@ export function LessonView({ lesson, at, answers, onAnswer }: Props) {
   const heard = lesson.parts.map((part, index) => ({ part, index })).filter(({ part }) => part.after <= at);
   const passage = heard.findLast(({ part }) => part.type === "passage")?.part;
   const questions = heard.flatMap(({ part, index }) => (part.type === "question" ? [{ ...part, index }] : []));
-  // An answer stays until the lesson has something new to say. The same step may already ask the next question.
+  // An answer stays visible until the lesson shows new text. The same step may already ask the next question.
   const shown = questions.filter(
     ({ index, answeredIn }) => !answers.has(index) || (passage?.after ?? -1) <= answeredIn,
   );
@@ -52,7 +52,7 @@ interface QuestionProps {
 
 function QuestionView({ question: { text, choices }, answer, isShown, onAnswer }: QuestionProps) {
   const isOpen = answer === undefined;
-  // Until the answer is shown, only the guess stays, so that there is room for what happens.
+  // Until the answer is revealed, show only the reader's guess, to leave room for the steps.
   const shown = [...choices.entries()].filter(([index]) => isOpen || isShown || index === answer);
   return (
     <fieldset class={isOpen ? "question open" : "question"} tabIndex={-1}>

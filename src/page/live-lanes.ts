@@ -11,12 +11,12 @@ export interface LiveLanes {
 
 const MAX_ROWS = 9;
 
-/** Events that report the arrival of a message, with its name. */
+/** Maps each event that reports a message's arrival to the name of that message. */
 const ARRIVALS: Readonly<Record<string, string>> = {
   promiseGiven: "prepare",
   promiseReceived: "promise",
 };
-/** Events about something that a member does by itself. */
+/** Events for actions that a member takes on its own. */
 const TURNS: readonly string[] = [
   "preVoteStarted",
   "campaignStarted",
@@ -27,8 +27,8 @@ const TURNS: readonly string[] = [
 ];
 
 /**
- * Infers the messages of elections from what the nodes report. A promise to a ballot, for example, shows that its owner
- * has asked for it. Consecutive events of one kind share a row. `events` is sorted newest first.
+ * Infers election messages from the events that the nodes report. For example, a promise implies that the ballot's
+ * owner asked for it. Consecutive events of one kind share a row. `events` is sorted newest first.
  */
 export function liveLanes(events: readonly LiveEvent[], names: readonly string[], maxRows = MAX_ROWS): LiveLanes {
   const groups: LiveEvent[][] = [];
@@ -51,7 +51,7 @@ export function liveLanes(events: readonly LiveEvent[], names: readonly string[]
   return { rows: shown.length, arrows, texts: new Map(texts) };
 }
 
-/** The node whose message this event is about; null if it sent that to itself. */
+/** The sender of the message that this event reports; null if the node sent the message to itself. */
 function senderOf({ node, type, ballot, promisedBy }: LiveEvent): string | null {
   const sender = type === "promiseGiven" ? (ballot.split(".")[1] ?? null) : promisedBy;
   return sender === node ? null : sender;
@@ -63,7 +63,7 @@ function arrowOf(event: LiveEvent, row: number, groups: readonly LiveEvent[][], 
   const sender = senderOf(event);
   const [from, to] = [names.indexOf(sender ?? "") + 1, names.indexOf(node) + 1];
   if (name === undefined || from === 0 || to === 0) return [];
-  // The sender's latest report before that says when it was sent.
+  // The arrow starts at the sender's most recent earlier event for this ballot.
   const sentIn = groups.findLastIndex(
     (group, index) => index < row && group.some((earlier) => earlier.node === sender && earlier.ballot === ballot),
   );

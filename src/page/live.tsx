@@ -31,7 +31,7 @@ export async function hasLiveCluster(): Promise<boolean> {
   return Array.isArray((answer as { nodes?: unknown } | null)?.nodes);
 }
 
-/** The cluster as it is now. `learn` opens the lessons, if there are any. */
+/** Shows the cluster's current state. `learn` opens the lessons, if there are any. */
 export function Live({ learn }: { learn?: () => void }) {
   const { nodes, events, isConnected } = useCluster();
   return (

@@ -14,7 +14,7 @@ export interface EngineCode {
   readonly variants: Readonly<Record<string, { readonly from: number; readonly rest: number; readonly code: string }>>;
 }
 
-/** Loads the production core, or one without a rule. */
+/** Loads the production core, or a variant with one rule disabled. */
 export async function loadEngine({ code, variants }: EngineCode, withoutRule: string | null): Promise<Engine> {
   const variant = withoutRule === null ? undefined : variants[withoutRule];
   const text =

@@ -12,7 +12,7 @@ export interface Cell {
   readonly value: string;
   /** The ballot at which it was accepted; null if the member only learned that the value is chosen. */
   readonly ballot: string | null;
-  /** On disk. Otherwise only in memory, and a power failure loses it. */
+  /** Whether the value is on disk. If not, a power failure loses it. */
   readonly durable: boolean;
 }
 
@@ -21,9 +21,9 @@ export interface MemberView {
   readonly number: number;
   /** "down" while its process does not run, "absent" before it joins and after it has lost its disk. */
   readonly role: Role | "down" | "absent";
-  /** It leads and serves. */
+  /** Whether the member is the leader and is serving requests. */
   readonly serves: boolean;
-  /** It is collecting promises. */
+  /** Whether the member is collecting promises. */
   readonly campaigns: boolean;
   /** The highest ballot that it has promised. */
   readonly promised: string;
@@ -32,12 +32,12 @@ export interface MemberView {
   readonly cells: ReadonlyMap<number, Cell>;
   /** Slots up to here are covered by its snapshot. */
   readonly snapshotSlot: number;
-  /** It knows that all slots up to here are chosen. */
+  /** The member knows that all slots up to this one are chosen. */
   readonly chosenThrough: number;
   readonly appliedThrough: number;
   /** Records that are not on disk yet. */
   readonly unsynced: number;
-  /** Its disk writes only when it is told to. */
+  /** Whether the member's disk completes writes only on command. */
   readonly hasSlowDisk: boolean;
   /** Changes whenever any other field changes. */
   readonly version: string;
@@ -68,7 +68,7 @@ export function viewMember(member: SimulatedMember, before: MemberView | undefin
   };
 }
 
-/** Everything that a view shows depends on these. */
+/** Combines all the values that a view depends on. */
 function versionOf(member: SimulatedMember): string {
   const { disk } = member;
   const parts: unknown[] = [

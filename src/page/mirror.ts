@@ -1,7 +1,7 @@
 import { createContext } from "preact";
 import { useContext, useLayoutEffect, useState } from "preact/hooks";
 
-/** During the talk: connects the slides on the wall with the presenter's window. */
+/** Keeps the projected slides in sync with the presenter's window during the talk. */
 export const Mirror = createContext<BroadcastChannel | null>(null);
 
 interface Change {

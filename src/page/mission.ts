@@ -8,12 +8,12 @@ export interface Mission {
   readonly rule: string;
   /** The planted bug that switches the rule off. */
   readonly withoutRule: string;
-  /** Matches the finding of the checker that wins the mission. */
+  /** Matches the violation that the checker must report for the player to win. */
   readonly goal: RegExp;
   /** Where the player begins. */
   readonly start: string;
   readonly hint: string;
-  /** A way to win without the rule. With it, nothing happens. */
+  /** A script that wins when the rule is off. With the rule on, it causes no violation. */
   readonly solution: string;
 }
 

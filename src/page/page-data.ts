@@ -1,7 +1,7 @@
 import type { Library } from "./chooser.tsx";
 import type { EngineCode } from "./load-engine.ts";
 
-/** The page and the talk carry their data as JSON beside the code. */
+/** The page and the talk embed their data as JSON next to the code. */
 function read(id: string): unknown {
   return JSON.parse(document.getElementById(id)?.textContent ?? "");
 }

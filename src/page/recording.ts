@@ -20,8 +20,8 @@ export interface UnderWay {
 }
 
 /**
- * One step of a recording, and the state after it. It shows one message that arrived or was lost, or else what a
- * command did by itself. Plain data. Parts that did not change are shared with the frame before.
+ * One step of a recording, and the state after it. A step is either one message that arrived or was lost, or the direct
+ * effect of a command. Frames are plain data, and share unchanged parts with the previous frame.
  */
 export interface Frame {
   /** The index of the command in the script. */
@@ -85,7 +85,7 @@ export function record(text: string): Recording {
 /** These events start or end an attempt to lead. */
 const TURNS: readonly PaxosEvent["type"][] = ["campaignStarted", "electionLost", "steppedDown"];
 
-/** The text of a comment such as `#> Member 1 leads again.`, which is all that the page shows of the next command. */
+/** The text of a summary such as `#> Member 1 leads again.`. The page shows it instead of the next command's steps. */
 function toldBy(comment: Command | undefined): string | null {
   const text = comment?.name === "#" ? (comment.words[0] ?? "") : "";
   return text.startsWith("> ") ? text.slice(2) : null;
@@ -101,9 +101,9 @@ class Recorder {
   /** The message that the members are reacting to. */
   #current: { readonly envelope: Envelope; readonly fate: Fate } | null = null;
   #events: PaxosEvent[] = [];
-  /** Sentences about members that acted by themselves since the last message, because time passed. */
+  /** Descriptions of the timer-driven actions that members took since the last message. */
   #told: string[] = [];
-  /** Sentences about the answers to clients since the last message. */
+  /** Descriptions of the responses sent to clients since the last message. */
   #answers: string[] = [];
 
   constructor(text: string) {
@@ -147,7 +147,7 @@ class Recorder {
     this.#frames.push({ ...last, message: null, fate: null, why: told ?? commandText(command), isQuiet: false });
   }
 
-  /** The state before a message arrives is the end of the frame before. The message has left the network already. */
+  /** A message's arrival closes the previous frame. By this point, the message is no longer in the network. */
   #hear(note: Note): void {
     if (note.type === "delivered" || note.type === "lost") {
       this.#close(note.envelope);
@@ -230,7 +230,7 @@ class Recorder {
     const before = this.#frames.at(-1)?.members;
     if (this.#answers.length > 0) return false;
     if (isHeartbeat(payload) && members.every((member, at) => member === before?.[at])) return true;
-    // To see more, deliver the messages one by one.
+    // Only `run` hides the messages below. To see them, deliver the messages one by one.
     if (this.#player.script.commands[this.#command]?.name !== "run") return false;
     if (fate === "down" || payload.type === "heartbeatReply") return true;
     const isAboutTrying = ["preVote", "preVoteReply", "reject"].includes(payload.type);

@@ -59,7 +59,7 @@ export function ScriptScreen(props: Props) {
   const happened = recording.frames.findLast(({ isQuiet }, index) => index <= at && !isQuiet);
   const answer = (part: number, choice: number): void => setAnswers(new Map(answers).set(part, choice));
   const act = (command: string): void => {
-    // Repeating the move that was just undone gives the same script, so time would not jump by itself.
+    // Redoing an undone move produces the same script, so playback would not jump to the end automatically.
     time.go(END);
     play(continueFrom(recording, at, command));
   };

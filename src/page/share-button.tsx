@@ -9,7 +9,7 @@ interface Props {
   html: string;
 }
 
-/** Copies a link, or saves the page as a file where a link would work on this machine only. */
+/** Copies a link. If the link would work only on this machine, saves the page as a file instead. */
 export function ShareButton({ place, html }: Props) {
   const [label, setLabel] = useState("Share");
   const share = async (): Promise<string> => {

@@ -1,8 +1,8 @@
 import type { Library } from "./chooser.tsx";
 
-/** A script and a place in it. A link to the page holds nothing else. */
+/** A script and a position in it. This is all that a shared link contains. */
 export interface Place {
-  /** The name of a lesson, mission or scenario that the page has; null in free play. */
+  /** The name of a built-in lesson, mission or scenario; null in free play. */
   readonly name: string | null;
   /** The script of free play or of a mission; null if nobody has changed it. */
   readonly script: string | null;
@@ -69,8 +69,8 @@ async function inflate(packed: string): Promise<string> {
 export const LOOPBACK: RegExp = /^((.+\.)?localhost|127\.[\d.]+|\[::1\])$/;
 
 /**
- * Where others can open this page: the address that it was built with, or where it is now. Null if only this machine
- * can open it. `SYNOD_PAGE_URL=https://… npm run page` sets the address.
+ * The URL at which others can open this page: the address set at build time, or else its current location. Null if only
+ * this machine can open it. `SYNOD_PAGE_URL=https://… npm run page` sets the address.
  */
 export function publicAddress(page: Document, { protocol, hostname, href }: Location): string | null {
   const given = page.querySelector<HTMLMetaElement>("meta[name=synod-address]")?.content ?? "";
@@ -78,7 +78,7 @@ export function publicAddress(page: Document, { protocol, hostname, href }: Loca
   return protocol.startsWith("http") && !LOOPBACK.test(hostname) ? href.replace(/[?#].*$/s, "") : null;
 }
 
-/** The page as a file that opens at a place. */
+/** Returns the page as an HTML file that opens at the position in `hash`. */
 export function withPlace(html: string, hash: string): string {
   return html.replace(
     /<div id="app"(?: data-place="[^"]*")?>/,

@@ -18,10 +18,10 @@ const TEXT_WIDTH = 500;
 /** The number of characters that fit beside the lanes. */
 const LINE_LENGTH = 68;
 const LINE_HEIGHT = 16;
-/** More would run into the next row. */
+/** More lines would overlap the next row. */
 const MAX_LINES = 2;
 
-/** Draws a still picture as an SVG file: the lanes of the page, and beside each step why it happened. */
+/** Draws a still picture as an SVG file: the page's lanes, with an explanation beside each step. */
 export function stillOf(script: string, { title, steps }: Still, css: string): string {
   const { frames, failure } = record(script);
   if (failure !== null) throw failure;

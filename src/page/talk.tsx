@@ -49,7 +49,7 @@ function showDemos(engine: Engine): void {
   }
 }
 
-/** Shows the live cluster on the current slide only: each view of it needs a connection, and browsers have few. */
+/** Shows the live cluster on the current slide only: each view needs a connection, and browsers allow only a few. */
 function showCluster(): void {
   for (const place of document.querySelectorAll<HTMLElement>("synod-live")) {
     if (place.closest("section") !== deck.getCurrentSlide()) render(null, place);
@@ -71,8 +71,8 @@ function Lesson({ name, engine }: { name: string; engine: Engine }) {
 }
 
 /**
- * The arrow keys must not leave the slide while somebody plays a lesson on it. Buttons of the live cluster need only
- * the keys that press them.
+ * The arrow keys must not change slides while someone is playing a lesson. The live cluster's buttons capture only the
+ * keys that activate them.
  */
 function isForSlides({ key }: KeyboardEvent): boolean {
   const demo = document.activeElement?.closest("synod-lesson, synod-live") ?? null;

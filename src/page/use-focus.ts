@@ -1,7 +1,7 @@
 import type { RefObject } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 
-/** Where the reader continues, best choice first. */
+/** The elements that can receive the focus, in order of preference. */
 const TARGETS = [".failure", ".question.open", ".actions h2", "button.main:enabled"];
 
 /** Moves the focus when a render removes or disables the focused button, so that keyboard users keep their place. */

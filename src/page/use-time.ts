@@ -16,9 +16,9 @@ interface Played {
   readonly lesson: Lesson | null;
   readonly answers: ReadonlyMap<number, number>;
   readonly start: number;
-  /** Identifies the recording. When it changes, time jumps to `start`. */
+  /** Identifies the recording. When it changes, playback jumps to `start`. */
   readonly version: string;
-  /** Names the script among the demos of the talk. */
+  /** Identifies the script among the talk's demos. */
   readonly title: string;
 }
 
@@ -41,7 +41,7 @@ export function useTime({ recording, lesson, answers, start, version, title }: P
   const isVisible = useVisible();
   const [isPlaying, setPlaying] = useState(false);
   const question = lesson === null ? null : openQuestion(lesson, answers);
-  // Time stops at the first question without an answer.
+  // Playback stops at the first unanswered question.
   const limit = Math.max(0, Math.min(recording.frames.length - 1, question?.after ?? Infinity));
   // Several key presses can arrive between two renders, so keep the position in a ref.
   const place = useRef({ at: 0, limit });

@@ -200,7 +200,7 @@ function ofHeartbeat(reaction: Reaction, ballot: string): string {
   return `Member ${envelope.to} hears from its leader, so it does not campaign.`;
 }
 
-/** Why a member did something although no message arrived; null if the command itself explains it. */
+/** Explains an action that no message triggered. Returns null if the command itself explains it. */
 export function ofTime(member: number, event: PaxosEvent): string | null {
   if (event.type === "preVoteStarted") return `Member ${member} has not heard from a leader, so it asks for support.`;
   if (event.type === "steppedDown" && event.reason === "quorumLost")

@@ -7,7 +7,7 @@ const EVERY_MS = 100;
 /** The strip shows this much time. */
 const SHOWN_MS = 15_000;
 
-/** Ten writes a second, as bars. A leader that dies leaves a gap, with its length. */
+/** Draws ten writes a second as bars. A leader failure shows up as a gap, labeled with its length. */
 export function WriteStrip() {
   const [isOn, setOn] = useMirrored("writes", false);
   const { writes, nowMs } = useWrites(isOn);

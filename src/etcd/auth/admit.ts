@@ -6,13 +6,13 @@ import { AuthError, type Reason } from "./auth-error.ts";
 type Audience = "anyone" | "users" | "root";
 
 /**
- * Says who may call each method or service while authentication is enabled. All others need the root role. The `Store`
- * and the state machine check the keys.
+ * Who may call each method or service while authentication is enabled. Unlisted methods need the root role. The `Store`
+ * and the state machine check access to individual keys.
  */
 const AUDIENCES: readonly (readonly [prefix: string, Audience])[] = [
   ["/etcdserverpb.KV/", "users"],
   ["/etcdserverpb.Lease/", "users"],
-  // Clients expect the error in the response to each watch.
+  // Clients expect an auth error in the response to each watch request, not on the stream.
   ["/etcdserverpb.Watch/", "anyone"],
   ["/v3lockpb.Lock/", "users"],
   ["/v3electionpb.Election/", "users"],
@@ -41,7 +41,7 @@ export function restricted(method: Method): Method {
   const serve = (store: Store): CallListener => {
     const { member, identity } = store;
     if (audience === "root") return new WaitingCall(store, serveNow);
-    // A watch is checked without a read, so its stream catches up at the start.
+    // A watch does no read that would bring permissions up to date, so catch up when its stream opens.
     const inDoubt =
       identity.hasInvalidToken || (member.auth.users.enabled && (method.streams || check(store, audience) !== null));
     return inDoubt && member.hasLeader ? new WaitingCall(store, serveNow) : serveNow(store);
@@ -58,7 +58,7 @@ function check({ identity }: Store, audience: Audience): Reason | null {
 
 /** Pauses a call until the member has caught up. */
 class WaitingCall implements CallListener {
-  /** Events that arrived before the method started. The pause bounds their number. */
+  /** Events that arrived before the method started. The call is paused, so this list stays bounded. */
   readonly #early: ((listener: CallListener) => void)[] = [];
   #listener: CallListener | null = null;
   #closed = false;

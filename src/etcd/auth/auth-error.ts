@@ -26,9 +26,9 @@ const ERRORS: Record<Reason, readonly [keyof typeof Code, string]> = {
   noPermission: ["invalidArgument", "permission not given"],
 };
 
-/** etcd's users and roles do not allow a request. */
+/** A request was rejected by etcd's access control (users and roles). */
 export class AuthError extends EtcdError {
-  /** Clients compare all of this text to decide whether to log in again. */
+  /** Clients match this exact text to decide whether to log in again. */
   override readonly cancelReason: string;
 
   constructor(reason: Reason) {

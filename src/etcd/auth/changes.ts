@@ -17,7 +17,7 @@ import type {
 import type { Store } from "../store.ts";
 import { AuthError } from "./auth-error.ts";
 
-/** How long a change waits for the raise of the state version, in milliseconds. etcdctl gives up after five seconds. */
+/** How long a change waits for the state version to be raised, in milliseconds. etcdctl gives up after 5 seconds. */
 const RAISE_WAIT_MS = 4_000;
 const RAISE_POLL_MS = 50;
 
@@ -32,7 +32,7 @@ export async function applyChange(store: Store, change: UserChange): Promise<obj
   return { header: member.header() };
 }
 
-/** A dry run. A change that fails or does nothing must not raise the state version, which rules out a rollback. */
+/** A dry run. Raising the state version prevents a rollback, so a failed or no-op change must not trigger it. */
 function changesEmptyTable(change: UserChange): boolean {
   const table = new UserTable();
   const reason = changeUsers(table, new TokenTable(), ANONYMOUS, change);
@@ -48,7 +48,7 @@ async function writeChange(store: Store, change: UserChange): Promise<unknown> {
       return await store.write({ type: "changeUsers", change });
     } catch (error) {
       if (!hasCode(error, "SYNOD_ERR_UPDATING")) throw error;
-      // etcd's "not capable" would hide which members the cluster waits for.
+      // etcd's "not capable" error would not say which members the cluster is waiting for.
       if (performance.now() > deadlineMs)
         throw new EtcdError(Code.failedPrecondition, `${error.code}: ${error.message}`);
     }
@@ -70,7 +70,7 @@ export async function addUser({ name, password, options }: UserAddRequest, store
 
 export async function changePassword({ name, password }: PasswordRequest, store: Store): Promise<UserChange> {
   checkName(name);
-  // A client that sends a bcrypt hash instead leaves this field empty. That must not open the account.
+  // A client that sends a bcrypt hash leaves this field empty. That must not set an empty password.
   if (password === "") throw new EtcdError(Code.invalidArgument, "The new password is empty. Send it unhashed.");
   return {
     kind: "changePassword",

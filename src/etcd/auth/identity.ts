@@ -18,13 +18,13 @@ export function hashToken(token: string): string {
   return hash("sha256", token, "base64");
 }
 
-/** The user of one call. All answers follow this member's current state, because streams outlive changes to it. */
+/** The user behind one call. Every check uses this member's current state, which can change during a stream. */
 export class Identity {
   readonly #member: { readonly auth: AuthState };
   readonly #call: Call;
   /** Empty if the call has none. */
   readonly #token: string;
-  /** Kept, so that a stream survives the expiry of its token. */
+  /** Cached so that a stream stays open after its token expires. */
   #login: Caller | null = null;
 
   constructor(member: { readonly auth: AuthState }, call: Call) {
@@ -42,7 +42,7 @@ export class Identity {
     return this.#token !== "" && this.#fromToken() === null;
   }
 
-  /** The user's rights, or the reason why it has none. */
+  /** The user's rights, or the reason why the user has none. */
   get rights(): Rights | Reason {
     const { users } = this.#member.auth;
     const rights = users.rightsOf(users.enabled ? this.caller : ANONYMOUS);
@@ -62,7 +62,7 @@ export class Identity {
     if (reason !== null) throw new AuthError(reason);
   }
 
-  /** Null unless it is clear before the read that the user may not see the result. */
+  /** Checks a query before it runs. Returns a reason only if the user certainly may not see the result. */
   checkQuery(query: Query): Reason | null {
     return query.type === "range" ? this.checkRange(query) : null;
   }
@@ -85,7 +85,7 @@ export class Identity {
 
   #fromCertificate(): Caller | null {
     const { isUsed, revision } = this.#member.auth.users;
-    // Before the first user, the state may not know named callers.
+    // Until the first user is added, the state version may not support named callers.
     const user = isUsed ? commonNameOf(this.#call.socket) : null;
     return user === null || Buffer.byteLength(user) > MAX_NAME_BYTES ? null : { user, revision };
   }

@@ -8,7 +8,7 @@ import { hashToken } from "./identity.ts";
 const TOKEN_BYTES = 24;
 const TOKEN_LIFETIME_MS = 24 * 60 * 60_000;
 
-/** Trades a password for a token. The state rejects the login if the password changes during the check. */
+/** Exchanges a password for a token. The state rejects the login if the password changes during the check. */
 export async function logIn({ name, password }: PasswordRequest, store: Store): Promise<object> {
   const { member } = store;
   checkName(name);

@@ -51,7 +51,7 @@ async function readUsers(store: Store, isOwn: (self: User) => boolean = () => fa
   const self = users.user(caller.user);
   if (self !== undefined && isOwn(self)) return users;
   if (!rights.root) throw new AuthError("permissionDenied");
-  // Permissions name keys, so the access rules must let this connection read all keys.
+  // Permissions reveal key names, so the access rules must let this connection read all keys.
   await store.read({ type: "range", ...ALL_KEYS, revision: 0, limit: 1, only: "keys" }, "local");
   return users;
 }

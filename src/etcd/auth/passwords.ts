@@ -2,7 +2,7 @@ import { randomBytes, scrypt, timingSafeEqual } from "node:crypto";
 import { Code } from "../../grpc/call.ts";
 import { EtcdError, etcdError } from "../errors.ts";
 
-/** As much work as Node's default in half the memory, 8 MiB. New parameters need a new `SCHEME`. */
+/** The same work as Node's default, in half the memory (8 MiB). Changing the parameters requires a new `SCHEME`. */
 const COST = { N: 8_192, r: 8, p: 2 };
 const SCHEME = "scrypt1";
 const SALT_BYTES = 16;
@@ -23,7 +23,7 @@ export class Passwords {
     return `${SCHEME}:${salt}:${(await this.#derive(password, salt, signal)).toString("base64")}`;
   }
 
-  /** An empty `stored` matches nothing but takes just as long, so the time does not reveal which users exist. */
+  /** An empty `stored` matches nothing but takes just as long, so timing does not reveal which users exist. */
   async matches(password: string, stored: string, signal: AbortSignal): Promise<boolean> {
     const [scheme, salt = "", hash = ""] = stored.split(":");
     const actual = await this.#derive(password, salt, signal);

@@ -2,13 +2,13 @@ import type { Service, Watch, WatchReader, WatchRequest } from "../../api/servic
 import { SynodError } from "../../errors/synod-error.ts";
 import type { AuthState, Identity } from "./identity.ts";
 
-/** How soon an idle watch ends after its user lost the right to it, in milliseconds. */
+/** The maximum delay before an idle watch ends after its user loses read permission, in milliseconds. */
 const SWEEP_MS = 250;
 
 /** Ends watches whose user may no longer read their range. No event gets through after that. */
 export class WatchGuard {
   readonly #member: { readonly auth: AuthState };
-  /** One function for each watch, which ends it if necessary. */
+  /** One callback per watch. It rechecks the permission and ends the watch if necessary. */
   readonly #reviews = new Set<() => void>();
   readonly #timer = setInterval(() => this.#sweep(), SWEEP_MS).unref();
   #sweptAt = 0;
@@ -39,7 +39,7 @@ export class WatchGuard {
     const watch = service.watch(request, {
       take: (batch) => {
         if (isAllowed()) return reader.take(batch);
-        // The member is still iterating over its watches.
+        // Deferred, because the member is still iterating over its watches.
         queueMicrotask(revoke);
         return false;
       },

@@ -70,7 +70,10 @@ async function* observe({ name }: WithName, store: Store): AsyncIterable<object>
   }
 }
 
-/** The first contender at `revision`, or now if that is 0 or compacted. The result has the revision that was read. */
+/**
+ * Reads the first contender at `revision`, or at the current revision if `revision` is 0 or compacted. The result
+ * includes the revision that was read.
+ */
 async function readHead(store: Store, queue: KeyRange, revision: number): Promise<RangeResult> {
   const order = { by: "createRevision", descending: false } as const;
   const query = { type: "range", ...queue, revision, limit: 1, order } as const;

@@ -13,7 +13,7 @@ import type { Store } from "../store.ts";
 
 // Locks and elections are the same queue: keys under `name/`, ordered by their create revision.
 
-/** The TTL of the lease that a caller without one gets, in seconds. Nobody renews it. */
+/** The TTL of the lease granted to a caller that supplies none, in seconds. That lease is never renewed. */
 const DEFAULT_TTL = 60;
 
 /** A place in the queue. */
@@ -27,8 +27,8 @@ export function queueOf(name: Uint8Array): KeyRange {
 }
 
 /**
- * Joins a queue and resolves at its head, with the revision at which that was true. A lease that is queued already
- * keeps its place. If the caller gives up, it leaves the queue.
+ * Joins a queue and resolves once the caller is first in line, with the revision at which it was first. A lease that is
+ * already queued keeps its place. If the caller gives up, it leaves the queue.
  */
 export async function reachHead(
   store: Store,
@@ -41,7 +41,7 @@ export async function reachHead(
   try {
     return { ...contender, lease, revision: await waitForTurn(store, queue, contender) };
   } catch (error) {
-    // If this fails too, the key goes with its lease.
+    // If this fails too, the key is deleted when its lease ends.
     await leave(store, contender).catch(() => {});
     throw error;
   }

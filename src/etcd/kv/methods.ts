@@ -31,7 +31,7 @@ async function range(request: RangeRequest, store: Store): Promise<object> {
   return responseOfAnySize(store.member.header(result.revision), query, result);
 }
 
-/** Works without a quorum. With one, it sees every write that this member has acknowledged. */
+/** Works without a quorum. If there is a quorum, the read sees every write that this member has acknowledged. */
 function readSerializable(store: Store, query: RangeOperation): Promise<RangeResult & { readonly type: "range" }> {
   const { lagsOwnResponses, hasLeader } = store.member;
   if (!lagsOwnResponses || !hasLeader) return store.read(query, "local");
@@ -43,7 +43,7 @@ async function put(request: PutRequest, store: Store): Promise<object> {
   const { key, value, lease, returnPrevious } = operation;
   if (value === null || lease !== NO_LEASE || returnPrevious || key.length > MAX_KEY_BYTES)
     return run(store, operation);
-  // A plain put costs every member less than a transaction.
+  // A plain put is cheaper than a transaction on every member.
   const { revision } = await store.write({ type: "put", key, value, prevRevision: null, retry: NO_RETRY });
   return { header: store.member.header(revision) };
 }

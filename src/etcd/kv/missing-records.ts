@@ -57,7 +57,7 @@ async function reread(store: Store, { operation, result }: Step, place: Place): 
   return { ...result, ...(await readWholeRange(store, { ...operation, revision })) };
 }
 
-/** Only deletes may overlap in a transaction. So a key that an earlier step changed is gone. */
+/** Only deletes may overlap in a transaction, so any key here that an earlier step changed is already deleted. */
 async function previousItems(store: Store, { start, end }: KeyRange, place: Place): Promise<RangeItem[]> {
   const { items } = await readWholeRange(store, { start, end, revision: place.before, limit: 0 });
   return items.filter(({ key }) => !place.earlier.some((range) => includesKey(range, key)));
@@ -89,7 +89,7 @@ function isIncomplete({ operation, result }: Step): boolean {
   return operation.returnPrevious && result.previous.length < result.deleted;
 }
 
-/** The steps that ran, in their order. Those of a nested transaction take its place. */
+/** The steps that ran, in order, with nested transactions flattened. */
 function stepsOf(transaction: Transaction, { succeeded, results }: TransactionResult, steps: Step[] = []): Step[] {
   const branch = succeeded ? transaction.success : transaction.failure;
   results.forEach((result, index) => {

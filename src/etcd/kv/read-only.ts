@@ -19,7 +19,7 @@ export function isReadOnly(transaction: Transaction): transaction is ReadOnly {
   return success.every(({ type }) => type === "range") && failure.every(({ type }) => type === "range");
 }
 
-/** Runs a transaction as reads of one revision. It takes no slot in the log, and needs no right to write. */
+/** Runs a transaction as reads at a single revision. It uses no log slot and needs no write permission. */
 export async function runReadOnly(
   store: Store,
   transaction: ReadOnly,
@@ -35,7 +35,7 @@ export async function runReadOnly(
     return await runAt(store, transaction, revision);
   } catch (error) {
     const wasOvertaken = hasCode(error, "SYNOD_ERR_COMPACTED") && Number(error.details?.["compactRevision"]) > revision;
-    // In the log, no compaction can come between the reads.
+    // Run it through the log instead, where no compaction can happen between the reads.
     if (wasOvertaken) return transact(store, transaction);
     throw error;
   }

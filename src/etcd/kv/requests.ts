@@ -44,7 +44,7 @@ function toFilter(request: Proto.RangeRequest): RevisionFilter | null {
   return { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision };
 }
 
-/** A negative maximum excludes every key. So does 1, the revision of an empty store. */
+/** A negative maximum excludes every key. So does a maximum of 1, which is the revision of an empty store. */
 function toMaximum(revision: Long): number {
   return revision.isNegative() ? 1 : toCount(revision);
 }
@@ -62,7 +62,7 @@ export function toDelete(request: Proto.DeleteRangeRequest): Operation {
   return { type: "delete", start: keyOf(request), end: request.range_end, returnPrevious: request.prev_kv };
 }
 
-/** `allowed` is the number of operations that the enclosing transactions leave to this one. */
+/** `allowed` is how much of the operation limit remains after the enclosing transactions. */
 export function toTransaction({ compare, success, failure }: Proto.TxnRequest, allowed = MAX_OPERATIONS): Transaction {
   const left = allowed - Math.max(compare.length, success.length, failure.length);
   if (left < 0) throw etcdError("too many operations in txn request");
@@ -90,7 +90,7 @@ function toCompare(request: Proto.CompareRequest): Compare {
   return { start, end, relation, target, operand: toCount(operand) };
 }
 
-/** A compare with a fixed outcome. The state has no negative operands. */
+/** A comparison with a fixed outcome. Needed because the state machine does not support negative operands. */
 function constant(range: KeyRange, holds: boolean): Compare {
   return { ...range, relation: "less", target: "version", operand: holds ? Number.MAX_SAFE_INTEGER : 0 };
 }

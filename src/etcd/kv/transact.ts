@@ -25,7 +25,7 @@ export async function transact(store: Store, transaction: Transaction): Promise<
   return addRecords(store, transaction, outcome, outcome.repeated).catch(failAfterWrite);
 }
 
-/** The transaction ran. A timeout is the only etcd error that does not imply otherwise. */
+/** The transaction has already run. Report a timeout, because any other etcd error would imply that it did not. */
 function failAfterWrite(error: unknown): never {
   throw toEtcdError(error) === null ? error : etcdError("request timed out");
 }

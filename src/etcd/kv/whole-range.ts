@@ -3,10 +3,10 @@ import { best, sizeOf, withoutValue } from "../../state/read-range.ts";
 import type { RangeItem, RangeQuery, RangeResult } from "../../state/records.ts";
 import type { Store } from "../store.ts";
 
-/** The memory of the objects of one item, in bytes. */
+/** The object overhead of one item, in bytes. */
 const ITEM_OBJECT_BYTES = 256;
 
-/** Whether the state cut a result short because of its size. etcd only does so at the request's limit. */
+/** Whether the state machine truncated a result because of its size. etcd truncates only at the request's limit. */
 export function isCutShort({ limit }: RangeQuery, { more, items }: RangeResult): boolean {
   return more && (limit === 0 || items.length < limit);
 }

@@ -8,7 +8,7 @@ export function commonNameOf(socket: Socket): string | null {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return null;
   let name = known.get(socket);
   if (name === undefined) {
-    // A subject with several common names has a list here.
+    // This is an array if the subject has several common names.
     const given: unknown = socket.getPeerCertificate()?.subject?.CN;
     name = typeof given === "string" ? given : null;
     known.set(socket, name);

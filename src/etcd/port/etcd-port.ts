@@ -14,9 +14,9 @@ import { handleCalls } from "../methods.ts";
 import { Gateway, type GatewayOptions } from "./gateway.ts";
 import { isSameTls, type PortTls } from "./tls-files.ts";
 
-/** HTTP/2 connections start with these bytes. No method of HTTP/1.1 does. */
+/** HTTP/2 connections start with these bytes. No HTTP/1.1 method does. */
 const HTTP2_START = Buffer.from("PRI");
-/** The time for a new connection to send its first request, in milliseconds. */
+/** How long a new connection has to send its first request, in milliseconds. */
 const SILENT_MS = 10_000;
 const SWEEP_MS = 1_000;
 const IDLE_HTTP_MS = 10 * 60_000;
@@ -34,7 +34,7 @@ export interface EtcdPortOptions extends GatewayOptions {
   onLimit(): void;
 }
 
-/** Serves etcd's API on one port: gRPC and HTTP/1.1, both with or both without TLS. */
+/** Serves etcd's API over gRPC and HTTP/1.1 on one port. Either both use TLS or neither does. */
 export class EtcdPort {
   readonly #options: EtcdPortOptions;
   readonly #member: EtcdMember;
@@ -60,7 +60,7 @@ export class EtcdPort {
     const { maxBufferedBytes } = options;
     this.#grpc = new GrpcServer(handler, { maxMessageBytes: MAX_MESSAGE_BYTES, maxBufferedBytes });
     this.#gateway = new Gateway(this.#member, handler, options);
-    // The request of a stream lasts as long as the stream.
+    // No request timeout, because a streaming request stays open as long as its stream.
     const timeouts = { requestTimeout: 0, headersTimeout: SILENT_MS, keepAliveTimeout: IDLE_HTTP_MS };
     const tcp = { keepAlive: true, keepAliveInitialDelay: TCP_KEEPALIVE_MS };
     this.#server = createHttpServer({ ...timeouts, ...tcp }, (request, response) => {
@@ -109,7 +109,7 @@ export class EtcdPort {
     const name = otherEnd(socket);
     this.#encrypted.set(name, socket);
     socket.once("close", () => this.#encrypted.get(name) === socket && this.#encrypted.delete(name));
-    // TLS takes memory, so it starts only when the client has sent something.
+    // TLS uses memory, so set it up only after the client has sent something.
     socket.once("readable", () => {
       this.#connections.beginsTls(socket);
       if (!socket.destroyed) this.#tlsServer(settings).emit("connection", socket);

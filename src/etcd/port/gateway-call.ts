@@ -9,10 +9,10 @@ import { fromJson, JsonSplitter, toJson } from "./json.ts";
 const HTTP_STATUS = [200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401];
 /** Base64 and field names make a request larger than its protobuf. */
 const MAX_JSON_LENGTH = 2 * MAX_MESSAGE_BYTES;
-/** Converting a response blocks the member. This size takes about a tenth of a second. */
+/** Converting a response to JSON blocks the event loop, for about 100 ms at this size. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 
-/** Presents a request to the JSON gateway as a gRPC call. */
+/** Adapts a JSON gateway request to the interface of a gRPC call. */
 export class GatewayCall implements Call {
   readonly path: string;
   readonly socket: Socket;
@@ -74,7 +74,7 @@ export class GatewayCall implements Call {
     this.#grew();
   }
 
-  /** Errors have the fields of both etcd 3.5 and 3.6, because clients exist for each. */
+  /** Errors include the fields of both etcd 3.5 and 3.6, because each format has clients that rely on it. */
   end(code: Code, message = ""): void {
     if (this.#over) return;
     if (code === Code.ok) return this.#finish("");
@@ -107,7 +107,7 @@ export class GatewayCall implements Call {
   }
 
   #deliver(json: string, listener: CallListener): void {
-    // An error about trailing text would claim that the first request was not executed.
+    // Ignore trailing text. An error would wrongly imply that the first request was not executed.
     if (this.#over || (this.#hasRequest && !this.#method.streams)) return;
     this.#hasRequest = true;
     try {

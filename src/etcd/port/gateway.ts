@@ -8,13 +8,13 @@ import { GatewayCall } from "./gateway-call.ts";
 import { json, type Page, PAGES } from "./pages.ts";
 
 const BY_PATH = new Map(METHODS.map((method) => [method.gatewayPath, method]));
-/** Older clients use other prefixes, and look for leases below `kv/`. */
+/** Older clients use other prefixes, and expect the lease methods under `kv/`. */
 const METHOD_PATH = /^\/v3(?:beta|alpha)?\/(?:kv\/(?=lease\/))?(.+)$/;
 
 export interface GatewayOptions {
   /** Whether a request with this `Host` header may be served. */
   allowsHost(header: string | undefined): boolean;
-  /** The memory for unfinished requests and unread responses, in bytes. */
+  /** The memory limit for unfinished requests and unread responses, in bytes. */
   readonly maxBufferedBytes: number;
 }
 
@@ -42,7 +42,7 @@ export class Gateway {
       response.setHeader("connection", "close");
       return send(json(503, { error: message, code, message }));
     }
-    // Browsers send `Origin` with every POST. No web page has any business here.
+    // Web pages must not use this API. Browsers send `Origin` with every POST, so we can reject them.
     if (request.headers.origin !== undefined)
       return send(json(403, { code: Code.permissionDenied, message: "Web pages may not use etcd's API." }));
     if (!this.#options.allowsHost(request.headers.host))
@@ -71,7 +71,7 @@ export class Gateway {
     for (const call of this.#calls.keys()) call.end(code, message);
   }
 
-  /** Above the limit, the other calls that hold the most memory lose their connections. */
+  /** When memory is over the limit, disconnects other calls, starting with those that hold the most. */
   #grew(call: GatewayCall): void {
     this.#measure(call);
     if (this.#bytes <= this.#options.maxBufferedBytes) return;

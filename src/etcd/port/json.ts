@@ -27,7 +27,9 @@ function keepLargeIntegers(_key: string, value: unknown, context?: { readonly so
   return typeof value === "number" && !Number.isSafeInteger(value) ? context?.source : value;
 }
 
-/** protobufjs would turn any value into some number or bytes, so a typo could delete the wrong keys. */
+/**
+ * Checks types strictly. protobufjs would coerce any value to a number or bytes, so a typo could delete the wrong keys.
+ */
 function toMessage(type: Type, json: unknown): object {
   if (typeof json !== "object" || json === null || Array.isArray(json))
     throw new Error(`${type.name} is not an object`);
@@ -64,7 +66,7 @@ function invalid({ name, type, repeated }: Field): Error {
   return new Error(`${name} must be ${repeated ? "a list of " : ""}${type === "bytes" ? "base64" : type}`);
 }
 
-/** Splits a stream of text into the JSON objects that follow each other in it. */
+/** Splits a text stream into consecutive JSON objects. */
 export class JsonSplitter {
   /** The beginning of the next object. */
   rest = "";

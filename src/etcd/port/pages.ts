@@ -13,7 +13,7 @@ type Check = (typeof CHECKS)[number];
 const CHECKS = ["data_corruption", "serializable_read", "linearizable_read", "non_learner"] as const;
 const VERSIONS = { etcdserver: ETCD_VERSION, etcdcluster: ETCD_STORAGE_VERSION, storage: ETCD_STORAGE_VERSION };
 
-/** The pages that etcd serves besides its API, by path. None of them holds stored data. */
+/** The pages that etcd serves besides its API, by path. None of them exposes stored data. */
 export const PAGES = new Map<string, PageHandler>([
   ["/version", async () => json(200, VERSIONS)],
   ["/health", health],

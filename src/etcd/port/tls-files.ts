@@ -5,7 +5,7 @@ import { SynodError } from "../../errors/synod-error.ts";
 
 const POLL_MS = 1_000;
 
-/** The TLS settings of the port, in PEM format. With `ca`, clients need a certificate that it has signed. */
+/** The TLS settings of the port, in PEM format. With `ca`, clients need a certificate signed by that CA. */
 export interface PortTls {
   readonly cert: string;
   readonly key: string;

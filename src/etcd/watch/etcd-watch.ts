@@ -15,7 +15,7 @@ import type { Holder } from "./held-events.ts";
 
 /** The stream that a watch belongs to. */
 export interface WatchOwner {
-  /** The watch waits until the client has read more. */
+  /** Called when a watch has to wait for the client to read more. */
   stalled(watch: EtcdWatch): void;
   ended(watch: EtcdWatch, error: SynodError): void;
 }
@@ -30,7 +30,7 @@ export class EtcdWatch implements WatchReader, Holder {
   readonly #fragments: boolean;
   readonly #wantsProgress: boolean;
   readonly #wantsNoEvents: boolean;
-  /** Encoded events that wait for the rest of `#heldRevision`. etcd never splits a revision. */
+  /** Encoded events buffered until `#heldRevision` is complete. etcd never splits a revision. */
   #held: Uint8Array[] = [];
   #heldRevision = 0;
   #idle = true;
@@ -77,7 +77,7 @@ export class EtcdWatch implements WatchReader, Holder {
   evict(): void {
     this.#evicted = true;
     this.#held = [];
-    // The member is still iterating over its watches.
+    // Deferred, because the member is still iterating over its watches.
     queueMicrotask(() => this.#store.call.end(Code.unavailable, "The member has no memory for these events now."));
   }
 
@@ -97,7 +97,7 @@ export class EtcdWatch implements WatchReader, Holder {
     this.#idle = true;
   }
 
-  /** Some clients resume after the header's revision. So it is this watch's position, not the store's. */
+  /** Some clients resume after the header's revision, so it must be this watch's position, not the store's. */
   #sendHeld(revision: number): void {
     const { call, member } = this.#store;
     member.heldEvents.release(this);
@@ -115,7 +115,7 @@ export class EtcdWatch implements WatchReader, Holder {
 
 function toWatchRequest({ member }: Store, request: WatchCreateRequest): WatchRequest {
   if (request.start_revision.isNegative()) throw etcdError("mvcc: required revision has been compacted");
-  // The keys are copied, because the watch would keep the whole network buffer alive.
+  // Copy the keys, or the watch would keep the whole network buffer alive.
   const start = request.key.length === 0 ? ALL_KEYS.start : new Uint8Array(request.key);
   const range = { start, end: new Uint8Array(request.range_end) };
   checkRange(range);

@@ -21,7 +21,7 @@ export class HeldEvents {
     this.#maxBytes = maxBytes;
   }
 
-  /** Above the limit, it evicts congested holders first, then the newest. That can include `holder`. */
+  /** When over the limit, evicts congested holders first, then the newest ones. It may evict `holder` itself. */
   add(holder: Holder, events: Uint8Array): void {
     const held = this.#holders.get(holder) ?? [];
     held.push(events);

@@ -108,7 +108,8 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
   /** Cancels one watch, or ends the whole stream if the client should try another member. */
   #refuse(response: object, error: unknown): void {
     const { call, member } = this.#store;
-    // After "no leader", the Go client gives up its watches instead of reconnecting. It asks for that with `hasleader`.
+    // On etcd's "no leader" error, the Go client abandons its watches instead of reconnecting. So send that error only
+    // if the client opted in with `hasleader`.
     if (hasCode(error, "SYNOD_ERR_NO_LEADER") && call.metadata("hasleader") !== "true")
       return call.end(Code.unavailable, error.message);
     const known = toEtcdError(error);

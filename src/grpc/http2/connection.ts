@@ -18,11 +18,11 @@ import { Output } from "./output.ts";
 import { MAX_STREAMS, readSettings, SERVER_SETTINGS } from "./settings.ts";
 import { Stream, type StreamHost, type StreamListener } from "./stream.ts";
 
-/** The windows of the streams bound the memory, so this one only has to stay out of the way. */
+/** The stream windows already bound memory, so the connection window is simply large enough not to throttle them. */
 const RECEIVE_WINDOW = 16 * 1024 * 1024;
-/** An estimate for the socket and the header table. */
+/** The estimated memory use of the socket and the header table. */
 export const CONNECTION_BYTES = 8 * 1024;
-/** We stop reading from a client that leaves this much unread. DATA frames alone never get there. */
+/** We stop reading from a client that leaves this much unread. DATA frames alone never reach this limit. */
 const MAX_OUTPUT_BYTES = 768 * 1024;
 
 const PREFACE_SECONDS = 10;
@@ -51,7 +51,7 @@ export class Connection implements StreamHost {
   readonly output: Output;
   readonly streams = new Map<number, Stream>();
   readonly ready = new Set<Stream>();
-  /** Counts ticks, so the time in which this process stood still does not count against the client. */
+  /** Counted in ticks, so that a pause of this process does not count against the client. */
   age = 0;
   sendWindow = DEFAULT_WINDOW;
   initialSendWindow = DEFAULT_WINDOW;
@@ -63,7 +63,7 @@ export class Connection implements StreamHost {
   #lastStreamId = 0;
   /** The last stream that we serve, once a GOAWAY has named it. */
   #finalStreamId: number | undefined;
-  /** Frames for streams up to this one may have crossed our reset, so they are not an error. */
+  /** Frames for streams up to this id may have been sent before our reset arrived, so they are not an error. */
   #lastResetId = 0;
   #usedReceiveWindow = 0;
   #flushRequested = false;
@@ -99,7 +99,8 @@ export class Connection implements StreamHost {
 
   sendReset(streamId: number, code: ErrorCode): void {
     this.#lastResetId = Math.max(this.#lastResetId, streamId);
-    // A reset that the client provokes costs us as much as one that it sends. `none` follows a complete response.
+    // A reset that the client provokes costs us as much as one that it sends, so it counts toward the flood limit. The
+    // code `none` is different: we send it after a complete response.
     if (code === ErrorCode.none) this.#flood.responded();
     else this.#flood.count();
     this.output.frame(FrameType.reset, 0, streamId, 4);
@@ -158,7 +159,7 @@ export class Connection implements StreamHost {
     this.goAway(ErrorCode.none, "The server is shutting down.");
   }
 
-  /** Tells the client why, and closes. */
+  /** Sends a GOAWAY with the reason, and closes the connection. */
   goAway(code: ErrorCode, reason: string): void {
     if (this.#state === "closed") return;
     this.#closeStreams();
@@ -269,7 +270,7 @@ export class Connection implements StreamHost {
   }
 
   #headers({ streamId, flags, bytes, start, end }: Frame): void {
-    // Even the block of a refused stream changes the header table.
+    // Decode the header block even if we refuse the stream, because it updates the HPACK table.
     const fields = this.#decoder.decode(bytes, start, end);
     const last = (flags & Flag.endStream) !== 0;
     if (streamId <= this.#lastStreamId || streamId % 2 === 0) return this.#trailers(streamId, fields, last);
@@ -289,7 +290,7 @@ export class Connection implements StreamHost {
     this.#flood.count();
     if (stream === undefined) {
       if (id <= this.#lastResetId) return;
-      // An earlier id may never have been used, and then the client has opened its streams out of order.
+      // A lower id may never have been used. In that case, the client opened its streams out of order.
       throw new ConnectionError(
         id === this.#lastStreamId ? ErrorCode.streamClosed : ErrorCode.protocol,
         `Stream ${id} is closed.`,

@@ -15,7 +15,7 @@ export class FloodGuard {
     this.#allowed -= frames;
   }
 
-  /** Throws a `ConnectionError` if there were too many. */
+  /** Throws a `ConnectionError` if the client has sent too many of these frames. */
   check(): void {
     if (this.#allowed < 0)
       throw new ConnectionError(ErrorCode.enhanceYourCalm, "Too many control frames or cancelled requests.");

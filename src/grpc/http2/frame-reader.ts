@@ -24,7 +24,7 @@ export class FrameReader {
   readonly #receive: (frame: Frame, paddedBytes: number) => void;
   readonly #frame: Frame = { type: 0, flags: 0, streamId: 0, bytes: NO_BYTES, start: 0, end: 0 };
   #prefaceRead = 0;
-  /** Room for an unfinished frame, or for its header while the length is unknown. */
+  /** The buffer for an unfinished frame, or for its header while the length is unknown. */
   #partial = NO_BYTES;
   #filled = 0;
   /** A HEADERS frame that waits for a CONTINUATION. */
@@ -57,7 +57,7 @@ export class FrameReader {
     this.#frame.bytes = NO_BYTES;
   }
 
-  /** Adds to the unfinished frame, and returns the number of bytes that it took. */
+  /** Appends to the unfinished frame, and returns the number of bytes consumed. */
   #collect(chunk: Buffer, at: number): number {
     if (this.#filled === 0) this.#partial = Buffer.allocUnsafeSlow(FRAME_HEADER_BYTES);
     const copied = chunk.copy(this.#partial, this.#filled, at);
@@ -111,7 +111,7 @@ export class FrameReader {
 function append(headers: Frame, { bytes, start, end }: Frame): void {
   headers.end += end - start;
   if (headers.end > MAX_HEADER_BYTES) throw headersTooLarge();
-  // Not from Node's pool: a small slice would keep the whole pool alive.
+  // Avoid Node's buffer pool: a small slice would keep the whole pool alive.
   const joined = Buffer.allocUnsafeSlow(headers.end);
   bytes.copy(joined, headers.bytes.copy(joined), start, end);
   headers.bytes = joined;

@@ -56,7 +56,7 @@ export interface Frame {
   end: number;
 }
 
-/** The client broke the protocol or a limit. It gets the code and the message in a GOAWAY frame. */
+/** The client violated the protocol or exceeded a limit. It gets the code and the message in a GOAWAY frame. */
 export class ConnectionError extends Error {
   readonly code: ErrorCode;
 

@@ -18,7 +18,7 @@ export interface RequestHead {
   readonly size: number;
 }
 
-/** Each pseudo-header is a bit below `regular`. */
+/** Each pseudo-header has its own bit flag, with a value less than `regular`. */
 const Kind = {
   method: 1,
   scheme: 2,

@@ -22,7 +22,7 @@ const COUNTS = Uint8Array.from({ length: MAX_BITS + 1 }, (_, bits) => CODE_BITS.
 
 const scratch = Buffer.alloc(1024);
 
-/** Decodes a string of HPACK. Throws a `ConnectionError` for a wrong code or wrong padding. */
+/** Decodes a Huffman-coded HPACK string. Throws a `ConnectionError` for an invalid code or invalid padding. */
 export function decodeHuffman(bytes: Buffer, start: number, end: number): string {
   const longest = Math.ceil(((end - start) * 8) / MIN_BITS);
   const text = longest <= scratch.length ? scratch : Buffer.allocUnsafe(longest);

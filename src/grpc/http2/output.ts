@@ -3,10 +3,10 @@ import type { Account } from "../memory.ts";
 import { Flag, FRAME_HEADER_BYTES, FrameType, NO_BYTES } from "./frames.ts";
 
 const MIN_BUFFER_BYTES = 1024;
-/** No more DATA frames are added to a buffer of this size. A small response waits behind two buffers at most. */
+/** A buffer takes no more DATA frames once it reaches this size. A small response waits behind at most two buffers. */
 const FULL_BYTES = 480 * 1024;
 const FULL_BYTES_IF_TIGHT = 12 * 1024;
-/** In HPACK: the dynamic table has the size 0. */
+/** The HPACK instruction that sets the size of the dynamic table to 0. */
 const EMPTY_TABLE = Uint8Array.of(0x20);
 
 /** Collects a connection's frames in one buffer, while the socket writes the previous one. */

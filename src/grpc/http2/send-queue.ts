@@ -2,12 +2,12 @@ import type { Account } from "../memory.ts";
 import { MAX_FRAME_BYTES } from "./frames.ts";
 import type { Output } from "./output.ts";
 
-/** An estimate for the objects that describe one part of a message. */
+/** The estimated object overhead for one part of a message. */
 const PART_OVERHEAD_BYTES = 96;
 
 interface Entry {
   readonly parts: readonly Uint8Array[];
-  /** The charge to the account. It is 0 for the response that exceeds the budget. */
+  /** The bytes charged to the account. It is 0 for the one response that is allowed to exceed the budget. */
   readonly cost: number;
   readonly queuedAt: number;
   next: Entry | undefined;

@@ -5,7 +5,7 @@ import type { RequestHead } from "./header-fields.ts";
 import type { Output } from "./output.ts";
 import { SendQueue } from "./send-queue.ts";
 
-/** An estimate for the objects of an open stream, its headers and its handler. */
+/** The estimated memory use of an open stream, its headers and its handler. */
 const streamBytes = ({ size, fields }: RequestHead): number => 768 + size + 64 * fields.length;
 const CONGESTED_BYTES = 256 * 1024;
 
@@ -16,7 +16,7 @@ export interface StreamHost {
   readonly output: Output;
   /** The connection's age in seconds. */
   readonly age: number;
-  /** The streams that have data to send, in the order of their turns. */
+  /** The streams that have data to send, in round-robin order. */
   readonly ready: Set<Stream>;
   readonly sendWindow: number;
   readonly initialSendWindow: number;
@@ -32,13 +32,15 @@ export interface StreamHost {
 export interface StreamListener {
   /** True while the application has seen nothing of the request's body, so the client can safely retry. */
   readonly refusable: boolean;
-  /** The body continues with `bytes` from `start` to `end`. That can be nothing, if only `requestEnded` has changed. */
+  /**
+   * Delivers the next part of the body: `bytes` from `start` to `end`. It may be empty if only `requestEnded` changed.
+   */
   received(bytes: Buffer, start: number, end: number): void;
-  /** Everything that was queued is sent. */
+  /** All queued data has been sent. */
   drained(): void;
   /** Called every second. */
   tick(): void;
-  /** The server shuts down. */
+  /** The server is shutting down. */
   stopping(): void;
   closed(): void;
 }
@@ -53,7 +55,7 @@ export class Stream {
   requestEnded: boolean;
   receiveWindow = DEFAULT_WINDOW;
   #receivedBytes = 0;
-  /** The send window, relative to the initial one. A new initial window then needs no change here. */
+  /** The send window, stored relative to the initial window so that it stays valid when that setting changes. */
   #sendCredit = 0;
   #queue: SendQueue | undefined;
   #trailers: Uint8Array | undefined;
@@ -96,7 +98,7 @@ export class Stream {
     else this.listener?.received(bytes, start, end);
   }
 
-  /** Lets the client send `bytes` bytes from now on. */
+  /** Grows the receive window to `bytes` bytes. */
   openWindow(bytes: number): void {
     if (this.#closed || this.requestEnded || bytes <= this.receiveWindow) return;
     this.host.sendWindowUpdate(this.id, bytes - this.receiveWindow);
@@ -115,8 +117,8 @@ export class Stream {
   }
 
   /**
-   * Sends `prefix` and `parts`, which have `bytes` bytes together. The caller may reuse `prefix`. Returns false, and
-   * sends nothing, if there is no memory to queue them.
+   * Sends `prefix` and `parts`, which total `bytes` bytes. The caller may reuse `prefix`. Returns false, and sends
+   * nothing, if there is no memory to queue them.
    */
   write(prefix: Uint8Array, parts: readonly Uint8Array[], bytes: number): boolean {
     const { host } = this;
@@ -151,7 +153,7 @@ export class Stream {
     else this.reset(ErrorCode.none);
   }
 
-  /** Sends one frame from the queue, and lines up again if there is more. */
+  /** Sends one frame from the queue, and requeues the stream if it has more to send. */
   takeTurn(): void {
     const bytes = Math.min(MAX_FRAME_BYTES, this.#queuedBytes, this.#sendWindow, this.host.sendWindow);
     if (bytes <= 0) return;
