@@ -5,7 +5,7 @@ export class InvariantError extends Error {
 
 /**
  * Checks an invariant. `invariant` says what must hold, such as "slots are applied in order". On a hot path, pass a
- * function if the text has to be put together. Assertions stay on in production: a stopped member is safe, a wrong one
+ * function if the text is expensive to build. Assertions stay on in production: a stopped member is safe, a wrong one
  * is not.
  */
 export function assert(condition: boolean, invariant: string | (() => string)): asserts condition {

@@ -8,7 +8,7 @@ const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * Reads what `ByteWriter` wrote. Every read checks the bounds and throws `DecodeError`. Byte arrays are views, not
+ * Reads the output of `ByteWriter`. Every read checks the bounds and throws `DecodeError`. Byte arrays are views, not
  * copies.
  */
 export class ByteReader {
@@ -16,8 +16,8 @@ export class ByteReader {
   #position = 0;
 
   /**
-   * A `Buffer` is read as a plain `Uint8Array`. Its views are cheaper, and their `slice` makes a copy. That of a
-   * `Buffer` would not: whoever kept such a "copy" would keep the whole message that it came from.
+   * A `Buffer` is read as a plain `Uint8Array`. Its views are cheaper, and their `slice` makes a copy. `Buffer.slice`
+   * does not copy, so keeping its result would keep the whole message in memory.
    */
   constructor(bytes: Uint8Array) {
     const isPlain = bytes.constructor === Uint8Array;
@@ -94,12 +94,12 @@ export class ByteReader {
     return this.#bytes.subarray(at, at + length);
   }
 
-  /** A view of a byte array that has its length in front, as a u32. */
+  /** A view of a byte array with a u32 length prefix. */
   bytes(): Uint8Array {
     return this.raw(this.u32());
   }
 
-  /** Moves past what `bytes` would return. */
+  /** Skips a length-prefixed byte array. */
   skipBytes(): void {
     this.#advance(this.u32());
   }
@@ -114,8 +114,8 @@ export class ByteReader {
   }
 
   /**
-   * The number of items that follow, each of at least `minimumBytes`. A wrong count cannot make the caller allocate too
-   * much.
+   * Reads the number of items that follow, each at least `minimumBytes` long. The count is checked against the
+   * remaining bytes, so a corrupt one cannot make the caller allocate too much.
    */
   count(minimumBytes: number): number {
     const count = this.u32();

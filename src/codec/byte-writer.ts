@@ -1,18 +1,18 @@
 import { assert } from "./assert.ts";
 
 const INITIAL_BYTES = 256;
-/** Most texts are short ASCII. Copying those character by character is several times faster than an encoder. */
+/** Most strings are short ASCII. Copying them character by character is several times faster than an encoder. */
 const LAST_ASCII = 0x7f;
 const encoder = new TextEncoder();
 
 /**
  * Appends little-endian fields to a growing buffer. There are three ways to get the bytes: `finish` copies them, `view`
- * lends them, and `take` gives them away.
+ * returns a temporary view, and `take` transfers ownership to the caller.
  */
 export class ByteWriter {
   readonly #initialBytes: number;
   #bytes: Uint8Array;
-  /** The bytes before this position were taken. */
+  /** The bytes before this position were already returned by `take`. */
   #start = 0;
   #end = 0;
 
@@ -72,7 +72,7 @@ export class ByteWriter {
     this.#end = at + 4;
   }
 
-  /** Bytes without a length. */
+  /** Bytes without a length prefix. */
   raw(bytes: Uint8Array): this {
     this.#reserve(bytes.length);
     this.#bytes.set(bytes, this.#end);
@@ -80,12 +80,12 @@ export class ByteWriter {
     return this;
   }
 
-  /** Bytes with their length in front, as a u32. */
+  /** Bytes with a u32 length prefix. */
   bytes(bytes: Uint8Array): this {
     return this.u32(bytes.length).raw(bytes);
   }
 
-  /** A string as UTF-8, with its length in bytes in front, as a u32. */
+  /** A string as UTF-8, prefixed with its byte length as a u32. */
   text(text: string): this {
     const { length } = text;
     this.#reserve(4 + length);

@@ -1,8 +1,8 @@
 type Tables = readonly [Int32Array, Int32Array, Int32Array, Int32Array, Int32Array, Int32Array, Int32Array, Int32Array];
 
 /**
- * The tables of the slicing-by-8 algorithm, which processes eight bytes in each step. Table k is for a byte with k more
- * after it.
+ * The tables of the slicing-by-8 algorithm, which processes eight bytes in each step. Table k is for a byte that is
+ * followed by k more bytes.
  */
 const [T0, T1, T2, T3, T4, T5, T6, T7] = makeTables();
 

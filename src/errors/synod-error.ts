@@ -9,18 +9,18 @@ export interface ErrorBody {
   readonly details?: Readonly<Record<string, unknown>>;
 }
 
-/** The same in every copy of this package. */
+/** This symbol is shared by every loaded copy of this package. */
 const BRAND = Symbol.for("synod.SynodError");
 
-/** An error with a code from the table of errors. Without a message of its own, it has the one from the table. */
+/** An error with a code from the error table. The message defaults to the one in the table. */
 export class SynodError extends Error {
   override name = "SynodError";
   readonly code: ErrorCode;
   readonly details: Readonly<Record<string, unknown>> | undefined;
 
   /**
-   * Recognizes errors of other copies of this package. A program has two if one part of it imports the package and
-   * another one requires it.
+   * Also recognizes errors from other copies of this package. A program has two copies if it loads the package with
+   * both `import` and `require`.
    */
   static override [Symbol.hasInstance](value: unknown): boolean {
     if (this !== SynodError) return Function.prototype[Symbol.hasInstance].call(this, value);
@@ -48,7 +48,7 @@ export class SynodError extends Error {
   }
 }
 
-/** Adds a full stop if the text has none, so that another sentence can follow. */
+/** Adds a period if the text has none, so that another sentence can follow. */
 export function asSentence(text: string): string {
   return text.endsWith(".") ? text : `${text}.`;
 }

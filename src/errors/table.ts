@@ -1,6 +1,6 @@
 /** One row of the error table: what a code means to a caller. */
 export interface ErrorKind {
-  /** HTTP status of the answer that carries the code. */
+  /** HTTP status of the response that carries the code. */
   readonly status: number;
   /** The same request can be sent again unchanged, and may then succeed. */
   readonly retryable: boolean;
@@ -9,7 +9,7 @@ export interface ErrorKind {
    * idempotency key or in a session.
    */
   readonly outcomeUnknown: boolean;
-  /** The message of an error that has none of its own. */
+  /** The default error message. */
   readonly meaning: string;
 }
 
@@ -19,9 +19,9 @@ type Row = (status: number, meaning: string) => ErrorKind;
 const final: Row = (status, meaning) => ({ status, retryable: false, outcomeUnknown: false, meaning });
 /** Not executed. The same request may succeed later. */
 const temporary: Row = (status, meaning) => ({ status, retryable: true, outcomeUnknown: false, meaning });
-/** Perhaps executed. */
+/** May have been executed. */
 const unknown: Row = (status, meaning) => ({ status, retryable: false, outcomeUnknown: true, meaning });
-/** Perhaps executed, but sending it again is safe: it does not take effect twice. */
+/** May have been executed, but sending it again is safe: it does not take effect twice. */
 const repeatable: Row = (status, meaning) => ({ status, retryable: true, outcomeUnknown: true, meaning });
 
 /** Every error code of synod. docs/errors.md has the same rows; a test compares the two. */
@@ -114,7 +114,7 @@ export const ERRORS = {
   SYNOD_ERR_UNREACHABLE: temporary(502, "The address does not respond. The request was not executed."),
   SYNOD_ERR_INTERNAL: unknown(500, "An unexpected error occurred in synod. The member's log has the details."),
 
-  // The member that was asked cannot serve
+  // The member cannot serve requests
   SYNOD_ERR_NOT_BOOTSTRAPPED: temporary(503, "This member does not belong to a cluster yet."),
   SYNOD_ERR_STARTING: temporary(503, "This member is still loading its state. The request was not executed."),
   SYNOD_ERR_STOPPING: temporary(503, "This member is shutting down. The request was not executed. Ask another member."),

@@ -8,8 +8,8 @@ import type { RecoveredState } from "./records.ts";
 /**
  * The acceptor: it promises and accepts (Paxos Made Simple, section 2.2, for all slots at once as in section 3).
  *
- * It answers every proposer of its cluster, even one that its own configuration does not know yet. Whether an answer
- * counts is for the proposer to decide (rule 18, leaver still helps).
+ * It answers every proposer of its cluster, even one that its own configuration does not know yet. The proposer decides
+ * whether the response counts (rule 18, leaver still helps).
  */
 export class Acceptor {
   readonly #context: Context;
@@ -23,12 +23,12 @@ export class Acceptor {
    */
   #from: Slot;
   #through: Slot;
-  /** The leader that is owed an acknowledgement of that range. */
+  /** The leader that is owed an acknowledgment of that range. */
   #ackTo: MemberId | null = null;
 
   constructor(context: Context, recovered: RecoveredState) {
     this.#context = context;
-    // The process may have crashed after the snapshot was durable and before the promise that came with it was.
+    // The process may have crashed after the snapshot became durable, but before its accompanying promise did.
     this.#promised = maxBallot(recovered.promised, recovered.snapshot?.promised ?? ZERO_BALLOT);
     this.#ownRound = recovered.ownRound;
     this.#through = context.log.last;
@@ -46,8 +46,8 @@ export class Acceptor {
   }
 
   /**
-   * Opens a new ballot of this member, higher than every ballot that it promised, used or heard of. Returns it with the
-   * number of its record.
+   * Opens a new ballot for this member, higher than every ballot that it promised, used or heard of. Returns it with
+   * its record number.
    */
   openBallot(aboveRound: number): { ballot: Ballot; record: number } {
     const round = Math.max(this.#ownRound, this.#promised.round, aboveRound) + 1;
@@ -105,7 +105,7 @@ export class Acceptor {
    * Phase 2b: accepts the slots of one message (rule 3a, when chosen).
    *
    * The acknowledged range may only start where the leader says that everything below is chosen, or at the end of the
-   * snapshot. Otherwise there is a gap, and the answer says from which slot the leader must send again.
+   * snapshot. Otherwise there is a gap, and the response tells the leader which slot to resend from.
    */
   answerAccept(from: MemberId, message: Accept): void {
     const { outbox, log } = this.#context;
@@ -160,7 +160,7 @@ export class Acceptor {
 
   /**
    * The slots up to `chosenThrough` that were accepted at exactly `ballot`. If the leader of that ballot says "chosen ≤
-   * chosenThrough", these are chosen as they are (rule 3a, when chosen: case c).
+   * chosenThrough", the values accepted in these slots are the chosen ones (rule 3a, when chosen: case c).
    */
   acceptedAt(ballot: Ballot, chosenThrough: Slot): { from: Slot; through: Slot } | null {
     if (!ballotsEqual(ballot, this.#promised)) return null;
@@ -173,7 +173,7 @@ export class Acceptor {
   }
 
   /**
-   * Sends one acknowledgement for all accepts since the last call. It goes out once they are durable (rule 5, durable
+   * Sends one acknowledgment for all accepts since the last call. It goes out once they are durable (rule 5, durable
    * first).
    */
   flushAck(): void {
@@ -185,7 +185,7 @@ export class Acceptor {
 
   #raisePromise(ballot: Ballot): void {
     assert(compareBallots(ballot, this.#promised) > 0, "a promise never decreases");
-    // Drop an acknowledgement that is owed for the old ballot: it would name the new one.
+    // Drop any pending acknowledgment for the old ballot, because it would be sent with the new ballot.
     this.#ackTo = null;
     this.#promised = maxBallot(ballot, this.#promised);
     this.#restartRange((this.#context.log.last + 1) as Slot);

@@ -4,7 +4,8 @@ import type { Slot } from "./ids.ts";
 import type { Learner } from "./learner.ts";
 
 /**
- * Detects that what this member accepted is not being chosen (rule 8, quorum-connected leader; rule 9, stalled disk).
+ * Detects when the values that this member accepted are not being chosen (rule 8, quorum-connected leader; rule 9,
+ * stalled disk).
  *
  * Heartbeats do not wait for disks, so a leader can be in contact with voters whose disks are stalled. If it needs one
  * of them for its quorum, nothing is chosen. Another member, connected to other voters, may do better.

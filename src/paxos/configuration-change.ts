@@ -8,7 +8,7 @@ import {
 } from "./configuration.ts";
 import type { MemberId } from "./ids.ts";
 
-/** One change of the configuration. */
+/** A single configuration change. */
 export type ConfigurationChange =
   /** Adds a new member as a learner. If it is a member already, but at another address, changes only the address. */
   | { readonly type: "addLearner"; readonly member: MemberInfo }
@@ -55,7 +55,7 @@ function add(configuration: Configuration, member: MemberInfo): ChangedConfigura
   return { configuration: { voters, learners: [...learners, member], removed } };
 }
 
-/** The quorums stay the same, because the ids do. */
+/** Changing an address does not affect quorums, because the member ids stay the same. */
 function move({ voters, learners, removed }: Configuration, member: MemberInfo, address: string): Configuration {
   const moved = (members: readonly MemberInfo[]) =>
     members.map((known) => (known === member ? { ...known, address } : known));

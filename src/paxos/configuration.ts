@@ -38,7 +38,7 @@ export function assertConfiguration(configuration: Configuration): void {
   assert(new Set(all).size === all.length, "member ids are unique in a configuration");
 }
 
-/** Whether `assertConfiguration` accepts it. */
+/** Whether `assertConfiguration` would accept this configuration. */
 export function isConfiguration(configuration: Configuration): boolean {
   const { voters, learners, removed } = configuration;
   const all = new Set([...allMembers(configuration).map((member) => member.id), ...removed]);

@@ -49,8 +49,7 @@ import { Transfer } from "./transfer.ts";
 
 /**
  * A leader that is being removed asks a voter to take over. If that fails, it does not ask the same voter again for
- * this long. Requests to change the members are retried for the same time, so each request asks every voter at most
- * once.
+ * this long. Membership changes are retried for the same duration, so each request asks every voter at most once.
  */
 const REMOVAL_BACK_OFF_MS = 10_000;
 
@@ -66,7 +65,9 @@ export interface CoreOptions {
   readonly recovered: RecoveredState;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
-  /** The first nonce of this boot. It is random, so a late answer to a message of the previous boot matches nothing. */
+  /**
+   * The first nonce of this boot. It is random, so a late response to a message from the previous boot matches nothing.
+   */
   readonly nonceSeed: number;
 }
 
@@ -76,11 +77,11 @@ export interface CoreStatus {
   readonly leader: MemberId | null;
   /** The highest ballot that this member has promised. It is the leader's, if this member follows one. */
   readonly ballot: Ballot;
-  /** Whether this member leads and its barrier is chosen. */
+  /** Whether this member is the leader and its barrier is chosen. */
   readonly ready: boolean;
   /**
-   * Whether there was contact within one election timeout: for a leader with a quorum, for any other member with its
-   * leader.
+   * Whether this member heard from its leader within the last election timeout. On the leader: whether it heard from a
+   * quorum.
    */
   readonly inContact: boolean;
   readonly chosenThrough: Slot;
@@ -95,8 +96,8 @@ export interface CoreStatus {
   readonly configuration: Configuration;
   readonly configurationSlot: Slot;
   /**
-   * Whether the latest change of the members is complete (rule 16a, change done). Null on members that do not lead:
-   * they cannot know.
+   * Whether the latest membership change is complete (rule 16a, change done). Null on members that do not lead: they
+   * cannot know.
    */
   readonly configurationDone: boolean | null;
   readonly unchosenBytes: number;
@@ -204,15 +205,12 @@ export class PaxosCore {
     return this.#leader?.memberProgress() ?? [];
   }
 
-  /** Whether this member leads and received something from `member` within one election timeout. */
+  /** Whether this member is the leader and heard from `member` within the last election timeout. */
   inContactWith(member: MemberId): boolean {
     return this.#leader?.inContactWith(member) ?? false;
   }
 
-  /**
-   * The members to keep links with: those of the configuration in force and, on a leader, of the one that it is
-   * proposing.
-   */
+  /** The members to stay connected to: everyone in the current configuration and, on a leader, in the proposed one. */
   get peers(): readonly MemberInfo[] {
     const next = this.#leader?.nextConfiguration ?? null;
     const { configuration } = this.#context;
@@ -220,7 +218,7 @@ export class PaxosCore {
     return [...allMembers(configuration), ...coming];
   }
 
-  /** Whether this member leads; it may not serve yet. Cheap enough for every request. */
+  /** Whether this member is the leader, even if not yet ready to serve. Cheap enough to call on every request. */
   get leads(): boolean {
     return this.#leader !== null;
   }
@@ -283,7 +281,7 @@ export class PaxosCore {
     });
   }
 
-  /** Handles one input. Its effects wait for `takeEffects`. */
+  /** Handles one input. Its effects are buffered until `takeEffects` is called. */
   step(input: Input): void {
     switch (input.type) {
       case "message":
@@ -332,8 +330,8 @@ export class PaxosCore {
   /**
    * Returns the effects of all inputs since the last call. Call it once after each group of inputs.
    *
-   * The order of the steps matters: first apply what is chosen, since that can change the configuration; then act on
-   * it.
+   * The order of the steps matters: first apply the chosen entries, since they can change the configuration, and only
+   * then run the rest.
    */
   takeEffects(): Effects {
     this.#learner.applyChosen();
@@ -425,7 +423,7 @@ export class PaxosCore {
   #maybeWin(): void {
     const phaseOne = this.#phaseOne;
     if (phaseOne === null) return;
-    // The promises may have reported a chosen configuration, which has other voters.
+    // The promises may have reported a chosen configuration with different voters.
     this.#learner.applyChosen();
     if (!isVoter(this.#context.configuration, this.#context.self))
       return this.#loseElection(phaseOne.ballot, "removed");
@@ -470,7 +468,7 @@ export class PaxosCore {
     this.#outbox.emit({ type: "leaderChanged", leader, ballot });
   }
 
-  /** A higher ballot has appeared: ends this member's own leadership or campaign at a lower one. */
+  /** Ends this member's leadership or campaign if `ballot` is higher than its own. */
   #yieldTo(ballot: Ballot): void {
     this.#election.noteRound(ballot.round);
     if (this.#leader !== null && compareBallots(ballot, this.#leader.ballot) > 0)
@@ -555,8 +553,8 @@ export class PaxosCore {
 
   /**
    * The sender has promised a higher ballot, so this member must campaign again above it. That holds for a leader too:
-   * otherwise the sender would refuse everything from it for good (rule 7, pre-vote). Its followers grant the pre-vote.
-   * If another member leads by now, that member's followers refuse.
+   * otherwise the sender would reject all its messages forever (rule 7, pre-vote). Its followers grant the pre-vote. If
+   * another member has since become leader, that member's followers refuse.
    */
   #receiveReject(ballot: Ballot, promised: Ballot): void {
     this.#election.noteRound(promised.round);
@@ -621,8 +619,8 @@ export class PaxosCore {
   }
 
   /**
-   * The promise belongs to this member's campaign, or to its leadership when it is about to use a new configuration. In
-   * the second case the report can show that the leader was overtaken.
+   * Handles a promise, either for this member's campaign or, on a leader, for the configuration that it is about to
+   * use. In the second case, the reported entries can show that a higher ballot has overtaken the leader.
    */
   #receivePromise(from: MemberId, message: PromiseReply): void {
     this.#phaseOne?.handlePromise(from, message);
@@ -648,11 +646,11 @@ export class PaxosCore {
   }
 
   /**
-   * Raises this member's promise to that of the member that reported chosen slots.
+   * Raises this member's promise to match the promise of the member that reported chosen slots.
    *
    * A member that knows a slot to be chosen has promised at least a ballot that chose it, and every member that learns
    * of it must do the same. So a candidate that relies on a new configuration campaigns above the ballot that chose it,
-   * and the new voters then refuse late accepts of leaders that never heard of the change (rule 16, configuration in
+   * and the new voters then refuse late accepts from leaders that never heard of the change (rule 16, configuration in
    * the log). The trace is in docs/configuration-proof.md.
    */
   #adoptPromise(ballot: Ballot): void {
@@ -675,8 +673,8 @@ export class PaxosCore {
   }
 
   /**
-   * The chosen configuration is newer than the one that this leader is about to use. It needs promises from the newer
-   * one's voters.
+   * The chosen configuration is newer than the one that this leader is about to use. The leader needs promises from the
+   * voters of the newer configuration.
    */
   #campaignAgain(): void {
     this.#stepDown("higherBallot", "soon");
@@ -685,7 +683,7 @@ export class PaxosCore {
 
   /**
    * The leader asks this member to take over (rule 12, leadership transfer). The member does not wait for a timeout,
-   * but it asks for pre-votes first: a campaign that cannot win would only end the present leadership.
+   * but it asks for pre-votes first: a campaign that cannot win would only end the current leadership.
    */
   #receiveTransfer(from: MemberId, message: TransferLeadership): void {
     const { configuration, self } = this.#context;
@@ -740,11 +738,11 @@ export class PaxosCore {
   }
 
   /**
-   * Changes the members (rule 16, configuration in the log).
+   * Changes the membership (rule 16, configuration in the log).
    *
    * A leader hands leadership over before it is removed, and the next leader makes the change. It asks each voter once,
-   * then gives it time. If no voter took over, the change is refused, because the others might be unable to elect a
-   * leader. With `force` the leader removes itself.
+   * then backs off. If no voter took over, the change is refused, because the others might be unable to elect a leader.
+   * With `force` the leader removes itself.
    */
   #change(request: ChangeRequest): void {
     const { change, changeId, force } = request;
@@ -762,7 +760,8 @@ export class PaxosCore {
   }
 
   /**
-   * The entry that removes this leader is chosen. It announces that, asks a voter to take over at once, and steps down.
+   * The entry that removes this leader is chosen. The leader announces it, asks a voter to take over at once, and steps
+   * down.
    */
   #handOverAfterRemoval(leader: Leader): void {
     leader.heartbeat();

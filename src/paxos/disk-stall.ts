@@ -1,8 +1,8 @@
 import type { Context } from "./context.ts";
 
 /**
- * Detects that this member's disk no longer responds (rule 9, stalled disk): records are waiting, and none became
- * durable for `diskStallMs`. An idle leader writes a probe now and then; otherwise a dead disk would go unnoticed until
+ * Detects when this member's disk no longer responds (rule 9, stalled disk): records are waiting, and none became
+ * durable for `diskStallMs`. An idle leader writes a probe periodically; otherwise a dead disk would go unnoticed until
  * the next write.
  *
  * `#durable <= #recordedThrough`
@@ -37,7 +37,7 @@ export class DiskStall {
     return this.#durable < this.#recordedThrough && nowMs - this.#progressAtMs >= timings.diskStallMs;
   }
 
-  /** The next time at which the disk can count as stalled, or a probe is needed. */
+  /** The earliest time at which the disk could be considered stalled or a probe is due. */
   get quietUntilMs(): number {
     const { diskStallMs } = this.#context.timings;
     const stalledAtMs = this.#durable < this.#recordedThrough ? this.#progressAtMs + diskStallMs : Infinity;

@@ -21,7 +21,7 @@ interface StallState {
  */
 export class Election {
   readonly #context: Context;
-  /** The leader that this member follows, itself if it leads. */
+  /** The leader that this member follows, or its own id if it is the leader. */
   #leader: MemberId | null = null;
   /** When the leader last sent something, or this member restarted. Null: there is no leader to protect. */
   #heardAtMs: number | null;
@@ -54,7 +54,7 @@ export class Election {
     return this.#leader;
   }
 
-  /** Whether the leader sent something within one election timeout. */
+  /** Whether the leader sent something within the last election timeout. */
   get inContactWithLeader(): boolean {
     const { nowMs, timings } = this.#context;
     return this.#leader !== null && this.#heardAtMs !== null && nowMs - this.#heardAtMs < timings.electionTimeoutMs;
@@ -82,8 +82,8 @@ export class Election {
   }
 
   /**
-   * The leader of the promised ballot sent something. If nothing is being chosen (`chosenStalled`), this member follows
-   * the leader but keeps looking for a better one.
+   * Records a message from the leader of the promised ballot. If nothing is being chosen (`chosenStalled`), this member
+   * follows the leader but keeps looking for a better one.
    */
   noteLeader(leader: MemberId, { chosenStalled }: StallState): void {
     this.#leader = leader;
@@ -96,8 +96,8 @@ export class Election {
   }
 
   /**
-   * Whether this member is collecting pre-votes because `leader` asked it to take over. The leader stays in office
-   * meanwhile, and gives up after one election timeout.
+   * Whether this member is collecting pre-votes because `leader` asked it to take over. The leader keeps leading in the
+   * meantime, and gives up after one election timeout.
    */
   #isInvitedBy(leader: MemberId): boolean {
     const { nowMs, timings } = this.#context;
@@ -107,8 +107,9 @@ export class Election {
   }
 
   /**
-   * Supports a campaign, another member's or its own. For half an election timeout this member starts and supports no
-   * other, so that slow disks do not turn an election into a duel (rule 7, pre-vote).
+   * Records this member's support for a campaign, which may be its own. For half an election timeout this member
+   * neither starts nor supports another campaign, so that slow disks do not turn an election into a duel (rule 7,
+   * pre-vote).
    */
   noteCampaign(candidate: MemberId): void {
     const { nowMs, timings } = this.#context;
@@ -117,7 +118,7 @@ export class Election {
     this.#waitElectionTimeout();
   }
 
-  /** This member leads now. */
+  /** Called when this member becomes the leader. */
   won(): void {
     this.#leader = this.#context.self;
     this.#heardAtMs = null;
@@ -127,7 +128,7 @@ export class Election {
     this.#deadlineMs = null;
   }
 
-  /** The leadership or campaign of this member ended, or a higher ballot appeared. */
+  /** This member's leadership or campaign ended, or a higher ballot appeared. */
   lost(retry: "soon" | "later"): void {
     if (this.#leader === this.#context.self) this.#leader = null;
     this.#candidate = null;
@@ -160,7 +161,7 @@ export class Election {
   /**
    * Whether this member lets `candidate` campaign. It refuses while it has contact with a leader. There are exceptions:
    * the leader itself asks; the leader's disk is full and the candidate's is not (rule 15, full disk); or the leader
-   * gets nothing chosen. Logs are never compared (rule 8, quorum-connected leader).
+   * cannot get any value chosen. Logs are never compared (rule 8, quorum-connected leader).
    */
   grantsPreVote(candidate: MemberId, { chosenStalled }: StallState): boolean {
     const { nowMs, timings } = this.#context;
@@ -178,16 +179,17 @@ export class Election {
     return nowMs - this.#heardAtMs >= timings.electionTimeoutMs;
   }
 
-  /** The next time at which there is something to start. */
+  /** The earliest time at which a pre-vote may be due. */
   get quietUntilMs(): number {
     return this.#deadlineMs ?? this.#context.nowMs;
   }
 
   /**
-   * Checks the time. `start`: ask for pre-votes now. `leaderLost`: this member just stopped following its leader.
+   * Checks the election deadline. `start`: ask for pre-votes now. `leaderLost`: this member just stopped following its
+   * leader.
    *
-   * A leader that is in contact but gets nothing chosen is kept until another member does better. It can still answer
-   * reads.
+   * A leader that is in contact but cannot get any value chosen is kept until another member does better. It can still
+   * answer reads.
    */
   tick({ chosenStalled }: StallState): { start: boolean; leaderLost: boolean } {
     const { nowMs } = this.#context;
@@ -227,9 +229,9 @@ export class Election {
   }
 
   /**
-   * Whether a reply counts as a yes. A leader that hands over invited this member to campaign, so a voter that refuses
-   * only because it follows that leader counts too. Its reply shows that it is alive and will promise. If it has
-   * promised a higher ballot, it does not count.
+   * Whether a reply counts as a yes. If the leader invited this member to take over, a voter that refuses only because
+   * it follows that leader counts too. Its reply shows that it is alive and will promise. If it has promised a higher
+   * ballot, it does not count.
    */
   #countsAsGranted({ granted, promised }: PreVoteReply): boolean {
     const invitation = this.#preVote?.invitation ?? null;
@@ -256,7 +258,7 @@ export class Election {
   }
 
   /**
-   * Waits for a random time between an eighth and a half of the election timeout, which separates duelling candidates
+   * Waits for a random time between an eighth and a half of the election timeout, which separates dueling candidates
    * (rule 7, pre-vote).
    */
   #waitRetry(): void {

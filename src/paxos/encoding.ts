@@ -28,7 +28,7 @@ export function writeMemberId(writer: ByteWriter, memberId: MemberId): ByteWrite
 }
 
 export function readMemberId(reader: ByteReader): MemberId {
-  // Member ids are random, so the first byte almost always identifies the one that was read last.
+  // Member ids are random, so the first byte almost always finds the right entry in the cache of recently read ids.
   const place = reader.peek();
   const known = readLast[place];
   if (known !== undefined && reader.readsAs(known.bytes)) return known.memberId;

@@ -1,9 +1,9 @@
 import { assert } from "../codec/assert.ts";
 
 /**
- * Identifies one member: 32 lowercase hex digits, drawn when its data folder is created. Promises, votes and ballots
- * belong to this id, never to the member's name. A member that lost its disk therefore comes back as a different one
- * (rule 13, lost disk, new member).
+ * Identifies one member: 32 lowercase hex digits, generated randomly when its data folder is created. Promises, votes
+ * and ballots belong to this id, never to the member's name. A member that lost its disk therefore comes back as a
+ * different one (rule 13, lost disk, new member).
  */
 export type MemberId = string & { readonly __brand: "MemberId" };
 
@@ -24,8 +24,8 @@ export function isMemberId(text: string): text is MemberId {
 }
 
 /**
- * Whether `text` has the form of a cluster's id: 32 lowercase hex digits, and "-v" with the first state version unless
- * that is 1.
+ * Whether `text` has the form of a cluster id: 32 lowercase hex digits, followed by "-v" and the initial state version
+ * unless that version is 1.
  *
  * The id carries the version because every member, bootstrap record and controller has the id. Releases that know only
  * version 1 reject an id with a version as malformed, so none of them can become a member of such a cluster (rule 25a,
@@ -35,7 +35,7 @@ export function isClusterId(text: string): boolean {
   return CLUSTER_PATTERN.test(text);
 }
 
-/** A new cluster starts with at most this state version. It equals `DEFAULT_STATE_VERSION` of the state. */
+/** A new cluster starts with at most this state version. It equals `DEFAULT_STATE_VERSION` in src/state. */
 export const NEW_CLUSTER_STATE_VERSION = 2;
 
 /** The id of a cluster whose state starts at `stateVersion`. `digits` are 32 random lowercase hex digits. */
@@ -45,7 +45,7 @@ export function clusterId(digits: string, stateVersion: number): string {
   return text;
 }
 
-/** The version that the state of a cluster had before the first slot. */
+/** The cluster's initial state version, before any slot was applied. */
 export function firstStateVersion(cluster: string): number {
   return Number(CLUSTER_PATTERN.exec(cluster)?.[1] ?? 1);
 }

@@ -23,7 +23,7 @@ export type Input =
       readonly commands: readonly Uint8Array[];
       readonly grows?: boolean;
     }
-  /** Start a linearizable read. The answer is the slot that must be applied first. The caller chooses `readId`. */
+  /** Start a linearizable read. The result is the slot that must be applied first. The caller chooses `readId`. */
   | { readonly type: "read"; readonly readId: number }
   /** Every record up to number `record` is durable. */
   | { readonly type: "durable"; readonly record: number }
@@ -33,14 +33,15 @@ export type Input =
    */
   | { readonly type: "syncFailed" }
   /**
-   * Only the reserve is left, on this disk or on so many disks that no reachable quorum has space (rule 15, full disk).
+   * Only reserved space is left, either on this disk or on so many disks that no reachable quorum has free space (rule
+   * 15, full disk).
    */
   | { readonly type: "diskFull" }
-  /** There is space again. */
+  /** Disk space is available again. */
   | { readonly type: "diskFree" }
-  /** Whether the disk of a peer is full. This holds until its link closes. */
+  /** Whether a peer's disk is full. Valid until the link to that peer closes. */
   | { readonly type: "peerDisk"; readonly peer: MemberId; readonly full: boolean }
-  /** A snapshot at `handle.slot` is durable and verified. The log may be cut. */
+  /** A snapshot at `handle.slot` is durable and verified. The log may be truncated. */
   | { readonly type: "snapshotTaken"; readonly handle: SnapshotHandle }
   /**
    * A peer is receiving the snapshot at slot `above` and will need the entries that follow it. Null: no transfer is
@@ -54,8 +55,8 @@ export type Input =
   /** Hand leadership over to `target`, or to the most caught-up voter if null (rule 12, leadership transfer). */
   | { readonly type: "transferLeadership"; readonly target: MemberId | null }
   /**
-   * Change the members (rule 16, configuration in the log). There is exactly one `ChangeOutcome` for each request, when
-   * the change is complete (rule 16a, change done) or has failed.
+   * Change the membership (rule 16, configuration in the log). There is exactly one `ChangeOutcome` for each request,
+   * when the change is complete (rule 16a, change done) or has failed.
    */
   | { readonly type: "changeConfiguration"; readonly request: ChangeRequest }
   /** Campaign now, without waiting for a timeout. For tests and operators. The pre-vote still comes first. */
@@ -68,7 +69,9 @@ export interface ChosenEntry {
   readonly proposalId: number | null;
 }
 
-/** Why a proposal will never be answered by an applied entry. Only with `unknown` can its commands still be chosen. */
+/**
+ * Why a proposal will never get a result from an applied entry. Only with `unknown` can its commands still be chosen.
+ */
 export type ProposalFailure =
   /** Not proposed: this member does not lead. */
   | "notLeader"
@@ -92,7 +95,7 @@ export interface ChangeRequest {
   readonly plannedFrom: Slot | null;
   /**
    * Make the change even if the new configuration would have no live majority (rule 17, learner first). A quorum of the
-   * present voters must still agree.
+   * current voters must still agree.
    */
   readonly force: boolean;
 }
@@ -105,7 +108,7 @@ export type ChangeFailure =
   | ChangeRefusal
   /** This member does not lead, or it is handing leadership over because the change removes it. Ask the leader. */
   | "notLeader"
-  /** The leader does not serve yet, or is handing leadership over. */
+  /** The leader is not ready to serve yet, or is handing leadership over. */
   | "notReady"
   /** An earlier change is not complete. */
   | "changePending"
@@ -133,7 +136,7 @@ export type ReadOutcome =
   /** No leader confirmed the read. Ask again. */
   | { readonly readId: number; readonly ok: false };
 
-/** Events for people and metrics. Nothing depends on them. */
+/** Events for display and metrics. No protocol logic depends on them. */
 export type PaxosEvent =
   | { readonly type: "preVoteStarted" }
   | { readonly type: "campaignStarted"; readonly ballot: Ballot }
@@ -141,7 +144,7 @@ export type PaxosEvent =
   | { readonly type: "promiseReceived"; readonly ballot: Ballot; readonly from: MemberId }
   | { readonly type: "electionWon"; readonly ballot: Ballot; readonly fromSlot: Slot }
   | { readonly type: "electionLost"; readonly ballot: Ballot; readonly reason: "higherBallot" | "timeout" | "removed" }
-  /** The leader's barrier is chosen. It serves from now on. */
+  /** The leader's barrier is chosen. The leader serves requests from now on. */
   | { readonly type: "leaderReady"; readonly ballot: Ballot }
   /** This member follows another leader, or the same one at a higher ballot. Null: it follows none. */
   | { readonly type: "leaderChanged"; readonly leader: MemberId | null; readonly ballot: Ballot }
@@ -151,8 +154,8 @@ export type PaxosEvent =
       readonly reason: "higherBallot" | "quorumLost" | "diskStalled" | "transferred" | "syncFailed" | "removed";
     }
   /**
-   * The leader proposes a configuration, for all slots above `slot`. It may be a change, or one that an earlier leader
-   * left behind.
+   * The leader proposes a configuration, for all slots above `slot`. It may be a new change, or one adopted from an
+   * earlier leader.
    */
   | {
       readonly type: "configurationProposed";
@@ -199,7 +202,9 @@ export interface Timings {
   readonly tickMs: number;
   /** How often a leader sends heartbeats. */
   readonly heartbeatMs: number;
-  /** A follower campaigns after one to two of these without contact with a leader; the exact time is random. */
+  /**
+   * A follower campaigns after one to two times this timeout without contact with a leader; the exact time is random.
+   */
   readonly electionTimeoutMs: number;
   /** A leader steps down when its disk has not responded for this long (rule 9, stalled disk). */
   readonly diskStallMs: number;
@@ -214,11 +219,11 @@ export const DEFAULT_TIMINGS: Timings = Object.freeze({
 
 /** Limits on what the core holds and sends (rule 26, bounded work). */
 export interface Limits {
-  /** Bytes proposed and not yet chosen. Above it, proposals are refused as busy. */
+  /** Limit on bytes proposed but not yet chosen. Above it, proposals are refused as busy. */
   readonly maxUnchosenBytes: number;
-  /** Bytes sent to one peer and not yet acknowledged. Above it, the leader waits. */
+  /** Limit on unacknowledged bytes sent to one peer. Above it, the leader waits. */
   readonly maxInflightBytes: number;
-  /** Bytes of values in one message. A single value may exceed it. */
+  /** Limit on the total size of the values in one message. A single value may exceed it. */
   readonly maxMessageBytes: number;
   /** Bytes of entries to keep in memory although a snapshot covers them, for peers that are a little behind. */
   readonly retainedLogBytes: number;

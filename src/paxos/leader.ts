@@ -40,16 +40,16 @@ export interface MemberProgress {
   readonly memberId: MemberId;
   /** The member holds every slot up to this one and knows it to be chosen. 0: it has not reported in this ballot. */
   readonly chosenThrough: Slot;
-  /** Milliseconds since the last message from it; null if there was none in this ballot. */
+  /** Milliseconds since the last message from the member; null if there was none in this ballot. */
   readonly heardAgoMs: number | null;
   /** In contact and nearly up to date. A learner in this state can be promoted. */
   readonly caughtUp: boolean;
 }
 
 /**
- * Phase 2 of one ballot. The leader proposes consecutive slots without waiting for earlier ones, counts
- * acknowledgements of exactly this ballot, and announces what is chosen. It serves clients only after its barrier and
- * everything below it are chosen (rule 3, adopt per slot).
+ * Phase 2 of one ballot. The leader proposes consecutive slots without waiting for earlier ones, counts acknowledgments
+ * of exactly this ballot, and announces what is chosen. It serves clients only after its barrier and everything below
+ * it are chosen (rule 3, adopt per slot).
  */
 export class Leader {
   readonly ballot: Ballot;
@@ -65,8 +65,8 @@ export class Leader {
   /** The slot of the barrier. Null until it is proposed: adopted configurations come first. */
   #barrierSlot: Slot | null = null;
   /**
-   * The first slot after everything adopted from earlier ballots. Once it is chosen, this leader knows all that earlier
-   * leaders may have acknowledged, and may answer reads.
+   * The first slot after everything adopted from earlier ballots. Once it is chosen, this leader knows every write that
+   * earlier leaders may have acknowledged, and may answer reads.
    */
   #readsWaitFor: Slot | null = null;
   #ready = false;
@@ -79,7 +79,7 @@ export class Leader {
   /** Bytes proposed and not yet chosen: the sum of `#unchosenSizes`. */
   #unchosenBytes = 0;
   readonly #unchosenSizes: { slot: Slot; bytes: number }[] = [];
-  /** Proposals that wait for the end of a transfer or of a configuration change. `#queuedBytes` is their size. */
+  /** Proposals waiting for a transfer or a configuration change to finish. `#queuedBytes` is their size. */
   readonly #queued: QueuedProposal[] = [];
   #queuedBytes = 0;
   #paused = false;
@@ -123,8 +123,8 @@ export class Leader {
       const control = decodeControlValue(value);
       if (control?.kind === "configuration") return this.#enterLater(slot, control.configuration);
     }
-    // There is one barrier in each leadership. A configuration that is adopted later needs a new entry too, which is
-    // then a no-op.
+    // A leader proposes only one barrier per ballot. A configuration that is adopted later needs a new entry too, which
+    // is then a no-op.
     this.#readsWaitFor = this.#proposeValue(
       encodeValue(this.#barrierSlot === null ? { kind: "barrier", ballot: this.ballot } : { kind: "noop" }),
     );
@@ -138,8 +138,8 @@ export class Leader {
   }
 
   /**
-   * Tracks the members of the configurations in force and proposed. Members that leave are tracked until the change is
-   * complete.
+   * Tracks the members of the current and the proposed configuration. Members that leave are tracked until the change
+   * is complete.
    */
   #trackMembers(): void {
     const { configuration, self, log, nowMs } = this.#context;
@@ -187,7 +187,7 @@ export class Leader {
     });
   }
 
-  /** Whether the latest change of the members is complete (rule 16a, change done). */
+  /** Whether the latest membership change is complete (rule 16a, change done). */
   get configurationDone(): boolean {
     return this.#reconfiguration.done;
   }
@@ -202,7 +202,7 @@ export class Leader {
     return this.#reconfiguration.excluded;
   }
 
-  /** Another leader got a later configuration chosen. This one must campaign again. */
+  /** Another leader got a later configuration chosen. This leader must campaign again. */
   get overtaken(): boolean {
     return this.#reconfiguration.overtaken;
   }
@@ -227,8 +227,8 @@ export class Leader {
   }
 
   /**
-   * Whether a round of reads may start. It may not between the proposal of a configuration and the first slot chosen
-   * above it: another leader may have acknowledged writes there that this one has not seen (rule 11, linearizable
+   * Whether a round of reads may start. Reads are held from the time a configuration is proposed until a slot above it
+   * is chosen: another leader may have acknowledged writes there that this one has not seen (rule 11, linearizable
    * reads; rule 16, configuration in the log).
    */
   get servesReads(): boolean {
@@ -297,8 +297,8 @@ export class Leader {
   }
 
   /**
-   * Ends this leadership. Queued proposals were never proposed and fail for certain. The outcome of an incomplete
-   * change is unknown.
+   * Ends this leadership. Queued proposals were never proposed and so fail with a known outcome. The outcome of an
+   * incomplete change is unknown.
    */
   abandon(): void {
     for (const { proposalId } of this.#queued.splice(0)) this.#context.outbox.failProposal(proposalId, "notLeader");
@@ -341,18 +341,18 @@ export class Leader {
     const progress = this.#peers.get(from);
     if (progress === undefined || !ballotsEqual(message.ballot, this.ballot)) return;
     progress.hear(this.#context.nowMs);
-    // The member reports the same gap for each accept after it. Retransmit only once; if that is lost, the timeout
-    // repairs it.
+    // The member reports the same gap for every later accept. Retransmit only once. If the retransmission is lost, the
+    // timeout triggers another.
     const resendFrom = this.#resendFrom(message.expected);
     if (progress.next <= resendFrom || progress.rewoundTo === resendFrom) return;
     progress.rewind(resendFrom, this.#context.nowMs);
   }
 
   /**
-   * Whether `value`, which is chosen in `slot`, differs from what this leader proposed there. Then a higher ballot has
-   * overtaken this one, and this leader must announce nothing more (rule 3a, when chosen).
+   * Whether `value`, which is chosen in `slot`, differs from what this leader proposed there. If so, a higher ballot
+   * has overtaken this one, and this leader must announce nothing more (rule 3a, when chosen).
    *
-   * Above a configuration that this leader does not use yet, values of an earlier leader can be chosen. That is not a
+   * Above a configuration that this leader does not use yet, values from an earlier leader can be chosen. That is not a
    * conflict.
    */
   conflictsWith(slot: number, value: ValueBytes): boolean {
@@ -380,7 +380,7 @@ export class Leader {
     this.noticeChosen();
   }
 
-  /** Updates everything that depends on `chosenThrough`, however the new value became known. */
+  /** Updates everything that depends on `chosenThrough`, regardless of how it advanced. */
   noticeChosen(): void {
     const { chosenThrough } = this.#context.log;
     let done = 0;
@@ -398,7 +398,7 @@ export class Leader {
   #enterConfiguration(): void {
     const adopted = this.#reconfiguration.enter();
     if (adopted === null) return;
-    // The new voters may have reported some slots as chosen. Those need no proposal.
+    // The new voters may have reported some slots as chosen. These slots need not be proposed again.
     assert(adopted.firstSlot >= this.#nextSlot, "a leader never proposes twice in a slot");
     this.#nextSlot = adopted.firstSlot;
     this.#proposeAdopted(adopted.values);
@@ -487,8 +487,8 @@ export class Leader {
   }
 
   /**
-   * `peer` already knows everything up to `through` to be chosen. Do not send it, and do not wait for its
-   * acknowledgement.
+   * `peer` already knows everything up to `through` to be chosen. Do not send those slots or wait for the peer to
+   * acknowledge them.
    */
   skip(peer: MemberId, through: Slot): void {
     const progress = this.#peers.get(peer);
@@ -512,7 +512,7 @@ export class Leader {
   }
 
   /**
-   * Sends a heartbeat if it is time, or if there is something newly chosen to announce. Retransmits unacknowledged
+   * Sends a heartbeat if one is due, or if there is something newly chosen to announce. Retransmits unacknowledged
    * entries.
    */
   tick(): void {
@@ -545,7 +545,7 @@ export class Leader {
   }
 
   /**
-   * Whether a quorum was in contact within one election timeout. If not, the leader steps down (rule 8,
+   * Whether a quorum was in contact within the last election timeout. If not, the leader steps down (rule 8,
    * quorum-connected leader).
    */
   inContactWithQuorum(): boolean {
@@ -554,7 +554,7 @@ export class Leader {
     );
   }
 
-  /** Whether `member` was in contact within one election timeout. */
+  /** Whether `member` was in contact within the last election timeout. */
   inContactWith(member: MemberId): boolean {
     return this.#isMet(member, (progress) => this.#isInContact(progress));
   }

@@ -8,7 +8,7 @@ import { Proposals } from "./proposals.ts";
 import type { SnapshotHandle } from "./records.ts";
 import { decodeControlValue } from "./value.ts";
 
-/** The longest time between two `chosen` records while slots are being chosen. They only shorten recovery. */
+/** The longest time between two `chosen` records while slots are being chosen. These records only speed up recovery. */
 const CHOSEN_RECORD_MS = 500;
 /** The longest time between two notices from a removed member. */
 const MAX_NOTICE_DELAY_MS = 60_000;
@@ -22,8 +22,8 @@ export interface LearnerStart {
 }
 
 /**
- * The learner. It delivers chosen entries in slot order, follows the barriers and configurations among them, and
- * fetches entries that it knows to be chosen but does not hold (rule 3a, when chosen).
+ * The learner. It delivers chosen entries in slot order, tracks the barriers and configurations among them, and fetches
+ * entries that it knows to be chosen but does not hold (rule 3a, when chosen).
  *
  * `#durableThrough <= #recordedThrough <= #appliedThrough <= log.chosenThrough`
  */
@@ -41,7 +41,7 @@ export class Learner {
   #waitUntilMs = 0;
   /** `log.chosenThrough` at the last check, to detect progress. */
   #progressThrough: Slot = 0 as Slot;
-  /** The highest slot in a `chosen` record, and when that was written. */
+  /** The highest slot in a `chosen` record, and when that record was written. */
   #recordedThrough: Slot;
   #recordedAtMs = 0;
   /** `chosen` records that are not yet durable, in order. */
@@ -64,8 +64,8 @@ export class Learner {
   }
 
   /**
-   * This member holds every slot up to this one and knows it to be chosen, and would after a restart too (rule 16a,
-   * change done).
+   * This member holds every slot up to this one and knows it to be chosen, even after a restart (rule 16a, change
+   * done).
    */
   get durableThrough(): Slot {
     return this.#durableThrough;
@@ -113,8 +113,8 @@ export class Learner {
   }
 
   /**
-   * Ignores configurations older than the present one. A member that joined later was given a newer configuration than
-   * the entries with which it catches up.
+   * Ignores configurations older than the current one. A member that joined later starts with a configuration that is
+   * newer than the entries it replays to catch up.
    */
   #configure(slot: Slot, configuration: Configuration): void {
     if (slot <= this.#configurationSlot) return;
@@ -151,19 +151,19 @@ export class Learner {
     }
     if (nowMs < this.#waitUntilMs) return;
     this.#waitUntilMs = nowMs + timings.electionTimeoutMs / 2;
-    // The request waits until earlier entries are durable. So a slow disk slows the catch-up down, and no queue builds
+    // The request waits until earlier entries are durable, so a slow disk throttles the catch-up and no queue builds
     // up.
     outbox.sendWhenDurable(this.#reportedBy, { type: "catchUp", fromSlot: (log.chosenThrough + 1) as Slot });
   }
 
   /**
-   * Called on a member without a vote when it has no contact with a leader.
+   * Called on a non-voting member when it has no contact with a leader.
    *
    * A learner asks the voters what is chosen: it may have become a voter, or have been removed.
    *
-   * A removed member tells the voters how far it knows the log to be chosen. If it was the only voter, the member that
-   * replaced it may not know that it can vote, and nobody else would ever campaign (rule 18, leaver still helps). In
-   * most cases the voters know already, so the notices become less and less frequent.
+   * A removed member tells the voters the end of its chosen prefix. If it was the only voter, the member that replaced
+   * it may not know that it can vote, and nobody else would ever campaign (rule 18, leaver still helps). In most cases
+   * the voters know already, so the notices become less and less frequent.
    */
   contactVoters(promised: Ballot): void {
     const { configuration, log, outbox, self } = this.#context;
@@ -191,13 +191,13 @@ export class Learner {
     return true;
   }
 
-  /** The peer may have missed every notice of a removed member while the link was down. Start again. */
+  /** The peer may have missed all of this removed member's notices while the link was down, so reset the backoff. */
   linkOpened(): void {
     this.#nextNoticeMs = 0;
     this.#noticeDelayMs = 0;
   }
 
-  /** Answers with chosen entries, or says that a snapshot is needed. */
+  /** Responds with chosen entries, or says that a snapshot is needed. */
   answerCatchUp(from: MemberId, { fromSlot }: CatchUp, promised: Ballot): void {
     const { log, outbox, limits } = this.#context;
     if (fromSlot <= log.cutThrough) {
@@ -214,7 +214,7 @@ export class Learner {
     values.forEach((value, index) => this.learn((fromSlot + index) as Slot, value));
     if (from === this.#reportedBy && values.length === 0) this.#reportedBy = null;
     this.noteChosen(from, chosenThrough);
-    // This was progress, so ask for the next part at once.
+    // Catch-up made progress, so request the next batch immediately.
     this.#progressThrough = this.#context.log.chosenThrough;
     this.#waitUntilMs = 0;
   }
@@ -255,8 +255,8 @@ export class Learner {
   }
 
   /**
-   * Records how far the log is chosen: with other records if there are any, otherwise now and then, and at once after a
-   * change of the configuration.
+   * Writes a `chosen` record. It piggybacks on other records if there are any. Otherwise it is written periodically, or
+   * immediately after a configuration change.
    */
   recordChosen(): void {
     const { outbox, nowMs } = this.#context;
@@ -269,7 +269,7 @@ export class Learner {
     this.#chosenRecords.push({ record, through: this.#appliedThrough });
   }
 
-  /** The next time at which there is something to request or to record. */
+  /** When the next catch-up request or `chosen` record is due. */
   get quietUntilMs(): number {
     const { log } = this.#context;
     const asksAtMs =

@@ -6,25 +6,26 @@ import type { Message, ValueBytes } from "./messages.ts";
 import { checkValue } from "./value.ts";
 
 /**
- * The largest step from the highest round that this member knows to a new one. At one election per second, a member
- * would have to be away for half a year. Without this bound, one message could use up all rounds.
+ * How far a message's round may be ahead of the highest round that this member knows. At one election per second, a
+ * member would have to be away for half a year to fall this far behind. Without this bound, one message could use up
+ * all rounds.
  */
 const MAX_ROUNDS_AHEAD = 2 ** 24;
 
-/** A member that has promised nothing yet cannot know how old its cluster is. */
+/** The round limit for a member that has promised nothing yet, and so cannot know how old its cluster is. */
 const MAX_FIRST_ROUND = 2 ** 48;
 
-/** No cluster reaches this slot. Below it, small sums are exact. */
+/** No cluster reaches this slot. Below it, adding small numbers to a slot never loses precision. */
 const MAX_SLOT = 2 ** 50;
 
 /** The part of the receiver's state that is needed to validate a message. */
 export interface Receiver {
   readonly self: MemberId;
-  /** The highest round that it has promised. */
+  /** The highest round that the receiver has promised. */
   readonly round: number;
-  /** The slot that it proposes next; null if it does not lead. */
+  /** The slot that the receiver proposes next; null if it is not the leader. */
   readonly nextSlot: Slot | null;
-  /** Whether it knows another value to be chosen in this slot. */
+  /** Whether the receiver knows that a different value is chosen in this slot. */
   conflictsWith(slot: number, value: ValueBytes): boolean;
 }
 
@@ -76,7 +77,7 @@ function ballotsIn(message: Message): readonly Ballot[] {
   return ballots;
 }
 
-/** All numbers but nonces are slots. */
+/** Every numeric field of a message is a slot, except the nonce. */
 function slotsIn(message: Message): readonly number[] {
   const slots = message.type === "promise" ? message.entries.map(({ slot }) => slot as number) : [];
   for (const [name, value] of Object.entries(message) as [string, unknown][])

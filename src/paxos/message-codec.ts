@@ -67,7 +67,7 @@ export function writeMessage(writer: ByteWriter, message: Message): ByteWriter {
 }
 
 /**
- * Decodes one message, which must fill `reader` to the end. Values are views into its bytes, not copies. Throws
+ * Decodes one message, which must use up all of `reader`. Values are views into its bytes, not copies. Throws
  * `DecodeError`.
  */
 export function readMessage(reader: ByteReader): Message {

@@ -41,7 +41,7 @@ export interface Prepare {
 }
 /**
  * Phase 1b: the promise, with everything accepted from `fromSlot` on. If the report did not fit into one message,
- * `nextSlot` is where the candidate must continue to ask; null if the report is complete.
+ * `nextSlot` is the slot that the candidate must request next; null if the report is complete.
  */
 export interface PromiseReply {
   readonly type: "promise";
@@ -88,8 +88,7 @@ export interface Accepted {
   readonly through: Slot;
 }
 /**
- * An accept did not follow directly on what this acceptor holds at `ballot`. The leader must send again from `expected`
- * on.
+ * An accept left a gap after the slots that this acceptor holds at `ballot`. The leader must resend from `expected`.
  */
 export interface AcceptGap {
   readonly type: "acceptGap";
@@ -113,8 +112,8 @@ export interface HeartbeatReply {
   readonly nonce: number;
   readonly chosenThrough: Slot;
   /**
-   * Every slot up to this one is held here and known to be chosen, and would be after a restart too (rule 16a, change
-   * done). `durableThrough <= chosenThrough`.
+   * Every slot up to this one is held here and known to be chosen, even after a restart (rule 16a, change done).
+   * `durableThrough <= chosenThrough`.
    */
   readonly durableThrough: Slot;
 }
@@ -126,7 +125,7 @@ export interface CatchUp {
 }
 /**
  * Values that are known to be chosen, for consecutive slots from `fromSlot` on. The receiver promises `promised`, the
- * promise of the sender. So a member that knows a configuration to be chosen can only campaign above the ballot that
+ * sender's highest promise. So a member that knows a configuration to be chosen can only campaign above the ballot that
  * chose it (rule 16, configuration in the log).
  */
 export interface ChosenEntries {
@@ -197,7 +196,7 @@ export interface OutgoingMessage {
   readonly afterRecord: number;
 }
 
-/** The position of a type is its number on the wire. Add new types at the end. */
+/** A type's index in this list is its number on the wire. Add new types at the end. */
 export const MESSAGE_TYPES = [
   "preVote",
   "preVoteReply",

@@ -104,7 +104,7 @@ export class Outbox {
 
 const NONE: readonly never[] = Object.freeze([]);
 
-/** Whether there is nothing to do. Cheaper than checking each list. */
+/** Whether `effects` is empty. Cheaper than checking each list. */
 export function hasNoEffects(effects: Effects): boolean {
   return effects.events === NONE;
 }

@@ -10,8 +10,8 @@ import { encodeValue } from "./value.ts";
 export interface PhaseOneOptions {
   readonly ballot: Ballot;
   /**
-   * The record with this member's own promise. No prepare is sent before it is durable, and that promise counts only
-   * from then on (rule 5a, one boot, one ballot). 0: it is durable already.
+   * The record with this member's own promise. No prepare is sent until the record is durable, and the promise counts
+   * only from then on (rule 5a, one boot, one ballot). 0 if the record is already durable.
    */
   readonly ownRecord: number;
   /** The first slot to ask about. */
@@ -40,7 +40,8 @@ export class PhaseOne {
   /** The reported entry with the highest ballot, for each slot that is not known to be chosen. */
   readonly #reported = new Map<number, ReportedEntry>();
   /**
-   * Members that promised but have deleted requested slots. They are asked again when their snapshot is installed here.
+   * Members that promised but have deleted some of the requested slots. They are asked again when their snapshot is
+   * installed here.
    */
   readonly #waitingForSnapshot = new Set<MemberId>();
   #progressAtMs: number;
@@ -60,8 +61,8 @@ export class PhaseOne {
   }
 
   /**
-   * Asks every voter that was not asked before. At first that is all of them; later, those that a chosen configuration
-   * added.
+   * Asks every voter that was not asked before. At first that is all of them; later, only voters added by a chosen
+   * configuration.
    */
   ask(): void {
     for (const { id } of this.#options.configuration().voters) {
@@ -109,7 +110,7 @@ export class PhaseOne {
 
   /**
    * `from` has promised, but it deleted slots that this member lacks. Its promise counts after its snapshot is
-   * installed here and it was asked again (rule 4, phase 1 below a snapshot).
+   * installed here and it has been asked again (rule 4, phase 1 below a snapshot).
    */
   handlePromiseNeedsSnapshot(from: MemberId, ballot: Ballot, snapshotSlot: Slot): void {
     if (!ballotsEqual(ballot, this.ballot)) return;
@@ -119,7 +120,7 @@ export class PhaseOne {
     else this.snapshotInstalled();
   }
 
-  /** Resends the prepare to members that had deleted requested slots. */
+  /** Resends the prepare to members that had deleted some of the requested slots. */
   snapshotInstalled(): void {
     this.#progressAtMs = this.#context.nowMs;
     for (const peer of this.#waitingForSnapshot) this.#prepare(peer, (this.#context.log.chosenThrough + 1) as Slot);

@@ -1,6 +1,6 @@
 import type { MemberId, Slot } from "./ids.ts";
 
-/** A leader's knowledge about one other member, within its ballot. */
+/** What the leader knows about one other member in the current ballot. */
 export class Progress {
   readonly peer: MemberId;
   /** The next slot to send. */
@@ -26,11 +26,11 @@ export class Progress {
   answeredNonce = 0;
   /** Bytes sent and not yet acknowledged: the sum of `#sizes`. */
   inflightBytes = 0;
-  /** When the last acknowledgement advanced, or the first unacknowledged entry was sent. */
+  /** When the acknowledged range last advanced, or the first unacknowledged entry was sent. */
   progressAtMs: number;
-  /** How many times sending restarted since the last progress. */
+  /** The number of retransmissions since the member last made progress. */
   rewinds = 0;
-  /** Where sending last restarted; null after progress. */
+  /** The first slot of the last retransmission; null once the member makes progress. */
   rewoundTo: Slot | null = null;
   linkUp = true;
   /** The size of each unacknowledged message, and its last slot. */
@@ -45,7 +45,7 @@ export class Progress {
     this.progressAtMs = nowMs;
   }
 
-  /** The member sent something that belongs to this ballot. */
+  /** Records that a message for this ballot arrived from the member. */
   hear(nowMs: number): void {
     this.heard = true;
     this.heardAtMs = nowMs;
@@ -59,7 +59,7 @@ export class Progress {
     this.next = (through + 1) as Slot;
   }
 
-  /** The member acknowledged `from` to `through`. A late acknowledgement that adds nothing is ignored. */
+  /** The member acknowledged `from` to `through`. A late acknowledgment that adds nothing is ignored. */
   acknowledge({ from, through }: { readonly from: Slot; readonly through: Slot }, nowMs: number): void {
     this.hear(nowMs);
     if (through <= this.through) return;

@@ -12,7 +12,7 @@ interface Pending {
 }
 
 /**
- * The proposals of this boot whose outcome is open, by slot.
+ * The pending proposals of this boot, keyed by slot.
  *
  * A value contains its origin, the ballot in which it was first proposed. So if the chosen value has the same bytes, it
  * is this member's own, even if a later leader got it chosen.
@@ -31,8 +31,8 @@ export class Proposals {
 
   add(slot: Slot, proposalId: number, origin: Ballot, value: ValueBytes): void {
     const displaced = this.#pending.get(slot);
-    // This member led again at a later ballot, and its phase 1 found the slot free. Other members may still hold the
-    // earlier value, so its outcome is unknown.
+    // This member became leader again at a later ballot, and its phase 1 found the slot free. Other members may still
+    // hold the earlier value, so its outcome is unknown.
     if (displaced !== undefined) {
       assert(compareBallots(displaced.origin, origin) < 0, "a ballot proposes only once in a slot");
       this.#outbox.failProposal(displaced.proposalId, "unknown");
@@ -40,7 +40,7 @@ export class Proposals {
     this.#pending.set(slot, { proposalId, origin, value });
   }
 
-  /** `value` is chosen in `slot`. Returns the id of the proposal that this answers; null if it answers none. */
+  /** Called when `value` is chosen in `slot`. Returns the id of the matching proposal, or null if there is none. */
   resolve(slot: Slot, value: ValueBytes): number | null {
     const pending = this.#pending.get(slot);
     if (pending === undefined) return null;
@@ -62,7 +62,7 @@ export class Proposals {
     for (const [at, pending] of this.#pending) if (at <= slot) this.#abandon(at, pending);
   }
 
-  /** This member was removed at `slot`. It will not learn what is chosen above. */
+  /** This member was removed at `slot`. It will not learn what is chosen in later slots. */
   abandonAbove(slot: Slot): void {
     for (const [at, pending] of this.#pending) if (at > slot) this.#abandon(at, pending);
   }

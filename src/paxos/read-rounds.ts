@@ -11,7 +11,7 @@ type Waiting = { readonly readId: number } | { readonly follower: MemberId; read
  *
  * Waiting reads share one round of heartbeats, which starts after they arrived. When a quorum has answered it, no other
  * leader can have served in the meantime. So everything acknowledged before the reads is at or below the slot that was
- * chosen when the round began, and the reads may be answered from there.
+ * chosen when the round began, and the reads may be answered as of that slot.
  */
 export class ReadRounds {
   readonly #context: Context;
@@ -30,7 +30,7 @@ export class ReadRounds {
 
   /**
    * Completes the current round if a quorum confirmed it, then starts the next one if reads are waiting and the leader
-   * serves.
+   * can serve them.
    */
   pump(): void {
     if (this.#round !== null && this.#leader.confirmed(this.#round.nonce)) {
@@ -79,8 +79,8 @@ export class ForwardedReads {
   }
 
   /**
-   * Sends a request for the waiting reads. Without a reply for half an election timeout, it is sent again with a new
-   * nonce.
+   * Sends a request for the waiting reads. If no reply arrives within half an election timeout, it is sent again with a
+   * new nonce.
    */
   pump(leader: MemberId | null): void {
     const { nowMs, timings, outbox } = this.#context;
@@ -95,7 +95,7 @@ export class ForwardedReads {
     outbox.send(leader, { type: "readIndexRequest", nonce: this.#asked.nonce });
   }
 
-  /** The next time at which a request must be repeated. */
+  /** When the outstanding request must be resent. */
   get quietUntilMs(): number {
     return this.#asked === null ? Infinity : this.#asked.atMs + this.#context.timings.electionTimeoutMs / 2;
   }

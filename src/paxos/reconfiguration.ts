@@ -24,7 +24,7 @@ export interface LeaderView {
 }
 
 /**
- * Changes the members, on behalf of the leader (rule 16, configuration in the log).
+ * Changes the membership on behalf of the leader (rule 16, configuration in the log).
  *
  * The configuration in slot i governs all slots above i. The leader goes through three stages:
  *
@@ -51,12 +51,12 @@ export class Reconfiguration {
     this.#ballot = ballot;
   }
 
-  /** Whether a configuration is proposed and not entered. Until then nothing else may be proposed. */
+  /** Whether a configuration is proposed but not yet entered. Until it is entered, nothing else may be proposed. */
   get pending(): boolean {
     return this.#stage !== null;
   }
 
-  /** The configuration that is proposed and not entered. */
+  /** The configuration that is proposed but not yet entered. */
   get next(): Configuration | null {
     return this.#stage?.configuration ?? null;
   }
@@ -66,10 +66,7 @@ export class Reconfiguration {
     return this.#stage === null && this.#learner.configurationSlot === this.#doneSlot;
   }
 
-  /**
-   * The leader proposed `configuration` in `slot`. Asks its voters for their promise, at the same time as for their
-   * accept.
-   */
+  /** The leader proposed `configuration` in `slot`. Sends prepares to its voters in parallel with the accepts. */
   begin(slot: Slot, configuration: Configuration): void {
     assert(this.#stage === null, "a configuration is proposed only after the last one was entered");
     const phaseOne = new PhaseOne(this.#context, this.#learner, {
@@ -101,14 +98,14 @@ export class Reconfiguration {
     return chosen && !isVoter(this.#context.configuration, this.#context.self);
   }
 
-  /** Another leader got a later configuration chosen. This one has promises from the wrong voters. */
+  /** Another leader got a later configuration chosen. This leader has promises from the wrong voters. */
   get overtaken(): boolean {
     return this.#stage !== null && this.#learner.configurationSlot > this.#stage.slot;
   }
 
   /**
-   * Enters the proposed configuration, if everything that it needs is complete. Returns the values to propose above it,
-   * or null if it must wait.
+   * Enters the proposed configuration if all preconditions are met. Returns the values to propose above it, or null if
+   * it must wait.
    */
   enter(): { firstSlot: Slot; values: ValueBytes[] } | null {
     const stage = this.#stage;
@@ -126,7 +123,7 @@ export class Reconfiguration {
   }
 
   /**
-   * Whether a quorum satisfies `holds`: of the configuration in force, and also of the proposed one, which may be in
+   * Whether a quorum satisfies `holds` in both the current configuration and the proposed one, which may already be in
    * force elsewhere.
    */
   isQuorum(holds: (voter: MemberId) => boolean): boolean {
@@ -135,7 +132,7 @@ export class Reconfiguration {
   }
 
   /**
-   * Returns the configuration to propose for a request. Null if the request was answered, or waits for a change in
+   * Returns the configuration to propose for a request. Null if the request was answered, or is waiting for a change in
    * progress.
    */
   evaluate(request: ChangeRequest, view: LeaderView): Configuration | null {
@@ -170,7 +167,7 @@ export class Reconfiguration {
     return failure === null && "configuration" in changed ? changed : { failure: failure ?? "notReady" };
   }
 
-  /** Handles a request for a change that was made before: answers it if the change is done, otherwise lets it wait. */
+  /** Handles a request for a change that was made before: answers it if the change is done, otherwise queues it. */
   #await(request: ChangeRequest, ready: boolean): void {
     const { changeId } = request;
     if (ready && this.#canAnswer) this.#answer(request);
@@ -179,8 +176,8 @@ export class Reconfiguration {
   }
 
   /**
-   * The latest change is done. It normally contains the requested one, unless a configuration adopted from an earlier
-   * leader reversed it.
+   * Answers a request once the latest change is done. The configuration includes the requested change, unless a
+   * configuration adopted from an earlier leader reversed it.
    */
   #answer({ changeId, change }: ChangeRequest): void {
     const made = "unchanged" in changeConfiguration(this.#context.configuration, change);
@@ -223,8 +220,8 @@ export class Reconfiguration {
   }
 
   /**
-   * Checks whether the latest change is done, and answers the requests that wait for it. Returns true if it became done
-   * in this call.
+   * Checks whether the latest change is done, and answers the requests waiting for it. Returns true if this call marked
+   * it as done.
    */
   updateDone(durableThrough: (voter: MemberId) => Slot): boolean {
     const { configurationSlot } = this.#learner;

@@ -8,7 +8,7 @@ import type { ValueBytes } from "./messages.ts";
  * and the storage makes them durable in that order.
  */
 export type LogRecord =
-  /** The promise rose to `ballot`. */
+  /** The promise was raised to `ballot`. */
   | { readonly type: "promised"; readonly ballot: Ballot }
   /**
    * This member is about to campaign at `ballot`. Raises the promise, and the highest round that this member ever used
@@ -46,7 +46,7 @@ export interface SnapshotHandle {
    * it does whenever it learns that a slot is chosen (rule 16, configuration in the log).
    */
   readonly promised: Ballot;
-  /** The cluster id, drawn at bootstrap. */
+  /** The cluster id, generated at bootstrap. */
   readonly cluster: string;
   /** The running checksum of the state after `slot` was applied (rule 6, same slot, same state). */
   readonly checksum: number;

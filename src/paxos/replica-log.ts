@@ -179,7 +179,7 @@ export class ReplicaLog {
   }
 }
 
-/** This is agreement itself: only one value is ever chosen in a slot. */
+/** Asserts the core safety property: only one value is ever chosen in a slot. */
 function assertSameValue(slot: Slot, chosen: ValueBytes, other: ValueBytes): void {
   assert(bytesEqual(chosen, other), () => `only one value is ever chosen in slot ${slot}`);
 }

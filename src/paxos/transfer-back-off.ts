@@ -21,7 +21,8 @@ export class TransferBackOff {
   }
 
   /**
-   * Starts the delay of `voter`. It is back at the initial one after a time without attempts as long as the last delay.
+   * Starts the backoff for `voter`. The delay resets to its initial value once the last delay has expired and the same
+   * time has passed again without an attempt.
    */
   recordAttempt(voter: MemberId, nowMs: number): void {
     for (const [other, delay] of this.#delays) if (nowMs >= delay.untilMs + delay.ms) this.#delays.delete(other);

@@ -28,7 +28,7 @@ export class Transfer {
     return this.#deadlineMs;
   }
 
-  /** Asks the target to campaign once it has everything. Returns false if the transfer has failed. */
+  /** Asks the target to campaign once it has caught up. Returns false if the transfer has failed. */
   pump(): boolean {
     const { nowMs, outbox } = this.#context;
     if (nowMs >= this.#deadlineMs) {

@@ -15,11 +15,11 @@ import type { ValueBytes } from "./messages.ts";
 export type Value =
   /** Fills a gap that a new leader found in the log. */
   | { readonly kind: "noop" }
-  /** The first new entry of every leader. The leader serves once it is chosen (rule 3, adopt per slot). */
+  /** The first new entry of every leader. The leader serves once this entry is chosen (rule 3, adopt per slot). */
   | { readonly kind: "barrier"; readonly ballot: Ballot }
   /** A batch of client commands. The core never looks inside. */
   | { readonly kind: "commands"; readonly origin: Ballot; readonly commands: readonly Uint8Array[] }
-  /** The members from the next slot on (rule 16, configuration in the log). */
+  /** The membership from the next slot on (rule 16, configuration in the log). */
   | { readonly kind: "configuration"; readonly origin: Ballot; readonly configuration: Configuration };
 
 const NOOP = 0;
@@ -28,8 +28,8 @@ const COMMANDS = 2;
 const CONFIGURATION = 3;
 
 /**
- * Small values share buffers of this size, here as in the log. A buffer of its own would cost more memory than a small
- * value needs.
+ * Small values share buffers of this size, both here and in the log. A dedicated buffer would cost more memory than a
+ * small value needs.
  */
 const SHARED_BYTES = 8_192;
 const LARGEST_SHARING = 512;

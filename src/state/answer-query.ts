@@ -7,11 +7,11 @@ import type { RangeQuery, RangeResult } from "./records.ts";
 import type { Steps } from "./steps.ts";
 import { revisionError } from "./transactions/run.ts";
 
-/** The maximum number of leases, or of keys of one lease, in an answer. */
+/** The maximum number of leases, or keys attached to one lease, that a response lists. */
 const MAX_LISTED = 10_000;
 
 /**
- * Answers a query about the state as it is at the first step. Commands may be applied between the steps. Throws
+ * Answers a query against the state as of the first step. Commands may be applied between the steps. Throws
  * `SYNOD_ERR_COMPACTED` or `SYNOD_ERR_FUTURE_REVISION` if the revision cannot be read.
  */
 export function* answerQuery(keys: Keyspace, query: Query, logTimeMs: number): Steps<QueryResult> {

@@ -57,7 +57,7 @@ export class CommandFields {
 
   /**
    * Reads `bytes`, in time that does not depend on the value's size. For a transaction it reads only the retry fields,
-   * and for several renewals only their number. Throws `DecodeError`.
+   * and for a batch of renewals only the count. Throws `DecodeError`.
    */
   parse(bytes: Uint8Array): void {
     this.code = (bytes[0] ?? 0) as CommandCode;
@@ -102,7 +102,7 @@ export class CommandFields {
         this.bodyStart = 1;
         return;
       default:
-        // `never`: the compiler reports a command of the table that has no case here.
+        // `satisfies never` makes the compiler report any command in the table that has no case here.
         throw new DecodeError(`unknown command code ${String(this.code satisfies never)}`);
     }
   }
@@ -152,8 +152,8 @@ export class CommandFields {
   }
 
   /**
-   * The error for a parsed command of `size` bytes whose key, value or idempotency key is out of the bounds of this
-   * state version, or null.
+   * Checks the key, value and idempotency key of a parsed command of `size` bytes against the limits of this state
+   * version. Returns the error code, or null.
    */
   violation(size: number, version: number): ErrorCode | null {
     if (this.code === COMMANDS.put.code || this.code === COMMANDS.delete.code) {

@@ -1,7 +1,7 @@
 import type { Result } from "./results.ts";
 import { CALLER_CODE, commandStart } from "./users/caller.ts";
 
-/** The traits of a kind of command that other parts of synod need. */
+/** The properties of a command type that other parts of synod need to know. */
 interface CommandTraits {
   /** First byte of the encoded command. */
   readonly code: number;
@@ -9,17 +9,17 @@ interface CommandTraits {
   readonly since: number;
   /** The type of its result, unless the state machine refuses it. Each command has a type of its own. */
   readonly result: Exclude<Result["type"], "refused" | "denied">;
-  /** Applying it can make the state larger. `growth.ts` looks closer at transactions. */
+  /** Whether the command can make the state larger. For transactions, `growth.ts` also inspects the operations. */
   readonly growsState: boolean;
   /**
-   * Whether it may be sent again when its outcome is unknown (rule 22, exactly once). `withToken`: only if its second
-   * byte, which says what retry token it carries, is not `RETRY_NONE`. `always`: executing it twice has the same effect
-   * as executing it once.
+   * Whether the command may be sent again when its outcome is unknown (rule 22, exactly once). `withToken`: only if its
+   * second byte, which says what retry token it carries, is not `RETRY_NONE`. `always`: executing it twice has the same
+   * effect as executing it once.
    */
   readonly repeatable: "withToken" | "always" | "never";
   /** synod's own API accepts only `client` commands. */
   readonly sender: "client" | "leader" | "etcdPort";
-  /** The label `kind` of the metric `synod_commands_total`. */
+  /** The `kind` label of the `synod_commands_total` metric. */
   readonly metric: string;
 }
 
@@ -150,14 +150,14 @@ export type CommandCode = (typeof COMMANDS)[CommandType]["code"];
 
 /**
  * The newest version of the state. Version 1 has only the commands with codes up to `LAST_CODE_OF_VERSION_1`. The state
- * changes to a later version through an entry of the log, once all members understand it (rule 25a, rolling updates).
+ * changes to a later version through a log entry, once all members understand it (rule 25a, rolling updates).
  */
 export const NEWEST_STATE_VERSION = 3;
 /** The version that adds callers and etcd's users. */
 export const USERS_STATE_VERSION = 3;
 /**
- * The version that a cluster reaches by itself. It moves to a later one only when a command needs that, so a cluster
- * without etcd users can still roll back.
+ * The version that a cluster upgrades to automatically. It moves to a later one only when a command requires it, so a
+ * cluster without etcd users can still roll back.
  */
 export const DEFAULT_STATE_VERSION = 2;
 export const LAST_CODE_OF_VERSION_1 = 5;
@@ -166,7 +166,7 @@ export const RETRY_NONE = 0;
 export const RETRY_KEY = 1;
 export const RETRY_SESSION = 2;
 
-/** The traits by code, so that looking one up costs an array access. */
+/** The traits indexed by command code, so that a lookup is a single array access. */
 const BY_CODE: (CommandTraits | undefined)[] = [];
 for (const traits of Object.values(COMMANDS)) BY_CODE[traits.code] = traits;
 
@@ -175,7 +175,7 @@ export function traitsOf(command: Uint8Array): CommandTraits | undefined {
   return BY_CODE[command[commandStart(command)] as number];
 }
 
-/** The version of the state that knows this encoded command. Every version can be raised. */
+/** The lowest state version that supports this encoded command. All versions support `raiseStateVersion`. */
 export function stateVersionOf(command: Uint8Array): number {
   const code = command[0] as number;
   if (code === CALLER_CODE) return USERS_STATE_VERSION;

@@ -10,9 +10,9 @@ import { readTransaction, writeTransaction } from "./transactions/transaction-co
 import type { Transaction } from "./transactions/transaction.ts";
 import { readUserChange, type UserChange, writeUserChange } from "./users/user-change.ts";
 
-/** How the state machine recognises a repeated write (rule 22, exactly once). */
+/** How the state machine recognizes a repeated write (rule 22, exactly once). */
 export type RetryToken =
-  /** Not at all: a repeated write is executed again. */
+  /** No deduplication: a repeated write is executed again. */
   | { readonly kind: "none" }
   /** By a random key from the client, for a limited time (`StateLimits.idempotencyWindowMs`). */
   | { readonly kind: "key"; readonly key: string }
@@ -49,7 +49,7 @@ export type Command =
   | { readonly type: "advanceTime"; readonly timeMs: number; readonly ballot?: Uint8Array }
   | { readonly type: "transaction"; readonly transaction: Transaction; readonly retry: RetryToken }
   /**
-   * Creates a lease with an unused id. `nonce` is a random number from 0 to 2^53 - 1. It lets a retry recognise the
+   * Creates a lease with an unused id. `nonce` is a random number from 0 to 2^53 - 1. It lets a retry recognize the
    * lease that the first attempt created, even if another client has reused the id since.
    */
   | {
@@ -60,7 +60,7 @@ export type Command =
       readonly retry: RetryToken;
     }
   | { readonly type: "renewLease"; readonly id: LeaseId }
-  /** The renewals of several clients. Each lease is renewed or refused on its own. */
+  /** A batch of renewals from several clients. Each one succeeds or fails independently. */
   | { readonly type: "renewLeases"; readonly ids: readonly LeaseId[] }
   /** Ends a lease and deletes its keys. */
   | { readonly type: "revokeLease"; readonly id: LeaseId }
@@ -218,7 +218,7 @@ export function transactionOf(fields: CommandFields, bytes: Uint8Array): Transac
   return transaction;
 }
 
-/** The change of a parsed `changeUsers` command. Throws `DecodeError`. */
+/** Decodes the change in a parsed `changeUsers` command. Throws `DecodeError`. */
 export function userChangeOf(bytes: Uint8Array): UserChange {
   const reader = new ByteReader(bytes.subarray(1));
   const change = readUserChange(reader);
@@ -226,7 +226,7 @@ export function userChangeOf(bytes: Uint8Array): UserChange {
   return change;
 }
 
-/** The leases of a parsed command that renews several. */
+/** The lease ids in a parsed `renewLeases` command. */
 export function leasesOf(bytes: Uint8Array): LeaseId[] {
   const reader = new ByteReader(bytes.subarray(1));
   const ids: LeaseId[] = [];
@@ -258,7 +258,7 @@ export const MIN_TTL_MS = 1_000;
 export const MAX_TTL_MS = 30 * 24 * 60 * 60 * 1_000;
 
 /**
- * Checks a command of a client before it is proposed. Throws `SYNOD_ERR_KEY_LENGTH`, `SYNOD_ERR_VALUE_TOO_LARGE`,
+ * Checks a client's command before it is proposed. Throws `SYNOD_ERR_KEY_LENGTH`, `SYNOD_ERR_VALUE_TOO_LARGE`,
  * `SYNOD_ERR_TRANSACTION`, `SYNOD_ERR_TTL`, or `SYNOD_ERR_BAD_REQUEST` for a malformed command or idempotency key.
  */
 export function validateCommand(bytes: Uint8Array): void {

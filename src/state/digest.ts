@@ -12,9 +12,9 @@ export function mixInteger(state: number, value: number): number {
 }
 
 /**
- * A 64-bit digest of bytes, computed in one pass. Its two 32-bit halves collide independently of each other; those of
- * two CRCs would not. It need not be cryptographic: a client that constructs a collision harms only its own retries.
- * The object is reused, so that the hot path allocates nothing.
+ * A 64-bit digest of bytes, computed in one pass. Its two 32-bit halves collide independently of each other, which two
+ * CRCs would not. It need not be cryptographic: a client that constructs a collision harms only its own retries. The
+ * object is reused, so that the hot path allocates nothing.
  */
 export class Digest {
   low = 0;

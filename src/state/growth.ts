@@ -7,9 +7,9 @@ import { withoutCaller } from "./users/caller.ts";
 import { growsUsers } from "./users/user-change.ts";
 
 /**
- * Whether applying this encoded command can make the state larger, so that a full disk refuses it (rule 15, full disk).
- * A transaction does if it can put a key, so one that only deletes still works. Reading that takes time, so ask only
- * while there is no space.
+ * Whether applying this encoded command can make the state larger, in which case it is refused while the disk is full
+ * (rule 15, full disk). A transaction counts only if it can put a key, so a delete-only transaction still works.
+ * Decoding a transaction takes time, so call this only when out of space.
  */
 export function growsState(bytes: Uint8Array): boolean {
   const command = withoutCaller(bytes);

@@ -1,9 +1,9 @@
 /**
- * A range of keys in byte order, written as etcd writes it.
+ * A range of keys in byte order, in etcd's notation.
  *
  * - `end` is empty (`ONE_KEY`): only the key `start`.
  * - `end` is one zero byte (`TO_THE_END`): all keys from `start` on.
- * - Otherwise: all keys from `start` on that sort before `end`. If `end` does not sort after `start`, that is none.
+ * - Otherwise: all keys from `start` on that sort before `end`. If `end` does not sort after `start`, it is empty.
  */
 export interface KeyRange {
   readonly start: Uint8Array;
@@ -30,7 +30,7 @@ function endOfPrefix(prefix: Uint8Array): Uint8Array {
   let length = prefix.length;
   while (length > 0 && prefix[length - 1] === 0xff) length -= 1;
   if (length === 0) return TO_THE_END;
-  // Not `slice`: that of a Buffer shares its memory.
+  // Avoid `slice`, because `Buffer.slice` does not copy.
   const end = Uint8Array.from(prefix.subarray(0, length));
   end[length - 1] = (end[length - 1] as number) + 1;
   return end;
@@ -58,7 +58,7 @@ export function isToTheEnd({ end }: KeyRange): boolean {
   return end.length === 1 && end[0] === 0;
 }
 
-/** Negative, zero or positive, as `left` sorts before, with or after `right`. */
+/** Negative if `left` sorts before `right`, zero if they are equal, and positive otherwise. */
 export function compareKeys(left: Uint8Array, right: Uint8Array): number {
   const length = Math.min(left.length, right.length);
   for (let at = 0; at < length; at++) {

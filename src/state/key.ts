@@ -42,16 +42,18 @@ export function bytesOf(text: ByteString): Uint8Array {
   return bytes;
 }
 
-/** The UTF-8 of `text`. Throws `SYNOD_ERR_BAD_REQUEST` for a lone surrogate, which has no UTF-8. */
+/** Encodes `text` as UTF-8. Throws `SYNOD_ERR_BAD_REQUEST` for a lone surrogate, which cannot be encoded. */
 export function keyFromText(text: string): Uint8Array {
   const bytes = utf8(text);
-  // A text with one byte for each character has no surrogates, so the slower check can be skipped.
+  // A string that encodes to one byte per character has no surrogates, so the slower check can be skipped.
   if (bytes.length !== text.length && !text.isWellFormed())
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", "The text is not valid Unicode: it has a lone surrogate.");
   return bytes;
 }
 
-/** The text of a key, or null if its bytes are not valid UTF-8. `keyFromText` turns the text into the same bytes. */
+/**
+ * The text of a key, or null if its bytes are not valid UTF-8. `keyFromText` turns the text back into the same bytes.
+ */
 export function keyToText(key: Uint8Array): string | null {
   try {
     return decoder.decode(key);

@@ -45,23 +45,23 @@ export class Keyspace {
   }
 
   #detach(key: Uint8Array): void {
-    // Most states have no such keys, so writes can skip the lookup.
+    // Usually no key has a lease, so writes can skip the lookup.
     if (this.#leasedKeys.size === 0) return;
     const lease = this.current(key)?.lease ?? NO_LEASE;
     if (lease !== NO_LEASE) this.#leasedKeys.delete(lease, key);
   }
 
-  /** The key's record as the current command sees it, with its own changes. */
+  /** The key's record as the current command sees it, including its own changes. */
   current(key: Uint8Array): KeyRecord | null {
     return this.store.get(key, this.writing);
   }
 
-  /** The first keys of a lease, at most `limit`, without the changes of a command that is only partly applied. */
+  /** The first `limit` keys of a lease, ignoring the changes of a partly applied command. */
   keysOf(lease: LeaseId, limit: number): Uint8Array[] {
     return this.#leasedKeys.committed(lease, limit);
   }
 
-  /** Ends a lease: deletes its keys in byte order, in one revision. Returns their number. */
+  /** Ends a lease: deletes its keys in byte order, in one revision. Returns the number of deleted keys. */
   *end(lease: LeaseId): Steps<number> {
     let deleted = 0;
     for (;;) {

@@ -1,4 +1,4 @@
-/** The largest key, in bytes. The smallest has 1. */
+/** The maximum key size, in bytes. The minimum is 1. */
 export const MAX_KEY_BYTES = 1024;
 
 /** The largest value, in bytes. */
@@ -7,23 +7,23 @@ export const MAX_VALUE_BYTES = 1536 * 1024;
 /** The largest value in version 1 of the state. */
 export const MAX_VALUE_BYTES_OF_VERSION_1 = 1024 * 1024;
 
-/** The longest idempotency key, in bytes of UTF-8. The shortest has 1. */
+/** The maximum length of an idempotency key, in UTF-8 bytes. The minimum is 1. */
 export const MAX_IDEMPOTENCY_KEY_BYTES = 256;
 
 /**
- * The largest `sessionWindow`. A session with that many results, and one more of a transaction, fits in one record of a
- * snapshot: each result, and each step of a transaction, takes up to 64 bytes.
+ * The largest `sessionWindow`. A session with that many results, plus one transaction result, fits in one snapshot
+ * record: each result, and each step of a transaction, takes up to 64 bytes.
  */
 export const MAX_SESSION_WINDOW = 8192;
 
 /**
- * Bounds on the results that are kept to recognise retries (rule 22, exactly once). All members of a cluster must use
+ * Bounds on the results that are kept to recognize retries (rule 22, exactly once). All members of a cluster must use
  * the same limits. Otherwise their states diverge.
  */
 export interface StateLimits {
   /**
-   * The maximum number of idempotency keys. Beyond it, the oldest are evicted. Each step of a transaction counts as
-   * one, too.
+   * The maximum number of idempotency keys. Beyond it, the oldest are evicted. Each step of a transaction also counts
+   * toward the limit.
    */
   readonly maxIdempotencyKeys: number;
   /** An idempotency key expires after this many milliseconds of log time. */
@@ -33,13 +33,13 @@ export interface StateLimits {
   /** A session ends after this many milliseconds of log time without use. */
   readonly sessionIdleMs: number;
   /**
-   * The maximum number of results that one session keeps. A sequence number further above the last acknowledged one is
-   * refused as busy. At most 8,192.
+   * The maximum number of results that one session keeps. A sequence number more than this far above the last
+   * acknowledged one is refused as busy. At most 8,192.
    */
   readonly sessionWindow: number;
   /**
-   * The maximum number of results of all sessions together. Beyond it, the least recently used sessions end. At least
-   * `sessionWindow`. Each step of a transaction counts as one, too.
+   * The maximum number of results across all sessions. Beyond it, the least recently used sessions are evicted. Must be
+   * at least `sessionWindow`. Each step of a transaction also counts toward the limit.
    */
   readonly maxSessionResults: number;
   /** The maximum number of leases. Further grants are refused. */

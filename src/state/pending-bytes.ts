@@ -16,7 +16,7 @@ export class PendingBytes {
     this.#end += bytes.length;
   }
 
-  /** The next u32, without moving past it. At least four bytes must be there. */
+  /** The next u32, without moving past it. At least four bytes must be buffered. */
   peekU32(): number {
     return new DataView(this.#buffer.buffer, this.#start, 4).getUint32(0, true);
   }
@@ -25,7 +25,7 @@ export class PendingBytes {
     this.#start += length;
   }
 
-  /** A view of the next `length` bytes, valid until the next `push`. They must all be there. */
+  /** A view of the next `length` bytes, valid until the next `push`. That many bytes must be buffered. */
   take(length: number): Uint8Array {
     const taken = this.#buffer.subarray(this.#start, this.#start + length);
     this.#start += length;

@@ -4,7 +4,7 @@ import type { LeaseId, RangeQuery, RangeResult } from "./records.ts";
 /** A read-only query of the state. */
 export type Query =
   | ({ readonly type: "range" } & RangeQuery)
-  /** A lease with its time left. With `keys`, also the keys that belong to it. */
+  /** A lease and its remaining TTL. If `keys` is set, also the keys attached to it. */
   | { readonly type: "lease"; readonly id: LeaseId; readonly keys: boolean }
   | { readonly type: "leases" };
 
@@ -18,8 +18,8 @@ export interface LeaseStatus {
 export type QueryResult =
   | ({ readonly type: "range" } & RangeResult)
   /**
-   * `lease` is null if there is no such lease. `keys` is empty unless they were asked for. `more`: it has more keys
-   * than one answer lists.
+   * `lease` is null if there is no such lease. `keys` is empty unless they were asked for. `more`: the lease has more
+   * keys than fit in one response.
    */
   | {
       readonly type: "lease";
@@ -28,7 +28,7 @@ export type QueryResult =
       readonly keys: readonly Uint8Array[];
       readonly more: boolean;
     }
-  /** `more`: there are more leases than one answer lists. */
+  /** `more`: there are more leases than fit in one response. */
   | {
       readonly type: "leases";
       readonly revision: number;

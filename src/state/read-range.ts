@@ -4,12 +4,12 @@ import { KEYS_PER_STEP, type Steps } from "./steps.ts";
 import type { KeyStore, Page, PageQuery } from "./store/key-store.ts";
 
 /**
- * How much one answer returns, in bytes of keys and values. The rest follows on another page. At least one item is
+ * The size limit of one response, in bytes of keys and values. The rest follows on another page. At least one item is
  * returned, whatever its size.
  */
 export const MAX_ANSWER_BYTES = 1024 * 1024;
 
-/** The overhead that each item adds to the size of an answer, so that the number of items is bounded, too. */
+/** The overhead that each item adds to the size of a response, so that the number of items is bounded, too. */
 const ITEM_BYTES = 32;
 
 /**
@@ -29,7 +29,7 @@ export function* readRange(
   const limit = Math.min(query.limit === 0 ? Infinity : query.limit, Math.ceil(maxBytes / ITEM_BYTES));
   // Sorting by value needs the values, even if they are not returned.
   const fields = only === "keys" && order?.by !== "value" ? ({ only } as const) : {};
-  // One item beyond the limit shows that there are more.
+  // Fetch one item beyond the limit to find out whether there are more.
   const pageSize = filter === undefined && order === undefined ? Math.min(limit + 1, KEYS_PER_STEP) : KEYS_PER_STEP;
   const range = { start: query.start, end: query.end, revision, limit: pageSize, ...fields };
   const first = store.page(range);
@@ -52,7 +52,7 @@ export function* readRange(
   return { items: only === "keys" ? items.map(withoutValue) : items, more: items.length < total, count };
 }
 
-/** The most frequent read of all. */
+/** Fast path for the most common read: a single key. */
 function readKey(store: KeyStore, key: Uint8Array, revision: number): Omit<RangeResult, "revision"> {
   const record = store.get(key, revision);
   return record === null ? NOTHING : { items: [{ key, ...record }], more: false, count: 1 };
@@ -74,7 +74,10 @@ export function best(items: readonly RangeItem[], order: RangeOrder, limit: numb
   return items.toSorted((a, b) => compareBy(a, b, order)).slice(0, limit);
 }
 
-/** The items from the beginning that fit both bounds. The first one may be larger, unless there is no room at all. */
+/**
+ * The longest prefix of `items` within both limits. The first item may exceed `maxBytes`, unless no bytes are left at
+ * all.
+ */
 export function cut(items: readonly RangeItem[], limit: number, maxBytes: number): readonly RangeItem[] {
   let bytes = 0;
   let length = 0;

@@ -12,9 +12,10 @@ import {
 } from "./records.ts";
 
 /*
- * Range queries and their results, as the log and the client protocol write them. `bytes` follow a u32 length.
+ * The encoding of range queries and their results in the log and the client protocol. `bytes` fields have a u32 length
+ * prefix.
  *
- *     query    flags u8, start bytes, end bytes, then what the flags announce:
+ *     query    flags u8, start bytes, end bytes, then the fields whose flags are set:
  *                revision u53, limit u53, filter (four u53), order u8
  *     result   revision u53, count u53, more u8, items u32, (key bytes, record) each
  *     record   createRevision u53, modRevision u53, version u53, hasLease u8, lease i64 if so, value bytes
@@ -31,7 +32,7 @@ const ALL_FLAGS = 63;
 const DESCENDING = 128;
 const ORDER_BY: readonly RangeOrder["by"][] = ["key", "version", "createRevision", "modRevision", "value"];
 
-/** The bytes of a record with neither lease nor value. */
+/** The encoded size of a record with no lease and an empty value. */
 const MINIMUM_RECORD_BYTES = 29;
 
 export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
@@ -51,7 +52,7 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
   if (order !== undefined) writer.u8(ORDER_BY.indexOf(order.by) + (order.descending ? DESCENDING : 0));
 }
 
-/** Reads what `writeRangeQuery` wrote. Throws `DecodeError`. */
+/** Reads the output of `writeRangeQuery`. Throws `DecodeError`. */
 export function readRangeQuery(reader: ByteReader): RangeQuery {
   const flags = reader.u8();
   if (flags > ALL_FLAGS || (flags & (ONLY_KEYS | ONLY_COUNT)) === (ONLY_KEYS | ONLY_COUNT))
@@ -71,7 +72,7 @@ export function readRangeQuery(reader: ByteReader): RangeQuery {
   };
 }
 
-/** Every query has one encoding only, so a flag that announces a zero is an error. */
+/** Every query has exactly one encoding, so a field whose flag is set must not be zero. */
 function positive(value: number): number {
   if (value === 0) throw new DecodeError("a field of a range is announced but zero");
   return value;
@@ -97,7 +98,7 @@ export function writeRangeResult(writer: ByteWriter, { revision, count, more, it
   writeItems(writer, items);
 }
 
-/** Reads what `writeRangeResult` wrote. Values are views. Throws `DecodeError`. */
+/** Reads the output of `writeRangeResult`. Values are views. Throws `DecodeError`. */
 export function readRangeResult(reader: ByteReader): RangeResult {
   const revision = reader.u53();
   const count = reader.u53();

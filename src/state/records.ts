@@ -41,13 +41,13 @@ export interface RangeOrder {
 export interface RangeQuery extends KeyRange {
   /** Reads the store as it was at this revision; 0 means now. */
   readonly revision: number;
-  /** The largest number of items; 0 means all. */
+  /** The maximum number of items; 0 means no limit. */
   readonly limit: number;
-  /** `keys` leaves out the values, `count` all items. */
+  /** `keys` omits the values; `count` omits the items entirely. */
   readonly only?: "keys" | "count";
   /** Applied first, followed by `order` and `limit`. Neither changes `count`. */
   readonly filter?: RevisionFilter;
-  /** Without it, items are sorted by key. */
+  /** By default, items are sorted by key. */
   readonly order?: RangeOrder;
 }
 
@@ -57,7 +57,7 @@ export interface RangeResult {
   readonly items: readonly RangeItem[];
   /** Whether `limit` cut off further items. */
   readonly more: boolean;
-  /** The number of all keys in the range at that revision, whatever the limit and the filter. */
+  /** The total number of keys in the range at that revision, regardless of limit and filter. */
   readonly count: number;
 }
 

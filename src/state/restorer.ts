@@ -8,8 +8,8 @@ import { createTables, listTables, type StateTables } from "./state-tables.ts";
 
 /**
  * Restores a state machine from a snapshot's bytes, which may come in pieces of any size. Each `push` takes time
- * proportional to its piece. Throws `DecodeError` for a malformed or incomplete snapshot, and cannot be used after
- * that. It does not detect flipped bits: storage and transport have checksums for that.
+ * proportional to the size of its input. Throws `DecodeError` for a malformed or incomplete snapshot, and cannot be
+ * used after that. It does not detect flipped bits: storage and transport have checksums for that.
  */
 export class StateRestorer {
   readonly #limits: StateLimits;
@@ -23,12 +23,12 @@ export class StateRestorer {
     this.#limits = limits;
   }
 
-  /** Takes the next bytes and keeps no view of them. */
+  /** Consumes the next chunk without keeping a reference to it. */
   push(bytes: Uint8Array): void {
     this.#records.push(bytes);
   }
 
-  /** The state machine, once all bytes were pushed. */
+  /** Returns the restored state machine. Call this after pushing all bytes. */
   finish(): StateMachine {
     if (this.#position === null || this.#tables === null || !this.#ended || !this.#records.isComplete)
       throw new DecodeError("the snapshot is incomplete");

@@ -18,14 +18,14 @@ export type Result =
   | { readonly type: "sessionClosed" }
   | { readonly type: "timeAdvanced" }
   /**
-   * `repeated`: this is the answer to a retry. Branch, revisions and counts are those of the first execution, but the
-   * records that it read are not returned again.
+   * `repeated`: this is the response to a retry. The branch, revisions and counts come from the first execution, but
+   * the records that it read are not returned again.
    */
   | ({ readonly type: "transaction"; readonly repeated: boolean } & TransactionResult)
-  /** A repeated grant is answered with the time that is left now. */
+  /** A retried grant returns the lease's current remaining TTL. */
   | ({ readonly type: "leaseGranted" } & LeaseStatus)
   | { readonly type: "leaseRenewed"; readonly id: LeaseId; readonly ttlMs: number }
-  /** The results that a separate command for each lease would have had, in the same order. */
+  /** One result per lease, in order, as if each had been renewed by a separate command. */
   | { readonly type: "leasesRenewed"; readonly results: readonly Result[] }
   /** `deleted`: the number of keys that belonged to the lease. */
   | { readonly type: "leaseRevoked"; readonly revision: number; readonly deleted: number }
@@ -149,7 +149,7 @@ export function decodeResult(bytes: Uint8Array): Result {
   return result;
 }
 
-/** Reads what `writeResult` appended. Throws `DecodeError`. */
+/** Reads the output of `writeResult`. Throws `DecodeError`. */
 export function readResult(reader: ByteReader): Result {
   const type = reader.u8();
   switch (type) {

@@ -3,15 +3,15 @@ import { END, HEADER, readPosition, type StatePosition } from "./snapshot-format
 import { SnapshotRecords } from "./snapshot-records.ts";
 
 /**
- * Checks a snapshot while it arrives, before it replaces anything: this release knows its format, and its first and
- * last records are there. It takes no memory for the state.
+ * Checks an incoming snapshot before it replaces anything: this release must support its format, and its first and last
+ * records must be present. The state is not loaded into memory.
  */
 export class SnapshotCheck {
   readonly #records = new SnapshotRecords((record) => this.#read(record));
   #position: StatePosition | null = null;
   #ended = false;
 
-  /** Takes the next bytes and keeps no view of them. Throws `DecodeError`. */
+  /** Consumes the next chunk without keeping a reference to it. Throws `DecodeError`. */
   push(bytes: Uint8Array): void {
     this.#records.push(bytes);
   }

@@ -6,8 +6,8 @@ import type { FrozenTable, StateTable } from "./state-table.ts";
 
 /**
  * A snapshot is a stream of records. Each is a u32 length and that many bytes, of which the first is the record's kind.
- * The stream has one header, the records of each table in the order of `state-tables.ts`, and one end. Chunks may cut
- * it anywhere.
+ * The stream has one header, the records of each table in the order of `state-tables.ts`, and one end record. Chunk
+ * boundaries can fall anywhere.
  *
  *     header   kind u8, magic u32, version u32, slot u53, revision u53, log time u53, checksum u32, from version 2 on
  *              the ballot of log time, then the counters of the tables
@@ -20,19 +20,19 @@ export const END = 5;
 const MAGIC = 0x534e5953;
 
 /**
- * Bounds every record, so that a corrupt length cannot make a reader wait or allocate without bound. A record of keys
- * is complete with the first key that brings it to 64 KiB.
+ * The maximum record size, so that a corrupt length cannot make a reader wait forever or allocate unbounded memory. A
+ * record of keys ends with the first key that brings its size to 64 KiB.
  */
 export const MAX_RECORD_BYTES = 64 * 1024 + MAX_KEY_BYTES + MAX_VALUE_BYTES + 128;
 
-/** The last applied slot, and the numbers of the state at that slot. */
+/** The last applied slot, and the state's metadata at that slot. */
 export interface StatePosition {
   readonly slot: number;
   /** The version of the state, which also decides the format of its snapshots. */
   readonly version: number;
   readonly revision: number;
   readonly logTimeMs: number;
-  /** The ballot of the leader that set log time last; empty before the first one, and in version 1. */
+  /** The ballot of the leader that last set log time; empty if no leader has yet, and in version 1. */
   readonly timeBallot: Uint8Array;
   readonly checksum: number;
 }
@@ -50,7 +50,7 @@ export function writeHeader(
   writer.bytes(scratch.view());
 }
 
-/** Reads a header, without its kind, up to the counters of the tables. */
+/** Reads a header record, starting after the kind byte and stopping before the table counters. */
 export function readPosition(reader: ByteReader): StatePosition {
   if (reader.u32() !== MAGIC) throw new DecodeError("not a snapshot of synod's state");
   const version = reader.u32();
@@ -65,7 +65,7 @@ export function writeEnd(writer: ByteWriter, tables: readonly FrozenTable[]): vo
   for (const { size } of tables) writer.u53(size);
 }
 
-/** Reads an end, without its kind. Throws `DecodeError` if the number of records of a table is not the one written. */
+/** Reads the end record, after the kind byte. Throws `DecodeError` if a table's record count does not match. */
 export function readEnd(reader: ByteReader, tables: readonly StateTable[]): void {
   const complete = tables.map(({ size }) => reader.u53() === size);
   if (complete.includes(false)) throw new DecodeError("records are missing from the snapshot");

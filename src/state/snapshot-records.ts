@@ -2,7 +2,7 @@ import { DecodeError } from "../codec/byte-reader.ts";
 import { PendingBytes } from "./pending-bytes.ts";
 import { MAX_RECORD_BYTES } from "./snapshot-format.ts";
 
-/** Cuts the bytes of a snapshot, which may come in pieces of any size, into its records. */
+/** Splits the bytes of a snapshot, which may come in pieces of any size, into its records. */
 export class SnapshotRecords {
   readonly #pending = new PendingBytes();
   readonly #take: (record: Uint8Array) => void;
@@ -17,7 +17,7 @@ export class SnapshotRecords {
     return this.#pending.length === 0;
   }
 
-  /** Takes the next bytes and keeps no view of them. Throws `DecodeError`. */
+  /** Consumes the next chunk without keeping a reference to it. Throws `DecodeError`. */
   push(bytes: Uint8Array): void {
     this.#pending.push(bytes);
     while (this.#pending.length >= 4) {

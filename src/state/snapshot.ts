@@ -14,12 +14,15 @@ export class StateSnapshot {
     this.#tables = tables;
   }
 
-  /** Lets the state free what it kept for this snapshot. Call it once the snapshot will not be read again. */
+  /**
+   * Lets the state free the memory that it retained for this snapshot. Call it once the snapshot will not be read
+   * again.
+   */
   release(): void {
     for (const table of this.#tables) table.release?.();
   }
 
-  /** The slot of the last command in it. */
+  /** The slot of the last command in the snapshot. */
   get slot(): number {
     return this.#position.slot;
   }
@@ -33,9 +36,9 @@ export class StateSnapshot {
   }
 
   /**
-   * The snapshot's bytes in chunks of 64 KiB, plus the rest of the record that crosses that bound. Each step serialises
-   * one chunk only, so the caller can do other work between two steps. With `lend`, a chunk is valid until the next
-   * step: copying each would create garbage the size of the whole state.
+   * The snapshot's bytes in chunks of 64 KiB, plus the rest of the record that crosses that bound. Each step serializes
+   * one chunk only, so the caller can do other work between two steps. With `lend`, a chunk is valid only until the
+   * next step. This avoids copies, which would create as much garbage as the size of the whole state.
    */
   *chunks(lend = false): Generator<Uint8Array, void, undefined> {
     const writer = new ByteWriter();

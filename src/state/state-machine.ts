@@ -65,11 +65,11 @@ export class StateMachine {
   #slot: number;
   #version: number;
   #logTimeMs: number;
-  /** The ballot of the leader that set log time last. */
+  /** The ballot of the leader that last set log time. */
   #timeBallot: Uint8Array;
   #checksum: number;
 
-  /** Continues from `position`, where the state consisted of `tables`. Takes ownership of the tables. */
+  /** Resumes from the state given by `position` and `tables`. Takes ownership of the tables. */
   constructor(
     limits: StateLimits = DEFAULT_STATE_LIMITS,
     position: StatePosition = emptyState(DEFAULT_STATE_VERSION),
@@ -117,7 +117,7 @@ export class StateMachine {
     return this.#checksum >>> 0;
   }
 
-  /** The numbers that a snapshot of this state has in its header. */
+  /** The metadata for the header of a snapshot of this state. */
   get position(): StatePosition {
     const { slot, version, revision, logTimeMs, checksum } = this;
     return { slot, version, revision, logTimeMs, timeBallot: this.#timeBallot, checksum };
@@ -148,7 +148,7 @@ export class StateMachine {
     return this.#tables.keys;
   }
 
-  /** Applies the commands of one chosen slot in their order. The slot must be above those applied so far. */
+  /** Applies the commands of one chosen slot in order. The slot must be higher than any applied so far. */
   applySlot(slot: number, commands: readonly Uint8Array[]): Result[] {
     assert(slot > this.#slot, () => `slots are applied in order: ${slot} after ${this.#slot}`);
     return commands.map((command) => this.apply(slot, command));
@@ -163,7 +163,7 @@ export class StateMachine {
 
   /**
    * Applies one command of a slot. Slots come in order, and so do the commands of a slot. A command that cannot be
-   * decoded or exceeds a limit is refused, on every member alike. Keeps no view of `command`.
+   * decoded or exceeds a limit is refused in the same way on every member. Keeps no reference to `command`.
    *
    * Returns null if the command needs more time, because it touches many keys: then call `resume` until it returns the
    * result. Meanwhile readers see the state as it was before the command.
@@ -209,29 +209,32 @@ export class StateMachine {
   }
 
   /**
-   * Answers a query about the newest complete state. Throws `SYNOD_ERR_COMPACTED` or `SYNOD_ERR_FUTURE_REVISION` if the
-   * revision cannot be read.
+   * Answers a query about the latest committed state. Throws `SYNOD_ERR_COMPACTED` or `SYNOD_ERR_FUTURE_REVISION` if
+   * the revision cannot be read.
    */
   answer(query: Query): QueryResult {
     return finish(this.answerInSteps(query));
   }
 
-  /** The same in steps, between which commands may be applied. The answer is that of the first step. */
+  /**
+   * Like `answer`, but in steps. Commands may be applied between steps; the result reflects the state at the first
+   * step.
+   */
   answerInSteps(query: Query): Steps<QueryResult> {
     return answerQuery(this.#keys, query, this.#logTimeMs);
   }
 
   /**
-   * The changes of the revisions from `from` on, in the order of their execution. `from` must be at least
-   * `compactRevision`; of that revision itself, only deletes may be left. Leaves out the first `skip` changes.
+   * The changes from revision `from` onward, in execution order. `from` must be at least `compactRevision`; at that
+   * revision itself, deletes may be all that remains. Skips the first `skip` changes.
    */
   changes(from: number, skip = 0): Iterable<Change> {
     return this.#store.changes(from, skip);
   }
 
   /**
-   * Frees memory of history that was compacted, in at most `maxSteps` steps of about a microsecond. Returns whether
-   * there is more to free. No answer depends on it.
+   * Frees the memory of compacted history, in at most `maxSteps` steps of about a microsecond. Returns whether there is
+   * more to free. This never affects a response.
    */
   reclaim(maxSteps: number): boolean {
     return this.#store.reclaim(maxSteps);
@@ -254,7 +257,7 @@ export class StateMachine {
     return this.#parse(command) ? this.#applyParsed(command) : this.#refuseUndecodable(command);
   }
 
-  /** Rights count as they are at this point of the log, not as they were when the request arrived. */
+  /** Rights are checked as of this point in the log, not as of the time the request arrived. */
   #applyForCaller(bytes: Uint8Array): Result | Steps<Result> {
     const command = withoutCaller(bytes);
     if (!this.#parse(command)) return this.#refuseUndecodable(bytes);
@@ -284,7 +287,7 @@ export class StateMachine {
       if (error instanceof DecodeError) return false;
       throw error;
     }
-    // Members of the previous version did not know the later commands and refused them.
+    // Refuse commands that are newer than the state version, as members on the previous release did.
     return stateVersionOf(command) <= this.#version;
   }
 
@@ -302,7 +305,7 @@ export class StateMachine {
     this.#body.of(command, bodyStart, command.length, this.#fields.code);
   }
 
-  /** Returns the result, or the steps that lead to it. */
+  /** Returns the result, or the steps that produce it. */
   #applyParsed(command: Uint8Array): Result | Steps<Result> {
     const fields = this.#fields;
     this.#digest(command, fields.bodyStart);
@@ -339,7 +342,7 @@ export class StateMachine {
     }
   }
 
-  /** Answers a repeated write with its first result. Executes any other and records the result. */
+  /** Returns the original result for a retried write. Otherwise executes the write and records its result. */
   #once(command: Uint8Array, execute: () => Result): Result {
     const answer = this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs);
     if (answer !== null) return answer;
@@ -388,10 +391,10 @@ export class StateMachine {
   }
 
   /**
-   * Moves log time forward, and ends the leases whose time is up.
+   * Moves log time forward, and ends the leases that have expired.
    *
-   * The entry of a deposed leader can follow entries of its successor, where the members changed in between. Its time
-   * is that of another clock, which may be ahead, so it must not end the leases that the successor has granted or
+   * After a membership change, a deposed leader's entry can follow its successor's entries in the log. Its timestamp
+   * comes from a different clock, which may be ahead, so it must not end the leases that the successor has granted or
    * renewed (rule 25, leases).
    */
   #advanceTime(timeMs: number, ballot: Uint8Array): Result | Steps<Result> {
@@ -468,9 +471,10 @@ export class StateMachine {
 
   /**
    * Makes this the first state of a new cluster, after the old one lost its quorum. The old one may have acknowledged
-   * writes and sessions that are missing here, so revisions and session ids continue above all that it can have handed
-   * out. They are also above those of an earlier recovery, from whatever member: that is what the clock is for. Older
-   * watches cannot resume. Sessions end, and leases with their keys, because their holders cannot know what was lost.
+   * writes and sessions that are missing here, so revisions and session ids continue above any that it could have
+   * issued. Using the clock also puts them above the numbers of any earlier recovery, whichever member it started from.
+   * Older watches cannot resume. All sessions and leases end, and leased keys are deleted, because their holders cannot
+   * know what was lost.
    */
   beginNewCluster(nowMs: number): void {
     for (const { id } of [...this.#tables.leases.all()]) finish(this.#keys.end(id));
@@ -481,7 +485,7 @@ export class StateMachine {
   }
 
   /**
-   * Adds the command, which `#head` and `#body` digest, and its result to the checksum. Also adds the sizes of the
+   * Adds the command's digests (`#head` and `#body`) and its result to the checksum. Also adds the sizes of the
    * expiring tables, because results do not show what expired.
    */
   #extendChecksum(result: Result): void {

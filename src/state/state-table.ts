@@ -10,11 +10,14 @@ export interface StateTable {
   readonly recordKind: number;
   /** The number of its entries, which is also the number of its records in a snapshot. */
   readonly size: number;
-  /** A copy of the table in O(1), which later changes do not touch. */
+  /** Takes a copy of the table in O(1). Later changes do not affect the copy. */
   freeze(): FrozenTable;
-  /** Reads what `writeCounters` of the frozen table wrote. Called before the first record is read. */
+  /** Reads the output of the frozen table's `writeCounters`. Called before the first record is read. */
   readCounters?(reader: ByteReader): void;
-  /** Reads one record, without its kind, and adds the entry. Records come in the order in which they were written. */
+  /**
+   * Reads one record, starting after the kind byte, and adds the entry. Records come in the order in which they were
+   * written.
+   */
   readRecord(reader: ByteReader): void;
   /** Called after the last record. */
   finishRestore?(): void;
@@ -26,13 +29,13 @@ export interface ExpiringTable extends StateTable {
   expire(logTimeMs: number): void;
 }
 
-/** A table as it was at one moment. It may be written more than once. */
+/** A table as it was at one moment. It may be serialized more than once. */
 export interface FrozenTable {
   readonly size: number;
-  /** Appends the numbers that the table keeps beside its entries, such as the next id. */
+  /** Appends the counters that the table keeps in addition to its entries, such as the next id. */
   writeCounters?(writer: ByteWriter): void;
   /** Appends one record at each step: a u32 length, then that many bytes, of which the first is `recordKind`. */
   writeRecords(writer: ByteWriter): Generator<void, void, undefined>;
-  /** Called when nobody will write it again, so that the table need not keep its old entries any longer. */
+  /** Called when this copy will not be serialized again, so that the table need not keep its old entries any longer. */
   release?(): void;
 }

@@ -11,8 +11,8 @@ import { UserTable } from "./users/user-table.ts";
 import { KeyRecordsOfVersion1 } from "./version-1/key-records.ts";
 
 /**
- * All tables of the replicated state, empty. A new table needs a line here, at the end: their order is that in a
- * snapshot. `revision` is that of the empty store.
+ * Creates all tables of the replicated state, empty. Add new tables at the end, because snapshots use this order.
+ * `revision` is the revision of the empty store.
  */
 export function createTables(limits: StateLimits, revision: number) {
   return {
@@ -33,11 +33,11 @@ export type StateCounts = Readonly<Record<Exclude<keyof StateTables, "users" | "
 
 /** The state's approximate memory use, in bytes. */
 export interface StateBytes {
-  /** The keys that exist. */
+  /** The current versions of all keys. */
   readonly current: number;
-  /** Older versions of keys, and deletions, until their memory is free. */
+  /** Older versions of keys, and deletions, until their memory is freed. */
   readonly history: number;
-  /** All memory of keys and history, including the gaps between them. */
+  /** All memory allocated for keys and history, including unused gaps. */
   readonly store: number;
   /** Sessions, idempotency keys, leases and users. They are objects on the JavaScript heap. */
   readonly heap: number;
@@ -54,7 +54,7 @@ export function measureTables(tables: StateTables): StateBytes {
   };
 }
 
-/** The tables that a snapshot of this version of the state contains, in their order. */
+/** The tables in a snapshot of this state version, in order. */
 export function listTables(tables: StateTables, version: number): readonly StateTable[] {
   if (version >= USERS_STATE_VERSION) return Object.values(tables);
   if (version === 2) return [tables.keys, tables.idempotencyKeys, tables.sessions, tables.leases, tables.leasedKeys];

@@ -1,5 +1,5 @@
 /**
- * Work that is done in steps. Each step takes well below a millisecond, so that a command that touches every key does
+ * Work that is done in steps. Each step takes well under a millisecond, so that a command that touches every key does
  * not hold up the event loop (rule 26, bounded work).
  */
 export type Steps<T> = Generator<void, T, undefined>;

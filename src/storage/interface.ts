@@ -8,18 +8,19 @@ export interface Identity {
   readonly id: MemberId;
 }
 
-/** The newest version of the state that this release can find in a folder. See `MemberFolder.admitState`. */
+/** The newest state version that this release can read from a folder. See `MemberFolder.admitState`. */
 export const NEWEST_FOLDER_VERSION = 3;
 
 /**
  * The document that makes a member part of a cluster (rule 13, lost disk, new member). `synod bootstrap` creates it
- * once and gives the same record to all first members. A member that joins later gets the configuration that added it.
+ * once and gives the same record to all initial members. A member that joins later gets the configuration that added
+ * it.
  */
 export interface BootstrapRecord {
-  /** The cluster id, drawn by the bootstrap. See `isClusterId`. */
+  /** The cluster id, generated at bootstrap. See `isClusterId`. */
   readonly cluster: string;
   readonly configuration: Configuration;
-  /** The slot of the log entry that set `configuration`; 0 for the configuration of the bootstrap. */
+  /** The slot of the log entry that set `configuration`; 0 for the bootstrap configuration. */
   readonly configurationSlot: Slot;
 }
 
@@ -42,9 +43,9 @@ export interface MemberFolder {
   readonly stateVersion: number;
 
   /**
-   * Raises `stateVersion`; resolves when that is durable. Must come before the folder holds any data in that version:
-   * an older release would misread it, and lose acknowledged writes (rule 25a, rolling updates). Does nothing if the
-   * folder has this version or a later one.
+   * Raises `stateVersion`; resolves when that is durable. Must be called before the folder holds any data in that
+   * version: an older release would misread it, and lose acknowledged writes (rule 25a, rolling updates). Does nothing
+   * if the folder has this version or a later one.
    */
   admitState(version: number): Promise<void>;
 
@@ -59,7 +60,7 @@ export interface Storage extends MemberFolder {
   /** The state that the folder had when it was opened. */
   readonly recovered: RecoveredState;
 
-  /** Removes the entries from `recovered`. They would stay in memory, and can be as large as the state. */
+  /** Removes the entries from `recovered`. They would otherwise stay in memory, and can be as large as the state. */
   forgetEntries(): void;
 
   /**
@@ -70,7 +71,7 @@ export interface Storage extends MemberFolder {
 
   /**
    * Writes a snapshot, syncs it and reads it back. Only then does it delete older snapshots and the log segments that
-   * the new one covers (rule 20, verified snapshot). Each chunk is copied before the next one is asked for.
+   * the new one covers (rule 20, verified snapshot). Each chunk is copied before the next one is requested.
    */
   writeSnapshot(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 
@@ -100,17 +101,17 @@ export interface StorageStats {
   readonly records: number;
   /** Bytes of records written since the last snapshot. */
   readonly bytesSinceSnapshot: number;
-  /** Bytes of state in the newest snapshot; 0 without one. */
+  /** Bytes of state in the newest snapshot; 0 if there is none. */
   readonly snapshotBytes: number;
   readonly syncs: number;
   /** Bytes queued behind the running sync. The caller of `append` must keep this bounded. */
   readonly waitingBytes: number;
   /**
-   * No new segment can be allocated. Only the rest of the current segment and the blank segments that exist already are
-   * left (rule 15, full disk).
+   * No new segment can be allocated. The only space left is the rest of the current segment and any preallocated
+   * segments (rule 15, full disk).
    */
   readonly full: boolean;
-  /** The disk is full, and so little log space is left that it is kept for promises, barriers and deletes. */
+  /** The disk is full, and so little log space is left that it is reserved for promises, barriers and deletes. */
   readonly scarce: boolean;
 }
 
@@ -151,7 +152,10 @@ export interface FileSystem {
   syncFolder(path: string): Promise<void>;
   /** A writer for one log. The log closes it. */
   durableWriter(): DurableWriter;
-  /** Takes a lock that ends with the process. Throws `SYNOD_ERR_FOLDER_LOCKED` when another process holds it. */
+  /**
+   * Takes a lock that is released when the process exits. Throws `SYNOD_ERR_FOLDER_LOCKED` when another process holds
+   * it.
+   */
   lock(path: string): Promise<() => Promise<void>>;
 }
 
@@ -169,12 +173,12 @@ export interface FileHandle {
   close(): Promise<void>;
 }
 
-/** Called once per write: with null when the bytes are durable, else with the error of the write or of the sync. */
+/** Called once per write: with null when the bytes are durable, otherwise with the write or sync error. */
 export type WriteDone = (error: unknown) => void;
 
-/** Writes and syncs in one step. The log uses it, because there the cost of each call matters. One write at a time. */
+/** Writes and syncs in one step. Used by the log, where per-call overhead matters. One write at a time. */
 export interface DurableWriter {
-  /** Calls `onDone` after it has returned, never before. `bytes` must not change until then. */
+  /** Always calls `onDone` asynchronously. `bytes` must not change until then. */
   write(file: FileHandle, bytes: Uint8Array, position: number, onDone: WriteDone): void;
   /** Waits for the running write. No write may follow. */
   close(): Promise<void>;

@@ -43,7 +43,7 @@ export interface OpenStorage {
   readonly fileSystem: FileSystem;
   /** The data folder; created if it does not exist. */
   readonly folder: string;
-  /** A folder of a member with another name is refused with `SYNOD_ERR_BAD_REQUEST`. */
+  /** A folder that belongs to a member with a different name is refused with `SYNOD_ERR_BAD_REQUEST`. */
   readonly memberName: string;
   readonly listener: StorageListener;
   readonly options?: StorageOptions;
@@ -56,10 +56,10 @@ const DEFAULTS = { segmentBytes: 8 * 1024 * 1024, maxBatchBytes: 1024 * 1024, ma
  * log continues in a new segment. Throws:
  *
  * - `SYNOD_ERR_FOLDER_LOCKED` while another process uses the folder
- * - `SYNOD_ERR_VERSION` when a later release has used the folder in a way that this one does not know
- * - `SYNOD_ERR_CORRUPT` when data that was once durable is damaged, and `SYNOD_ERR_FENCED` at every later attempt
+ * - `SYNOD_ERR_VERSION` when a later release has used the folder in a way that this one does not support
+ * - `SYNOD_ERR_CORRUPT` when data that was once durable is damaged, and `SYNOD_ERR_FENCED` on every later attempt
  * - `SYNOD_ERR_NO_SPACE` when the disk has no space for a log segment
- * - `SYNOD_ERR_DISK` for all other errors of the disk
+ * - `SYNOD_ERR_DISK` for all other disk errors
  */
 export async function openStorage(open: OpenStorage): Promise<Storage> {
   try {
@@ -185,7 +185,7 @@ function foldersOf(folder: string): readonly string[] {
   return [folder, join(folder, LOG_FOLDER), join(folder, SNAPSHOT_FOLDER)];
 }
 
-/** Maps errors of the operating system, which have a code. Anything else is a bug and stays as it is. */
+/** Converts operating system errors, which have a code. Anything else is a bug and is returned unchanged. */
 function asSynodError(error: unknown, folder: string): unknown {
   if (error instanceof SynodError || !(error instanceof Error) || !("code" in error)) return error;
   if (isNoSpace(error)) return new SynodError("SYNOD_ERR_NO_SPACE", `${error.message}: no space for a new log segment`);

@@ -21,7 +21,7 @@ export interface ConnectionEvents {
   /** The first frame after the proofs. The handler must open or close the connection. */
   hello(connection: Connection, frame: Uint8Array): void;
   message(connection: Connection, message: Uint8Array): void;
-  /** The peer answered `challenge` with this question. */
+  /** The peer responded to the `challenge` call that sent `question`. */
   alive(connection: Connection, question: string): void;
   /** The connection ended, but not through `close`. `code` is the WebSocket close code; 1006 if there was none. */
   ended(connection: Connection, code: number, reason: string): void;
@@ -127,7 +127,7 @@ export class Connection {
     return true;
   }
 
-  /** Sends all urgent messages, and bulk ones while little is buffered in the socket. */
+  /** Sends all urgent messages, and bulk ones while the socket's buffer is below the low-water mark. */
   flush(): void {
     if (this.#phase !== "up") return;
     for (;;) {
@@ -174,14 +174,14 @@ export class Connection {
   }
 
   /**
-   * Asks the peer for a sign of life. `alive` is called when the peer answers this question, so the answer cannot be
-   * older than the call.
+   * Pings the peer with `question`. `alive` is called when the peer echoes it, which proves that the peer was alive
+   * after this call.
    */
   challenge(question: string): void {
     if (this.#phase === "up") this.#ws.ping(question);
   }
 
-  /** Closes with a code and a reason. The owner gets no more events of this connection. */
+  /** Closes with a code and a reason. The owner gets no more events from this connection. */
   close(code: number, reason: string): void {
     if (this.#phase === "closed") return;
     this.#phase = "closed";
@@ -258,7 +258,7 @@ export class Connection {
     if (this.#bulkHeld) this.flush();
   }
 
-  /** Closes because of an error of the peer, and notifies the owner. */
+  /** Closes the connection because the peer misbehaved, and notifies the owner. */
   #fail(code: number, reason: string): void {
     if (this.#phase === "closed") return;
     this.close(code, reason);

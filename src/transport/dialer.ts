@@ -8,24 +8,24 @@ import type { TransportLimits } from "./limits.ts";
 const NOT_TLS: ReadonlySet<string | undefined> = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "EPROTO"]);
 
 export interface DialerOptions {
-  /** Whether to encrypt the connection, if the peer can. */
+  /** Whether to encrypt the connection, if the peer supports TLS. */
   readonly encrypts: boolean;
   readonly limits: TransportLimits;
   readonly clock: Timers;
   random(): number;
   /** Returns the peer's current address as host:port. */
   resolve(): string | null | Promise<string | null>;
-  /** Opens a WebSocket. The caller must track its close. */
+  /** Opens a WebSocket. The caller must track when it closes. */
   connect(url: URL): WebSocket;
   /** The WebSocket is open. The dialer does nothing until it is told to dial again. */
   opened(ws: WebSocket, socket: Socket): void;
 }
 
-/** Dials one peer until a WebSocket is open or the dialer is stopped. Retries with exponential back-off and jitter. */
+/** Dials one peer until a WebSocket is open or the dialer is stopped. Retries with exponential backoff and jitter. */
 export class Dialer {
   readonly #options: DialerOptions;
   #cancelTimer: Cancel | null = null;
-  /** The number of the current attempt. Events of earlier attempts are ignored. */
+  /** The number of the current attempt. Events from earlier attempts are ignored. */
   #attempt = 0;
   #failures = 0;
   #connecting: WebSocket | null = null;
@@ -41,7 +41,7 @@ export class Dialer {
     return this.#dialling;
   }
 
-  /** The last address dialled. */
+  /** The last address dialed. */
   get address(): string | null {
     return this.#address;
   }
@@ -82,7 +82,7 @@ export class Dialer {
     this.#connecting = null;
   }
 
-  /** Makes the next delay the shortest one again. */
+  /** Resets the backoff to the minimum delay. */
   resetBackoff(): void {
     this.#failures = 0;
   }

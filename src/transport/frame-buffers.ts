@@ -2,8 +2,8 @@ const BUFFER_BYTES = 64 * 1024;
 const MAX_FREE = 4;
 
 /**
- * Reuses the memory of frames after a socket has sent their bytes. Under load, allocating each frame would cause much
- * of the garbage collector's work.
+ * Reuses the memory of frames after a socket has sent their bytes. Under load, allocating each frame would put heavy
+ * pressure on the garbage collector.
  */
 export class FrameBuffers {
   readonly #free: Buffer[] = [];

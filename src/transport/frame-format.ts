@@ -2,10 +2,10 @@
  * A frame holds one or more items. Each item is a little-endian u32 header followed by bytes. The top two bits of the
  * header are the item's kind, and the rest is the number of bytes.
  *
- * A message that does not fit a frame is split into one `FIRST` item and as many `REST` items as needed. The bytes of
- * the `FIRST` item begin with the length of the whole message, as a u32.
+ * A message that does not fit in a frame is split into one `FIRST` item and as many `REST` items as needed. The bytes
+ * of the `FIRST` item begin with the length of the whole message, as a u32.
  *
- * Only messages of the bulk lane are split, and they are sent in order. So at most one message is incomplete at any
+ * Only messages in the bulk lane are split, and they are sent in order. So at most one message is incomplete at any
  * time. Whole urgent messages may come between its pieces.
  */
 export const ITEM_HEADER_BYTES = 4;

@@ -32,8 +32,8 @@ export interface Rejection {
 }
 
 /**
- * Returns the peer's hello, or the reason to refuse it. `expected` is the member that we dialled; null if the peer
- * dialled us.
+ * Returns the peer's hello, or the reason to refuse it. `expected` is the member that we dialed; null if the peer
+ * dialed us.
  */
 export function checkHello(frame: Uint8Array, local: Hello, expected: MemberId | null): Hello | Rejection {
   let read: HelloFrame;
@@ -102,7 +102,7 @@ export function runsTwice(hello: Hello): Rejection {
   };
 }
 
-/** The link and the dial that already exist when a peer dials us. */
+/** Our existing link and outbound connection attempt, if any, when a peer dials us. */
 export interface ExistingLinks {
   /** Whether our member id sorts before the peer's. */
   readonly weAreSmaller: boolean;
@@ -110,19 +110,19 @@ export interface ExistingLinks {
   readonly boot: string;
   /** The link that is up. */
   readonly up: { readonly dialledByUs: boolean; readonly boot: string } | null;
-  /** Whether we have dialled this peer, sent our hello, and are waiting for its hello. */
+  /** Whether we have dialed this peer, sent our hello, and are waiting for its hello. */
   readonly greeting: boolean;
 }
 
 /**
- * Whether an inbound link replaces the link or dial that we already have to the same peer.
+ * Whether an inbound link replaces the link or connection attempt that we already have to the same peer.
  *
- * Two members may dial each other at the same time. Both must then keep the same link: the one dialled by the member
- * with the smaller id. So the smaller one refuses the inbound link while its own is being made or is up. The larger one
- * drops its own attempt before any message was sent on it.
+ * Two members may dial each other at the same time. Both must then keep the same link: the one dialed by the member
+ * with the smaller id. So the smaller one refuses the inbound link while its own is being established or is up. The
+ * larger one drops its own attempt before any message was sent on it.
  *
- * In all other cases the peer has lost the link that we still consider up, or it would not have dialled. So the new
- * link wins.
+ * In all other cases the peer has lost the link that we still consider up, or it would not have dialed. So the new link
+ * wins.
  */
 export function inboundWins({ weAreSmaller, boot, up, greeting }: ExistingLinks): boolean {
   if (!weAreSmaller) return true;

@@ -9,7 +9,7 @@ export interface Hello {
   readonly memberId: MemberId;
   /** The member's name, for display only. */
   readonly memberName: string;
-  /** Random for each boot, to distinguish a restarted peer from a second link of the same process. */
+  /** Random for each boot, to distinguish a restarted peer from a second link from the same process. */
   readonly boot: string;
   /** The newest and the oldest version of the message format that the member knows. */
   readonly version: number;
@@ -20,7 +20,7 @@ export interface Hello {
 
 export interface HelloFrame {
   readonly hello: Hello;
-  /** The member that the sender dialled; null if the sender was dialled. */
+  /** The member that the sender dialed; null if the sender was dialed. */
   readonly dialled: MemberId | null;
 }
 

@@ -15,9 +15,12 @@ export interface TransportLimits {
   readonly bulkLowWaterBytes: number;
   /** The maximum number of links to members that are not in our list. */
   readonly unknownLinks: number;
-  /** The limit on inbound connections without a hello yet. As many again are reserved for other addresses. */
+  /**
+   * The maximum number of inbound connections that have not sent a hello yet. The same number of extra connections is
+   * reserved for addresses that have none pending.
+   */
   readonly pendingHandshakes: number;
-  /** The timeout for resolving the address, connecting and upgrading, all together. */
+  /** The total timeout for resolving the address, connecting and upgrading. */
   readonly dialTimeoutMs: number;
   /** The timeout for the peer's hello. */
   readonly handshakeTimeoutMs: number;
@@ -28,13 +31,13 @@ export interface TransportLimits {
   readonly challengeMs: number;
   /** How often a link is pinged. */
   readonly pingIntervalMs: number;
-  /** How many intervals in a row without a received byte make a link count as dead. */
+  /** A link is considered dead after this many consecutive ping intervals without receiving a byte. */
   readonly silentIntervals: number;
   readonly backoffMinMs: number;
   readonly backoffMaxMs: number;
-  /** A link that was up for this long resets the back-off. */
+  /** A link that was up for this long resets the backoff. */
   readonly backoffResetMs: number;
-  /** The timeout of a closing handshake. After it the socket is destroyed. */
+  /** The timeout for the closing handshake, after which the socket is destroyed. */
   readonly closeTimeoutMs: number;
 }
 

@@ -4,7 +4,7 @@ import { ByteWriter } from "../codec/byte-writer.ts";
 
 /** The cluster's keys. Members prove to each other that they hold one; see src/auth. */
 export interface LinkKeys {
-  /** The names of the keys, newest first. At least one. */
+  /** The fingerprints of the keys, newest first. At least one. */
   readonly fingerprints: readonly string[];
   /** Returns a 32-byte proof for `text` that only a holder of the key can compute; null if the key is not accepted. */
   proof(fingerprint: string, text: Uint8Array): Uint8Array | null;
@@ -31,12 +31,14 @@ export const DOWNGRADED = "both members can encrypt their link, but something be
 
 const KIND = { question: 1, answer: 2, conclusion: 3 } as const;
 
-/** Whether this frame is part of an authentication. A member without keys can then say that it lacks one. */
+/**
+ * Whether this frame is part of the authentication handshake. This lets a member without keys report that it needs one.
+ */
 export function isProofFrame(frame: Uint8Array): boolean {
   return frame.length >= 4 && new ByteReader(frame).u32() === MAGIC;
 }
 
-/** A nonce of a member that can encrypt links, as this one does. */
+/** Generates a nonce whose suffix signals that this member can encrypt links. */
 function drawNonce(): Uint8Array {
   return Buffer.concat([randomBytes(NONCE_BYTES - ENCRYPTS.length), ENCRYPTS]);
 }
@@ -44,17 +46,17 @@ function drawNonce(): Uint8Array {
 /**
  * One side of the mutual authentication at the start of a link (ISO/IEC 9798-4, mutual authentication in three passes):
  *
- * 1. The dialler sends a nonce and the names of its keys.
- * 2. The other side picks its newest key that the dialler also has. It sends a nonce and a proof over both nonces.
- * 3. The dialler sends its own proof over both nonces.
+ * 1. The dialer sends a nonce and the fingerprints of its keys.
+ * 2. The other side picks its newest key that the dialer also has. It sends a nonce and a proof over both nonces.
+ * 3. The dialer sends its own proof over both nonces.
  *
  * No key ever leaves its process. Each proof states which side made it and covers fresh nonces, so it can be neither
  * replayed nor reflected.
  *
  * On an encrypted connection, a proof also covers the channel. An attacker who decrypts the traffic between two members
- * has a channel with each of them, so the proof of one is wrong for the other.
+ * has a channel with each of them, so a proof made for one channel is invalid on the other.
  *
- * Members of older releases cannot encrypt. An attacker between two newer members could pretend to each that the other
+ * Members on older releases cannot encrypt. An attacker between two newer members could pretend to each that the other
  * is old. But the nonces say otherwise, and nobody without the key can change them, because the proofs cover them.
  */
 export class LinkProof {
@@ -62,7 +64,7 @@ export class LinkProof {
   readonly #dialledByUs: boolean;
   readonly #channel: Uint8Array | null;
   readonly #nonce: Uint8Array;
-  /** On the dialled side: the key that it used, and both nonces. */
+  /** On the dialed side: the key that it used, and both nonces. */
   #answered: { readonly fingerprint: string; readonly nonces: Uint8Array } | null = null;
 
   /** `channel` identifies the encrypted connection (`channelId`); null if it is plain. */
@@ -73,7 +75,7 @@ export class LinkProof {
     this.#nonce = nonce;
   }
 
-  /** The first frame, sent by the dialler. */
+  /** The first frame, sent by the dialer. */
   question(): Uint8Array {
     const { fingerprints } = this.#keys;
     const writer = new ByteWriter().u32(MAGIC).u8(KIND.question).raw(this.#nonce).u8(fingerprints.length);

@@ -9,7 +9,7 @@ export interface LinkCounters {
   receivedBytes: number;
   /** Messages that were never sent: no link, queue full, or still queued when the link closed. */
   dropped: number;
-  /** How often a link came up. */
+  /** How many times a link was established. */
   connects: number;
 }
 
@@ -18,12 +18,12 @@ export interface LinkStatus extends Readonly<LinkCounters> {
   readonly peer: MemberId;
   readonly name: string;
   readonly state: "up" | "dialing" | "down";
-  /** The last address dialled; null if it is unknown or the peer is not in our list. */
+  /** The last address dialed; null if it is unknown or the peer is not in our list. */
   readonly address: string | null;
   /** Whether the link is up and encrypted. */
   readonly encrypted: boolean;
   readonly queuedBytes: number;
-  /** Why either side refused the last attempt to make a link; null if none was refused since a link was up. */
+  /** Why either side refused the last connection attempt; null if none was refused since the link was last up. */
   readonly refused: string | null;
 }
 

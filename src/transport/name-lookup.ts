@@ -13,9 +13,9 @@ export interface NameSources {
   servers(host: string): Promise<readonly string[]>;
 }
 
-/** If the system's resolver has not answered after this time, the name servers are asked as well. */
+/** If the system's resolver has not responded after this time, the name servers are asked as well. */
 const HEDGE_MS = 100;
-/** The timeout of a whole lookup. */
+/** The timeout for the whole lookup. */
 const TIMEOUT_MS = 1_000;
 const SERVER_TIMEOUT_MS = 400;
 const SERVER_TRIES = 2;
@@ -35,9 +35,9 @@ export const MACHINE_NAMES: NameSources = {
 /**
  * Resolves host names, on every dial.
  *
- * The system's resolver runs on libuv's thread pool, which also reads files, and may use half of its threads. A silent
- * name server blocks such a thread for many seconds, and all other names would wait. So only one system lookup runs at
- * a time, and the name servers are asked directly while it does not answer.
+ * The system's resolver runs on libuv's thread pool, which also reads files, and may use half of its threads. An
+ * unresponsive name server blocks such a thread for many seconds, and all other names would wait. So only one system
+ * lookup runs at a time, and the name servers are asked directly if that lookup is slow to respond.
  */
 export class NameLookup {
   readonly #sources: NameSources;
@@ -78,7 +78,7 @@ export class NameLookup {
   #search(host: string): Promise<readonly string[]> {
     const { promise, resolve, reject } = Promise.withResolvers<readonly string[]>();
     const cancels = [
-      // Ignore errors of the name servers: the name may be in the hosts file.
+      // Ignore errors from the name servers: the name may be in the hosts file.
       this.#clock.schedule(HEDGE_MS, () => void this.#sources.servers(host).then(resolve, () => {})),
       this.#clock.schedule(TIMEOUT_MS, () => reject(new Error(`no address was found for ${host} in time`))),
     ];

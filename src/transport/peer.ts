@@ -10,7 +10,7 @@ import { type LinkCounters, type LinkStatus, newCounters } from "./link-status.t
 export interface Link {
   readonly connection: Connection;
   readonly hello: Hello;
-  /** On the transport's clock. */
+  /** When the link came up, on the transport's clock. */
   readonly upSinceMs: number;
 }
 
@@ -21,7 +21,7 @@ export interface Rival {
   readonly cancel: Cancel;
 }
 
-/** One other member as the transport sees it: its link, and the way to get one. */
+/** The transport's view of another member: its link, and the state needed to establish one. */
 export class Peer {
   readonly memberId: MemberId;
   readonly counters: LinkCounters = newCounters();
@@ -29,7 +29,7 @@ export class Peer {
   info: MemberInfo | null = null;
   dialer: Dialer | null = null;
   link: Link | null = null;
-  /** A connection that we dialled and sent our hello on. The peer's hello has not arrived yet. */
+  /** A connection that we dialed and sent our hello on. The peer's hello has not arrived yet. */
   greeting: Connection | null = null;
   /** The highest number of durable records that the peer has reported (rule 13, lost disk, new member). */
   records = 0;

@@ -3,7 +3,7 @@ import { Fifo } from "./fifo.ts";
 import { FrameBuffers } from "./frame-buffers.ts";
 import { FIRST, ITEM_HEADER_BYTES, REST, TOTAL_BYTES, WHOLE, itemHeader } from "./frame-format.ts";
 
-/** A message is only split if at least this fraction of a frame (one in so many) is free for the fragment. */
+/** A message is split only if at least 1 / `MIN_FRAGMENT_SHARE` of the frame is free for the fragment. */
 const MIN_FRAGMENT_SHARE = 4;
 
 /** Urgent messages (heartbeats, votes) overtake bulk ones. Within a lane the order is kept. */
@@ -59,7 +59,7 @@ export class SendQueue {
     return this.#bulk.length > 0;
   }
 
-  /** Queues `message` without copying it. One that does not fit a frame always goes into the bulk lane. */
+  /** Queues `message` without copying it. A message that does not fit in a frame always goes into the bulk lane. */
   push(message: Uint8Array, lane: Lane): void {
     const fits = message.length + ITEM_HEADER_BYTES <= this.#frameBytes;
     (lane === "urgent" && fits ? this.#urgent : this.#bulk).push(message);
@@ -107,7 +107,7 @@ export class SendQueue {
     return room;
   }
 
-  /** Returns the first bulk message, or as much of it as fits `room`; null if that is too little for a fragment. */
+  /** Returns the first bulk message, or as much of it as fits in `room`; null if that is too little for a fragment. */
   #bulkItem(message: Uint8Array, room: number): Item | null {
     const totalBytes = message.length;
     const fits = totalBytes + ITEM_HEADER_BYTES;

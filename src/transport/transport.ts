@@ -22,17 +22,17 @@ import { WsFactory } from "./ws-factory.ts";
 /** The reason for closing a second connection between the same two members. */
 const DUPLICATE_LINK = "the two members already have another link";
 
-/** A link that one side refused. It is retried with back-off. */
+/** A link that one side refused. It is retried with backoff. */
 export interface Refusal extends Rejection {
-  /** The member that we dialled; null if it dialled us. */
+  /** The member that we dialed; null if it dialed us. */
   readonly dialled: MemberId | null;
   /** Which side refused. */
   readonly by: "us" | "peer";
 }
 
-/** Receives links and messages, synchronously. Never called after `close`. */
+/** Receives link events and messages, synchronously. Never called after `close`. */
 export interface TransportListener {
-  /** `message` may be a view of a larger buffer. It never changes, but copy it to keep it for long. */
+  /** `message` may be a view of a larger buffer. It never changes, but copy it if you hold on to it. */
   onMessage(from: MemberId, message: Uint8Array): void;
   onLinkUp(peer: MemberId, hello: Hello): void;
   /** The link is down. Messages in transit, in either direction, are lost. */
@@ -41,7 +41,7 @@ export interface TransportListener {
 }
 
 export interface TransportOptions {
-  /** Called at every handshake. Only the record count and the oldest version may change: both can rise. */
+  /** Called at every handshake. Only the record count and the oldest version may change, and they can only increase. */
   hello(): Hello;
   readonly peers: readonly MemberInfo[];
   /** Returns a peer's current host:port. Called on every dial. Null or an error counts as a failed dial. */
@@ -49,7 +49,7 @@ export interface TransportOptions {
   readonly listener: TransportListener;
   /**
    * The cluster's keys. With keys, links are encrypted, and both sides must prove that they hold one. Without keys,
-   * links are plain, and only made with members that have none either.
+   * links are unencrypted, and only established with members that have none either.
    */
   readonly keys?: LinkKeys | null;
   /**
@@ -66,8 +66,8 @@ export interface TransportOptions {
 }
 
 /**
- * Maintains the links of one member to all others. Each pair has one WebSocket connection, dialled by either side,
- * which carries messages in two lanes. A message arrives whole and in the order of its lane, or its link goes down.
+ * Maintains the links of one member to all others. Each pair has one WebSocket connection, dialed by either side, which
+ * carries messages in two lanes. A message arrives intact and in order within its lane, or its link goes down.
  */
 export class Transport {
   readonly #options: TransportOptions;
@@ -139,7 +139,10 @@ export class Transport {
     this.#ws.accept(request, socket, head, (ws) => this.#connection(ws, socket as Socket, null).begin());
   }
 
-  /** Above the limit, each address gets one handshake. So an attacker who never finishes any cannot keep peers out. */
+  /**
+   * Above the limit, each address may have one pending handshake, so an attacker who stalls handshakes cannot lock
+   * peers out.
+   */
   #hasRoomFor(address: string | undefined): boolean {
     const { pendingHandshakes } = this.#limits;
     const pending = [...this.#connections].filter(([, peer]) => peer === null);
@@ -149,7 +152,7 @@ export class Transport {
 
   /**
    * Queues `message` until the end of this turn of the event loop. Its bytes must not change after this call. An urgent
-   * message that does not fit a frame travels in the bulk lane.
+   * message that does not fit in a frame travels in the bulk lane.
    *
    * Returns false if the message was dropped, because there is no link or too much is queued. Throws if it exceeds the
    * maximum size.
@@ -175,12 +178,15 @@ export class Transport {
     for (const peer of this.#peers.values()) peer.link?.connection.flush();
   }
 
-  /** The links to all members in the list, and to others that have a link. */
+  /** The link status of every member in our list, and of any other connected peer. */
   links(): LinkStatus[] {
     return [...this.#peers.values()].map((peer) => peer.status());
   }
 
-  /** Sends what the sockets accept and closes every link. Resolves when all sockets are closed, within 500 ms. */
+  /**
+   * Flushes as much as the sockets will take, then closes every link. Resolves when all sockets are closed, within 500
+   * ms.
+   */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -235,7 +241,7 @@ export class Transport {
     });
   }
 
-  /** Wraps a new connection. `dialled` is the peer that we dialled; null for an inbound connection. */
+  /** Wraps a new connection. `dialled` is the peer that we dialed; null for an inbound connection. */
   #connection(ws: WebSocket, socket: Socket, dialled: Peer | null): Connection {
     const dialledByUs = dialled !== null;
     const keys = this.#options.keys ?? null;
@@ -254,7 +260,7 @@ export class Transport {
   }
 
   /**
-   * The dialler sends its hello first. The hello is built only now, so that its record count is never lower than one
+   * The dialer sends its hello first. The hello is built only now, so that its record count is never lower than one
    * already sent on another link.
    */
   #onProven(connection: Connection): void {
@@ -291,7 +297,7 @@ export class Transport {
   }
 
   /**
-   * Our dial succeeded, but another boot of the peer has made a link meanwhile. That link stays. If its process is
+   * Our dial succeeded, but another boot of the peer has connected in the meantime. That link stays. If its process is
    * dead, the probe will close it, and the next dial succeeds.
    */
   #meetDialled(peer: Peer, connection: Connection, hello: Hello): void {
@@ -302,8 +308,8 @@ export class Transport {
 
   /**
    * A peer dials with a member id that already has a link, but from another boot. We ask over the existing link whether
-   * that process is alive. If it answers, two processes run with the same member id, and the new one is refused for
-   * good (rule 13, lost disk, new member). If not, it was the previous boot, and the new link replaces it.
+   * that process is alive. If it answers, two processes run with the same member id, and the new one is refused
+   * permanently (rule 13, lost disk, new member). If not, it was the previous boot, and the new link replaces it.
    */
   #challenge(peer: Peer, connection: Connection, hello: Hello): void {
     if (peer.rival !== null) return this.#drop(connection, "another connection with this member id is being checked");
@@ -329,7 +335,7 @@ export class Transport {
       this.#endChallenge(peer, "copied");
   }
 
-  /** Closes the link to a peer that breaks the rules. Dials it again later, if it is in the list. */
+  /** Closes the link to a peer that violates the protocol. Redials later if the peer is in our list. */
   drop(memberId: MemberId, reason: string): void {
     const peer = this.#peers.get(memberId);
     if (peer === undefined || peer.link === null) return;
@@ -417,7 +423,8 @@ export class Transport {
 
   #onEnded(connection: Connection, received: number, reason: string): void {
     const peer = this.#connections.get(connection) ?? null;
-    // A member fences itself when a peer closes with `copied`. It must not believe a peer that has not proved a key.
+    // A member fences itself when a peer closes with `copied`. Trust that code only from a peer that has proved that it
+    // holds a key.
     const code = received === CLOSE.copied && !connection.proven ? CLOSE.unproven : received;
     this.#connections.delete(connection);
     if (peer === null) return;

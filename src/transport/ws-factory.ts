@@ -31,12 +31,14 @@ export class WsFactory {
     );
   }
 
-  /** Answers an upgrade request. `opened` is called only if the request is valid. */
+  /** Responds to an upgrade request. `opened` is called only if the request is valid. */
   accept(request: IncomingMessage, socket: Duplex, head: Buffer, opened: (ws: WebSocket) => void): void {
     this.#server.handleUpgrade(request, socket, head, (ws) => opened(this.#track(ws)));
   }
 
-  /** Resolves when every WebSocket is closed. Once all were told to close, that takes `closeTimeoutMs` at most. */
+  /**
+   * Resolves when every WebSocket is closed. This takes at most `closeTimeoutMs` after all of them were told to close.
+   */
   allClosed(): Promise<void> {
     if (this.#open.size === 0) return Promise.resolve();
     return new Promise((resolve) => (this.#whenClosed = resolve));

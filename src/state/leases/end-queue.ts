@@ -13,7 +13,7 @@ export class EndQueue {
     return this.#heap.length;
   }
 
-  /** The earliest end; Infinity if there is none. */
+  /** The earliest expiry time; Infinity if the queue is empty. */
   get nextMs(): number {
     return this.#heap[0]?.endsAtMs ?? Infinity;
   }
@@ -30,7 +30,7 @@ export class EndQueue {
     heap[at] = { id, endsAtMs };
   }
 
-  /** Removes the earliest end. There must be one. */
+  /** Removes the entry that expires first. The queue must not be empty. */
   take(): LeaseId {
     const heap = this.#heap;
     const first = heap[0] as End;
@@ -39,7 +39,7 @@ export class EndQueue {
     return first.id;
   }
 
-  /** Puts `end` in the place of the first one, then moves it down until no earlier one is below it. */
+  /** Replaces the root with `end` and sifts it down. */
   #sink(end: End): void {
     const heap = this.#heap;
     let at = 0;

@@ -11,7 +11,7 @@ export interface Lease {
   readonly ttlMs: number;
   /** The lease ends once log time is later than this, unless it is renewed. */
   readonly endsAtMs: number;
-  /** Recognises the grant that created it. */
+  /** Identifies the grant request that created the lease. */
   readonly nonce: number;
 }
 
@@ -22,13 +22,13 @@ const MIN_STALE_ENDS = 64;
 const LEASE_BYTES = 256;
 
 /**
- * The leases that have not ended (rule 25, leases). Log time alone decides when one ends, so all members agree. It is
- * rounded down to milliseconds, so a lease ends only when log time is _later_ than its end.
+ * The leases that have not ended (rule 25, leases). Log time alone decides when one ends, so all members agree. Log
+ * time is rounded down to milliseconds, so a lease ends only when log time is _later_ than its expiry time.
  */
 export class LeaseTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #leases: OrderedMap<LeaseId, Lease> = bigintMap();
-  /** One entry for each lease, and one for each that was revoked, until its end or the next `#tidy`. */
+  /** One entry per lease. The entry of a revoked lease stays until its expiry time or the next `#tidy`. */
   #ends = new EndQueue();
 
   get size(): number {
@@ -67,7 +67,7 @@ export class LeaseTable implements StateTable {
 
   /** Resets the lease to its full TTL. */
   renew(lease: Lease, logTimeMs: number): void {
-    // The queue notices the new expiry time when it reaches the old one.
+    // The queue is updated lazily: the lease is requeued when its old expiry time comes up.
     this.#leases.set(lease.id, { ...lease, endsAtMs: logTimeMs + lease.ttlMs });
   }
 

@@ -9,11 +9,11 @@ const ID_LENGTH = 8;
 /** The approximate size of an entry without its key, in bytes. */
 const ENTRY_BYTES = 64;
 
-/** Which keys belong to which lease. Each entry is the lease's id and the key, so a lease's keys are neighbours. */
+/** Which keys belong to which lease. Each entry is the lease's id and the key, so a lease's keys are adjacent. */
 export class LeasedKeys implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #entries: OrderedMap<ByteString, true> = stringMap();
-  /** The entries before the current command, while that runs in steps. */
+  /** While a multi-step command runs, the entries as they were before it began. */
   #before: OrderedMap<ByteString, true> | null = null;
   #keyBytes = 0;
 

@@ -14,9 +14,9 @@ import type { ExpiringTable, FrozenTable } from "../state-table.ts";
 
 /** A request that had an idempotency key, and its result. Immutable, so snapshots can share it. */
 interface IdempotencyEntry {
-  /** Grows by one with each entry, so it orders them by age. */
+  /** Increments with each entry, so it orders the entries by age. */
   readonly ordinal: number;
-  /** The idempotency key's UTF-8. */
+  /** The idempotency key, encoded as UTF-8. */
   readonly key: ByteString;
   /** Log time at which the request was executed. */
   readonly timeMs: number;
@@ -41,7 +41,7 @@ export class IdempotencyTable implements ExpiringTable {
   readonly #byAge: OrderedMap<number, IdempotencyEntry>;
   #oldest: IdempotencyEntry | undefined;
   #nextOrdinal = 0;
-  /** The parts of all results. See `partsOf`. */
+  /** The total number of parts in all results. See `partsOf`. */
   #parts = 0;
   #keyBytes = 0;
 

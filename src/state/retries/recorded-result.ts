@@ -15,7 +15,7 @@ export interface RecordedResult {
 }
 
 /**
- * The answer to a repeated request: the recorded result, or a refusal if the retry token was reused for a different
+ * The response to a repeated request: the recorded result, or a refusal if the retry token was reused for a different
  * request.
  */
 export function answerRepetition(recorded: RecordedResult, body: Digest): Result {
@@ -23,7 +23,7 @@ export function answerRepetition(recorded: RecordedResult, body: Digest): Result
   return { type: "refused", code: "SYNOD_ERR_IDEMPOTENCY_MISMATCH", revision: 0 };
 }
 
-/** How many parts a result has that take memory: one, and another for each step of a transaction. */
+/** The size of a result in parts, for memory accounting: one part, plus one for each step of a transaction. */
 export function partsOf({ result }: RecordedResult): number {
   return result.type === "transaction" ? 1 + countResults(result) : 1;
 }

@@ -10,7 +10,7 @@ import { answerRepetition, type RecordedResult } from "./recorded-result.ts";
 import type { Session } from "./session.ts";
 import type { SessionTable } from "./session-table.ts";
 
-/** Recognises repeated writes and answers them with their first result (rule 22, exactly once). */
+/** Recognizes repeated writes and answers them with their first result (rule 22, exactly once). */
 export class Retries {
   readonly #idempotencyKeys: IdempotencyTable;
   readonly #sessions: SessionTable;
@@ -24,8 +24,9 @@ export class Retries {
   }
 
   /**
-   * Returns the answer to a write that must not be executed: a duplicate, or a refusal. Null means that it must be
-   * executed, and its result recorded. `body` is the digest of the command's body, which identifies the request.
+   * Returns the response to a write that must not be executed: a duplicate, or a refusal. Null means that the write
+   * must be executed, and its result recorded. `body` is the digest of the command's body, which identifies the
+   * request.
    */
   answer(command: Uint8Array, fields: CommandFields, body: Digest, logTimeMs: number): Result | null {
     switch (fields.retry) {
@@ -42,9 +43,9 @@ export class Retries {
   }
 
   /**
-   * The result of an acknowledged sequence number is gone. The request may have been executed, so the answer must not
-   * claim the opposite. A sequence number beyond the window was certainly not executed. That refusal is not recorded,
-   * so the client can send the request again once it has acknowledged more results.
+   * The result of an acknowledged sequence number is gone. The request may have been executed, so the response must not
+   * claim otherwise. A sequence number beyond the window was certainly not executed. That refusal is not recorded, so
+   * the client can send the request again once it has acknowledged more results.
    */
   #answerInSession(
     { session: id, sequence, acknowledged }: CommandFields,
@@ -63,7 +64,7 @@ export class Retries {
   /** Records the result of the write that `answer` last let through. */
   record({ retry, sequence }: CommandFields, body: Digest, result: Result, logTimeMs: number): void {
     if (retry === RETRY_NONE) return;
-    // The same request can succeed as soon as there is room.
+    // Do not record this refusal: a retry can succeed once there is room for another lease.
     if (result.type === "refused" && result.code === "SYNOD_ERR_TOO_MANY_LEASES") return;
     const recorded: RecordedResult = { low: body.low, high: body.high, result: remembered(result) };
     if (retry === RETRY_KEY) return this.#idempotencyKeys.record(this.#idempotencyKey, recorded, logTimeMs);
@@ -72,7 +73,7 @@ export class Retries {
   }
 }
 
-/** The records that a transaction read could take any amount of memory, so they are forgotten. */
+/** The records that a transaction read could take any amount of memory, so they are not kept. */
 function remembered(result: Result): Result {
   return result.type === "transaction" ? { type: "transaction", repeated: true, ...withoutRecords(result) } : result;
 }

@@ -15,8 +15,8 @@ const SESSION_BYTES = 512;
 
 /**
  * The open sessions of clients (rule 22, exactly once). A session ends when it is closed or has been idle for too long
- * in log time. When there are too many sessions or results, the least recently used sessions end. All results of a
- * session go with it. `use` ignores an idle session even if `expire` has not ended it yet.
+ * in log time. When there are too many sessions or results, the least recently used sessions end. A session's results
+ * are dropped when it ends. `use` ignores an idle session even if `expire` has not ended it yet.
  */
 export class SessionTable implements ExpiringTable {
   readonly recordKind = RECORD_KIND;
@@ -27,9 +27,9 @@ export class SessionTable implements ExpiringTable {
   readonly #order = new UseOrder();
   #epoch = 0;
   #nextSession = 1;
-  /** The number of uses of all sessions so far. */
+  /** A counter that increments whenever any session is used. */
   #uses = 0;
-  /** The parts of the results kept for all sessions. See `partsOf`. */
+  /** The total number of result parts across all sessions. See `partsOf`. */
   #parts = 0;
 
   constructor(limits: StateLimits) {
@@ -59,7 +59,7 @@ export class SessionTable implements ExpiringTable {
     return session.id;
   }
 
-  /** Ends all sessions. `skip` gets the next unused id, and returns the higher one to continue with. */
+  /** Ends all sessions. `skip` receives the next unused id and returns a higher id to continue from. */
   restart(skip: (next: number) => number): void {
     for (const session of [...this.#byId.values()]) this.#end(session);
     this.#nextSession = skip(this.#nextSession);
@@ -85,8 +85,9 @@ export class SessionTable implements ExpiringTable {
   }
 
   /**
-   * Whether a request must wait until the client has acknowledged more results: `sequence` is too far above them, or
-   * they are so large that another one might not fit in the session's record in a snapshot.
+   * Whether a request must wait until the client has acknowledged more results: either `sequence` is too far above the
+   * last acknowledged number, or the stored results are so large that another might not fit in the session's snapshot
+   * record.
    */
   isBeyondWindow(session: Session, sequence: number): boolean {
     return sequence > session.acknowledged + this.#limits.sessionWindow || session.parts >= MAX_SESSION_WINDOW;
@@ -134,7 +135,7 @@ export class SessionTable implements ExpiringTable {
     this.#parts += session.parts;
   }
 
-  /** Records arrive in the order of session ids. The order of use can only be restored once all of them are there. */
+  /** Records arrive sorted by session id, so the LRU order can be rebuilt only after the last one. */
   finishRestore(): void {
     const sessions = [...this.#byId.values()].toSorted((left, right) => left.lastUse - right.lastUse);
     for (const session of sessions) this.#order.append(session);
@@ -145,7 +146,7 @@ export class SessionTable implements ExpiringTable {
     this.#ordered.set(session.id, session);
   }
 
-  /** Replaces a session that a snapshot shares with a copy that can be changed. */
+  /** Copy-on-write: if a snapshot shares a session, this replaces the session with a mutable copy. */
   #replace(shared: Session): Session {
     const session = shared.copy(this.#epoch);
     this.#order.remove(shared);

@@ -13,15 +13,15 @@ export class Session {
   readonly epoch: number;
   /** The client no longer needs the results up to this sequence number, so they are not kept. */
   acknowledged = 0;
-  /** Position in the order of use: the number of uses of all sessions up to this session's last one. */
+  /** Position in the LRU order: the value of the table's use counter when this session was last used. */
   lastUse = 0;
   /** Log time of the last use. */
   lastUseMs = 0;
-  /** By sequence number, all above `acknowledged`. */
+  /** The results, keyed by sequence number. All keys are above `acknowledged`. */
   readonly #results: OrderedMap<number, RecordedResult>;
-  /** The parts of all results together. See `partsOf`. */
+  /** The total number of parts in all results. See `partsOf`. */
   #parts = 0;
-  /** Neighbours in the order of use. */
+  /** Neighbors in the LRU list. */
   older: Session | null = null;
   newer: Session | null = null;
 
@@ -55,7 +55,7 @@ export class Session {
     }
   }
 
-  /** A copy that belongs to a later epoch. It is not in the order of use yet. */
+  /** A copy that belongs to a later epoch. It is not in the LRU list yet. */
   copy(epoch: number): Session {
     const copy = new Session(this.id, epoch, this.#results.clone());
     copy.#parts = this.#parts;

@@ -2,7 +2,7 @@ const CHUNK_SHIFT = 12;
 const CHUNK_LENGTH = 1 << CHUNK_SHIFT;
 const CHUNK_MASK = CHUNK_LENGTH - 1;
 
-/** A list of 32-bit numbers, 0 where none was set. It grows by small chunks, so growth copies nothing. */
+/** A list of 32-bit numbers that default to 0. It grows in small chunks, so growing never copies. */
 export class Column {
   readonly #chunks: Uint32Array[] = [];
 
@@ -10,7 +10,7 @@ export class Column {
     return this.#chunks.length * CHUNK_LENGTH * 4;
   }
 
-  /** `index` must be below the highest one that was set, or in its chunk. */
+  /** `index` must be below the highest index set so far, or in the same chunk. */
   get(index: number): number {
     return (this.#chunks[index >>> CHUNK_SHIFT] as Uint32Array)[index & CHUNK_MASK] as number;
   }

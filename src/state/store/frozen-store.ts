@@ -12,15 +12,15 @@ import { VersionBlock } from "./version-block.ts";
 import type { Versions } from "./versions.ts";
 
 /**
- * Frees the versions of frozen stores that were dropped without `release`, after a garbage collection. That changes
- * when memory is freed, but never a result.
+ * Frees the versions of frozen stores that were garbage-collected without `release`. This affects when memory is freed,
+ * but never any result.
  */
 const dropped = new FinalizationRegistry<() => void>((release) => release());
 
 /**
  * The store at one revision with its history since the last compaction. Later writes do not change it, and it may be
- * written at any pace and more than once. It is a view of the store's own memory: the versions that it needs stay there
- * until `release`, while all later ones come and go.
+ * serialized at any pace and more than once. It is a view of the store's own memory: the versions that it needs stay
+ * there until `release`, while later versions are added and freed as usual.
  */
 export class FrozenStore implements FrozenTable {
   /** The number of keys that exist. */
@@ -52,7 +52,7 @@ export class FrozenStore implements FrozenTable {
     return this.#pin.compactRevision;
   }
 
-  /** Lets the store free what only this copy needed. The copy cannot be written after that. */
+  /** Lets the store free the versions that only this copy needed. The copy cannot be serialized afterward. */
   release(): void {
     this.#released = true;
     dropped.unregister(this);
@@ -66,7 +66,7 @@ export class FrozenStore implements FrozenTable {
       .u53(this.#end - this.#start);
   }
 
-  /** Each record is little more than a slab, or one large version. */
+  /** Each record holds at most slightly more than a slab, or one large version. */
   *writeRecords(writer: ByteWriter): Generator<void, void, undefined> {
     const versions = this.#versions;
     const cursor = new KeyCursor(this.#tree, ALL_KEYS.start);
@@ -90,9 +90,8 @@ export class FrozenStore implements FrozenTable {
   }
 
   /**
-   * All versions, oldest first. The changes of one revision come in the order of their execution, or in key order if
-   * they are older than the compaction. The result can be read many times until `release`. It takes up to 12 bytes for
-   * each version.
+   * All versions, oldest first. The changes of one revision come in execution order, or in key order if they are older
+   * than the compaction. The result can be read many times until `release`. It takes up to 12 bytes for each version.
    */
   *inRevisionOrder(): Steps<Iterable<StoredVersion>> {
     const versions = this.#versions;
@@ -139,14 +138,17 @@ export class FrozenStore implements FrozenTable {
     }
   }
 
-  /** The address of the first version of a key to write: the one before the changes, unless the key did not exist. */
+  /**
+   * The address of the first version of a key to serialize: the one just before the retained changes, unless the key
+   * did not exist then.
+   */
   #oldest(number: number): number {
     const base = this.#versions.at(number, this.#pin.compactRevision - 1);
     if (base === 0) return this.#versions.oldest(number);
     return this.#versions.isDeletion(base) ? this.#versions.next(base) : base;
   }
 
-  /** The place of a version among the changes, counted from 1; 0 if it is older. */
+  /** A version's 1-based index among the retained changes; 0 if it is older than the compaction. */
   #placeOf(at: number): number {
     if (this.#versions.revision(at) < this.#pin.compactRevision) return 0;
     return (this.#versions.position(at) - this.#start + 1) >>> 0;

@@ -2,31 +2,31 @@ import { NumberQueue } from "./number-queue.ts";
 import type { KeyTree } from "./key-tree.ts";
 import type { Versions } from "./versions.ts";
 
-/** An entry of the log with this bit created or deleted its key. The others changed a key that existed. */
+/** Set on log entries that created or deleted their key, as opposed to updating an existing key. */
 const CHANGES_COUNT = 0x80000000;
 
-/** The revisions that a frozen store needs: those that could be read when it was made. */
+/** The revisions that a frozen store needs: all that were readable when it was frozen. */
 export interface Pin {
   readonly revision: number;
   readonly compactRevision: number;
 }
 
 /**
- * The log of changes since the last compaction, and the removal of the versions that nobody needs any more.
+ * Keeps the log of changes since the last compaction, and removes versions that are no longer needed.
  *
  * A change stays in the log while its revision is at or above `compactRevision`. The previous version stays with it,
- * for watches that start there. Once a change leaves the log, that older version goes. If a frozen store still needs
- * it, it is kept until the frozen store is released.
+ * for watches that start there. Once a change leaves the log, that older version is removed, unless a frozen store
+ * still needs it. In that case it is kept until the frozen store is released.
  */
 export class History {
   readonly #versions: Versions;
   readonly #tree: KeyTree;
-  /** The ids of the versions that the changes made, in order. */
+  /** The id of the version that each change created, in order. */
   readonly #log = new NumberQueue();
   readonly #pins = new Set<Pin>();
   /** The ids of versions that only frozen stores need. */
   readonly #kept = new NumberQueue();
-  /** How many of `#kept` may be free now, because a frozen store was released. */
+  /** How many entries of `#kept` must be rechecked because a frozen store was released. */
   #toReview = 0;
   #compactRevision = 0;
 
@@ -58,7 +58,7 @@ export class History {
     return this.#log.has(position);
   }
 
-  /** The address of the version that the change at this position made. */
+  /** The address of the version created by the change at this position. */
   versionAt(position: number): number {
     return this.#versions.address(this.#log.at(position) & ~CHANGES_COUNT);
   }
@@ -113,14 +113,14 @@ export class History {
     if (this.#toReview === 0) return false;
     this.#toReview -= 1;
     const at = this.#versions.address(this.#kept.shift());
-    // The version may have been removed since. Then its id belongs to none, or to another one.
+    // The version may have been removed in the meantime, in which case its id is unused or has been reused.
     if (!this.#versions.isKept(at)) return true;
     this.#versions.markKept(at, false);
     this.#discard(at);
     return true;
   }
 
-  /** Removes a version that nobody needs except, perhaps, a frozen store. */
+  /** Removes an obsolete version, unless a frozen store still needs it. */
   #discard(at: number): void {
     const versions = this.#versions;
     // A deletion hides the versions before it, so it is removed after them.
@@ -148,8 +148,8 @@ export class History {
   }
 
   /**
-   * A frozen store needs the changes from its compaction on, and the version that each key had before them. Deletions
-   * stay anyway as long as the versions that they hide.
+   * A frozen store needs the changes since its compaction revision, and the version that each key had before them.
+   * Deletions need no pin, because they are kept as long as the versions that they hide.
    */
   #needs({ revision, compactRevision }: Pin, at: number): boolean {
     const versions = this.#versions;

@@ -1,7 +1,7 @@
 import { keyAfter } from "../key-range.ts";
 import { ABSENT, type KeyTree, type LeafPosition } from "./key-tree.ts";
 
-/** Walks over the keys of a tree in byte order, from a key on. */
+/** Iterates over the keys of a tree in byte order, starting at a given key. */
 export class KeyCursor {
   readonly #tree: KeyTree;
   readonly #place: LeafPosition;
@@ -16,7 +16,7 @@ export class KeyCursor {
     return this.#next(false);
   }
 
-  /** The same, but skips keys that do not exist now. */
+  /** Like `next`, but skips deleted keys. */
   nextExisting(): number {
     return this.#next(true);
   }

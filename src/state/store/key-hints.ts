@@ -7,14 +7,14 @@ const NUMBER_BITS = 26;
 const NUMBER_MASK = (1 << NUMBER_BITS) - 1;
 
 export interface NamedKeys {
-  /** Whether the key with this number is `key`. The number may be that of a key that is gone, or of none. */
+  /** Whether the key with this number is `key`. The number may be unused or belong to a removed key. */
   isKey(number: number, key: Uint8Array): boolean;
 }
 
 /**
- * Remembers the numbers of keys by their hash, so that most look-ups need no search in the tree. Hints may be missing,
- * and may be wrong: the caller compares the key. So keys that collide cost time but do no harm, growth starts with an
- * empty table, and nobody has to remove a hint.
+ * A cache from key hash to key number, so that most lookups skip the tree search. A hint may be missing or wrong, so
+ * the key is always compared. As a result, collisions only cost time, the table can grow by starting over empty, and
+ * hints never need to be removed.
  */
 export class KeyHints {
   readonly #keys: NamedKeys;
@@ -40,14 +40,14 @@ export class KeyHints {
     return 0;
   }
 
-  /** Remembers a number. `keys` is the number of keys, by which the table grows. */
+  /** Caches a key number. `keys` is the total key count, which determines when the table grows. */
   add(hash: number, number: number, keys: number): void {
     if (number > NUMBER_MASK) return;
     if (keys * 4 > this.#slots.length * 3) this.#slots = new Uint32Array(this.#slots.length * 2);
     const start = this.#bucket(hash);
     let at = start;
     while (at < start + BUCKET && this.#slots[at] !== 0) at += 1;
-    // In a full bucket the new hint takes the place of another one.
+    // If the bucket is full, evict another hint.
     if (at === start + BUCKET) at = start + (number % BUCKET);
     this.#slots[at] = (((hash >>> NUMBER_BITS) << NUMBER_BITS) | number) >>> 0;
   }

@@ -19,11 +19,13 @@ import { DEFAULT_TREE_OPTIONS, KeyTree, type TreeOptions } from "./key-tree.ts";
 import { VERSION_RECORD, VersionBlock } from "./version-block.ts";
 import { type NewVersion, Versions, type VersionsOptions } from "./versions.ts";
 
-/** The memory of a key without its versions, in bytes: its number in columns, tree and hints. */
+/**
+ * The memory overhead per key, in bytes, excluding its versions: its entries in the columns, the tree and the hints.
+ */
 const KEY_OVERHEAD_BYTES = 24;
 const FIRST_REVISION = 1;
 
-/** Sizes of the store's parts, which tests make small, and its first revision. */
+/** The store's initial revision and the sizes of its internal structures. Tests use small sizes. */
 export interface StoreOptions extends TreeOptions, VersionsOptions {
   /** The revision of the empty store: 1, or 0 in version 1 of the state. */
   readonly revision: number;
@@ -32,7 +34,7 @@ export interface StoreOptions extends TreeOptions, VersionsOptions {
 export interface PageQuery extends KeyRange {
   /** Reads the store as it was at this revision; 0 means now. */
   readonly revision: number;
-  /** The largest number of records; 0 means all. */
+  /** The maximum number of records; 0 means no limit. */
   readonly limit: number;
   /** Leaves out the values. */
   readonly only?: "keys";
@@ -44,7 +46,7 @@ export interface Page {
   readonly more: boolean;
 }
 
-/** The memory of keys and values, in bytes. */
+/** The memory used by keys and values, in bytes. */
 export interface StoreBytes {
   /** The current versions of the keys that exist. */
   readonly current: number;
@@ -57,8 +59,8 @@ export interface StoreBytes {
 /**
  * All keys with their history since the last compaction.
  *
- * Writes belong to the revision after the current one, and readers see none of them until `commit`. All answers follow
- * from the calls alone. Views of keys and values stay valid forever.
+ * Writes belong to the revision after the current one, and readers see none of them until `commit`. Results depend only
+ * on the sequence of calls. Views of keys and values stay valid forever.
  */
 export class KeyStore implements StateTable {
   readonly recordKind = VERSION_RECORD;
@@ -69,15 +71,15 @@ export class KeyStore implements StateTable {
   #revision: number;
   /** The number of keys at `#revision`. */
   #size = 0;
-  /** Whether there are writes that no commit has ended yet. */
+  /** Whether there are uncommitted writes. */
   #writing = false;
   #currentBytes = 0;
-  /** While a snapshot is read: the number of changes that it has, and how many came so far. */
+  /** During a restore: the number of changes in the snapshot, and how many have been read so far. */
   #expectedChanges = 0;
   #restoredChanges = 0;
   /** The number of the last key that was restored. */
   #restored = 0;
-  /** The versions of the record that is read. */
+  /** The versions in the snapshot record being read. */
   #block: VersionBlock | null = null;
 
   constructor({ revision = FIRST_REVISION, ...sizes }: Partial<StoreOptions> = {}) {
@@ -88,7 +90,7 @@ export class KeyStore implements StateTable {
     this.#hints = new KeyHints(this.#versions);
   }
 
-  /** The newest complete revision: 1 in an empty store. */
+  /** The latest committed revision: 1 in an empty store. */
   get revision(): number {
     return this.#revision;
   }
@@ -112,13 +114,16 @@ export class KeyStore implements StateTable {
     };
   }
 
-  /** The record of a key at a revision, from `compactRevision` to `revision + 1`. Null if it does not exist then. */
+  /**
+   * The record of a key at a revision between `compactRevision` and the store's `revision + 1`. Null if the key does
+   * not exist at that revision.
+   */
   get(key: Uint8Array, revision = this.#revision): KeyRecord | null {
     const at = this.#find(key, revision);
     return at === 0 ? null : this.#versions.record(at);
   }
 
-  /** The first records of a range, sorted by key. Takes time proportional to their number. */
+  /** The first records of a range, sorted by key. Takes time proportional to the number of records returned. */
   page(query: PageQuery): Page {
     const { limit, revision, only } = query;
     const items: RangeItem[] = [];
@@ -146,8 +151,8 @@ export class KeyStore implements StateTable {
   }
 
   /**
-   * The keys of a range at a revision, in byte order. The caller may take its time and write in between. `revision`
-   * must not be compacted before the end.
+   * The keys of a range at a revision, in byte order. The caller may pause and write to the store while iterating, but
+   * must not compact `revision` until the iteration ends.
    */
   *keys(range: KeyRange, revision = this.#revision): Generator<Uint8Array, void, undefined> {
     if (isOneKey(range)) {
@@ -164,7 +169,7 @@ export class KeyStore implements StateTable {
     }
   }
 
-  /** Sets the value and the lease of a key, and copies key and value. */
+  /** Sets a key's value and lease. The key and the value are copied. */
   put(key: Uint8Array, value: Uint8Array, lease: LeaseId): { createRevision: number; version: number } {
     assert(key.length > 0, "a key has at least one byte");
     const versions = this.#versions;
@@ -193,7 +198,7 @@ export class KeyStore implements StateTable {
     return true;
   }
 
-  /** Adds a change of another store, with the numbers that it has there. It is visible at once. */
+  /** Replays a change from another store, keeping its original revisions and version. It is visible immediately. */
   replay({ key, revision, record }: KeyVersion): void {
     assert(!this.#writing && revision >= this.#revision, "changes are replayed in order");
     const number = this.#numberOf(key) || this.#addKey(key, hashOf(key));
@@ -205,7 +210,9 @@ export class KeyStore implements StateTable {
     this.#revision = revision;
   }
 
-  /** Ends a write: all its changes become visible. Returns the new revision, or the old one if nothing was written. */
+  /**
+   * Commits the pending writes and makes them visible. Returns the new revision, or the old one if nothing was written.
+   */
   commit(): number {
     if (!this.#writing) return this.#revision;
     this.#writing = false;
@@ -215,8 +222,8 @@ export class KeyStore implements StateTable {
   }
 
   /**
-   * The changes from revision `from` to the current one, in the order of their execution. `from` is at least
-   * `compactRevision`. Leaves out the first `skip`. The caller must take them all before it calls `reclaim`.
+   * The changes from revision `from` to the current one, in execution order. `from` is at least `compactRevision`.
+   * Skips the first `skip` changes. The caller must consume them all before it calls `reclaim`.
    */
   *changes(from: number, skip = 0): Generator<Change, void, undefined> {
     assert(from >= this.compactRevision, "compacted changes are gone");
@@ -236,8 +243,8 @@ export class KeyStore implements StateTable {
   }
 
   /**
-   * Forgets the history before `revision`, which is at most the current one. Takes no time: `reclaim` frees the memory.
-   * The changes of `revision` itself stay, with the records before them.
+   * Discards the history before `revision`, which must not exceed the current revision. Returns immediately; `reclaim`
+   * frees the memory later. The changes at `revision` itself are kept, along with the records they replaced.
    */
   compact(revision: number): void {
     assert(revision <= this.#revision, "only the past is compacted");
@@ -258,20 +265,20 @@ export class KeyStore implements StateTable {
     return new FrozenStore(this.#size, this.#revision, this.#versions, this.#tree, this.#history);
   }
 
-  /** Continues with a higher revision, for which there is no history. */
+  /** Jumps to a higher revision and discards the history before it. */
   restartAt(revision: number): void {
     assert(!this.#writing && revision >= this.#revision, "revisions only grow");
     this.#revision = revision;
     this.#history.compact(revision);
   }
 
-  /** Adds a key without history. The keys come in byte order. */
+  /** Adds a key without history. The keys must be added in byte order. */
   restore({ key, value, createRevision, modRevision, version, lease }: RangeItem): void {
     const at = this.#versions.place({ key, value, revision: modRevision, createRevision, version, lease });
     this.#restore(at, modRevision < this.compactRevision ? null : this.#history.end);
   }
 
-  /** Reads what `writeCounters` of the frozen store wrote. */
+  /** Reads the output of the frozen store's `writeCounters`. */
   readCounters(reader: ByteReader): void {
     this.#revision = reader.u53();
     this.#history.compact(reader.u53());
@@ -319,7 +326,7 @@ export class KeyStore implements StateTable {
     this.#size = this.#tree.existing;
   }
 
-  /** Adds a version. `before` is the address of the key's record until now, or 0. */
+  /** Adds a version. `before` is the address of the key's previous record, or 0. */
   #write(version: NewVersion, before: number): void {
     const versions = this.#versions;
     const exists = version.value !== null;
@@ -378,7 +385,7 @@ export class KeyStore implements StateTable {
     return revision > this.#revision || (revision === this.#revision && !this.#writing);
   }
 
-  /** The addresses of the records in a range, in key order. The store must not change before the end. */
+  /** The addresses of the records in a range, in key order. The store must not change during iteration. */
   *#addresses(range: KeyRange, revision: number): Generator<number, void, undefined> {
     if (isOneKey(range)) {
       const at = this.#find(range.start, revision);

@@ -2,11 +2,11 @@ import { compareKeys } from "../key-range.ts";
 
 /** Looks up keys by number. The tree itself stores only the numbers. */
 export interface KeyNames {
-  /** Compares the key with this number with `key`. Both start with the same `from` bytes. */
+  /** Compares the key identified by `number` with `key`. Their first `from` bytes are known to be equal. */
   compareKey(number: number, key: Uint8Array, from: number): number;
   /** The bytes of the key with this number. */
   keyOf(number: number): Uint8Array;
-  /** The same as `headOf` for the key with this number. */
+  /** Like the `headOf` function, for the key identified by `number`. */
   headOf(number: number, skip: number): number;
 }
 
@@ -19,7 +19,7 @@ export interface TreeOptions {
 
 export const DEFAULT_TREE_OPTIONS: TreeOptions = { leafKeys: 256, branchChildren: 64 };
 
-/** This bit is set in the numbers of keys that do not exist now, but did earlier. */
+/** This bit is set in the numbers of deleted keys. */
 export const ABSENT = 0x80000000;
 
 /** Keys in byte order. All of them start with the same `skip` bytes; `heads` has the next four, for fast searches. */
@@ -28,7 +28,7 @@ class Leaf {
   readonly heads: Uint32Array;
   skip = 0;
   size = 0;
-  /** How many of the keys exist. */
+  /** The number of keys in this leaf that are not deleted. */
   existing = 0;
 
   constructor(capacity: number) {
@@ -61,9 +61,11 @@ export class KeyTree {
   /** The number of levels of branches. */
   #height = 0;
   #leaves = 1;
-  /** Grows with each change that moves keys, so that a cursor notices. */
+  /** Incremented whenever keys move, so that a cursor can detect that its position is stale. */
   #epoch = 0;
-  /** Where the last search ended: the branches from the root on, the child taken in each, and the place in the leaf. */
+  /**
+   * Where the last search ended: the branches from the root down, the child taken in each, and the index in the leaf.
+   */
   readonly #path: Branch[] = [];
   readonly #slots: number[] = [];
   #leaf: Leaf;
@@ -71,7 +73,7 @@ export class KeyTree {
   /** The bounds of the leaf; null at the ends of the tree. */
   #lower: Uint8Array | null = null;
   #upper: Uint8Array | null = null;
-  /** Whether the path still leads to the leaf, and the bounds are its own. */
+  /** Whether the cached path and bounds are still valid for the leaf. */
   #isCurrent = false;
   /** See `#slotOf`. */
   #lowMatch = 0;
@@ -107,7 +109,7 @@ export class KeyTree {
     return this.#keys.compareKey(number, key, skip) === 0 ? number : 0;
   }
 
-  /** Adds an existing key that the last call, a `find`, did not find. */
+  /** Inserts a key and marks it as existing. Must directly follow a `find` that did not find this key. */
   insert(key: Uint8Array, number: number): void {
     if (this.#leaf.size === this.#options.leafKeys) this.#makeRoom(key);
     const leaf = this.#leaf;
@@ -117,7 +119,7 @@ export class KeyTree {
     this.#fill(number, headOf(key, leaf.skip, key.length));
   }
 
-  /** Adds an existing key that sorts after all others. */
+  /** Appends a key that sorts after all others, and marks it as existing. */
   append(number: number): void {
     let node = this.#root;
     for (let level = 0; level < this.#height; level++) {
@@ -133,7 +135,7 @@ export class KeyTree {
     this.#fill(number, this.#keys.headOf(number, this.#leaf.skip));
   }
 
-  /** Writes a key to the place that was found for it. */
+  /** Writes a key at the position where the last search ended. */
   #fill(number: number, head: number): void {
     const leaf = this.#leaf;
     leaf.numbers[this.#index] = number;
@@ -143,7 +145,7 @@ export class KeyTree {
     this.#count(1);
   }
 
-  /** Notes that a key of the tree exists now, or that it does not. */
+  /** Marks a key in the tree as existing or deleted. */
   setExisting(key: Uint8Array, exists: boolean): void {
     this.#search(key);
     const { numbers } = this.#leaf;
@@ -153,7 +155,7 @@ export class KeyTree {
     this.#count(exists ? 1 : -1);
   }
 
-  /** Removes a key of the tree that does not exist any more. */
+  /** Removes a deleted key from the tree. */
   remove(key: Uint8Array): void {
     this.#epoch += 1;
     this.#search(key);
@@ -182,7 +184,7 @@ export class KeyTree {
     return rank;
   }
 
-  /** The place of the first key that is not before `key`. Changes `place` if it is given. */
+  /** The position of the first key at or after `key`. Updates `place` if it is given. */
   seek(key: Uint8Array, place?: LeafPosition): LeafPosition {
     this.#search(key);
     const { numbers, size, existing } = this.#leaf;
@@ -191,8 +193,8 @@ export class KeyTree {
   }
 
   /**
-   * Finds the place of the first key that is not before `key`. It may be past the last key of the leaf. Keys that are
-   * used one after the other are often neighbours, so this looks first in the leaf where the last search ended.
+   * Finds the position of the first key at or after `key`, which may be past the end of the leaf. Consecutive lookups
+   * often hit neighboring keys, so this first tries the leaf where the last search ended.
    */
   #search(key: Uint8Array): void {
     const isInLeaf =
@@ -248,7 +250,7 @@ export class KeyTree {
     const head = headOf(key, leaf.skip, key.length);
     let low = 0;
     let high = leaf.size;
-    // Keys often come in byte order. So the search begins at the place of the last key.
+    // Keys often arrive in byte order, so the search starts at the position of the previous key.
     for (let middle = Math.min(this.#index, high - 1); low < high; middle = (low + high) >>> 1) {
       if (this.#isBefore(leaf, middle, key, head)) low = middle + 1;
       else high = middle;
@@ -267,11 +269,11 @@ export class KeyTree {
     for (let level = 0; level < this.#height; level++) (this.#path[level] as Branch).existing += difference;
   }
 
-  /** Splits the full leaf in which `key` belongs, and finds the key's new place. */
+  /** Splits the full leaf in which `key` belongs, and finds the key's new position. */
   #makeRoom(key: Uint8Array): void {
     const leaf = this.#leaf;
     const { leafKeys } = this.#options;
-    // Keys often come in byte order, as in a snapshot. Then the leaf stays full, and the next one starts empty.
+    // Keys often come in byte order, as in a snapshot. In that case, leave this leaf full and start an empty one.
     const isLast = this.#index === leafKeys && this.#upperBound() === null;
     const from = isLast ? leafKeys : leafKeys >>> 1;
     const right = new Leaf(leafKeys);
@@ -291,7 +293,7 @@ export class KeyTree {
     this.#search(key);
   }
 
-  /** Adds a node to the branch at `level`, right of the child that the last search took. */
+  /** Adds a node to the branch at `level`, to the right of the child that the last search took. */
   #addBeside(level: number, bound: Uint8Array, node: Leaf | Branch): void {
     if (level < 0) {
       this.#root = new Branch([this.#root, node], [bound]);
@@ -309,7 +311,10 @@ export class KeyTree {
     this.#addBeside(level - 1, branch.bounds.pop() as Uint8Array, right);
   }
 
-  /** Merges the leaf of the last search with a neighbour if they fit together, and then the branches above it. */
+  /**
+   * Merges the leaf of the last search with a neighbor if both fit in one node, then does the same for the branches
+   * above it.
+   */
   #mergeUpwards(): void {
     for (let level = this.#height - 1; level >= 0; level--) {
       const branch = this.#path[level] as Branch;
@@ -349,7 +354,7 @@ export class KeyTree {
     return true;
   }
 
-  /** The bound left of the node that the last search took below `level`; null if there is none. */
+  /** The lower bound of the node at depth `below` on the last search path; null if there is none. */
   #lowerBound(below = this.#height): Uint8Array | null {
     for (let level = below - 1; level >= 0; level--) {
       const slot = this.#slots[level] as number;
@@ -366,7 +371,7 @@ export class KeyTree {
     return null;
   }
 
-  /** All keys between two bounds start with what the bounds have in common. */
+  /** All keys between two bounds share the common prefix of those bounds. */
   #setHeads(leaf: Leaf, lower: Uint8Array | null, upper: Uint8Array | null): void {
     leaf.skip = lower === null || upper === null ? 0 : commonLength(lower, upper);
     for (let at = 0; at < leaf.size; at++)
@@ -378,7 +383,7 @@ export class KeyTree {
   }
 }
 
-/** The rest of a leaf, for a cursor. */
+/** A cursor's position within a leaf. */
 export interface LeafPosition {
   numbers: Uint32Array;
   size: number;
@@ -394,7 +399,7 @@ function fitTogether(left: number, right: number, capacity: number): boolean {
   return left === 0 || right === 0 || (left + right) * 4 <= capacity * 3;
 }
 
-/** The four bytes from `start` on, as a number that sorts like them. Those from `end` on count as 0. */
+/** The four bytes at `start` as a big-endian number, which preserves their order. Bytes from `end` on count as 0. */
 export function headOf(bytes: Uint8Array, start: number, end: number): number {
   if (start + 4 <= end) {
     return (

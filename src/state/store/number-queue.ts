@@ -8,7 +8,7 @@ const NOTHING = new Uint32Array(0);
 
 /**
  * A queue of 32-bit numbers. Each has a position, counted from the first number that was ever added. Growth copies
- * nothing, and memory at the front is given back in chunks.
+ * nothing, and memory at the front is freed in chunks.
  */
 export class NumberQueue {
   readonly #chunks: Uint32Array[] = [];

@@ -1,12 +1,12 @@
 import { assert } from "../../codec/assert.ts";
 
-/** 64 KiB. A reader's view keeps its whole slab in memory, so slabs are not larger. */
+/** 64 KiB. A reader's view keeps its whole slab in memory, so slabs are kept small. */
 const SLAB_WORDS = 16 * 1024;
-/** Larger items get a slab of their own. */
+/** Items larger than a quarter of a slab get their own slab. */
 const SHARED_PART = 4;
 /** Slabs are emptied while unused memory exceeds a quarter of the memory in use. */
 const MAX_UNUSED_PART = 4;
-/** The contents of address 0. */
+/** The number of zero words at address 0. */
 const ZEROS = 16;
 const ADDRESSES = 2 ** 32;
 const NOTHING = new Uint32Array(0);
@@ -21,7 +21,7 @@ const NO_BYTES = new Uint8Array(0);
  */
 export class Slabs {
   readonly slabWords: number;
-  /** Where in an address the number of the slab begins. */
+  /** Shifting an address right by this many bits gives the slab number. */
   readonly shift: number;
   /** The words of each slab, and the same memory as bytes. */
   readonly words: Uint32Array[] = [];
@@ -30,7 +30,7 @@ export class Slabs {
   readonly #held: number[] = [];
   /** Numbers of slabs that were freed. */
   readonly #free: number[] = [];
-  /** Full slabs of which less than three quarters are in use. */
+  /** Filled slabs that are now less than three quarters in use. */
   readonly #thin = new Set<number>();
   #current = 0;
   #allocatedWords = 0;
@@ -41,7 +41,7 @@ export class Slabs {
     this.slabWords = slabWords;
     this.shift = Math.log2(slabWords);
     assert(Number.isInteger(this.shift), "the size of a slab is a power of two");
-    // Slab 0 counts as full, so that the first item makes a slab.
+    // Slab 0 counts as full, so that the first item allocates a new slab.
     this.#add(ZEROS);
     this.#used[0] = slabWords;
   }
@@ -55,7 +55,7 @@ export class Slabs {
     return this.#heldWords * 4;
   }
 
-  /** The address of `length` new words, all 0. */
+  /** Allocates `length` zeroed words and returns their address. */
   allocate(length: number): number {
     const isLarge = length * SHARED_PART > this.slabWords;
     const slab = isLarge ? this.#add(length) : this.#withRoomFor(length);
@@ -76,8 +76,8 @@ export class Slabs {
   }
 
   /**
-   * A slab whose items should move elsewhere, so that its memory becomes free; 0 if too little would be gained. It is
-   * the one that has been thin for the longest time, since many slabs soon become empty by themselves.
+   * The slab whose items should be moved out to free its memory; 0 if the gain would be too small. Picks the slab that
+   * has been sparse the longest, because many slabs soon become empty on their own.
    */
   get slabToEmpty(): number {
     const isWorthIt = (this.#allocatedWords - this.#heldWords) * MAX_UNUSED_PART > this.#heldWords;
@@ -89,7 +89,7 @@ export class Slabs {
     return this.#used[slab] as number;
   }
 
-  /** Notes whether a full slab is thin, and frees it if it is empty. */
+  /** Records whether a filled slab has become sparse, and frees it if it is empty. */
   #checkUse(slab: number): void {
     const held = this.#held[slab] as number;
     if (held * 4 < (this.#used[slab] as number) * 3) this.#thin.add(slab);

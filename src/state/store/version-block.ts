@@ -5,21 +5,21 @@ import type { ByteWriter } from "../../codec/byte-writer.ts";
 export const VERSION_RECORD = 6;
 
 /**
- * Many versions in one record of a snapshot: a u32 length, the kind as a u8, and the words of the versions. They come
- * sorted by key, and those of a key from old to new.
+ * A snapshot record that holds many versions: a u32 length, the kind as a u8, and the words of the versions. Versions
+ * are sorted by key, then from oldest to newest.
  *
- * The words are those in memory (`version-layout.ts`), because copying them is much faster than encoding each field.
- * They are little-endian, as on every machine that runs synod. Ids and numbers mean nothing in another store, so a
- * version begins with its position: its place among the changes since the compaction, counted from 1, or 0 if it is
- * older.
+ * The words use the in-memory layout (`version-layout.ts`), because copying them is much faster than encoding each
+ * field. They are little-endian, as on every machine that runs synod. Version ids and key numbers mean nothing in
+ * another store, so a version begins with its position: its index among the changes since the compaction, counted from
+ * 1, or 0 if it is older.
  */
 export class VersionBlock {
   words: Uint32Array;
-  /** The words that were not taken yet are those from `start` to `end`. */
+  /** The unread words run from `start` to `end`. */
   start = 0;
   end = 0;
 
-  /** Makes room for `words` words. The block grows if it gets more. */
+  /** `words` is the initial capacity. The block grows as needed. */
   constructor(words: number) {
     this.words = new Uint32Array(words);
   }

@@ -3,16 +3,17 @@ import { DecodeError } from "../../codec/byte-reader.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
 
 /**
- * The words of a version, at its address:
+ * The memory layout of a version, by word offset from its address:
  *
  *     0  its id                      4  revision, low 32 bits
  *     1  the number of its key       5  revision, high 21 bits, and flags
  *     2  id of the next version      6  length of the key (11 bits) and of the value (21 bits), in bytes
  *     3  position in the log of changes, low 32 bits
  *
- * Then come the bytes of the key and the value, up to a full word. If the flag `DETAILED` is set, create revision and
- * version follow with two words each, and the ids of the previous version and the last landmark. If `LEASED` is set,
- * the lease follows with two words. So a key that was written once takes 28 bytes on top of its key and value.
+ * Then come the bytes of the key and the value, padded to a word boundary. If the flag `DETAILED` is set, the create
+ * revision and the version follow (two words each), then the ids of the previous version and the last landmark. If
+ * `LEASED` is set, the lease follows (two words). So a key that was written once takes 28 bytes on top of its key and
+ * value.
  */
 export const ID = 0;
 export const KEY = 1;
@@ -22,7 +23,7 @@ export const REVISION = 4;
 export const FLAGS = 5;
 export const SIZES = 6;
 export const HEADER = 7;
-/** After the bytes of the key and the value. */
+/** Word offsets of the details, which follow the key and the value. */
 export const CREATE_REVISION = 0;
 export const VERSION = 2;
 export const PREVIOUS = 4;
@@ -30,19 +31,19 @@ export const LANDMARK = 5;
 export const DETAILS = 6;
 
 export const WORD = 2 ** 32;
-/** The bits of a number's second word. */
+/** The mask for the high word of a 53-bit number. */
 export const HIGH_BITS = 0x1fffff;
 export const KEPT = 1 << 28;
 export const LEASED = 1 << 29;
 export const DETAILED = 1 << 30;
 export const DELETED = 1 << 31;
-/** These are 0 in a snapshot. */
+/** These bits are always 0 in a snapshot. */
 const UNUSED = ~(HIGH_BITS | LEASED | DETAILED | DELETED);
 
 const VALUE_BITS = 21;
 const VALUE_MASK = (1 << VALUE_BITS) - 1;
 
-/** The word `SIZES`. */
+/** Packs the key and value lengths into the `SIZES` word. */
 export function sizesOf(keyBytes: number, valueBytes: number): number {
   assert(keyBytes <= MAX_KEY_BYTES && valueBytes <= MAX_VALUE_BYTES, "keys and values are within their limits");
   return ((keyBytes << VALUE_BITS) | valueBytes) >>> 0;
@@ -61,14 +62,14 @@ export function tailOf(sizes: number): number {
   return HEADER + (((sizes >>> VALUE_BITS) + (sizes & VALUE_MASK) + 3) >>> 2);
 }
 
-/** The words of a version with this tail. */
+/** The total length of a version in words, given its tail offset and flags. */
 export function lengthOf(tail: number, flags: number): number {
   return tail + ((flags & DETAILED) === 0 ? 0 : DETAILS) + ((flags & LEASED) === 0 ? 0 : 2);
 }
 
 /**
- * The length of a version in a snapshot, where it begins with its position, at `start`. Throws `DecodeError` unless all
- * of it is before `end` and could have been written.
+ * The length of the snapshot version at `start`. In a snapshot, a version begins with its position word. Throws
+ * `DecodeError` if the version extends past `end` or has invalid fields.
  */
 export function checkedLength(words: Uint32Array, start: number, end: number): number {
   const fields = start - POSITION;
@@ -83,7 +84,7 @@ export function checkedLength(words: Uint32Array, start: number, end: number): n
   return length;
 }
 
-/** Whether the numbers in the details at `start` have at most 53 bits. */
+/** Whether the create revision and the version number stored at `start` each fit in 53 bits. */
 function hasDetails(words: Uint32Array, start: number): boolean {
   return (
     (words[start + CREATE_REVISION + 1] as number) <= HIGH_BITS && (words[start + VERSION + 1] as number) <= HIGH_BITS

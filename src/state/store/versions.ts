@@ -64,8 +64,8 @@ export interface NewVersion {
 
 /**
  * The versions of all keys. Each key has a number; its versions form a list from the newest to the oldest. A version
- * has an id for its whole life and an address until it moves: no address is valid after `moveOne`. Id 0 and address 0
- * mean none.
+ * keeps its id for life, but its address can change: `moveOne` invalidates all addresses. Id 0 and address 0 mean
+ * none.
  */
 export class Versions implements KeyNames {
   readonly #slabs: Slabs;
@@ -74,11 +74,11 @@ export class Versions implements KeyNames {
   readonly #mask: number;
   readonly #ids = new NumberPool();
   readonly #numbers = new NumberPool();
-  /** By id. */
+  /** The address of each version, indexed by id. */
   readonly #addresses = new Column();
   /** The address of the newest version of each key, by the key's number. */
   readonly #newest = new Column();
-  /** The words of the slab that is being emptied, and the progress so far. The slab's number may be used again. */
+  /** The slab being emptied, and the progress so far. It is tracked by its words, because slab numbers are reused. */
   #emptying: Uint32Array | null = null;
   #emptied = 0;
 
@@ -101,7 +101,7 @@ export class Versions implements KeyNames {
     return this.#slabs.heldBytes;
   }
 
-  /** The words of a slab. */
+  /** The size of a slab, in words. */
   get slabWords(): number {
     return this.#slabs.slabWords;
   }
@@ -154,7 +154,9 @@ export class Versions implements KeyNames {
     this.#setWord(at, FLAGS, kept ? flags | KEPT : flags & ~KEPT);
   }
 
-  /** Whether it has a create revision and a version of its own. It does if its key had an older version. */
+  /**
+   * Whether the create revision and version number are stored explicitly, as they are if the key had an older version.
+   */
   isDetailed(at: number): boolean {
     return (this.#word(at, FLAGS) & DETAILED) !== 0;
   }
@@ -211,12 +213,12 @@ export class Versions implements KeyNames {
     };
   }
 
-  /** The bytes that a version takes. */
+  /** The size of a version, in bytes. */
   size(at: number): number {
     return this.#length(at) * 4;
   }
 
-  /** Compares the key with this number with `key`. Both start with the same `from` bytes. */
+  /** Compares the key identified by `number` with `key`. Their first `from` bytes are known to be equal. */
   compareKey(number: number, key: Uint8Array, from: number): number {
     const at = this.#newest.get(number);
     const bytes = this.#bytes(at);
@@ -230,7 +232,7 @@ export class Versions implements KeyNames {
     return length - key.length;
   }
 
-  /** The four bytes of a key from `skip` on, as a number that sorts like them. Missing bytes count as 0. */
+  /** The four bytes of a key at offset `skip`, as a big-endian number. Missing bytes count as 0. */
   headOf(number: number, skip: number): number {
     const at = this.#newest.get(number);
     const start = ((at & this.#mask) + HEADER) * 4;
@@ -242,7 +244,7 @@ export class Versions implements KeyNames {
     const leftLength = keyBytesOf(this.#word(left, SIZES));
     const rightLength = keyBytesOf(this.#word(right, SIZES));
     const common = Math.min(leftLength, rightLength);
-    // Keys begin at full words, and neighbours have most of them in common.
+    // Compare whole words first: keys are word-aligned, and neighboring keys share most of their words.
     let words = 0;
     while (words * 4 + 4 <= common && this.#word(left, HEADER + words) === this.#word(right, HEADER + words))
       words += 1;
@@ -256,7 +258,7 @@ export class Versions implements KeyNames {
     return leftLength - rightLength;
   }
 
-  /** Whether the key with this number is `key`. The number may be that of a key that is gone. */
+  /** Whether the key with this number is `key`. The number may belong to a removed key. */
   isKey(number: number, key: Uint8Array): boolean {
     const at = this.#newest.get(number);
     const length = key.length;
@@ -284,7 +286,7 @@ export class Versions implements KeyNames {
     return at;
   }
 
-  /** A number for a new key. It is free again once the key's last version is removed. */
+  /** Allocates a number for a new key. The number is released when the key's last version is removed. */
   addKey(): number {
     const number = this.#numbers.take();
     this.#newest.set(number, 0);
@@ -335,7 +337,7 @@ export class Versions implements KeyNames {
     return id;
   }
 
-  /** Appends a copy of a version to `block`. `place` is its place among the changes (see `VersionBlock`). */
+  /** Appends a copy of a version to `block`. `place` is its index among the changes (see `VersionBlock`). */
   pack(at: number, place: number, block: VersionBlock): void {
     const length = this.#length(at) - POSITION;
     const start = block.extend(length);
@@ -352,7 +354,7 @@ export class Versions implements KeyNames {
 
   /**
    * Takes the first version out of `block` and returns its address. It belongs to no key until `attach`. Until then
-   * `position` returns its place. Throws `DecodeError`.
+   * `position` returns its index among the changes. Throws `DecodeError`.
    */
   unpack(block: VersionBlock): number {
     const { words, start, end } = block;
@@ -363,7 +365,7 @@ export class Versions implements KeyNames {
     return at;
   }
 
-  /** Removes a version. The versions before and after it become neighbours. */
+  /** Removes a version. The versions before and after it become neighbors. */
   remove(at: number): void {
     const next = this.next(at);
     const previous = this.previous(at);
@@ -426,7 +428,7 @@ export class Versions implements KeyNames {
     this.#setWord(at, start + 1, Number((lease >> 32n) & 0xffffffffn));
   }
 
-  /** Links the newest version, which is detailed, with the one before. */
+  /** Links the newest version, which has the `DETAILED` flag, to its predecessor. */
   #link(older: number, at: number): void {
     const id = this.#word(older, ID);
     this.#setWord(older, NEXT, this.#word(at, ID));
@@ -435,7 +437,7 @@ export class Versions implements KeyNames {
     this.#setWord(at, this.#tail(at) + LANDMARK, landmark);
   }
 
-  /** The choice follows from the position in the log, but not from simple patterns in it. */
+  /** Hashes the log position, so that the choice is deterministic but unaffected by regular write patterns. */
   #isLandmark(position: number): boolean {
     return Math.imul(position, 0x9e3779b1) >>> 0 < this.#landmarkBound;
   }
@@ -449,8 +451,8 @@ export class Versions implements KeyNames {
   }
 
   /**
-   * The last landmark before a version; 0 if it was removed. Its id may have been reused since: only an older one of
-   * the same key is of use.
+   * The last landmark before a version; 0 if it was removed. The landmark's id may have been reused, so it counts only
+   * if it refers to an older version of the same key.
    */
   #landmark(at: number): number {
     const landmark = this.#addresses.get(this.#landmarkId(at));
@@ -485,13 +487,13 @@ export class Versions implements KeyNames {
   }
 }
 
-/** A loop is faster than a call of `set` for the short keys and values that are common. */
+/** A loop is faster than calling `set` for the short keys and values that are common. */
 function copy(from: Uint8Array, to: Uint8Array, start: number): void {
   if (from.length > 32) to.set(from, start);
   else for (let at = 0; at < from.length; at++) to[start + at] = from[at] as number;
 }
 
-/** The same for words. */
+/** Like `copy`, but for words. */
 function copyWords(from: Uint32Array, start: number, to: Uint32Array, toStart: number, length: number): void {
   if (length > 128) to.set(from.subarray(start, start + length), toStart);
   else for (let at = 0; at < length; at++) to[toStart + at] = from[start + at] as number;

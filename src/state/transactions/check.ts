@@ -5,7 +5,8 @@ import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
 import type { Operation, Transaction } from "./transaction.ts";
 
 /**
- * The maximum number of compares, and of steps in a branch. A nested transaction gets what its parents leave unused.
+ * The maximum number of compares, and of steps in a branch. A nested transaction may use only the part of this limit
+ * that its parents have not used.
  */
 export const MAX_OPERATIONS = 128;
 
@@ -42,7 +43,7 @@ function checkSizes({ compares, success, failure }: Transaction, allowed: number
   for (const operation of [...success, ...failure]) checkOperation(operation, allowed - largest);
 }
 
-/** The steps in all branches, including those of nested transactions. */
+/** The number of steps in all branches, including those of nested transactions. */
 export function countOperations({ success, failure }: Transaction): number {
   return [...success, ...failure].reduce(
     (count, operation) => count + 1 + (operation.type === "transaction" ? countOperations(operation) : 0),
@@ -82,8 +83,8 @@ interface Changes {
 
 /**
  * The changes that a branch can make. Throws if two of its steps could write the same key and one of them is a put, as
- * the order of their events would then depend on details. Only the two branches of a nested transaction may do so,
- * because one of them runs.
+ * the order of their events would then depend on implementation details. The two branches of a nested transaction are
+ * exempt, because only one of them runs.
  */
 function changesOf(operations: readonly Operation[]): Changes {
   const steps = operations.map(changesOfStep);

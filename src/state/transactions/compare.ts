@@ -4,7 +4,7 @@ import { KEYS_PER_STEP, type Steps } from "../steps.ts";
 import type { KeyStore } from "../store/key-store.ts";
 import type { Compare, Relation } from "./transaction.ts";
 
-/** Whether all compares hold in the newest complete state. */
+/** Whether all compares hold in the latest committed state. */
 export function* allHold(store: KeyStore, compares: readonly Compare[]): Steps<boolean> {
   for (const compare of compares) if (!(yield* holds(store, compare))) return false;
   return true;
@@ -25,7 +25,7 @@ function* holds(store: KeyStore, compare: Compare): Steps<boolean> {
   }
 }
 
-/** A key that does not exist has 0 as each of its numbers, and no value that could be compared. */
+/** For a missing key, every numeric field is 0 and there is no value to compare. */
 export function holdsFor(compare: Compare, record: KeyRecord | null): boolean {
   const { target, operand, relation } = compare;
   if (target === "value") return record !== null && relates(compareKeys(record.value, operand), relation);

@@ -43,7 +43,7 @@ function writeOperationResult(writer: ByteWriter, result: OperationResult): void
   }
 }
 
-/** Reads what `writeTransactionResult` wrote. Values are views. Throws `DecodeError`. */
+/** Reads the output of `writeTransactionResult`. Values are views. Throws `DecodeError`. */
 export function readTransactionResult(reader: ByteReader): TransactionResult {
   const revision = reader.u53();
   const succeeded = reader.boolean();

@@ -8,7 +8,7 @@ import { KEYS_PER_STEP, type Steps } from "../steps.ts";
 import { allHold } from "./compare.ts";
 import type { Operation, OperationResult, Transaction, TransactionResult } from "./transaction.ts";
 
-/** The branch of a transaction that runs, and those of the transactions in it. */
+/** The selected branch of a transaction, including the selected branches of its nested transactions. */
 interface Branch {
   readonly succeeded: boolean;
   readonly steps: readonly { readonly operation: Operation; readonly nested: Branch | null }[];
@@ -17,10 +17,10 @@ interface Branch {
 const NO_VALUE = new Uint8Array(0);
 
 /**
- * Runs a transaction and commits it, or returns the code of an error without having changed anything.
+ * Runs a transaction and commits it, or returns an error code without changing anything.
  *
  * Every compare, including those of nested transactions, is evaluated before the first step runs. So is everything that
- * could fail, because a transaction that stopped half-way would have to be undone.
+ * could fail, because a transaction that stopped halfway would have to be undone.
  */
 export function* runTransaction(keys: Keyspace, transaction: Transaction): Steps<TransactionResult | ErrorCode> {
   const branch = yield* choose(keys, transaction);
@@ -56,7 +56,10 @@ function errorOf(keys: Keyspace, operation: Operation): ErrorCode | null {
   return lease === null || lease === NO_LEASE || keys.leases.has(lease) ? null : "SYNOD_ERR_NO_SUCH_LEASE";
 }
 
-/** The size of the records that puts would return. They are not cut short, because null means that there was none. */
+/**
+ * The size of the previous records that the puts would return. These cannot be omitted to fit the response, because
+ * null means that the key did not exist.
+ */
 function previousBytes(keys: Keyspace, { steps }: Branch): number {
   return steps.reduce((bytes, { operation, nested }) => {
     if (nested !== null) return bytes + previousBytes(keys, nested);
@@ -65,7 +68,7 @@ function previousBytes(keys: Keyspace, { steps }: Branch): number {
   }, 0);
 }
 
-/** The error of a read at `revision`, or null if it can be read. 0 is the newest one. */
+/** The error for a read at `revision`, or null if the revision is readable. 0 means the latest revision. */
 export function revisionError(
   { revision: newest, compactRevision }: Keyspace["store"],
   revision: number,
@@ -151,7 +154,7 @@ class TransactionRun {
     return { type: "range", revision: this.#revision, ...result };
   }
 
-  /** As many of the items as there is room for in the answer. */
+  /** Returns as many of the items as fit in the response. */
   #take(items: readonly RangeItem[]): readonly RangeItem[] {
     const taken = cut(items, Infinity, this.#room);
     // Once an item is left out, so are all later ones: there must be no gap.

@@ -7,7 +7,7 @@ import type { Compare, Operation, Relation, Transaction } from "./transaction.ts
  * A transaction is three lists, each with its length as a u32: compares, success, failure.
  *
  *     compare      target and relation u8, start bytes, end bytes, operand: u53, lease i64 or value bytes
- *     put          1 u8, flags u8, key bytes, value bytes and lease i64 if the flags announce them
+ *     put          1 u8, flags u8, key bytes, value bytes and lease i64 if their flags are set
  *     delete       2 u8, returnPrevious u8, start bytes, end bytes
  *     range        3 u8, query
  *     transaction  4 u8, transaction
@@ -25,7 +25,7 @@ const HAS_VALUE = 1;
 const HAS_LEASE = 2;
 const RETURN_PREVIOUS = 4;
 
-/** The number of levels, so that hostile bytes cannot exhaust the stack. etcd's own limits allow fewer. */
+/** The maximum nesting depth, so that malicious input cannot overflow the stack. etcd's own limits are stricter. */
 const MAX_DEPTH = 128;
 const MINIMUM_COMPARE_BYTES = 13;
 const MINIMUM_OPERATION_BYTES = 6;
@@ -74,7 +74,7 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
   }
 }
 
-/** Reads what `writeTransaction` wrote. Keys and values are views. Throws `DecodeError`. */
+/** Reads the output of `writeTransaction`. Keys and values are views. Throws `DecodeError`. */
 export function readTransaction(reader: ByteReader, depth = 1): Transaction {
   if (depth > MAX_DEPTH) throw new DecodeError(`more than ${MAX_DEPTH} nested transactions`);
   const compares: Compare[] = [];

@@ -1,7 +1,7 @@
 import type { KeyRange } from "../key-range.ts";
 import type { KeyRecord, LeaseId, RangeItem, RangeQuery, RangeResult } from "../records.ts";
 
-/** How a compare relates the key's value to its operand. */
+/** The comparison operator between the key's value and the operand. */
 export type Relation = "equal" | "notEqual" | "greater" | "less";
 
 /**
@@ -32,8 +32,8 @@ export type Operation =
   | ({ readonly type: "transaction" } & Transaction);
 
 /**
- * Runs `success` if all compares hold, otherwise `failure`. All changes take one revision. Nested transactions evaluate
- * their compares before the first step of any runs.
+ * Runs `success` if all compares hold, otherwise `failure`. All changes share one revision. The compares of all nested
+ * transactions are evaluated before any step runs.
  */
 export interface Transaction {
   readonly compares: readonly Compare[];
@@ -49,7 +49,7 @@ export type OperationResult =
       readonly revision: number;
       readonly deleted: number;
       /**
-       * The records of the deleted keys, sorted by key, if they were asked for. It ends early when the answer reaches
+       * The records of the deleted keys, sorted by key, if requested. The list is truncated when the response reaches
        * `MAX_ANSWER_BYTES`.
        */
       readonly previous: readonly RangeItem[];
@@ -58,7 +58,7 @@ export type OperationResult =
   | ({ readonly type: "transaction" } & TransactionResult);
 
 export interface TransactionResult {
-  /** The store's revision after the transaction. It is the old one if nothing was written. */
+  /** The store's revision after the transaction. It is unchanged if nothing was written. */
   readonly revision: number;
   /** Whether all compares held, so that `success` ran. */
   readonly succeeded: boolean;

@@ -3,7 +3,7 @@ import { ByteWriter } from "../../codec/byte-writer.ts";
 import { utf8 } from "../../codec/utf8.ts";
 import { keyToText } from "../key.ts";
 
-/** The user behind a command from the etcd port. Commands of synod's own API have no caller. */
+/** The user behind a command from the etcd port. Commands from synod's own API have no caller. */
 export interface Caller {
   /** Empty if the request named no user. */
   readonly user: string;
@@ -13,11 +13,11 @@ export interface Caller {
 
 export const ANONYMOUS: Caller = Object.freeze({ user: "", revision: 0 });
 
-/** The maximum length of the name of a user or role, in bytes of UTF-8. */
+/** The maximum length of a user or role name, in UTF-8 bytes. */
 export const MAX_NAME_BYTES = 255;
 
 /**
- * The first byte of a command with a caller. No command of `COMMANDS` has this code, so `validateCommand` rejects a
+ * The first byte of a command with a caller. No command in `COMMANDS` has this code, so `validateCommand` rejects a
  * caller that a client has forged.
  *
  *     code u8, name length u8, name, revision u53 unless the name is empty, the command
@@ -28,7 +28,7 @@ export const CALLER_CODE = 14;
 const MAX_SHARED_BYTES = 512;
 const shared = new ByteWriter(8_192);
 
-/** Puts a caller in front of an encoded command. The name must have at most `MAX_NAME_BYTES`. */
+/** Prefixes an encoded command with its caller. The name must not exceed `MAX_NAME_BYTES`. */
 export function withCaller({ user, revision }: Caller, command: Uint8Array): Uint8Array {
   const bytes = command.length + 3 * user.length + 10;
   const writer = (bytes <= MAX_SHARED_BYTES ? shared.reset() : new ByteWriter(bytes)).u8(CALLER_CODE);

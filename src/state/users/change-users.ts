@@ -49,7 +49,7 @@ function save(table: UserTable, entry: User | Role): Outcome {
   return null;
 }
 
-/** As in etcd, enabling takes no revision, but disabling does. */
+/** As in etcd, disabling authentication increments the revision, but enabling it does not. */
 function enable(table: UserTable): Outcome {
   const root = table.user(ROOT);
   if (root === undefined) return "noRootUser";

@@ -5,7 +5,7 @@ import type { Permission } from "./user-change.ts";
 /** Sorts after every byte string. */
 const AFTER_ALL_KEYS = "\u0100";
 
-/** The first string after a range that is written like a `KeyRange`. */
+/** The exclusive upper bound of a range given in `KeyRange` notation. */
 export function exclusiveEnd(start: ByteString, end: ByteString): string {
   if (end === "") return `${start}\0`;
   return end === "\0" ? AFTER_ALL_KEYS : end;
@@ -15,7 +15,7 @@ export function byStart(left: Permission, right: Permission): number {
   return left.start < right.start ? -1 : left.start > right.start ? 1 : 0;
 }
 
-/** The keys that some permissions cover together. Ranges that touch are merged, so a request may span several. */
+/** The union of the key ranges of a set of permissions. Adjacent ranges are merged, so a request may span several. */
 export class KeySpans {
   readonly #starts: ByteString[] = [];
   readonly #ends: string[] = [];

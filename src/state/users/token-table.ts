@@ -5,21 +5,21 @@ import type { FrozenTable, StateTable } from "../state-table.ts";
 import type { Caller } from "./caller.ts";
 import { readName } from "./user-change.ts";
 
-/** A login. The state holds only the token's hash, so a stolen backup lets nobody in. */
+/** A login. The state holds only the token's hash, so a stolen backup cannot be used to log in. */
 export interface Token extends Caller {
   readonly hash: string;
   /** In milliseconds since 1970. */
   readonly expiresAtMs: number;
 }
 
-/** A further login evicts the oldest token. Its client then logs in again. */
+/** At this limit, a new login evicts the oldest token, whose client then logs in again. */
 export const MAX_TOKENS = 10_000;
 
 const RECORD_KIND = 10;
 /** The approximate size of a token, in bytes. */
 const TOKEN_BYTES = 256;
 
-/** The tokens of etcd's users. They are replicated, so a token is valid at every member and after a restart. */
+/** The tokens of etcd's users. They are replicated, so a token is valid on every member and after a restart. */
 export class TokenTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #byAge: OrderedMap<number, Token> = numberMap();

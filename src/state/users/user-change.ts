@@ -3,10 +3,10 @@ import type { ByteWriter } from "../../codec/byte-writer.ts";
 import { type ByteString, bytesOf, byteStringOf } from "../key.ts";
 import { decodeName } from "./caller.ts";
 
-/** In the order of etcd's numbers for them. */
+/** Ordered to match etcd's enum values. */
 export const ACCESS_TYPES = ["read", "write", "readWrite"] as const;
 
-/** Access to a range of keys. `start` and `end` mean what they mean in a `KeyRange`. */
+/** Access to a range of keys. `start` and `end` have the same meaning as in a `KeyRange`. */
 export interface Permission {
   readonly access: (typeof ACCESS_TYPES)[number];
   readonly start: ByteString;
@@ -23,7 +23,7 @@ export type UserChange =
   | { readonly kind: "addRole" | "deleteRole"; readonly role: string }
   /** Revoking ignores `permission.access`. */
   | { readonly kind: "grantPermission" | "revokePermission"; readonly role: string; readonly permission: Permission }
-  /** Gives the command's caller a token. The member that took the request has checked the password. */
+  /** Gives the command's caller a token. The member that received the request has checked the password. */
   | { readonly kind: "logIn"; readonly tokenHash: string; readonly expiresAtMs: number };
 
 /** The index is the first byte of an encoded change, so only append. */
@@ -42,10 +42,10 @@ const KINDS: readonly UserChange["kind"][] = [
   "logIn",
 ];
 
-/** Not `logIn`: the number of tokens is bounded, and root must be able to log in to free space. */
+/** Excludes `logIn`: the number of tokens is bounded, and root must be able to log in to free space. */
 const GROWING: ReadonlySet<string | undefined> = new Set(["addUser", "grantRole", "addRole", "grantPermission"]);
 
-/** Whether a full disk or full memory rejects this encoded change. */
+/** Whether this encoded change is rejected when the disk or memory is full. */
 export function growsUsers(change: Uint8Array): boolean {
   return GROWING.has(KINDS[change[0] as number]);
 }
@@ -60,7 +60,7 @@ export function writeUserChange(writer: ByteWriter, change: UserChange): ByteWri
   return writer;
 }
 
-/** Keeps no view of the bytes. Throws `DecodeError`. */
+/** Keeps no reference to the bytes. Throws `DecodeError`. */
 export function readUserChange(reader: ByteReader): UserChange {
   const kind = KINDS[reader.u8()];
   if (kind === undefined) throw new DecodeError("unknown change to users");

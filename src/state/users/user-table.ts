@@ -15,7 +15,9 @@ export interface User {
   readonly name: string;
   /** Empty if the user has no password. */
   readonly passwordHash: string;
-  /** The table's revision when the user was added or got a new password. Older callers are stale. */
+  /**
+   * The table's revision when the user was added or got a new password. Callers that authenticated earlier are stale.
+   */
   readonly passwordRevision: number;
   /** Sorted. */
   readonly roles: readonly string[];
@@ -42,7 +44,7 @@ const MAX_TABLE_BYTES = 4 * 1024 * 1024;
 const MAX_ENTRY_BYTES = 256 * 1024;
 /** The approximate size of an object without its strings, in bytes. */
 const OBJECT_BYTES = 128;
-/** The cache of rights starts over when it holds this many permissions. */
+/** The rights cache is cleared when it holds this many permissions. */
 const MAX_CACHED_PERMISSIONS = 100_000;
 
 /** The part of the table that code outside the state machine may use. */

@@ -8,7 +8,7 @@ import type { KeyStore } from "../store/key-store.ts";
 const RECORD_KIND = 2;
 
 /**
- * The keys as snapshots of state version 1 hold them: the current records only, without history and leases. Members
+ * The keys in the snapshot format of state version 1: the current records only, without history and leases. Members
  * write this format until all of them know version 2 (rule 25a, rolling updates).
  */
 export class KeyRecordsOfVersion1 implements StateTable {
@@ -42,8 +42,8 @@ export class KeyRecordsOfVersion1 implements StateTable {
   }
 
   /**
-   * There are no counters. But the history has to begin now: the records come in the order of their keys, and a log of
-   * changes must have the order of revisions.
+   * Version 1 has no counters. The history must restart here, though: records arrive in key order, while the change log
+   * must be in revision order.
    */
   readCounters(): void {
     this.#store.restartAt(this.#store.revision);

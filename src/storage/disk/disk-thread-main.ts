@@ -10,7 +10,7 @@ export interface DiskThreadMemory {
   readonly data: Uint8Array;
 }
 
-/** Null when the bytes are durable, else the error of the write or of the sync. */
+/** Null if the bytes are durable, otherwise the write or sync error. */
 export type DiskThreadReply = null | { readonly code: string | undefined; readonly message: string };
 
 /** Waits for requests and executes them. The thread has no other work, so it may block. */

@@ -52,7 +52,7 @@ export class DiskThread {
     this.#wake();
   }
 
-  /** Ends the thread after the running write. */
+  /** Stops the thread once the current write finishes. */
   async close(): Promise<void> {
     if (this.#failure === null) {
       Atomics.store(this.#memory.signal, 1, 1);

@@ -30,7 +30,7 @@ export function lockFolder(path: string, tryLock: TryLock = lockFile): () => voi
 
 /**
  * Some file systems report every lock as taken. So try to lock a file that nobody else knows about. If the disk is too
- * full for that, assume that locks work: only then could an earlier process be there.
+ * full for that, assume that locks work: an earlier process could only be running if they do.
  */
 function hasLocks(path: string, tryLock: TryLock): boolean {
   const probe = `${path}-${randomBytes(8).toString("hex")}.tmp`;
@@ -47,14 +47,14 @@ function hasLocks(path: string, tryLock: TryLock): boolean {
 
 /**
  * Node has no file locks, so the file is an SQLite database with an open exclusive transaction: SQLite takes an fcntl
- * lock, and the kernel releases that whenever the process ends. Nothing is ever written, so this works on a full disk.
+ * lock, and the kernel releases the lock when the process ends. Nothing is ever written, so this works on a full disk.
  */
 const lockFile: TryLock = (path) => {
-  // SQLite would not say why it cannot open a file.
+  // Open the file ourselves first, because SQLite does not report why it cannot open one.
   closeSync(openSync(path, "a"));
   const database = openDatabase(path);
   try {
-    // The transaction creates the database, and would first write a journal file.
+    // Keep the journal in memory. The transaction creates the database and would otherwise write a journal file first.
     database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
     return () => database.close();
   } catch (error) {
@@ -65,7 +65,7 @@ const lockFile: TryLock = (path) => {
   }
 };
 
-/** Suppresses the warning of Node 24 that SQLite is experimental, because users can do nothing about it. */
+/** Suppresses Node 24's warning that SQLite is experimental, because users can do nothing about it. */
 function openDatabase(path: string): DatabaseSync {
   const emitWarning = process.emitWarning;
   process.emitWarning = () => {};

@@ -5,8 +5,8 @@ const RETRY_MS = 100;
 const SHORTAGES: ReadonlySet<string | undefined> = new Set(["EMFILE", "ENFILE"]);
 
 /**
- * Calls `open` until there is a free file descriptor for it. A shortage says nothing about the disk, and passes when
- * connections close. So it must not fence a member. `waiting` is called once if there is a shortage.
+ * Retries `open` until a file descriptor is available. Running out of descriptors is not a disk fault and clears up as
+ * connections close, so it must not fence a member. `waiting` is called once if `open` has to be retried.
  */
 export async function whenFilesAreFree<T>(open: () => Promise<T>, waiting: (error: Error) => void): Promise<T> {
   for (let isFirst = true; ; isFirst = false) {

@@ -31,7 +31,8 @@ export async function loadBootstrap(fileSystem: FileSystem, folder: string): Pro
 
 /**
  * The file stores the digits of the cluster id and its version separately. Releases that know only version 1 would
- * mistake an id with a version for damage, and fence the member before they see that the folder is too new for them.
+ * mistake an id with a version for corruption, and fence the member before they see that the folder is too new for
+ * them.
  */
 function readCluster(path: string, { cluster, stateVersion }: Readonly<Record<string, unknown>>): string {
   const text = stateVersion === undefined ? cluster : `${String(cluster)}-v${String(stateVersion)}`;

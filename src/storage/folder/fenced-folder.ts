@@ -7,8 +7,8 @@ import { readIdentity } from "./identity-file.ts";
 import type { FileSystem, MemberFolder } from "../interface.ts";
 
 /**
- * Locks the folder of a fenced member and reads only its identity and its bootstrap record, as far as they are
- * readable. It does not touch the log or the state. Throws `SYNOD_ERR_FOLDER_LOCKED`.
+ * Locks the folder of a fenced member and reads only its identity and its bootstrap record, if they are readable. It
+ * does not touch the log or the state. Throws `SYNOD_ERR_FOLDER_LOCKED`.
  */
 export async function holdFencedFolder(
   fileSystem: FileSystem,

@@ -20,14 +20,14 @@ const MEMBER_FILE =
   /^(lock(-journal)?|(identity|bootstrap|fenced|pending-swap)\.json(\.tmp)?|log\/(\d{10}\.log|reserve)|snapshots\/\d{1,16}\.snap(\.tmp)?)$/;
 
 /**
- * Whether a member writes a file at `path`, which is relative to its data folder. Only such files may ever be deleted:
- * people also point synod at folders with files of their own.
+ * Whether `path`, relative to the data folder, is one of the files that a member writes. Only such files may ever be
+ * deleted: people also point synod at folders with files of their own.
  */
 export function isMemberFile(path: string): boolean {
   return MEMBER_FILE.test(withoutCopy(path));
 }
 
-/** Whether a member creates a subfolder at `path`, which is relative to its data folder. */
+/** Whether `path`, relative to the data folder, is one of the subfolders that a member creates. */
 export function isMemberFolder(path: string): boolean {
   return ["", LOG_FOLDER, SNAPSHOT_FOLDER].includes(withoutCopy(path));
 }

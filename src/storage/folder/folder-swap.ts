@@ -43,8 +43,8 @@ export async function commitReset(fileSystem: FileSystem, folder: string): Promi
 
 /**
  * Completes a swap or reset that was committed, if there is one. A crash at any point is harmless, because the next
- * start continues. Old and new files have the same names, so the new ones move in only after a durable note that all
- * old ones have moved out. Throws `SYNOD_ERR_CORRUPT` when the note is damaged.
+ * start resumes the work. Old and new files have the same names, so the new ones move in only after the swap file
+ * durably records that all old ones have moved out. Throws `SYNOD_ERR_CORRUPT` when the swap file is damaged.
  */
 export async function finishSwap(fileSystem: FileSystem, folder: string): Promise<void> {
   const note = join(folder, SWAP_FILE);
@@ -64,7 +64,7 @@ export async function finishSwap(fileSystem: FileSystem, folder: string): Promis
   await fileSystem.syncFolder(folder);
 }
 
-/** Deletes all data of the member, and the note last, when the rest is durably gone. */
+/** Deletes all of the member's data. The swap file is deleted last, once the other deletions are durable. */
 async function deleteContents(fileSystem: FileSystem, folder: string, note: string): Promise<void> {
   for (const name of [LOG_FOLDER, SNAPSHOT_FOLDER]) await emptySubfolder(fileSystem, folder, name);
   for (const name of [FENCE_FILE, BOOTSTRAP_FILE, IDENTITY_FILE]) await fileSystem.remove(join(folder, name));
@@ -73,7 +73,7 @@ async function deleteContents(fileSystem: FileSystem, folder: string, note: stri
   await fileSystem.syncFolder(folder);
 }
 
-/** Creates the subfolder `name` of a data folder if necessary, and durably deletes what the member wrote there. */
+/** Creates the subfolder `name` of a data folder if necessary, and durably deletes the member's files in it. */
 export async function emptySubfolder(fileSystem: FileSystem, folder: string, name: string): Promise<void> {
   const path = join(folder, name);
   await fileSystem.makeFolder(path);

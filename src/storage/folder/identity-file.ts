@@ -7,9 +7,9 @@ import { type FileSystem, type Identity, NEWEST_FOLDER_VERSION } from "../interf
 import { readSealed, writeSealed } from "./sealed-document.ts";
 
 /**
- * The member that owns a folder, and the newest state version that the folder may hold. The file calls the version its
- * format. Releases that know only version 1 read this file before the log and the snapshots, and refuse every other
- * format.
+ * The member that owns a folder, and the newest state version that the folder may hold. The file stores this version in
+ * its `format` field. Releases that know only version 1 read this file before the log and the snapshots, and refuse
+ * every other format.
  */
 export interface FolderOwner {
   readonly identity: Identity;
@@ -22,10 +22,10 @@ export function drawMemberId(): MemberId {
 }
 
 /**
- * Reads the identity of a folder. An empty folder gets a new member id from `draw`, durably; for a folder with data
- * `draw` is null. Throws `SYNOD_ERR_CORRUPT` when the file is damaged, or is missing although the folder has data: a
- * member without its identity is a new member, and must not vote with the data of the old one (rule 13, lost disk, new
- * member).
+ * Reads the identity of a folder. An empty folder gets a new member id from `draw`, which is stored durably; for a
+ * folder with data `draw` is null. Throws `SYNOD_ERR_CORRUPT` when the file is damaged, or is missing although the
+ * folder has data: a member without its identity is a new member, and must not vote with the data of the old one (rule
+ * 13, lost disk, new member).
  */
 export async function loadIdentity(
   fileSystem: FileSystem,

@@ -20,7 +20,7 @@ import {
 const MAGIC = 0x424e5953;
 const HEADER_BYTES = 53;
 
-// The checksums of headers and places use our own crc32: for so few bytes a call into zlib would cost more.
+// Checksums of headers and positions use our own crc32, because for so few bytes a call into zlib costs more.
 
 /** Reused for each batch. */
 const headerWriter = new ByteWriter(HEADER_BYTES);
@@ -32,14 +32,17 @@ export interface LogPosition {
   readonly offset: number;
 }
 
-/** Where a batch belongs. The checksums cover it, which detects misdirected writes and segments of another member. */
+/**
+ * Where a batch belongs. The checksums cover this position, which detects misdirected writes and segments from another
+ * member.
+ */
 export interface BatchPlace extends LogPosition {
   readonly memberId: MemberId;
 }
 
 /** The unit of group commit: one write and one fdatasync make all its records durable, or none. */
 export interface Batch {
-  /** Counts the batches of the folder from 1. */
+  /** The batch's sequence number within this data folder, starting at 1. */
   readonly sequence: number;
   /** Whether this is the first batch of a segment. Its payload then begins with the segment header. */
   readonly opensSegment: boolean;
@@ -47,8 +50,8 @@ export interface Batch {
   readonly firstRecord: number;
   readonly recordCount: number;
   /**
-   * Where the last completed sync ended when this batch was written. Everything before that position is durable, so
-   * anything invalid there is corruption (rule 14, corrupt disk).
+   * The end of the synced part of the log at the time this batch was written. Everything before that position is
+   * durable, so anything invalid there is corruption (rule 14, corrupt disk).
    */
   readonly synced: LogPosition;
   readonly payload: Uint8Array;

@@ -14,7 +14,7 @@ import { SectorBuffer } from "./sector.ts";
 import type { SegmentList } from "./segment-list.ts";
 import { type BlankSegment, SegmentAllocator } from "./segment-allocator.ts";
 
-/** On a full disk space is scarce when less than this share of a segment is left. */
+/** On a full disk, log space counts as scarce when less than this fraction of a segment is left. */
 const SCARCE_SHARE = 0.25;
 /** How often to retry a batch for which the disk has no space at all. */
 const SPACE_RETRY_MS = 500;
@@ -37,7 +37,7 @@ export interface LogWriterOptions {
   readonly nextSequence: number;
   readonly nextRecord: number;
   readonly nextSegment: number;
-  /** The slot of the newest durable snapshot; 0 without one. */
+  /** The slot of the newest durable snapshot; 0 if there is none. */
   readonly snapshotSlot: () => Slot;
 }
 
@@ -68,7 +68,7 @@ export class LogWriter {
   #appended = 0;
   #durable = 0;
   #busy = false;
-  /** Resolves the promise of `close` when the running batch has ended. */
+  /** Resolves the promise returned by `close` once the in-flight batch finishes. */
   #onIdle: () => void = () => {};
   #failed = false;
   #closing = false;
@@ -130,7 +130,10 @@ export class LogWriter {
     this.#scheduleMark(carried.length > 0);
   }
 
-  /** Queues records; see `Storage.append`. After a failed sync it drops them: nothing becomes durable any more. */
+  /**
+   * Queues records; see `Storage.append`. After a failed sync they are dropped, because nothing can become durable
+   * anymore.
+   */
   append(records: readonly LogRecord[], firstRecord: number): void {
     assert(!this.#closing, "no record is appended to a closed log");
     assert(
@@ -158,7 +161,7 @@ export class LogWriter {
   #wake(): void {
     if (this.#busy || this.#failed) return;
     this.#busy = true;
-    // Wait one microtask, so that appends of the same turn share a batch.
+    // Wait one microtask, so that appends in the same event loop turn share a batch.
     void Promise.resolve().then(() => this.#commitNext());
   }
 
@@ -195,7 +198,7 @@ export class LogWriter {
     this.#options.listener.onSyncFailed(asError(error));
   }
 
-  /** Writes a batch. If that fails, only the result of the second attempt, in a new segment, counts. */
+  /** Writes a batch. On failure, retries in a new segment and reports only the result of the retry. */
   #write(records: EncodedRecords, onDone: WriteDone): void {
     const retry = (error: unknown): Promise<void> => {
       if (!isNoSpace(error)) this.#options.listener.onSyncRetry?.(asError(error));
@@ -217,7 +220,7 @@ export class LogWriter {
    * of the same file can succeed without writing anything (rule 5b, sync what was read). The header of the new segment
    * says that the old one ends before this batch.
    *
-   * Without space for a new segment nothing is lost: the batch waits until there is space (rule 15, full disk).
+   * If there is no space for a new segment, nothing is lost: the batch waits until there is space (rule 15, full disk).
    */
   async #rewrite(batch: EncodedRecords): Promise<void> {
     for (;;) {
@@ -264,8 +267,8 @@ export class LogWriter {
     this.#allocator.prepare(segment + 1);
     await previous?.file.close().catch(() => {});
     if (previous !== null) await this.#removeUnsynced(last, segment);
-    // Delete what the newest snapshot covers. On a full disk there may be no space for a later snapshot that would do
-    // it.
+    // Delete the segments that the newest snapshot covers. On a full disk, there may be no space to write the next
+    // snapshot, which would otherwise delete them.
     const covered = this.#options.snapshotSlot();
     if (covered > 0) void segments.cut(covered, segment).catch(() => {});
   }
@@ -319,8 +322,8 @@ export class LogWriter {
   }
 
   /**
-   * Schedules a mark for when the log is idle: an empty batch. Each batch proves that the one before it was synced.
-   * Without the mark, damage to the last batch could look like a torn write (rule 14, corrupt disk).
+   * Schedules a mark (an empty batch) to be written once the log is idle. Each batch proves that the one before it was
+   * synced. Without the mark, damage to the last batch could look like a torn write (rule 14, corrupt disk).
    */
   #scheduleMark(needed: boolean): void {
     this.#cancelMark?.();

@@ -21,7 +21,7 @@ export function encodeRecords(records: readonly LogRecord[], writer: ByteWriter)
   return { records, bytes: writer.view(), highestSlot };
 }
 
-/** Records that wait for the running sync. */
+/** Records waiting for the current sync to finish. */
 export class RecordQueue {
   #waiting: LogRecord[] = [];
   #waitingBytes = 0;

@@ -2,8 +2,8 @@ import { Buffer } from "node:buffer";
 import { assert } from "../../codec/assert.ts";
 
 /**
- * The unit that a disk writes completely or not at all. The last four bytes of each sector in the log are the tag of
- * its batch. A tag is never 0, so a sector that is all zero was never written, and any other sector names its batch.
+ * The unit that a disk writes atomically. The last four bytes of each sector in the log are the tag of its batch. A tag
+ * is never 0, so a sector that is all zero was never written, and any other sector identifies its batch.
  */
 export const SECTOR_BYTES = 512;
 /** Bytes of a sector that a batch can use. */
@@ -35,7 +35,7 @@ export class SectorBuffer {
   }
 }
 
-/** Distributes the header and the payload of a batch over sectors, and fills the last one with zeros. */
+/** Distributes the header and the payload of a batch over sectors, and pads the last one with zeros. */
 export function packSectors(header: Uint8Array, payload: Uint8Array, tag: number, buffer: SectorBuffer): Uint8Array {
   assert(header.length < SECTOR_PAYLOAD_BYTES, "a batch header fits into one sector");
   const count = sectorsFor(header.length + payload.length);

@@ -73,8 +73,8 @@ export class SegmentAllocator {
   }
 
   /**
-   * Returns segment `segment` with at least `minimumBytes`: the prepared one, a new one, or the reserve. Throws the
-   * error of the disk. After a "no space" error the caller may try again later.
+   * Returns segment `segment` with at least `minimumBytes`: the prepared one, a new one, or the reserve. Disk errors
+   * are rethrown. After a "no space" error the caller may try again later.
    */
   async take(segment: number, minimumBytes: number): Promise<BlankSegment> {
     const prepared = this.#next?.segment === segment ? await this.#next.allocated : null;
@@ -142,7 +142,7 @@ export class SegmentAllocator {
     }
   }
 
-  /** Opens the reserve that an earlier boot left, and syncs it. Deletes it and returns null if it is not blank. */
+  /** Opens the reserve left over from an earlier boot, and syncs it. Deletes it and returns null if it is not blank. */
   async #openReserve(): Promise<FileHandle | null> {
     const { fileSystem, folder } = this.#options;
     if (!(await fileSystem.list(folder)).includes(RESERVE_FILE)) return null;
@@ -167,7 +167,7 @@ export class SegmentAllocator {
     return { file, sizeBytes: this.#segmentBytes };
   }
 
-  /** Deletes the file when the allocation fails, because a partial segment would only use up the last space. */
+  /** Deletes the file when the allocation fails, because a partial segment would only use up the remaining space. */
   async #allocate(path: string, sizeBytes: number): Promise<{ readonly file: FileHandle; readonly sizeBytes: number }> {
     const { fileSystem, folder } = this.#options;
     const file = await fileSystem.open(path, "create");
@@ -195,7 +195,7 @@ export class SegmentAllocator {
     this.#options.onDiskFull(full);
   }
 
-  /** Tries to allocate what is missing. The disk is no longer full once the next segment and the reserve exist. */
+  /** Tries to allocate the missing files. The disk is no longer full once the next segment and the reserve exist. */
   async #retry(): Promise<void> {
     const next = this.#next;
     if (next !== null && !this.#nextReady) {

@@ -5,11 +5,11 @@ import { readBallot, readSlot, writeBallot } from "../../paxos/encoding.ts";
 import type { Slot } from "../../paxos/ids.ts";
 
 /**
- * The beginning of the first batch of a segment. It repeats what must survive the deletion of older segments (rule 21,
- * promise outlives the log).
+ * The beginning of the first batch of a segment. It repeats the state that must survive the deletion of older segments
+ * (rule 21, promise outlives the log).
  *
- * The previous segment ends where the `synced` position of this batch says. Bytes after that position were never known
- * to be durable; this batch repeats the records there that still count.
+ * The previous segment ends at this batch's `synced` position. Bytes after that position were never known to be
+ * durable; this batch repeats any records from there that are still valid.
  */
 export interface SegmentHeader {
   readonly segment: number;
@@ -18,7 +18,10 @@ export interface SegmentHeader {
   readonly promised: Ballot;
   readonly ownRound: number;
   readonly chosenThrough: Slot;
-  /** The newest snapshot when this was written. From then on the folder must have this snapshot or a newer one. */
+  /**
+   * The slot of the newest snapshot when this header was written. From then on the folder must have this snapshot or a
+   * newer one.
+   */
   readonly snapshotSlot: Slot;
 }
 

@@ -41,9 +41,9 @@ export class SegmentList {
   }
 
   /**
-   * Deletes the oldest segments up to the first one that has an entry above `slot`. Segment `before` and later ones
-   * stay: its durable header repeats the promises of those that are deleted (rule 21, promise outlives the log). Each
-   * deletion is durable before the next one, so that a crash leaves no gap in the log.
+   * Deletes the oldest segments up to the first one that has an entry above `slot`. Segment `before` and later ones are
+   * kept, because the durable header of `before` repeats the promises in the deleted segments (rule 21, promise
+   * outlives the log). Each deletion is durable before the next one, so that a crash leaves no gap in the log.
    */
   cut(slot: number, before: number): Promise<void> {
     const done = this.#cutting.then(() => this.#cut(slot, before));

@@ -24,15 +24,15 @@ export interface RecoveredLog {
   readonly bytesAboveSnapshot: number;
   /** The segments that remain part of the log. */
   readonly segments: readonly SegmentEntry[];
-  /** Segments to delete once the next segment is durable, because it repeats all their records that still count. */
+  /** Segments to delete once the next segment is durable, because it repeats all their valid records. */
   readonly superseded: readonly number[];
   /** The superseded segments in which nothing ever became durable. They can be deleted at once. */
   readonly unopened: readonly number[];
-  /** Where the last sync that is known to have completed ended. */
+  /** The position up to which the log is known to be synced. */
   readonly synced: LogPosition;
   /** The records after `synced`. They are valid, and the next segment begins with them. */
   readonly carried: readonly LogRecord[];
-  /** The numbers of the batch that repeats them, and of its first record. */
+  /** The sequence number of the batch that rewrites `carried`, and the number of its first record. */
   readonly nextSequence: number;
   readonly nextRecord: number;
   /** Higher than the number of every existing segment file. */
@@ -45,10 +45,10 @@ interface OpenedSegment extends SegmentStart {
 
 /**
  * Reads the log and syncs every file in it, because a killed process can leave data that is readable but not yet
- * durable (rule 5b, sync what was read). Throws `SYNOD_ERR_CORRUPT` when data is invalid that was once synced (rule 14,
+ * durable (rule 5b, sync what was read). Throws `SYNOD_ERR_CORRUPT` when previously synced data is invalid (rule 14,
  * corrupt disk).
  *
- * Each batch proves that the one before it was synced. Only for the last batch, the tail, this is unknown.
+ * Each batch proves that the one before it was synced. Only the last batch, the tail, has no such proof.
  *
  * A torn tail was never synced, so nothing in it was acknowledged. It is discarded as a whole.
  *
@@ -108,8 +108,8 @@ export async function recoverLog(
 
 /**
  * Finds the segments of the log. Starts at the newest one with a valid header and follows the headers back to the
- * oldest, since each names the segment before it. A file that this skips is one whose first write failed, so nothing in
- * it ever became durable. Syncs all files.
+ * oldest, since each names the segment before it. A file is skipped only if its first write failed, so nothing in it
+ * ever became durable. Syncs all files.
  */
 async function readChain(fileSystem: FileSystem, folder: string, memberId: MemberId, numbers: readonly number[]) {
   const chain: OpenedSegment[] = [];

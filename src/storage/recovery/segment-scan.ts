@@ -92,8 +92,8 @@ export function readFollowingBatches(
 
 /**
  * Distinguishes a torn write from damage at the tail of the log (rule 14, corrupt disk). A batch with a sector that is
- * all zero was never completely written, so none of it was acknowledged. But each batch is written only after the sync
- * of the one before. So if sectors of a later batch exist, this batch was synced, and the zeros are damage.
+ * all zero was never completely written, so none of it was acknowledged. But each batch is written only after the
+ * previous one is synced. So if sectors of a later batch exist, this batch was synced, and the zeros are damage.
  */
 function checkTornTail({ file, bytes }: SegmentBytes, offset: number, sequence: number, end: number): void {
   const tag = tagOf(sequence);

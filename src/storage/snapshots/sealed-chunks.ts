@@ -4,7 +4,7 @@ import { CHUNK_BYTES, chunkChecksum, SEALED_CHUNK_BYTES } from "./snapshot-forma
 /** This many chunks are written at once, because each write has to wake another thread. */
 const CHUNKS_PER_WRITE = 4;
 
-/** Cuts the state of a snapshot into chunks, each with its checksum, and collects them for one write. */
+/** Splits the state of a snapshot into chunks, each with its checksum, and collects them for one write. */
 export class SealedChunks {
   readonly #slot: number;
   readonly #writer = new ByteWriter(CHUNKS_PER_WRITE * SEALED_CHUNK_BYTES);
@@ -22,12 +22,14 @@ export class SealedChunks {
     return this.#stateBytes;
   }
 
-  /** Whether it is time to write the chunks. All of them are complete then. */
+  /** Whether the buffer is full and should be written. If so, all its chunks are complete. */
   get isFull(): boolean {
     return this.#writer.length === CHUNKS_PER_WRITE * SEALED_CHUNK_BYTES;
   }
 
-  /** Takes bytes of `piece` from `from` on, at most until the open chunk is complete. Returns how many. */
+  /**
+   * Copies from `piece`, starting at `from`, until it runs out or the current chunk is full. Returns the byte count.
+   */
   push(piece: Uint8Array, from: number): number {
     const room = CHUNK_BYTES - (this.#writer.length - this.#start);
     const taken = piece.subarray(from, from + room);

@@ -56,7 +56,9 @@ export class SnapshotFile {
     this.#headerBytes = headerBytes;
   }
 
-  /** Opens a snapshot and verifies all of it. Throws `SYNOD_ERR_CORRUPT` when it is damaged or not of slot `slot`. */
+  /**
+   * Opens a snapshot and verifies all of it. Throws `SYNOD_ERR_CORRUPT` when it is damaged or was not taken at `slot`.
+   */
   static async open(fileSystem: FileSystem, path: string, slot: number): Promise<SnapshotFile> {
     const file = await fileSystem.open(path, "read");
     try {

@@ -13,7 +13,7 @@ const MAX_HEADER_BYTES = 64 * 1024;
 
 /** Bytes of state in a chunk. A checksum follows each chunk. Only the last chunk can be shorter. */
 export const CHUNK_BYTES = 64 * 1024;
-/** The same, with its checksum. */
+/** The size of a chunk including its checksum. */
 export const SEALED_CHUNK_BYTES = CHUNK_BYTES + CHECKSUM_BYTES;
 /** This many chunks are read at once, because each read has to wait for another thread. */
 export const CHUNKS_PER_READ = 16;
@@ -38,7 +38,7 @@ export function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
   return bytes.u32(crc32(bytes.view())).take();
 }
 
-/** Reads the header and checks it and the length of the file. Throws `SYNOD_ERR_CORRUPT`. */
+/** Reads and validates the header, and checks the file length. Throws `SYNOD_ERR_CORRUPT`. */
 export async function readSnapshotHeader(
   path: string,
   file: FileHandle,
@@ -85,7 +85,7 @@ function chunkOffset(headerBytes: number, index: number): number {
 
 /**
  * Reads and checks the chunks from `index` up to `end` (exclusive), but at most `CHUNKS_PER_READ` of them. May use
- * `memory` for that. Throws `SYNOD_ERR_CORRUPT`.
+ * `memory` as the read buffer. Throws `SYNOD_ERR_CORRUPT`.
  */
 export async function readChunks(
   path: string,

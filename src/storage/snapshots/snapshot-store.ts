@@ -18,7 +18,7 @@ export class SnapshotStore {
 
   /**
    * Opens the newest snapshot and verifies it. Throws `SYNOD_ERR_CORRUPT` when it is damaged. An older snapshot cannot
-   * replace it, because the log may have been cut up to the newest one.
+   * replace it, because the log may have been truncated up to the newest one.
    */
   static async open(fileSystem: FileSystem, dataFolder: string): Promise<SnapshotStore> {
     const folder = join(dataFolder, SNAPSHOT_FOLDER);
@@ -35,7 +35,7 @@ export class SnapshotStore {
     return this.#newest?.handle ?? null;
   }
 
-  /** Bytes of state in the newest snapshot; 0 without one. */
+  /** Bytes of state in the newest snapshot; 0 if there is none. */
   get newestBytes(): number {
     return this.#newest?.size ?? 0;
   }
