@@ -97,7 +97,7 @@ function withScratch(command: Command): Command {
 
 async function save(file: string, { scratch, ...flags }: SaveFlags): Promise<void> {
   if (file === "-") return saveToOutput(await requestBackup(flags));
-  // The store checks this too, but only after all the work.
+  // The store checks this too, but only after the whole backup has been taken and verified.
   if (existsSync(file)) throw nameTaken(file);
   const { store, name } = await locateBackup(file);
   const { facts } = await saveChecked({ parts: await requestBackup(flags), store, nameFor: () => name, scratch });
@@ -126,7 +126,8 @@ async function requestBackup({ endpoint, ...keyFlags }: EndpointFlags & KeyFlags
 }
 
 /**
- * Does not restore the backup: this often runs in the container of a member, which has no memory for a second state.
+ * Skips the test restore: this often runs in a member's container, which lacks the memory for a second copy of the
+ * state.
  */
 async function saveToOutput(parts: AsyncIterable<Uint8Array>): Promise<void> {
   requireNoTerminal("A backup");

@@ -4,7 +4,7 @@ import { chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { parseCount } from "./values.ts";
 
-/** Longer than a member itself waits for a leader. */
+/** Longer than the member's own timeout for finding a leader. */
 const CALL_MS = 30_000;
 
 export function compactCommand(): Command {
@@ -22,7 +22,7 @@ async function compact(given: number | undefined, { endpoint }: EndpointFlags): 
   process.stdout.write(`deleted the revisions before ${revision}\n`);
 }
 
-/** Counts no keys, but returns the store's current revision. */
+/** Sends a count-only query, just to get the store's current revision from the response. */
 async function newestRevision(url: string): Promise<number> {
   const { body } = await send({ method: "GET", url: new URL("/v1/kv?only=count&limit=1", url), timeoutMs: CALL_MS });
   return (JSON.parse(body.toString("utf8")) as { readonly revision: number }).revision;

@@ -21,7 +21,7 @@ export function completionCommand(): Command {
 const FOR_ZSH = "autoload -Uz compinit bashcompinit && compinit && bashcompinit\n";
 
 /**
- * The script knows all commands and options. Asking synod on each Tab press would take half a second. Words that are
+ * The script embeds all commands and options. Running synod on each Tab press would take half a second. Words that are
  * not commands, such as keys and the values of options, do not change what can follow.
  */
 function completionScript(program: Command): string {

@@ -85,7 +85,7 @@ async function up(flags: UpFlags): Promise<void> {
   delete process.env["SYNOD_CREDENTIALS"];
   const stop = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => stop.abort());
-  // A closed terminal or pipe also means stop.
+  // Also stop when the terminal or pipe is closed.
   process.stdout.on("error", () => stop.abort());
   const { runDevSession } = await import("../dev-cluster/dev-session.ts");
   await runDevSession({

@@ -44,7 +44,7 @@ export function electCommand(): Command {
     });
 }
 
-/** Campaigns again after each loss, until the command exits by itself or this process is asked to stop. */
+/** Campaigns again whenever leadership is lost, until the command exits by itself or this process is asked to stop. */
 async function campaign(
   { client, stop, onRetry }: Contest,
   name: string,
@@ -83,7 +83,10 @@ interface OwnPlace {
   readonly leadership: Leadership | null;
 }
 
-/** Serves the current leader to the application that this process runs beside. Returns a function that stops it. */
+/**
+ * Reports the current leader over HTTP to the application running alongside this process. Returns a function that stops
+ * the server.
+ */
 async function serveElection(
   client: SynodClient,
   name: string,
@@ -95,7 +98,7 @@ async function serveElection(
   const server = await serveStatus(address, () => {
     const { value, leadership } = own();
     if (leadership?.held !== true) return { name, leads: false, remainingMs: 0, leader };
-    // `leader` can still name the previous leader, and the application must not write with that one's token.
+    // `leader` can still name the previous leader, and the application must not write with that leader's token.
     const { key, token, remainingMs } = leadership;
     return { name, leads: true, remainingMs: Math.floor(remainingMs), leader: { value, key, token } };
   });

@@ -18,7 +18,9 @@ interface ClusterFile {
   readonly nodes: readonly { readonly name: string; readonly url: string; readonly state: string }[];
 }
 
-/** Reads cluster.json of a running local cluster. Throws `SYNOD_ERR_UNREACHABLE` if none runs on the folder. */
+/**
+ * Reads cluster.json of a running local cluster. Throws `SYNOD_ERR_UNREACHABLE` if no cluster is running in the folder.
+ */
 export function readClusterFile(folder: string): ClusterFile {
   const value = readJson(join(folder, "cluster.json")) as Partial<ClusterFile> | null;
   if (typeof value?.manager === "string" && Array.isArray(value.nodes))
@@ -29,7 +31,7 @@ export function readClusterFile(folder: string): ClusterFile {
   );
 }
 
-/** The given keys, or those of the local cluster if a command with this `--endpoint` goes there; null for no keys. */
+/** The keys the user specified, or else the local cluster's keys if `--endpoint` targets it. Null if there are none. */
 export async function callKeys(flags: KeyFlags, endpoint: string | undefined): Promise<KeyRing | null> {
   const keyFolder = localKeyFolder(endpoint);
   const given = await givenKeys(flags);
@@ -39,7 +41,7 @@ export async function callKeys(flags: KeyFlags, endpoint: string | undefined): P
 }
 
 /**
- * The keys that the flags or SYNOD_KEY_FOLDER name, or null. The variable may name a missing folder, because members
+ * The keys specified by the flags or SYNOD_KEY_FOLDER, or null. The variable may name a missing folder, because members
  * and clients share an image.
  */
 export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
@@ -52,7 +54,7 @@ export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
 }
 
 /**
- * The key folder of the local cluster in the default folder, if commands with these endpoints go there; undefined
+ * The key folder of the local cluster in the default folder, if these endpoints target that cluster; undefined
  * otherwise.
  */
 function localKeyFolder(endpoint: string | undefined): string | undefined {
@@ -64,12 +66,14 @@ function localKeyFolder(endpoint: string | undefined): string | undefined {
   return goesThere ? keyFolder : undefined;
 }
 
-/** How long a member may take to answer, in milliseconds. */
+/** How long a member may take to respond, in milliseconds. */
 const PROBE_MS = 2_000;
-/** How long to wait for its answer before asking the next member too. */
+/** How long to wait for one member's response before also trying the next. */
 const PATIENCE_MS = 200;
 
-/** The best of the given endpoints, or else of the local cluster in the default folder. */
+/**
+ * Picks the best of the given endpoints. If none are given, picks a node of the local cluster in the default folder.
+ */
 export async function chooseEndpoint(given: string | undefined): Promise<string> {
   const urls = clientEndpoints(given);
   const [only] = urls;
@@ -89,9 +93,9 @@ export function clientEndpoints(given: string | undefined): readonly string[] {
 }
 
 /**
- * A member that is ready, or null if none answers: the first one, unless it is slow. If none is ready, for example
- * during an election, returns one that answers: its error then explains the problem. Members that take part in the
- * cluster come first, because a removed or fenced one knows nothing about it.
+ * Picks the first ready member, skipping slow ones. Returns null if no member responds. If none is ready, for example
+ * during an election, picks one that responds, so that its error explains the problem. Active members are preferred,
+ * because a removed or fenced member knows nothing about the cluster.
  */
 export async function chooseAmong(urls: readonly string[]): Promise<string | null> {
   const chosen = new AbortController();
@@ -122,7 +126,7 @@ async function participates(url: string): Promise<boolean> {
   return status !== null && status.cluster !== null && status.fenced === null && status.role !== "removed";
 }
 
-/** Null if there is no answer. */
+/** Null if there is no response. */
 async function isReady(url: string, signal: AbortSignal): Promise<boolean | null> {
   try {
     const either = AbortSignal.any([signal, AbortSignal.timeout(PROBE_MS)]);

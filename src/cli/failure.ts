@@ -3,13 +3,14 @@ import { SynodError } from "../errors/synod-error.ts";
 import type { ErrorCode } from "../errors/table.ts";
 
 /**
- * For errors of the chart's jobs that a retry cannot fix. The chart (`_job.tpl`) fails the job on this exit code
- * instead of starting another pod. It is EX_DATAERR of sysexits.h.
+ * The exit code for errors in the chart's jobs that a retry cannot fix. The chart (`_job.tpl`) fails the job on this
+ * exit code instead of starting another pod. It is EX_DATAERR from sysexits.h.
  */
 export const FINAL_EXIT = 65;
 
 /**
- * Failures that scripts need to tell from others, such as an unreachable cluster. Node itself uses the codes up to 14.
+ * Exit codes for failures that scripts must distinguish from general failures like an unreachable cluster. Node itself
+ * uses the codes up to 14.
  */
 const EXIT_CODES: Partial<Record<ErrorCode, number>> = {
   SYNOD_ERR_NOT_FOUND: 20,
@@ -29,7 +30,7 @@ Exit codes:
   1   any other failure, such as a cluster that cannot be reached
 `;
 
-/** Prints an error for people and returns the exit code: 0 after `--help`, otherwise one of those above. */
+/** Prints a human-readable error and returns the exit code: 0 after `--help`, otherwise one of the codes above. */
 export function reportFailure(error: unknown): number {
   if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2;
   if (!(error instanceof SynodError)) {

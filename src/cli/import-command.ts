@@ -31,7 +31,7 @@ export function importCommand(): Command {
     });
 }
 
-/** The scheme is required. A guess could send a password without TLS. */
+/** The scheme is required. Guessing it could send a password without TLS. */
 function parseEtcdUrls(text: string): string[] {
   const urls = text.split(",").map((url) => url.trim());
   if (urls.every((url) => /^https?:\/\//.test(url) && URL.canParse(url))) return urls.map((url) => new URL(url).origin);

@@ -12,7 +12,7 @@ import { requireDurableFolders } from "./platform.ts";
 import { writing } from "../backup/local-files.ts";
 
 const PROGRESS_MS = 1_000;
-/** Not SIGHUP: a lost terminal must not look like the operator's decision. */
+/** SIGHUP is excluded: a disconnected terminal must not be mistaken for the operator's decision to switch over. */
 const SWITCH_SIGNALS = ["SIGINT", "SIGTERM"] as const;
 
 export interface ImportFlags {
@@ -36,7 +36,7 @@ export async function importEtcd(flags: ImportFlags): Promise<void> {
   requireDurableFolders();
   const { data, name, address, follow: urls } = flags;
   const [fileSystem, folder] = [new NodeFileSystem(), resolve(data)];
-  // Find out now, not when the clients are already stopped.
+  // Check the folder now, rather than after the clients have been stopped.
   await writing(data, () => fileSystem.makeFolder(folder).then(() => requireEmptyFolder(fileSystem, folder)));
   const snapshot = readSnapshotFile(flags.fromEtcd);
   describe(snapshot);
@@ -82,7 +82,10 @@ async function followUntilSwitch(follower: Follower, store: { readonly revision:
   await follower.catchUp();
 }
 
-/** Aborts at the first signal. Later ones are ignored, because `npx` passes on a Ctrl-C that this process gets too. */
+/**
+ * Aborts on the first signal. Later ones are ignored, because `npx` forwards a Ctrl-C that this process also receives
+ * directly.
+ */
 function switchSignal(): AbortSignal {
   const controller = new AbortController();
   controller.signal.addEventListener("abort", () => say("Reading etcd's last changes. To give up, press Ctrl-\\."));

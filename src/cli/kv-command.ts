@@ -11,7 +11,7 @@ import { requireNoTerminal, writeOutput } from "./output.ts";
 import { formatTable } from "./table.ts";
 import { parseCount, parsePositive } from "./values.ts";
 
-/** Longer than a member itself waits for a leader. */
+/** Longer than the member's own timeout for finding a leader. */
 const CALL_MS = 30_000;
 
 interface WriteFlags extends EndpointFlags {
@@ -84,7 +84,7 @@ async function get(key: string, flags: ReadFlags): Promise<void> {
 }
 
 async function getJson(key: string, flags: ReadFlags): Promise<void> {
-  // The key itself is the first of those that begin with it.
+  // If the key exists, it sorts first among the keys that have it as a prefix.
   for await (const { items } of pages(key, 1, flags)) {
     const item = items.find((one) => one.key === key);
     if (item === undefined) throw new SynodError("SYNOD_ERR_NOT_FOUND");
@@ -92,7 +92,7 @@ async function getJson(key: string, flags: ReadFlags): Promise<void> {
   }
 }
 
-/** Whether a terminal shows the value as it is. Terminals interpret some control characters. */
+/** Whether a terminal would display the value verbatim. Terminals interpret some control characters. */
 function isPrintable(value: Buffer): boolean {
   return isUtf8(value) && !/[^\P{Cc}\t\r\n]/u.test(value.toString("utf8"));
 }
@@ -149,7 +149,9 @@ interface Page {
   readonly cursor?: string;
 }
 
-/** Up to `limit` keys as they are at one moment. Large values make a page shorter than asked for. */
+/**
+ * Yields up to `limit` keys, all read at the same revision. A page may be shorter than requested if values are large.
+ */
 async function* pages(prefix: string, limit: number, given: ReadFlags): AsyncGenerator<Page, void> {
   const flags = { ...given, endpoint: await chooseEndpoint(given.endpoint) };
   let left = limit;
@@ -201,7 +203,9 @@ async function writeCall(
   return { url, headers, timeoutMs: CALL_MS };
 }
 
-/** The keys "." and ".." cannot be part of a URL in any encoding: URL parsers resolve them as steps along the path. */
+/**
+ * The keys "." and ".." cannot be part of a URL in any encoding: URL parsers resolve them as relative path segments.
+ */
 function keyPath(key: string): string {
   if (key === "." || key === "..")
     throw new SynodError(

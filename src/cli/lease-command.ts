@@ -60,7 +60,7 @@ function parseLease(text: string): LeaseId {
   return id;
 }
 
-/** Prints what `work` resolves with. */
+/** Runs `work` with a client and prints the result. */
 async function withClient(endpoint: string | undefined, work: (client: SynodClient) => Promise<string>): Promise<void> {
   const client = new SynodClient({ endpoints: clientEndpoints(endpoint) });
   try {

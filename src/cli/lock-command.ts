@@ -8,7 +8,7 @@ import { parsePeriod, parseSeconds } from "./values.ts";
 
 interface LockFlags extends EndpointFlags {
   readonly ttl: number;
-  /** False with `--no-wait`, undefined without a limit. */
+  /** False with `--no-wait`, undefined if there is no time limit. */
   readonly wait?: number | false;
   readonly onceIn?: number;
 }

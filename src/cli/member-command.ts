@@ -133,7 +133,7 @@ function printId(name: string, id: string): void {
   process.stderr.write(`${name} has the id ${id}\n`);
 }
 
-/** A learner cannot be promoted while a voter has its name. Say so now, not after it has caught up. */
+/** A learner cannot be promoted while a voter has its name. Fail now, rather than after it has caught up. */
 async function requireUniqueName(client: AdminClient, { id, name }: MemberEntry): Promise<void> {
   const { members } = await client.members();
   if (!members.some((member) => member.role === "voter" && member.name === name)) return;
@@ -145,13 +145,13 @@ async function requireUniqueName(client: AdminClient, { id, name }: MemberEntry)
   );
 }
 
-/** Looks the old member up before it adds the new one, because both may have the same name. */
+/** Looks up the old member before adding the new one, because both may have the same name. */
 async function replace(member: string, address: string, { wait, ...flags }: WaitFlags): Promise<void> {
   const client = await clientFor(flags);
   const before = await client.members();
   const old = before.members.find(({ id }) => id === member) ?? membersNamed(before.members, member, "voter")[0];
   const removed = before.removed.includes(member);
-  // The same command, repeated after it succeeded, succeeds again.
+  // The command is idempotent: repeating it after it has succeeded is not an error.
   if (removed && before.members.some((entry) => entry.address === address)) return show(before);
   if (old === undefined) {
     throw new SynodError(
@@ -176,7 +176,7 @@ function notNew(found: MemberEntry, old: MemberEntry, address: string): SynodErr
   return new SynodError("SYNOD_ERR_BAD_REQUEST", what);
 }
 
-/** A learner has no vote to hand on, so it can be removed before the new one is added. */
+/** A learner has no vote to hand over, so it can be removed before the new one is added. */
 async function replaceLearner(client: AdminClient, old: MemberEntry, address: string, flags: Flags): Promise<void> {
   await client.remove(old.id, flags);
   process.stderr.write(`removed ${old.name}\n`);

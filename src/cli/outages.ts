@@ -8,8 +8,8 @@ import { SynodError } from "../errors/synod-error.ts";
 const CHECK_MS = 3_000;
 
 /**
- * Reports on standard error when the cluster becomes unavailable and when it is back, until `signal` is aborted. A
- * command that waits for changes would otherwise look as if there were none.
+ * Reports on standard error when the cluster becomes unavailable and when it is back, until `signal` is aborted.
+ * Otherwise, in a command that waits for changes, an outage would look like a period without changes.
  */
 export async function reportOutages(client: Pick<SynodClient, "get">, signal: AbortSignal): Promise<void> {
   let isAway = false;

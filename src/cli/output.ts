@@ -2,8 +2,8 @@ import { SynodError } from "../errors/synod-error.ts";
 import { reportFailure } from "./failure.ts";
 
 /**
- * Ends this process if its output cannot be written, for example to a full disk. It keeps running if the output is
- * closed: with `synod … | head` that happens early, and the command must still finish.
+ * Exits if the output cannot be written, for example to a full disk. The process keeps running if the output is closed:
+ * with `synod … | head` that happens early, and the command must still finish.
  */
 export function endWhenOutputFails(): void {
   process.stdout.on("error", (error: NodeJS.ErrnoException) => {
@@ -14,7 +14,7 @@ export function endWhenOutputFails(): void {
 
 /**
  * Writes to standard output and waits until it has drained, so that nothing piles up in memory. Resolves with false
- * once nobody reads it any more.
+ * once the reader has gone away.
  */
 export function writeOutput(part: string | Uint8Array): Promise<boolean> {
   return new Promise((resolve) => {

@@ -2,7 +2,7 @@ import { SynodError } from "../errors/synod-error.ts";
 
 /**
  * Throws `SYNOD_ERR_BAD_REQUEST` on Windows, where Node.js cannot sync a folder. Without that, a power failure could
- * undo writes that the member has confirmed. Clients work there.
+ * undo writes that the member has acknowledged. Client commands do work on Windows.
  */
 export function requireDurableFolders(): void {
   if (process.platform !== "win32") return;

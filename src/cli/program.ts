@@ -32,7 +32,7 @@ Examples:
   synod status                  show which member leads
 `;
 
-/** The whole command line. Wrong usage is reported on standard error, then thrown as commander's error. */
+/** Builds the CLI. Usage errors are reported on standard error, then thrown as commander errors. */
 export function buildProgram(finished?: AbortSignal): Command {
   const program = new Command("synod")
     .description("a replicated key-value store: linearizable, durable, agreed by Paxos")
@@ -70,7 +70,7 @@ export function buildProgram(finished?: AbortSignal): Command {
   return program;
 }
 
-/** A command in the list of its parent: name and arguments, such as `get <key>`. */
+/** How a subcommand appears in its parent's help: name and arguments, such as `get <key>`. */
 function subcommandTerm(command: Command): string {
   const names = command.registeredArguments.map((argument) => {
     const name = argument.variadic ? `${argument.name()}...` : argument.name();
@@ -82,7 +82,7 @@ function subcommandTerm(command: Command): string {
 /** How much of an unknown option is printed. It can be a whole key or certificate. */
 const MAX_OPTION_CHARS = 40;
 
-/** Adds what to do next to commander's error message. */
+/** Appends a hint about what to do next to commander's error message. */
 function explain(text: string, command: Command, path: string): string {
   return explainOption(text, command, path) ?? explainCommand(text, command) ?? text;
 }
@@ -120,7 +120,7 @@ function prepare(command: Command, path: string): void {
   command.configureOutput({ outputError: (text, write) => write(explain(text, command, path)) });
   command.showHelpAfterError(`Run '${path} --help' for usage.`);
   if (command.parent === null || command.commands.some(takesEndpoint)) acceptEarlyEndpoint(command);
-  // A hook of the command itself runs after those of its parents, which may set the endpoint.
+  // A command's own hook runs after its parents' hooks, which may set the endpoint.
   if (takesEndpoint(command) && command.commands.length === 0) command.hook("preAction", useCredentials);
   if (command.commands.length > 0) command.helpCommand("help [command]", "print the help of a command");
   for (const inner of command.commands) prepare(inner, `${path} ${inner.name()}`);

@@ -67,7 +67,10 @@ async function confirm(plan: RecoveryPlan, yes: boolean): Promise<boolean> {
   return answer.trim() === ANSWER;
 }
 
-/** If the other members have a leader, nothing is lost, and clients would write to two clusters from now on. */
+/**
+ * If the other members have a leader, the cluster is not lost, and recovering would leave clients writing to two
+ * clusters.
+ */
 async function refuseIfServing({ member, cluster, others }: RecoveryPlan): Promise<void> {
   const answers = await Promise.all(others.map(({ address }) => fetchStatus(`http://${address}`, ASK_MS)));
   const serving = answers.find((status) => status?.cluster === cluster && ![null, member].includes(status.leader));

@@ -45,7 +45,7 @@ async function register(
     const registration = await registering.catch(() => null);
     await registration?.close();
   };
-  // While the command finishes its last requests, it should get no new ones.
+  // Unregister first, so that the command gets no new requests while it finishes the ones in flight.
   stop.addEventListener("abort", () => void unregister());
   const failed = registering.then(
     () => new Promise<never>(() => {}),

@@ -9,7 +9,7 @@ import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";
 
 const FIRST_MS = 5_000;
-/** Timeout for asking each of the other members. A paused one must not hold up the table. */
+/** Timeout for querying each of the other members. A paused member must not delay the table. */
 const OTHERS_MS = 1_500;
 const HEAD = ["MEMBER", "ROLE", "LEADER", "BALLOT", "CHOSEN", "APPLIED", "REVISION", "LINKS", "ADDRESS"];
 
@@ -35,7 +35,9 @@ async function showStatus(flags: EndpointFlags & { readonly json?: true }): Prom
   process.stdout.write(formatTable(HEAD, rows) + updateNote(status, others) + lostNote(status) + securityNote(status));
 }
 
-/** The member's unusable security files, and the peers whose clocks differ from its own. Usually empty. */
+/**
+ * A note listing the member's unusable security files, and the peers whose clocks differ from its own. Usually empty.
+ */
 function securityNote({ name, security, peers }: Status): string {
   const clocks = peers.flatMap(({ name: peer, clockSkewMs: skewMs }) =>
     skewMs === undefined
@@ -45,13 +47,15 @@ function securityNote({ name, security, peers }: Status): string {
   return [...(security?.problems ?? []), ...clocks].map((problem) => `\n${name} reports: ${problem}\n`).join("");
 }
 
-/** Without a leader: which voters are missing. Otherwise empty. */
+/** A note listing the missing voters if there is no leader. Otherwise empty. */
 function lostNote(status: Status): string {
   const lost = status.leader === null && status.cluster !== null ? explainLostVoters(status) : null;
   return lost === null ? "" : `\n${lost}\n`;
 }
 
-/** During an update: what the cluster cannot do yet, and which members it waits for. Otherwise empty. */
+/**
+ * During an update, a note saying what the cluster cannot do yet, and which members it is waiting for. Otherwise empty.
+ */
 export function updateNote(
   { stateVersion, newestStateVersion }: Status,
   others: readonly { readonly peer: PeerStatus; readonly found: Partial<Status> | null }[],

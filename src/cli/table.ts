@@ -17,7 +17,7 @@ export function formatTable(head: readonly string[], rows: readonly (readonly st
 }
 
 /**
- * Escapes control characters. Anybody who can write a key chooses its characters, and a terminal interprets some of
+ * Escapes control characters. Anybody with write access can put them in a key, and a terminal would interpret some of
  * them.
  */
 export function printable(text: string): string {
@@ -27,7 +27,7 @@ export function printable(text: string): string {
   });
 }
 
-/** How many columns of a terminal the text takes. */
+/** The width of the text in terminal columns. */
 function widthOf(text: string): number {
   let width = 0;
   for (const character of text) width += WIDE.test(character) ? 2 : /\p{M}|\u200D/u.test(character) ? 0 : 1;

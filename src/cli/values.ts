@@ -21,7 +21,7 @@ export function parseCount(text: string): number {
   return count;
 }
 
-/** How many things to show or to keep. */
+/** Parses a positive count, such as how many items to show or keep. */
 export function parsePositive(text: string): number {
   const count = parseWhole(text);
   if (count === null || count < 1) throw new InvalidArgumentError("It must be a whole number, 1 or more.");
@@ -30,7 +30,7 @@ export function parsePositive(text: string): number {
 
 const UNITS_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** A duration in seconds, or with its unit, such as 500ms or 5m. */
+/** Parses a duration given in seconds or with a unit, such as 500ms or 5m. */
 export function parseSeconds(text: string): number {
   const ms = readDuration(text, "s");
   if (ms === null)
@@ -38,7 +38,7 @@ export function parseSeconds(text: string): number {
   return ms / 1_000;
 }
 
-/** A duration in milliseconds, or with its unit. Returns milliseconds. */
+/** Parses a duration given in milliseconds or with a unit. Returns milliseconds. */
 export function parseMs(text: string): number {
   const ms = readDuration(text, "ms");
   if (ms === null) throw new InvalidArgumentError("It must be a number of milliseconds, or have a unit: 500, 30s, 5m.");
@@ -59,7 +59,7 @@ export function parsePeriod(text: string): number {
   return seconds;
 }
 
-/** The port of a member unless an endpoint names another one. */
+/** The default member port, used when an endpoint does not specify one. */
 const MEMBER_PORT = 7400;
 
 /** The URL of a member, given as a URL, as host:port, or as a host alone. */
@@ -88,7 +88,7 @@ export function parseEndpoints(text: string): string {
   return (endpoints.length === 0 ? [text] : endpoints).map(parseUrl).join(",");
 }
 
-/** An http URL with its path. */
+/** Parses an HTTP URL, keeping its path. */
 export function parsePageUrl(text: string): string {
   readUrl(text);
   return text;
@@ -99,7 +99,7 @@ export function parseAddress(text: string): string {
   return text;
 }
 
-/** One or more host names without ports, separated by commas. `*` stands for every name. */
+/** One or more host names without ports, separated by commas. `*` matches any name. */
 export function parseHostNames(text: string): string[] {
   const names = text.split(",").map((name) => name.trim());
   if (!names.every((name) => name === "*" || /^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$/.test(name)))

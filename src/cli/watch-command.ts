@@ -47,7 +47,7 @@ async function watch(prefix: string, { endpoint, from, current, json }: WatchFla
   }
 }
 
-/** Waits while the output cannot take more, so that the watch does not collect changes in memory. */
+/** Waits for the output to drain, so that the watch does not buffer changes in memory. */
 async function print(text: string, { signal }: { readonly signal: AbortSignal }): Promise<void> {
   if (!process.stdout.write(text)) await once(process.stdout, "drain", { signal }).catch(() => {});
 }
@@ -83,7 +83,7 @@ function readable(key: Uint8Array): string {
   return "key" in document ? printable(document.key) : `base64:${document.keyBase64}`;
 }
 
-/** The value in quotes, on one line; for one that is not text, its size. */
+/** The value in quotes on one line, or its size if it is binary. */
 function quoted(value: Uint8Array): string {
   const document = keyDocument(value);
   return "key" in document ? JSON.stringify(document.key) : `(${value.length} bytes)`;

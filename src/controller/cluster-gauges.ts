@@ -6,7 +6,9 @@ const DEFAULT_MAX_AGE_HOURS = 25;
 
 export type CountedCluster = Pick<PaxosCluster, "metadata" | "spec" | "status">;
 
-/** The members and the backups of each cluster. Read on each scrape, so deleted clusters disappear. */
+/**
+ * Registers the member and backup gauges of each cluster. They are read on each scrape, so deleted clusters disappear.
+ */
 export function registerClusterGauges(registry: Registry, clusters: () => Iterable<CountedCluster>): void {
   const gauge = (name: string, help: string, read: (cluster: CountedCluster) => number | null): void => {
     new Gauge({
@@ -55,7 +57,7 @@ export function registerClusterGauges(registry: Registry, clusters: () => Iterab
   );
 }
 
-/** In seconds since 1970. Before the first backup, the age counts from the last change of the condition BackedUp. */
+/** In seconds since 1970. Before the first backup, the age counts from the last change of the BackedUp condition. */
 function backupDeadline({ spec, status }: CountedCluster): number | null {
   const since = status?.lastBackupAt ?? status?.conditions?.find(({ type }) => type === "BackedUp")?.lastTransitionTime;
   if (spec.backup === undefined || since === undefined) return null;

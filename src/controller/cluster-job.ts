@@ -94,7 +94,7 @@ async function assertOwnedByRelease(client: JobOptions["client"], { metadata }: 
   );
 }
 
-/** Earlier charts did not name the release. Clusters that they applied count as this release's. */
+/** Earlier charts did not record the release. The clusters they applied are assumed to belong to this release. */
 function belongsTo(release: string, { metadata: { annotations, managedFields } }: PaxosCluster): boolean {
   const owner = annotations?.[RELEASE_ANNOTATION];
   return owner === undefined
@@ -123,16 +123,16 @@ export async function awaitReady(options: JobOptions, { metadata: { namespace, n
 
 /** The outcome of `deleteCluster`. */
 export type Deletion =
-  /** It no longer exists, or never did. */
+  /** The cluster no longer exists, or never did. */
   | "gone"
-  /** It belongs to another release, so it was left unchanged. */
+  /** The cluster belongs to another release, so it was left unchanged. */
   | "foreign"
   /** Nobody uninstalled the release, so the cluster was left unchanged. */
   | "notUninstalled";
 
 /**
- * The tools that run a chart's hooks, by their field managers: Helm, tools that embed it, and Argo CD. All others, such
- * as kubectl, treat the job that deletes the cluster as an ordinary object, and would start it at once.
+ * Matches the field managers of tools that run chart hooks: Helm, tools that embed it, and Argo CD. All others, such as
+ * kubectl, treat the job that deletes the cluster as an ordinary object, and would start it at once.
  */
 const RUNS_HOOKS = /helm|argocd/i;
 
@@ -153,7 +153,8 @@ export async function deleteCluster(
     if (release !== undefined && !belongsTo(release, live)) outcome = "foreign";
     else if (job !== undefined && !(await isHook(options.client, { ...place, name: job }))) outcome = "notUninstalled";
     if (outcome !== "gone") return true;
-    // The uid protects a new cluster of the same name that another release may have created in the meantime.
+    // The uid precondition protects a new cluster of the same name that another release may have created in the
+    // meantime.
     await options.client.delete(object, { uid: live.metadata.uid });
     return (await options.client.get(object)) === null;
   });

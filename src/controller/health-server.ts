@@ -18,7 +18,7 @@ export interface HealthServer {
 
 /**
  * Serves `/healthz` (the event loop responds), `/readyz` and `/metrics`. Throws `SYNOD_ERR_BAD_REQUEST` if it cannot
- * listen there.
+ * listen on the given address.
  */
 export async function serveHealth({ host, port, notReady, metrics }: HealthServerOptions): Promise<HealthServer> {
   const server = createServer((request, response) => {

@@ -12,7 +12,7 @@ import { KIND, type PaxosCluster } from "./resource/paxos-cluster.ts";
 
 /**
  * Kinds whose changes trigger a pass for the cluster that they belong to. Secrets are not included: the controller only
- * reads them by name. Jobs are not included either, because an older chart does not allow it.
+ * reads them by name. Jobs are not included either, because an older chart does not grant permission to watch them.
  */
 const TRIGGERING_KINDS: readonly Kind[] = [
   "StatefulSet",
@@ -29,7 +29,7 @@ export interface InformersOptions {
   readonly clock: Clock;
   /** Undefined for all namespaces. */
   readonly namespace: string | undefined;
-  /** Something changed in that cluster. */
+  /** Called when something changes in the cluster with this key. */
   readonly onCluster: (key: string) => void;
   readonly onPod: (pod: WatchedPod, change: "set" | "deleted") => void;
   readonly onError: (error: unknown) => void;

@@ -3,7 +3,7 @@ import { followStream } from "../client/event-stream.ts";
 import type { Leader, LocalNode, LocalNodes } from "./local-node.ts";
 import { fetchStatus } from "../client/member-client.ts";
 
-/** Events after which a member may be the leader. */
+/** Events that may mean a member has become leader. */
 const LEADER_EVENTS = new Set(["electionWon", "leaderReady", "leaderChanged"]);
 
 /**

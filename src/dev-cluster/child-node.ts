@@ -37,7 +37,7 @@ export class ChildNode {
   get pid(): number | null {
     return this.#child?.pid ?? null;
   }
-  /** Whether the current process has reported that it listens. */
+  /** Whether the current process has reported that it is listening. */
   get listening(): boolean {
     return this.#listening;
   }
@@ -50,15 +50,16 @@ export class ChildNode {
   }
 
   /**
-   * Starts a process and resolves with its URL once it listens. Rejects with `SYNOD_ERR_NODE_STATE` if it ends or times
-   * out first.
+   * Starts a process and resolves with its URL once it is listening. Rejects with `SYNOD_ERR_NODE_STATE` if it exits or
+   * times out first.
    */
   start({ command, env, readyTimeoutMs }: ChildCommand): Promise<string> {
     this.#require(this.#child === null, "is already running");
     this.#log.rotate();
     this.#endsAs = "crashed";
     const [program = "", ...args] = command;
-    // A separate process group: Ctrl-C in the terminal reaches only the manager, which then stops its nodes gracefully.
+    // Use a separate process group, so that Ctrl-C in the terminal reaches only the manager, which then stops its nodes
+    // gracefully.
     const child = spawn(program, args, { env, detached: true, stdio: ["pipe", "pipe", "pipe"] });
     this.#child = child;
     const ready = this.#untilListening(child, readyTimeoutMs);
@@ -160,15 +161,15 @@ export class ChildNode {
 }
 
 /**
- * The output of a process until it listens. It contains the line that names the address or, if that never comes, the
- * reason.
+ * The output of a process up to the point where it starts listening. It contains either the line with the address or
+ * the reason that startup failed.
  */
 class StartupOutput {
   static readonly MAX_CHARS = 16_384;
   #text = "";
   #listening = false;
 
-  /** Returns the URL once these bytes complete the line that names it. */
+  /** Appends output. Returns the URL once the line that contains it is complete. */
   add(bytes: Buffer): string | null {
     if (this.#listening) return null;
     this.#text = (this.#text + bytes.toString("utf8")).slice(-StartupOutput.MAX_CHARS);

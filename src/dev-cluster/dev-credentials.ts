@@ -34,7 +34,7 @@ export async function secureKeyFolder(keyFolder: string, host: string): Promise<
   });
 }
 
-/** Undoes `secureKeyFolder`. If that never ran, the files are the user's own, and they stay. */
+/** Undoes `secureKeyFolder`. If that never ran, the files belong to the user and are left alone. */
 export function openKeyFolder(keyFolder: string): void {
   if (!existsSync(credentialsIn(keyFolder))) return;
   for (const name of [ACCESS_FILE, TLS_FILE, CA_FILE]) rmSync(join(keyFolder, name), { force: true });

@@ -17,9 +17,9 @@ export interface DevSettings {
 
 export interface DevNode {
   readonly name: string;
-  /** The port of its last run, or null before the first. */
+  /** The port that the node last used, or null if it has never run. */
   readonly port: number | null;
-  /** The same for etcd's API. */
+  /** The port that the node last used for the etcd API. */
   readonly etcdPort?: number;
 }
 
@@ -33,7 +33,7 @@ const MANAGER_FILES = ["cluster.json", "peers.json", "bootstrap.json", SETTINGS_
 /** The subfolder that holds the key. The next cluster reuses it, even with `--fresh`. */
 export const KEY_FOLDER = "key";
 const NODE_NAME = /^n[1-9]\d{0,5}$/;
-/** The data folder or a log of a node. */
+/** Matches a node's data folder or log file. */
 const NODE_ENTRY = /^n([1-9]\d{0,5})(\.log(\.1)?)?$/;
 /** How many names an error lists. */
 const MAX_LISTED = 5;
@@ -59,12 +59,12 @@ export class DevFolder {
   get bootstrapFile(): string {
     return join(this.path, "bootstrap.json");
   }
-  /** The folder of the cluster's key, as `synod node --key-folder` takes it. */
+  /** The folder that holds the cluster key, as passed to `synod node --key-folder`. */
   get keyFolder(): string {
     return join(this.path, KEY_FOLDER);
   }
 
-  /** Creates the cluster's key, unless it has one. Only the owner of the folder can read it. */
+  /** Creates the cluster's key, unless one already exists. Only the owner of the folder can read it. */
   ensureKey(): void {
     const file = join(this.keyFolder, "current");
     if (statSync(file, { throwIfNoEntry: false }) !== undefined) return;
@@ -80,8 +80,8 @@ export class DevFolder {
   }
 
   /**
-   * Deletes everything that an earlier cluster in the folder created, and no other files. Without the settings of a
-   * cluster it deletes nothing, because the files could belong to anybody.
+   * Deletes everything that an earlier cluster in the folder created, and no other files. If the folder has no cluster
+   * settings, it deletes nothing, because the files could belong to anybody.
    */
   clear(): void {
     const kept = this.#keptSettings();
@@ -96,12 +96,12 @@ export class DevFolder {
       for (const file of [`${name}.tmp`, name]) rmSync(join(this.path, file), { force: true });
   }
 
-  /** Deletes the data of a removed node. Its log stays, for people to read. */
+  /** Deletes the data of a removed node. Its log is kept for inspection. */
   removeData(name: string): void {
     deleteMemberFiles(this.dataOf(name));
   }
 
-  /** Throws `SYNOD_ERR_BAD_REQUEST` if the files of a new node would overwrite files that are there already. */
+  /** Throws `SYNOD_ERR_BAD_REQUEST` if the files of a new node would overwrite existing files. */
   requireFree(name: string): void {
     this.#refuse(this.#taken([name]));
   }
@@ -109,7 +109,7 @@ export class DevFolder {
   /**
    * The settings of the cluster in the folder or, if there is none, of a new one with `nodes` nodes (default 5). Throws
    * `SYNOD_ERR_NODES_DIFFER` if the existing cluster has a different number of nodes, and `SYNOD_ERR_BAD_REQUEST` if a
-   * new cluster would overwrite files that no cluster made.
+   * new cluster would overwrite files that were not created by a cluster.
    */
   settings(nodes: number | undefined): DevSettings {
     const kept = this.#keptSettings();
@@ -188,8 +188,8 @@ function portOrNull(value: unknown): number | null {
 }
 
 /**
- * Creates a folder and its parents one by one. The recursive mkdir of Node never returns on file systems such as /proc,
- * which answer ENOENT to a new folder. Throws `SYNOD_ERR_BAD_REQUEST` if the folder cannot be created.
+ * Creates a folder and its parents one by one. Node's recursive mkdir never returns on file systems such as /proc,
+ * which fail mkdir with ENOENT. Throws `SYNOD_ERR_BAD_REQUEST` if the folder cannot be created.
  */
 function makeFolder(path: string): void {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return;

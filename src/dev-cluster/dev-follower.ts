@@ -6,7 +6,7 @@ import type { LiveNodes, LocalNode } from "./local-node.ts";
 import { fetchStatus } from "../client/member-client.ts";
 
 const REFRESH_MS = 1_000;
-/** A node that does not answer in time is shown without numbers, so that a paused one does not stall the view. */
+/** A node that does not respond in time is shown without numbers, so that a paused one does not stall the view. */
 const STATUS_TIMEOUT_MS = 800;
 
 /** Follows the events and the status of every node across restarts, for the view. */

@@ -22,16 +22,16 @@ export interface DevSessionOptions extends Omit<LocalClusterOptions, "report"> {
    * folder.
    */
   readonly flags?: string;
-  /** Whether to print the address of the talk instead of the page. */
+  /** Whether to print the URL of the talk's slides instead of the live page's URL. */
   readonly talk?: boolean;
   /** Abort it at any time to shut everything down. */
   readonly stop: AbortSignal;
 }
 
 /**
- * Runs a local cluster until `stop` is aborted. Shows its events and, once a leader serves, a line for each node; also
- * serves the manager's HTTP API. Resolves when all processes have ended and all ports are free. Throws like
- * `LocalCluster.startAll`.
+ * Runs a local cluster until `stop` is aborted. Shows its events and, once a leader is serving, a line for each node;
+ * also serves the manager's HTTP API. Resolves when all processes have ended and all ports are free. Throws the same
+ * errors as `LocalCluster.startAll`.
  */
 export async function runDevSession(options: DevSessionOptions): Promise<void> {
   const screen = new Screen(options.terminal);
@@ -40,7 +40,7 @@ export async function runDevSession(options: DevSessionOptions): Promise<void> {
   let closeManager = async (): Promise<void> => {};
   const view = new View(cluster, screen, paint, options.flags ?? "", options.talk === true ? "/talk" : "/");
   const stopped = untilAborted(options.stop);
-  // Called on abort, possibly while the cluster is still starting, and again at the end. Every part may be closed
+  // Called on abort, possibly while the cluster is still starting, and again at the end. Each part is safe to close
   // twice.
   const end = async (): Promise<void> => {
     view.close();

@@ -1,12 +1,12 @@
 import type { ServiceEvent, Status } from "../api/service.ts";
 import type { LocalNode } from "./local-node.ts";
 
-/** A node as the manager lists it, with its latest status; null if it did not answer in time. */
+/** A node as the manager lists it, with its latest status. The status is null if the node did not respond in time. */
 export interface ViewNode extends LocalNode {
   readonly status: Status | null;
 }
 
-/** Styles a text for the terminal, or returns it unchanged where there is no colour. */
+/** Styles text for the terminal, or returns it unchanged if color is disabled. */
 export type Paint = (style: Style, text: string) => string;
 export type Style = "bold" | "dim" | "good" | "warn" | "bad" | "name";
 
@@ -81,7 +81,7 @@ export function eventLine(event: ServiceEvent, paint: Paint): string | null {
   return `${paint("dim", clock(event.timeMs))}  ${paint("name", event.memberName.padEnd(3))} ${paint(style, sentence)}`;
 }
 
-/** An event in words, to follow the name of its node; null for a type that is not shown. */
+/** Describes an event, as text to print after the node's name. Null for event types that are not shown. */
 export function eventText(event: ServiceEvent): string | null {
   return describe(event)?.[1] ?? null;
 }
@@ -149,14 +149,14 @@ function reasonOf(event: ServiceEvent): string {
   return REASONS[reason] ?? reason;
 }
 
-/** `3.n2`: round and owner. */
+/** Formats a ballot as its round and owner, such as `3.n2`. */
 export function ballotName(value: unknown): string {
   const ballot = value as { round?: unknown; memberName?: unknown; memberId?: unknown } | null | undefined;
   if (typeof ballot?.round !== "number" || ballot.round === 0) return "-";
   return `${ballot.round}.${typeof ballot.memberName === "string" ? ballot.memberName : String(ballot.memberId).slice(0, 6)}`;
 }
 
-/** `n1, n2 and the learner n3`. */
+/** Formats a member list, such as `n1, n2 and the learner n3`. */
 function membersOf(value: unknown): string {
   const { voters, learners } = (value ?? {}) as { voters?: unknown; learners?: unknown };
   const names = (members: unknown): string[] => (Array.isArray(members) ? members.map(memberName) : []);
@@ -204,7 +204,7 @@ const CA_FLAG = '--cacert "$SYNOD_CREDENTIALS/ca.crt"';
 const SECURE_CURL = `curl ${CA_FLAG} --oauth2-bearer "$(cat "$SYNOD_CREDENTIALS/token")"`;
 const SECURE_ETCDCTL = `etcdctl ${CA_FLAG} --cert "$SYNOD_CREDENTIALS/tls.crt" --key "$SYNOD_CREDENTIALS/tls.key"`;
 
-/** First steps with the new cluster. `flags` lets the printed commands find it, such as ` --data DIR`. */
+/** Getting-started hints for the new cluster. `flags`, such as ` --data DIR`, points the printed commands at it. */
 export function usageLines(
   leader: { readonly name: string; readonly url: string; readonly etcd?: string },
   other: string,

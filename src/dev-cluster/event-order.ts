@@ -1,9 +1,11 @@
 import type { ServiceEvent } from "../api/service.ts";
 
-/** How long to hold events back for earlier ones that arrive later on another stream, in milliseconds. */
+/** How long to buffer events, in milliseconds, in case earlier ones arrive late on another stream. */
 const HOLD_MS = 60;
 
-/** Merges the event streams of all nodes in order of time. All nodes run on this machine, so they share a clock. */
+/**
+ * Merges the event streams of all nodes in chronological order. All nodes run on this machine, so they share a clock.
+ */
 export class EventOrder {
   readonly #deliver: (events: readonly ServiceEvent[]) => void;
   #held: ServiceEvent[] = [];

@@ -1,6 +1,6 @@
 /**
- * Starts `attempt` now and again every `everyMs`, and settles like the first one that finishes. Attempts must have a
- * timeout, which bounds their number.
+ * Starts `attempt` now and again every `everyMs`, and settles with the outcome of the first to finish. Attempts must
+ * have a timeout, which bounds their number.
  */
 export function hedge<T>(attempt: () => Promise<T>, everyMs: number): Promise<T> {
   const { promise, resolve, reject } = Promise.withResolvers<T>();

@@ -10,9 +10,9 @@ const EXIT_TIMEOUT_MS = 5_000;
 const POLL_MS = 10;
 
 /**
- * Kills node processes left behind by a manager that was killed; a paused node cannot notice that. The caller must hold
- * the folder's lock. The pid may belong to another program by now, so a process counts only if its command line names a
- * node's data folder in `folder`. Returns the pids that were killed.
+ * Kills node processes left behind by a manager that was killed; a paused node cannot notice that its manager has died.
+ * The caller must hold the folder's lock. The pid may belong to another program by now, so a process counts only if its
+ * command line names a node's data folder in `folder`. Returns the pids that were killed.
  */
 export async function endLeftovers(folder: DevFolder): Promise<number[]> {
   const ours: number[] = [];

@@ -8,7 +8,8 @@ const BYTES = 24;
  * Requires the token from the printed link, because every user of this machine can reach its ports.
  *
  * A browser that opens the link gets the token as a cookie, and is redirected to the same page without the token in its
- * address. So the token is neither in the history nor in a link that somebody copies, and no script can read it.
+ * address. So the token is neither in the browser history nor in a link that somebody copies, and no script can read
+ * it.
  */
 export class LinkToken {
   readonly #token = randomBytes(BYTES).toString("base64url");
@@ -33,7 +34,7 @@ export class LinkToken {
     // Redirect even if the browser already has the cookie, or the token would stay in the address bar.
     if (inLink === null) return undefined;
     address.searchParams.delete("token");
-    // Not `Strict`, because the terminal with the link can itself be a web page.
+    // Not `Strict`, because the terminal that displays the link can itself be a web page.
     void reply.header("set-cookie", `${cookie}${this.#token}; Path=/; HttpOnly; SameSite=Lax`);
     return reply.redirect(address.pathname + address.search, 303);
   }
@@ -44,7 +45,7 @@ export class LinkToken {
   }
 }
 
-/** A request for `path` at the server of a printed link, for programs. */
+/** Builds an authenticated request for `path` from a printed link, for use by programs. */
 export function requestTo(link: string, path: string): { url: URL; headers: Record<string, string> } {
   const token = new URL(link).searchParams.get("token") ?? "";
   return { url: new URL(path, link), headers: { authorization: `Bearer ${token}` } };

@@ -9,13 +9,13 @@ import { hedge } from "./hedge.ts";
 import type { LiveEvent, LiveNode } from "../page/live-state.ts";
 import type { LiveNodes, LocalNode } from "./local-node.ts";
 
-/** Browsers open six connections for each address, and each window needs one. */
+/** Browsers open up to six connections per address, and each window needs one. */
 const MAX_STREAMS = 32;
 /** The page writes this key ten times a second, to show when writes stop. */
 const KEY = "synod-page/heartbeat";
 const WRITE_TIMEOUT_MS = 5_000;
 const WRITE_EVERY_MS = 100;
-/** As many as the page shows. */
+/** Matches the number of events that the page shows. */
 const MAX_EVENTS = 60;
 
 export interface LivePageOptions {
@@ -43,7 +43,7 @@ export class LivePage {
   /**
    * - `GET /`: the page; `GET /talk`: the slides of the talk
    * - `GET /live`: the nodes and their events, as server-sent events
-   * - `POST /live/writes`: writes one key, and answers when the cluster has acknowledged it
+   * - `POST /live/writes`: writes one key, and responds when the cluster has acknowledged it
    */
   addRoutes(app: FastifyInstance): void {
     app.get("/", sendPage("page.html"));
@@ -95,7 +95,7 @@ export class LivePage {
     if (this.#listeners.size > 0) return;
     this.#follower?.close();
     this.#follower = null;
-    // The next follower fetches past events from the nodes.
+    // The next `DevFollower` fetches past events from the nodes.
     this.#events = [];
   }
 

@@ -19,8 +19,8 @@ export interface LiveServer {
 }
 
 /**
- * Serves the page with the live nodes on a free port of the loopback interface. Requests need the link's token. No
- * other web page can use it.
+ * Serves the page with the live nodes on a free loopback port. Requests need the link's token. No other web page can
+ * use it.
  */
 export async function serveLive(nodes: LiveNodes, options: LiveServerOptions): Promise<LiveServer> {
   const app = Fastify({ forceCloseConnections: true });

@@ -22,7 +22,7 @@ import { findPorts } from "./ports.ts";
 import { writeJson } from "./write-json.ts";
 
 export interface LocalClusterOptions {
-  /** 1 to 9. Default: as many as the existing cluster in the folder has, or 5. */
+  /** The number of nodes, 1 to 9. Default: the size of the existing cluster in the folder, or 5. */
   readonly nodes?: number | undefined;
   readonly folder: string;
   /** Deletes the data of an earlier cluster in the folder first, and no other files. */
@@ -35,7 +35,7 @@ export interface LocalClusterOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** Runs the members without a key. Then anybody who reaches their ports can change the cluster. */
   readonly keyless?: boolean;
-  /** Requires TLS and an identity from clients; see `credentials`. It needs a key. */
+  /** Requires TLS and an identity from clients; see `credentials`. The cluster must have a key. */
   readonly secure?: boolean;
   /** Lets every node serve etcd's API on a second port. */
   readonly etcd?: boolean;
@@ -48,7 +48,7 @@ export interface LocalClusterOptions {
 
 /** Time limit for a node to stop gracefully before it is killed, in milliseconds. */
 const STOP_MS = 10_000;
-/** The same when the whole cluster shuts down, which takes at most 2 s. */
+/** The graceful stop limit during a shutdown of the whole cluster, which takes at most 2 s. */
 const SHUTDOWN_MS = 1_500;
 const BOOTSTRAP_MS = 30_000;
 const READY_MS = 30_000;
@@ -92,11 +92,11 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
   }
 
   /**
-   * Opens the folder if necessary, starts every node and bootstraps a new cluster. Resolves when all nodes listen,
-   * possibly before a leader is elected. Shuts everything down if it fails.
+   * Opens the folder if necessary, starts every node and bootstraps a new cluster. Resolves when all nodes are
+   * listening, possibly before a leader is elected. Shuts everything down if it fails.
    *
-   * Throws like `open`, and `SYNOD_ERR_NODE_STATE` if a node of a new cluster does not start. In an existing cluster
-   * some nodes may fail to start: they are reported, and their state is `crashed`.
+   * Throws the same errors as `open`, and `SYNOD_ERR_NODE_STATE` if a node of a new cluster does not start. In an
+   * existing cluster some nodes may fail to start: they are reported, and their state is `crashed`.
    */
   async startAll(): Promise<void> {
     try {
@@ -148,7 +148,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
     return this.list().filter(({ name, state }) => state === "running" && this.#node(name).listening);
   }
 
-  /** Starts a node that is not running. Resolves when it listens. Its port may differ from the last run. */
+  /** Starts a node that is not running. Resolves when it is listening. Its port may differ from the last run. */
   async start(name: string): Promise<LocalNode> {
     const node = this.#node(name);
     this.#requireNotEnding();
@@ -192,7 +192,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
   /**
    * Starts a new node with an empty folder and makes it a voter. Throws:
    *
-   * - `SYNOD_ERR_NODE_STATE` if it does not start; nothing is left of it then;
+   * - `SYNOD_ERR_NODE_STATE` if it does not start; the node is then discarded;
    * - `SYNOD_ERR_TOO_MANY_MEMBERS`;
    * - `SYNOD_ERR_CHANGE_PENDING` while another node is being added or removed;
    * - the errors of `join`.
@@ -224,8 +224,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
 
   /**
    * Completes an interrupted `add`. Throws `SYNOD_ERR_NODE_STATE` if the node is not running,
-   * `SYNOD_ERR_CHANGE_UNKNOWN` if it has not joined in time, and errors of the cluster such as
-   * `SYNOD_ERR_NO_LIVE_QUORUM`.
+   * `SYNOD_ERR_CHANGE_UNKNOWN` if it has not joined in time, and cluster errors such as `SYNOD_ERR_NO_LIVE_QUORUM`.
    */
   async join(name: string): Promise<LocalNode> {
     this.#requireBootstrapped();
@@ -239,7 +238,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
 
   /**
    * Removes a node from the cluster, then stops it and deletes its data. The order matters: the node is needed until
-   * the change is done (rule 16a, change done). Resolves with the remaining nodes. Throws errors of the cluster such as
+   * the change is done (rule 16a, change done). Resolves with the remaining nodes. Throws cluster errors such as
    * `SYNOD_ERR_LAST_VOTER`, and leaves the node as it was.
    */
   async remove(name: string, { force = false }: { readonly force?: boolean } = {}): Promise<LocalNode[]> {
@@ -269,7 +268,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
       });
     } catch (error) {
       if (!(error instanceof SynodError)) throw error;
-      // The node may already be a learner, so the code must not claim that nothing was changed.
+      // The node may already be a learner, so the error code must not claim that nothing was changed.
       const code = error.kind.retryable ? unknown : error.code;
       const next = `To complete it: \`synod dev add ${name}\`. To undo it: \`synod dev remove ${name}\`.`;
       throw new SynodError(
@@ -322,13 +321,13 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
     return this.#managerLink;
   }
 
-  /** Publishes it in cluster.json. */
+  /** Publishes the manager's link in cluster.json. */
   setManagerLink(link: string): void {
     this.#managerLink = link;
     this.#changed();
   }
 
-  /** Ends every process within 2 s, whatever its state, and unlocks the folder. May be called again. */
+  /** Terminates every process within 2 s, whatever its state, and unlocks the folder. Safe to call repeatedly. */
   shutdown(): Promise<void> {
     this.#ending.abort();
     this.#shutdown ??= this.#endAll();
@@ -338,8 +337,8 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
   async #endAll(): Promise<void> {
     const alive = [...this.#nodes.values()].filter((node) => node.alive);
     await Promise.all(alive.map((node) => node.stop(SHUTDOWN_MS)));
-    // Without nodes, a change in progress fails soon. Wait for it, because it must not write to the folder after the
-    // lock is released.
+    // With the nodes stopped, any change in progress will soon fail. Wait for it, because it must not write to the
+    // folder after the lock is released.
     await this.#changing?.done;
     this.#managerLink = null;
     if (this.#settings !== null) this.#changed();
@@ -507,7 +506,9 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
   }
 }
 
-/** `synod node` with this Node.js, from the sources or from the compiled files, whichever this file belongs to. */
+/**
+ * Runs `synod node` with the current Node.js, from source or from the compiled files, matching how this file is run.
+ */
 const DEFAULT_ENTRY = [
   process.execPath,
   ...MEMBER_NODE_FLAGS,

@@ -6,15 +6,15 @@ import type { LocalNode } from "./local-node.ts";
 import { isNodeAction, NODE_ACTIONS, type NodeAction } from "./node-actions.ts";
 
 /**
- * Serves the manager's HTTP API on a free port of the loopback interface. Resolves with a function that closes it.
+ * Serves the manager's HTTP API on a free loopback port. Resolves with a function that closes it.
  *
  * - `GET /nodes` lists the nodes.
  * - `POST /nodes` starts a new node and adds it to the cluster; `POST /nodes/{name}/join` completes an interrupted add.
  * - `DELETE /nodes/{name}` removes a node.
  * - `POST /nodes/{name}/{action}` stops, kills, pauses, resumes or starts a node's process.
  *
- * Each request is answered when it is done, and needs the token of the link in cluster.json. `GET /` is the page of
- * `LivePage`.
+ * The response is sent once the action completes. Every request needs the token from the link in cluster.json. `GET /`
+ * serves the `LivePage`.
  */
 export async function serveManager(cluster: LocalCluster): Promise<() => Promise<void>> {
   const server = await serveLive(cluster, {

@@ -8,7 +8,7 @@ export function hasMemberFiles(folder: string): boolean {
   return found !== undefined && (!found.isDirectory() || listMemberFiles(folder).files.length > 0);
 }
 
-/** Deletes a member's data, and any folders that this leaves empty. Files that the member did not write stay. */
+/** Deletes a member's data, and any folders that this leaves empty. Files that the member did not write are kept. */
 export function deleteMemberFiles(folder: string): void {
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return;
   const { files, folders } = listMemberFiles(folder);
@@ -35,7 +35,7 @@ function listMemberFiles(folder: string): MemberFiles {
   return found;
 }
 
-/** A data folder can also be a link, or the root of a volume: those stay. */
+/** A data folder that is a symlink or the root of a volume is left in place. */
 function removeIfEmpty(folder: string): void {
   try {
     rmdirSync(folder);

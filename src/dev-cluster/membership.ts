@@ -11,7 +11,7 @@ const RETRY_MS = 20_000;
 const CATCH_UP_MS = 120_000;
 
 export interface MembershipTask {
-  /** Null if the cluster has none. */
+  /** Null if the cluster has no keys. */
   readonly keys: KeyRing | null;
   readonly node: LocalNode;
   /** The nodes that are running and listening. */
@@ -31,13 +31,14 @@ export async function joinCluster(task: MembershipTask): Promise<void> {
  * done), and also if it never became a member.
  */
 export async function leaveCluster(task: MembershipTask & { readonly force: boolean }): Promise<void> {
-  // Ask the leaving node only if there is no other.
+  // Contact the node being removed only if no other node is available.
   const client = clientOf(task, (nodes) => (othersOf(task, nodes).length > 0 ? othersOf(task, nodes) : nodes));
   await retry(retryOptionsOf(task), async () => {
     const known = await client.members();
     const entry = entryOf(known, task.node);
     if (entry !== undefined) return void (await client.remove(entry.id, { force: task.force }));
-    // The node is not in the list. Only a leader whose last change is done can confirm that it is no longer needed.
+    // The node is not in the list. Only a leader whose last change is done can confirm that the node is no longer
+    // needed.
     if (!client.isConclusive(known)) throw new SynodError("SYNOD_ERR_NO_LEADER");
     if (known.pending) throw new SynodError("SYNOD_ERR_CHANGE_PENDING");
   });

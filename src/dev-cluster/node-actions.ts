@@ -1,4 +1,4 @@
-/** Actions of the manager on the process of a node. */
+/** The actions that the manager can perform on a node's process. */
 export const NODE_ACTIONS = ["stop", "kill", "pause", "resume", "start"] as const;
 export type NodeAction = (typeof NODE_ACTIONS)[number];
 

@@ -8,9 +8,9 @@ const DEFAULT_EPHEMERAL_START = 32_768;
 const MAX_ATTEMPTS = 200;
 
 /**
- * Finds a free port on `host` for each entry of `wanted`: the wanted port if it is free, otherwise, or for null, any
- * other. New ports are below the kernel's range for outgoing connections. Otherwise a client's connection could take
- * the port of a node while that node is down. Throws `SYNOD_ERR_INTERNAL` if no port is free.
+ * Finds a free port on `host` for each entry of `wanted`: the requested port if it is free, or any other port if it is
+ * taken or the entry is null. New ports are below the kernel's range for outgoing connections. Otherwise a client's
+ * connection could take the port of a node while that node is down. Throws `SYNOD_ERR_INTERNAL` if no port is free.
  */
 export async function findPorts(host: string, wanted: readonly (number | null)[]): Promise<number[]> {
   const held: Server[] = [];

@@ -55,7 +55,9 @@ export class Screen {
   }
 }
 
-/** The first `columns` characters. Colour codes do not count and are all kept, so the colour always ends. */
+/**
+ * Truncates a line to `columns` characters. Color codes do not count and are all kept, so the color is always reset.
+ */
 export function cut(line: string, columns: number): string {
   let shown = 0;
   let kept = "";

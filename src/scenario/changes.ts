@@ -9,7 +9,7 @@ interface Asked extends ChangeView {
   readonly boot: number;
 }
 
-/** The operators of a scenario: the membership changes they requested, and the answers. */
+/** The operators of a scenario: the membership changes they requested, and the responses. */
 export class Changes {
   readonly #checker: Checker;
   readonly #diskOf: (member: number) => Disk;
@@ -43,7 +43,7 @@ export class Changes {
     this.#end(outcome.ok ? { ...asked, outcome: "done", slot: outcome.slot } : { ...asked, outcome: outcome.failure });
   }
 
-  /** A member crashed. Its open requests are never answered. */
+  /** A member crashed. Its pending requests never get a response. */
   crashed({ number }: SimulatedMember): void {
     for (const asked of this.#asked.values())
       if (asked.member === number && asked.outcome === "open") this.#end({ ...asked, outcome: "crashed" });

@@ -44,10 +44,13 @@ export class Checker {
   #doneSlot = 0;
   /** Ballot → the members that promised it. */
   readonly #promisedBy = new Map<number, Set<number>>();
-  /** The commands of all decided slots in order. `#commandEnds[n]` is their number up to slot n. Filled on demand. */
+  /**
+   * The commands of all decided slots in order. `#commandEnds[n]` is the number of commands up to slot n. Filled on
+   * demand.
+   */
   readonly #commands: string[] = [];
   readonly #commandEnds: number[] = [0];
-  /** Ballot → the member, with its boot, that led in it. */
+  /** Ballot → the member, with its boot, that led at that ballot. */
   readonly #leaders = new Map<string, string>();
   readonly #commitments = new Map<number, Commitment>();
   /** Per member, the highest ballot recorded in its current boot. */
@@ -56,7 +59,7 @@ export class Checker {
   readonly #knownChosen = new Map<number, number>();
   readonly #failedCommands = new Set<string>();
   /**
-   * Per member, the acknowledgement checked last. The next one usually continues from there, and votes are never
+   * Per member, the acknowledgment checked last. The next one usually continues from there, and votes are never
    * withdrawn.
    */
   readonly #acknowledged = new Map<
@@ -124,8 +127,8 @@ export class Checker {
   }
 
   /**
-   * A leader may propose in a slot only if a majority of the voters that govern it have promised, and only once it is
-   * decided who those are. So it proposes nothing above an undecided configuration of its own ballot (rule 16,
+   * A leader may propose in a slot only if a majority of the voters that govern it have promised, and only once that
+   * set of voters is decided. So it proposes nothing above an undecided configuration of its own ballot (rule 16,
    * configuration in the log).
    */
   #checkProposal(member: number, { slot, ballot, value }: Extract<LogRecord, { type: "accepted" }>): void {
@@ -152,8 +155,8 @@ export class Checker {
   }
 
   /**
-   * The configuration that governs `slot` for the leader of `ballot`. A leader that proposed another value in the slot
-   * of a configuration cannot know that configuration.
+   * The configuration that governs `slot` for the leader of `ballot`. A leader that proposed a different value in a
+   * configuration's slot cannot know that configuration.
    */
   #governingAt(slot: number, ballot: Ballot): ConfigurationInForce {
     const known = this.configurations.findLast((each) => {
@@ -187,7 +190,7 @@ export class Checker {
       );
   }
 
-  /** Only scenarios need single commands, so they are decoded on demand. */
+  /** Only scenarios need individual commands, so they are decoded on demand. */
   #readDecided(): void {
     while (this.#commandEnds.length <= this.decidedThrough) {
       this.#commands.push(...commandTexts(this.decided(this.#commandEnds.length) as ValueBytes));
@@ -307,7 +310,7 @@ export class Checker {
     throw new Violation(`member ${member} applied ${valueDigest(value)} in slot ${slot}, but ${actual}`);
   }
 
-  /** A member's state must be that of the decided slots up to its own slot. */
+  /** A member's state must be the result of applying the decided slots up to its own slot. */
   holds(member: number, { handle, commands }: ReplicaSnapshot): void {
     this.#readDecided();
     const end = this.#commandEnds[handle.slot];
@@ -337,7 +340,7 @@ export class Checker {
   }
 
   /**
-   * A member answered that a change is done at `slot`. The configuration set there must contain the change, and the
+   * A member responded that a change is done at `slot`. The configuration set there must contain the change, and the
    * change must really be done (rule 16a, change done).
    */
   changed(change: ConfigurationChange, slot: number, diskOf: (member: number) => Disk): void {

@@ -9,13 +9,13 @@ interface Proposal extends ProposalView {
 
 interface Read extends ReadView {
   readonly boot: number;
-  /** The answer must include all slots up to here: everything acknowledged or read before this read started. */
+  /** The response must include all slots up to here: everything acknowledged or read before this read started. */
   readonly floor: number;
-  /** The slot that the core named. The read waits until it is applied. */
+  /** The read index returned by the core. The read waits until that slot is applied. */
   readonly index: number | null;
 }
 
-/** The clients of a scenario: their requests and answers. Checks that the reads are linearizable. */
+/** The clients of a scenario: their requests and responses. Checks that the reads are linearizable. */
 export class Clients {
   readonly #checker: Checker;
   readonly #note: (note: Note) => void;
@@ -99,7 +99,7 @@ export class Clients {
     return id;
   }
 
-  /** The core named the slot to wait for, or refused the read. */
+  /** Called when the core returns the slot to wait for, or refuses the read. */
   readOutcome(member: SimulatedMember, id: number, index: number | null): void {
     const read = this.#reads.get(id);
     if (read === undefined || read.outcome !== "open" || read.index !== null)
@@ -130,7 +130,7 @@ export class Clients {
     this.#note({ type: "readEnded", read });
   }
 
-  /** A member crashed. Its open requests are never answered. */
+  /** A member crashed. Its pending requests never get a response. */
   crashed({ number }: SimulatedMember): void {
     for (const id of this.#openProposals) {
       const proposal = this.#proposals.get(id) as Proposal;

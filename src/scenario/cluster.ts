@@ -49,7 +49,9 @@ export class SimulatedCluster {
   readonly electionTimeoutMs: number;
   /** If true, snapshots that a core requests travel like messages. Otherwise only `install` transfers them. */
   automaticSnapshots = true;
-  /** While set, inputs collect in the cores until `settle`, as several inputs do in one turn of a real event loop. */
+  /**
+   * While set, inputs accumulate in the cores until `settle`, as several inputs do in one turn of a real event loop.
+   */
   batching = false;
   /** How many messages may still arrive or be lost before `Stopped` is thrown. */
   messagesLeft = Infinity;
@@ -234,8 +236,8 @@ export class SimulatedCluster {
   }
 
   /**
-   * Installs the newest snapshot of `from` at `to`, in the order of a real member: first on disk, then in state and
-   * core within one turn.
+   * Installs the newest snapshot of `from` at `to`, in the same order as a real member: first on disk, then in the
+   * state and the core within one turn.
    */
   install(to: number, from: number): void {
     const member = this.member(to);

@@ -155,8 +155,8 @@ function transfer(stage: Stage, words: Words): void {
 }
 
 /**
- * `tick 2,3 400`: 400 ms pass for these members only. `tick all 400`: for all members. Delivers nothing. Without a
- * time: one tick.
+ * `tick 2,3 400`: 400 ms pass for these members only. `tick all 400`: for all members. Delivers nothing. The duration
+ * defaults to one tick.
  */
 function tick(stage: Stage, words: Words): void {
   const { cluster: all } = stage;
@@ -170,7 +170,7 @@ function tick(stage: Stage, words: Words): void {
 
 /**
  * `draw 2,3 0.9`: all random draws of these members return 0.9 from now on. `draw all …` sets all members. `draw 2
- * random` ends it.
+ * random` restores random draws.
  */
 function draw(stage: Stage, words: Words): void {
   const { members } = stage.cluster;

@@ -30,7 +30,7 @@ interface Votes {
 export class Decisions {
   /** In slot order, starting with the bootstrap configuration. */
   readonly #configurations: ConfigurationInForce[];
-  /** Slot → ballot → voters. A vote remains valid even if the disk with it is lost. */
+  /** Slot → ballot → voters. A vote remains valid even if the disk that holds it is lost. */
   readonly #votes = new Map<number, Map<number, Votes>>();
   /** The value of slot n is at index n - 1. */
   readonly #decided: ValueBytes[] = [];
@@ -53,7 +53,7 @@ export class Decisions {
     return this.#configurations;
   }
 
-  /** The configuration that governs `slot`, as far as decided. */
+  /** The configuration that governs `slot`, based on the slots decided so far. */
   governing(slot: number): ConfigurationInForce {
     return this.#configurations.findLast((known) => known.slot < slot) as ConfigurationInForce;
   }

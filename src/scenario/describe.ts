@@ -79,7 +79,10 @@ export function range(from: number, through: number): string {
   return from === through ? `slot ${from}` : `slots ${from} to ${through}`;
 }
 
-/** Describes an event inside a member, to follow the member's number. Null for events that the trace leaves out. */
+/**
+ * Describes an event inside a member, as text to print after the member's number. Null for events that the trace leaves
+ * out.
+ */
 export function describeEvent(member: number, event: PaxosEvent): string | null {
   switch (event.type) {
     case "preVoteStarted":
@@ -135,7 +138,7 @@ const STEP_DOWN_REASONS = {
   removed: "it is no longer a voter",
 } as const satisfies Record<Extract<PaxosEvent, { type: "steppedDown" }>["reason"], string>;
 
-/** Describes a proposal, to follow its member's number. */
+/** Describes a proposal, as text to print after its member's number. */
 export function describeProposal({ id, texts, outcome, slot }: ProposalView): string {
   const name = `p${id} (${texts.join("+")})`;
   switch (outcome) {
@@ -160,7 +163,7 @@ export function describeProposal({ id, texts, outcome, slot }: ProposalView): st
   }
 }
 
-/** Describes a read, to follow its member's number. */
+/** Describes a read, as text to print after its member's number. */
 export function describeRead({ id, outcome, answer, slot }: ReadView): string {
   switch (outcome) {
     case "open":
@@ -174,7 +177,7 @@ export function describeRead({ id, outcome, answer, slot }: ReadView): string {
   }
 }
 
-/** Describes a membership change, to follow its member's number. */
+/** Describes a membership change, as text to print after its member's number. */
 export function describeChange({ id, change, force, outcome, slot }: ChangeView): string {
   const name = `c${id} (${changeName(change)}${force ? ", forced" : ""})`;
   if (outcome === "open") return `is asked for ${name}`;

@@ -5,8 +5,9 @@ import type { LogRecord, RecoveredEntry, RecoveredState } from "../paxos/records
 import type { ReplicaSnapshot } from "./replica.ts";
 
 /**
- * One member's disk across all its boots. Records are durable once synced; a crash loses the others. Like the real log,
- * it keeps the highest promise and own round whatever is cut (rule 21, promise outlives the log).
+ * One member's disk across all its boots. Records are durable once synced; a crash loses the unsynced ones. Like the
+ * real log, it keeps the highest promise and the member's own round even when the log is truncated (rule 21, promise
+ * outlives the log).
  */
 export class Disk {
   /** Sync every record at once. If false, only the scenario syncs. */

@@ -24,7 +24,7 @@ export class SimulatedMember {
   boot = 0;
   /** Milliseconds since the start of this boot, by the member's own clock. */
   uptimeMs = 0;
-  /** If set, all random draws of this member return this. */
+  /** If set, every random draw by this member returns this value. */
   fixedDraw: number | null = null;
   readonly #settings: MemberSettings;
   #core: PaxosCore | null = null;
@@ -47,7 +47,7 @@ export class SimulatedMember {
     this.#replica = new Replica(bootstrap, null);
   }
 
-  /** Whether it was bootstrapped and still has its disk, so that it can start. */
+  /** Whether the member was bootstrapped and still has its disk, so that it can start. */
   get exists(): boolean {
     return this.#bootstrap !== null && !this.#diskLost;
   }
@@ -80,7 +80,7 @@ export class SimulatedMember {
     return this.#running().status();
   }
 
-  /** Whether it is collecting promises. */
+  /** Whether the member is collecting promises. */
   get campaigns(): boolean {
     return this.#core?.isCampaigning ?? false;
   }

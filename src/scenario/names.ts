@@ -13,7 +13,7 @@ export const MAX_SCENARIO_MEMBERS = 9;
 const MEMBER_IDS = Array.from({ length: MAX_SCENARIO_MEMBERS }, (_, index) => memberId(String(index + 1).repeat(32)));
 const DIGIT_ZERO = 48;
 const MAX_NAME_LENGTH = 60;
-/** Everything except printable ASCII characters. Quotation marks are excluded as well, because the text is quoted. */
+/** Matches everything except printable ASCII. Also matches quotation marks, because the text is shown in quotes. */
 const UNREADABLE = /[^ !#-~]+/g;
 const decoder = new TextDecoder();
 
@@ -49,7 +49,7 @@ export function memberInfo(member: number): MemberInfo {
   return { id: memberIdOf(member), name: String(member), address: `${member}:1` };
 }
 
-/** The commands in a slot's value as texts. Empty if it holds no commands. */
+/** The commands in a slot's value as strings. Empty if it holds no commands. */
 export function commandTexts(value: ValueBytes): string[] {
   const decoded = decodeValue(value);
   return decoded.kind === "commands" ? decoded.commands.map((command) => decoder.decode(command)) : [];
@@ -70,7 +70,10 @@ export function valueName(value: ValueBytes): string {
   }
 }
 
-/** A slot's value for error messages: its name if that is short and readable, or else a digest with its beginning. */
+/**
+ * A slot's value for error messages: its name if that is short and readable, or else a digest plus the start of the
+ * value.
+ */
 export function valueDigest(value: ValueBytes): string {
   const name = valueName(value);
   if (name.length <= MAX_NAME_LENGTH && name.search(UNREADABLE) === -1) return name;

@@ -30,7 +30,7 @@ export interface Selector {
   readonly count?: number;
 }
 
-/** More messages in flight than this mean that the scenario loops. */
+/** More messages in flight than this means that the scenario is stuck in a loop. */
 const MAX_IN_FLIGHT = 100_000;
 
 /** The messages in flight and the links. Nothing happens by itself: the caller delivers or drops every message. */

@@ -22,9 +22,9 @@ export interface ReadView {
   readonly id: number;
   readonly member: number;
   readonly outcome: "open" | "answered" | "refused";
-  /** The applied commands at the time of the answer. */
+  /** The applied commands at the time of the response. */
   readonly answer: readonly string[];
-  /** The applied slot at the time of the answer. */
+  /** The applied slot at the time of the response. */
   readonly slot: number | null;
 }
 

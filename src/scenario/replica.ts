@@ -8,7 +8,7 @@ import { decodeValue } from "../paxos/value.ts";
 import type { ConfigurationInForce } from "./decisions.ts";
 import { commandTexts } from "./names.ts";
 
-/** A snapshot of a replica: its handle, and the commands applied up to there. */
+/** A snapshot of a replica: its handle, and the commands applied up to its slot. */
 export interface ReplicaSnapshot {
   readonly handle: SnapshotHandle;
   readonly commands: readonly string[];
@@ -51,7 +51,7 @@ export class Replica {
     return this.#handle.leaderBallot;
   }
 
-  /** Whether its configuration belongs to the applied prefix. Until then it cannot serve as a snapshot. */
+  /** Whether the replica has applied the slot that set its configuration. Until then it cannot serve as a snapshot. */
   get isWhole(): boolean {
     return this.#handle.slot >= this.#handle.configurationSlot;
   }
@@ -72,7 +72,7 @@ export class Replica {
     this.#handle = { slot, configuration, configurationSlot, leaderBallot, promised, cluster: CLUSTER, checksum };
   }
 
-  /** A snapshot with the given promise of the member. Default: the promise that the replica started with. */
+  /** A snapshot that records the given promised ballot. Default: the promise that the replica started with. */
   snapshot(promised: Ballot = this.#handle.promised): ReplicaSnapshot {
     return { handle: { ...this.#handle, promised }, commands: [...this.#commands] };
   }

@@ -30,8 +30,8 @@ export function deliverAll({ cluster }: Stage): void {
 }
 
 /**
- * `elect 1`: a quick election, for scenarios about something else. Member 1 campaigns, and time passes until all
- * members have applied the barrier. The trace shows one line.
+ * `elect 1`: a quick election, for scenarios that are not about elections. Member 1 campaigns, and time passes until
+ * all members have applied the barrier. The trace shows one line.
  */
 export function elect(stage: Stage, words: Words): void {
   const member = words.member();
@@ -50,8 +50,8 @@ export function elect(stage: Stage, words: Words): void {
 }
 
 /**
- * `enrol 4 via 1`: a quick way to add a learner, for scenarios about something else. Member 1 adds member 4, which
- * joins and catches up. The trace shows one line.
+ * `enrol 4 via 1`: a quick way to add a learner, for scenarios that are not about joining. Member 1 adds member 4,
+ * which joins and catches up. The trace shows one line.
  */
 export function enrol(stage: Stage, words: Words): void {
   const member = words.member();

@@ -1,6 +1,6 @@
 /** One line of a script: a command and its arguments. A comment has the name `#` and one argument. */
 export interface Command {
-  /** Starts at 1, for error messages. */
+  /** The 1-based line number, for error messages. */
   readonly line: number;
   readonly name: string;
   readonly words: readonly string[];
@@ -53,7 +53,7 @@ class CommandReader {
   }
 
   /**
-   * Reads commands up to the `end` of the `repeat` in line `opened`, or up to the end of the script if `opened` is
+   * Reads commands up to the `end` of the `repeat` on line `opened`, or up to the end of the script if `opened` is
    * null.
    */
   readUntilEnd(opened: number | null): Command[] {

@@ -53,7 +53,7 @@ export class SeededRandom {
     return Uint8Array.from({ length }, () => this.below(256));
   }
 
-  /** An independent generator, so that the draws of one part do not shift those of another. */
+  /** An independent generator, so that one component's draws do not affect another's sequence. */
   fork(): SeededRandom {
     return new SeededRandom(this.below(0x1_0000_0000));
   }

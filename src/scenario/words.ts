@@ -57,7 +57,7 @@ export class Words {
     return this.#memberOf(this.word("a member"));
   }
 
-  /** `1,2,4` */
+  /** Reads a list of members, such as `1,2,4`. */
   members(): number[] {
     return this.#membersOf(this.word("members"));
   }
@@ -71,7 +71,7 @@ export class Words {
     return Number(word);
   }
 
-  /** `1>2`: one direction. `1-2`: both. */
+  /** Reads `1>2` for one direction, or `1-2` for both. */
   directions(): [number, number][] {
     const word = this.word("a direction");
     const match = /^([1-9])([>-])([1-9])$/.exec(word);

@@ -35,7 +35,7 @@ export interface FromBackup extends BootstrapOptions {
   readonly backup: string;
   /** The folder that `keys` came from. */
   readonly keyFolder: string | undefined;
-  /** Where the seed listens, as host:port. Default: a free port, on the interface that leads to the first member. */
+  /** Where the seed listens, as host:port. Default: a free port, on the interface that routes to the first member. */
   readonly seedAddress: string | undefined;
 }
 
@@ -44,7 +44,7 @@ export interface FromBackup extends BootstrapOptions {
  *
  * This process runs a temporary member, the seed, which starts from the backup. The first member joins and replaces it,
  * and then the others join. So no member votes before it has the whole state (rule 17, learner first), and members need
- * no route that accepts a state. After a crash at any point, call this again to complete the same cluster.
+ * no endpoint for uploading state. After a crash at any point, call this again to finish creating the same cluster.
  */
 export async function bootstrapFromBackup(options: FromBackup): Promise<string> {
   const { files, record, urls, report } = options;
@@ -79,7 +79,7 @@ async function createSeed(options: FromBackup): Promise<BootstrapRecord> {
   const address = options.seedAddress ?? (await addressTowards(urls[0] ?? ""));
   const folder = seedFolder(options);
   const made = await writing(folder, async () => {
-    // Without a record, no member has ever heard from this seed.
+    // The folder is safe to delete: there is no record, so no member has ever heard from this seed.
     await rm(folder, { recursive: true, force: true });
     return restoreBackup({ fileSystem: new NodeFileSystem(), backup, folder, name: SEED, address, drawClusterId });
   });

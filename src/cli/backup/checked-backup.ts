@@ -8,7 +8,7 @@ import type { CheckedBackup } from "../../node/recovery/drill.ts";
 import { NodeFileSystem } from "../../storage/disk/file-system.ts";
 
 export interface ScratchFlags {
-  /** The folder for temporary files. Default: the system's. */
+  /** The folder for temporary files. Default: the system's temp folder. */
   readonly scratch?: string | undefined;
 }
 
@@ -43,7 +43,7 @@ export async function checkBackup(location: string, { scratch }: ScratchFlags): 
   );
 }
 
-/** Runs `use` with a new folder that only this user can read, and deletes the folder afterwards. */
+/** Runs `use` with a new folder that only this user can read, and deletes the folder afterward. */
 async function withScratch<T>(given: string | undefined, use: (folder: string) => Promise<T>): Promise<T> {
   const parent = resolve(given ?? tmpdir());
   const folder = await writing(`temporary files to ${parent} (see --scratch)`, () =>

@@ -14,7 +14,7 @@ const MAX_MESSAGE_BYTES = 4_096;
 
 /**
  * Writes a backup's access rules for the controller, which reads them from the restore job's termination message: JSON,
- * gzip, base64. Throws `SYNOD_ERR_BAD_REQUEST` if they do not fit, so the cluster never starts with other rules.
+ * gzip, base64. Throws `SYNOD_ERR_BAD_REQUEST` if they do not fit, so the cluster never starts with the wrong rules.
  */
 export async function writeRules(file: string, { rules }: Pick<BackupFacts, "rules">): Promise<void> {
   const message = gzipSync(JSON.stringify(rules ?? null), { level: 9 }).toString("base64");
@@ -26,8 +26,8 @@ export async function writeRules(file: string, { rules }: Pick<BackupFacts, "rul
 }
 
 /**
- * Gives a key folder the access rules of a backup, unless it has its own. Returns a sentence that says what happened.
- * Backups have no tokens, so a restore never brings back a revoked one.
+ * Installs a backup's access rules in a key folder, unless the folder already has rules. Returns a sentence that says
+ * what happened. Backups have no tokens, so a restore never brings back a revoked one.
  */
 export async function installRules(keyFolder: string | undefined, rules: readonly unknown[]): Promise<string> {
   if (keyFolder === undefined) return "The backup has access rules. They are not restored without --key-folder.";

@@ -28,13 +28,13 @@ Exit codes:
 
 export interface Contest {
   readonly client: SynodClient;
-  /** Aborted when this process is asked to end. */
+  /** Aborted when this process is asked to stop. */
   readonly stop: AbortSignal;
   /** For calls that retry: reports each kind of error once. */
   readonly onRetry: (error: SynodError) => void;
 }
 
-/** Runs `work` with a client, and ends this process with the exit code that it resolves with. */
+/** Runs `work` with a client, and exits with the code that `work` returns. */
 export async function runContest(
   endpoint: string | undefined,
   work: (contest: Contest) => Promise<number>,
@@ -42,7 +42,7 @@ export async function runContest(
   const stop = new AbortController();
   const forget = onStopSignal((signal) => stop.abort(signal));
   let client: SynodClient | null = null;
-  // If the command calls synod, it reaches the same cluster.
+  // If the child command calls synod, it should reach the same cluster.
   if (endpoint !== undefined) process.env["SYNOD_ENDPOINT"] = endpoint;
   try {
     client = new SynodClient({ endpoints: clientEndpoints(endpoint) });

@@ -1,7 +1,7 @@
 /** A check takes at most this fraction of the TTL, so that two can fail before the lease ends. */
 const TIMEOUT = 1 / 6;
 
-/** Returns a function that asks the URL, and resolves with whether it answers with a 2xx status. */
+/** Returns a function that requests the URL and resolves to true if the response has a 2xx status. */
 export function healthCheck(url: string, ttlMs: number): () => Promise<boolean> {
   let wasHealthy = true;
   return async () => {

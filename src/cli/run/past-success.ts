@@ -3,7 +3,7 @@ import type { SynodClient } from "../../client/client.ts";
 import type { Lock } from "../../client/coordination/lock.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 
-/** Outside of the keys of the lock, which all start with `name/`. */
+/** This key cannot collide with the lock's own keys, which all start with `name/`. */
 function keyOf(name: string): string {
   return `${name}.done`;
 }
@@ -14,10 +14,7 @@ export async function findSuccess(client: SynodClient, name: string): Promise<st
   return record === null ? null : new TextDecoder().decode(record.value);
 }
 
-/**
- * Remembers a success for a limited time. The cluster measures it with a lease, so the clocks of the machines do not
- * matter.
- */
+/** Records a success for a limited time. A lease expires the record, so the machines' clocks do not matter. */
 export async function recordSuccess(client: SynodClient, lock: Lock, forMs: number): Promise<void> {
   try {
     const { id } = await client.grantLease({ ttlMs: forMs });

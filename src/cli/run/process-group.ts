@@ -15,15 +15,15 @@ const SHELL = "/bin/sh";
 const GATE = 'read -r go <&3 && exec 3<&- && exec "$@"';
 
 /**
- * A command in a process group of its own, so that everything it starts can be ended with it. A process that leaves the
- * group, such as a daemon, is out of reach.
+ * A command in its own process group, so that everything it starts can be terminated with it. A process that leaves the
+ * group, such as a daemon, escapes this.
  */
 export class ProcessGroup {
   readonly #child: ChildProcess;
-  /** The exit code of the command, as a shell would report it. Other processes of the group may still run. */
+  /** The exit code of the command, as a shell would report it. Other processes in the group may still be running. */
   readonly exitCode: Promise<number>;
 
-  /** Starts the command. With `waits`, it only begins when `go` is called, if the machine has a shell. */
+  /** Starts the command. With `waits`, it is held until `go` is called, provided that the machine has a shell. */
   constructor(
     command: readonly string[],
     env: NodeJS.ProcessEnv,
@@ -49,22 +49,22 @@ export class ProcessGroup {
     gate?.end("go\n");
   }
 
-  /** Also the process id of the command. Undefined if it could not be started. */
+  /** The process group id, which is also the command's pid. Undefined if the command could not be started. */
   get id(): number | undefined {
     return this.#child.pid;
   }
 
-  /** Sends a signal to all processes of the group. */
+  /** Sends a signal to all processes in the group. */
   signal(signal: NodeJS.Signals): void {
     if (this.id !== undefined) signalGroup(this.id, signal);
   }
 
-  /** Whether any process of the group is left. */
+  /** Whether any process in the group is still running. */
   get isAlive(): boolean {
     return this.id !== undefined && signalGroup(this.id, 0) && !isDefunct(this.id);
   }
 
-  /** Sends SIGTERM, and SIGKILL after `graceMs`. Resolves once no process of the group is left. */
+  /** Sends SIGTERM, and SIGKILL after `graceMs`. Resolves once every process in the group has exited. */
   async end(graceMs: number): Promise<void> {
     const untilMs = performance.now() + graceMs;
     if (graceMs > 0) this.signal("SIGTERM");
@@ -76,7 +76,7 @@ export class ProcessGroup {
   }
 }
 
-/** Returns whether the group has any process, even if this user may not send it a signal. */
+/** Returns whether the group has any process, even if this user lacks permission to signal it. */
 export function signalGroup(id: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(-id, signal);
@@ -86,8 +86,8 @@ export function signalGroup(id: number, signal: NodeJS.Signals | 0): boolean {
 }
 
 /**
- * Whether all processes of the group are zombies. Process 1 of a container often never reaps them, and signal 0 still
- * finds them.
+ * Whether all processes in the group are zombies. PID 1 in a container often never reaps them, and signal 0 still finds
+ * them.
  */
 function isDefunct(group: number): boolean {
   if (process.platform !== "linux") return false;
@@ -98,7 +98,7 @@ function isDefunct(group: number): boolean {
   });
 }
 
-/** The name of the program, in parentheses, can contain anything. */
+/** Parses /proc/PID/stat. The program name, in parentheses, can contain any character. */
 function statOf(pid: string): { readonly state: string; readonly group: number } | null {
   try {
     const text = readFileSync(`/proc/${pid}/stat`, "latin1");

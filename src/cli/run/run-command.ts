@@ -1,12 +1,12 @@
 import { ProcessGroup } from "./process-group.ts";
 import { onStopSignal } from "./stop-signals.ts";
 
-/** How long processes that the command left behind may take to end, in milliseconds. */
+/** How long processes that the command left behind may take to exit, in milliseconds. */
 export const LEFT_BEHIND_MS = 5_000;
 
 /**
- * Runs a command, and resolves with its exit code once none of its processes is left. Signals that would end this
- * process go to the command. If `failure` rejects first, ends the command and rejects, too.
+ * Runs a command, and resolves with its exit code once all its processes have exited. Termination signals are forwarded
+ * to the command. If `failure` rejects first, terminates the command and rejects too.
  */
 export async function runCommand(command: readonly string[], failure: Promise<never>): Promise<number> {
   const group = new ProcessGroup(command, process.env);

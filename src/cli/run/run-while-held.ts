@@ -6,8 +6,9 @@ import { onStopSignal } from "./stop-signals.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /**
- * The processes are killed when this fraction of the TTL has passed since the last renewal was sent. With the fractions
- * of `KeptLease`, that is half-way between the loss and the time at which somebody else can take the lock.
+ * The processes are killed when this fraction of the TTL has passed since the last renewal was sent. Given the
+ * fractions that `KeptLease` uses, this is halfway between when the lock is reported lost and when somebody else can
+ * take it.
  */
 const KILL_AFTER = 0.925;
 const END_WITHIN = 1 / 2;
@@ -18,11 +19,11 @@ export type HeldLock = Pick<Lock, "key" | "token" | "graceMs" | "lost" | "confir
 export type Outcome = number | null;
 
 /**
- * Runs a command while the lock is held. Resolves once none of its processes is left; the caller must still release the
+ * Runs a command while the lock is held. Resolves once all its processes have exited; the caller must still release the
  * lock.
  *
- * If the lock is lost, the processes get SIGTERM, and SIGKILL before anybody else can take it. Signals that would end
- * this process go to the command.
+ * If the lock is lost, the processes get SIGTERM, and SIGKILL before anybody else can take the lock. Termination
+ * signals are forwarded to the command.
  */
 export async function runWhileHeld(lock: HeldLock, command: readonly string[]): Promise<Outcome> {
   const environment = { SYNOD_LOCK_KEY: lock.key, SYNOD_FENCING_TOKEN: String(lock.token) };
@@ -43,7 +44,7 @@ export async function runWhileHeld(lock: HeldLock, command: readonly string[]): 
 
 async function exited(lock: HeldLock, group: ProcessGroup): Promise<Outcome> {
   const code = await group.exitCode;
-  // After a pause, the watchdog may have ended the command.
+  // If this process was suspended, the watchdog may have killed the command in the meantime.
   const outcome = await lock.confirm().then(
     () => code,
     () => null,

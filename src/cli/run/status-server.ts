@@ -2,7 +2,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { listenError, listenOptions, parseListen } from "../../client/host-port.ts";
 
-/** Answers `GET /` with JSON. Rejects with `SYNOD_ERR_BAD_REQUEST` if it cannot listen there. */
+/** Responds to `GET /` with JSON. Rejects with `SYNOD_ERR_BAD_REQUEST` if it cannot listen on `address`. */
 export async function serveStatus(
   address: string,
   status: () => object,

@@ -1,11 +1,14 @@
 import { constants } from "node:os";
 
-/** Signals by which people, shells and Kubernetes end a process. */
+/** The signals that users, shells and Kubernetes send to stop a process. */
 const STOP_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"] as const;
 
 export type StopSignal = (typeof STOP_SIGNALS)[number];
 
-/** Calls `listener` for each such signal, which then does not end this process. Returns a function that stops this. */
+/**
+ * Calls `listener` on each stop signal, instead of letting the signal terminate this process. Returns a function that
+ * removes the listener.
+ */
 export function onStopSignal(listener: (signal: StopSignal) => void): () => void {
   for (const signal of STOP_SIGNALS) process.on(signal, listener);
   return () => {
@@ -14,8 +17,8 @@ export function onStopSignal(listener: (signal: StopSignal) => void): () => void
 }
 
 /**
- * Lets signals end this process if it is process 1 of a container. Linux ignores them there unless there is a handler,
- * so Ctrl-C would do nothing, and Kubernetes would wait for 30 s before it kills the container.
+ * Lets signals terminate this process when it runs as PID 1 in a container. Linux ignores signals sent to PID 1 unless
+ * there is a handler, so Ctrl-C would do nothing, and Kubernetes would wait for 30 s before it kills the container.
  */
 export function endOnSignalsAsProcess1(): void {
   if (process.pid !== 1) return;
@@ -26,7 +29,7 @@ export function endOnSignalsAsProcess1(): void {
     });
 }
 
-/** The exit code by which shells report that a signal ended a command. */
+/** The exit code that shells report for a command terminated by this signal. */
 export function exitCodeOf(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal];
 }

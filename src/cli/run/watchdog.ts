@@ -2,9 +2,9 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { signalGroup } from "./process-group.ts";
 
 /**
- * Reads a number of seconds from each line, and kills the process group if they elapse before the next line arrives.
- * Writes a line once the timer is running. At the end of its input, which means that synod has died, it asks the group
- * to end at once.
+ * Reads a timeout in seconds from each line, and kills the process group if it expires before the next line arrives.
+ * Writes a line once the timer is running. On EOF, which means that synod has died, it asks the group to terminate
+ * immediately.
  */
 const SCRIPT = `
 trap '' PIPE
@@ -18,8 +18,8 @@ kill -s TERM -- "-$1"
 wait`;
 
 /**
- * A small shell that kills a process group in time even if synod cannot, because it was stopped or killed itself. Where
- * there is no shell, the group has no such protection.
+ * A small shell script that kills a process group in time even if synod cannot, because synod itself was stopped or
+ * killed. Where there is no shell, the group has no such protection.
  */
 export class Watchdog {
   readonly #shell: ChildProcess;
@@ -44,7 +44,7 @@ export class Watchdog {
     this.#shell.stdin?.on("error", () => {});
   }
 
-  /** The group may live for this long from now on. */
+  /** Resets the timer, so that the group is killed `ms` milliseconds from now. */
   extend(ms: number): void {
     this.#shell.stdin?.write(`${(Math.max(0, ms) / 1000).toFixed(3)}\n`);
   }

@@ -13,7 +13,7 @@ const TOKEN_SECONDS = 600;
 const RENEW_AFTER_MS = (TOKEN_SECONDS * 1_000) / 2;
 
 /**
- * Opens tunnels to the members, and gives all requests of this process the cluster's CA and a token. Throws
+ * Opens tunnels to the members, and makes all requests from this process use the cluster's CA and a token. Throws
  * `SYNOD_ERR_KUBERNETES` if the user of the kubeconfig lacks the necessary permissions.
  */
 export async function connectToPods(flags: KubernetesFlags): Promise<PodNodes> {

@@ -10,7 +10,7 @@ import { SynodError } from "../../errors/synod-error.ts";
 
 const POLL_MS = 1_000;
 
-/** The actions on a member's pod. Kubernetes starts another one at once. */
+/** The actions on a member's pod. Kubernetes replaces the pod immediately. */
 export const POD_ACTIONS = ["kill", "stop"] as const;
 
 interface Member {
@@ -18,7 +18,7 @@ interface Member {
   readonly uid: string;
 }
 
-/** The members of a cluster on Kubernetes, in the form of local nodes. Emits `change` when a pod changes. */
+/** The members of a cluster on Kubernetes, presented as local nodes. Emits `change` when a pod changes. */
 export class PodNodes extends EventEmitter<{ change: [] }> {
   readonly #config: KubeConfig;
   readonly #client: KubeClient;
@@ -60,7 +60,10 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
     return this.list().filter(({ state }) => state === "running");
   }
 
-  /** Deletes the pod: at once, or after it has handed over. Needs permission to delete pods. */
+  /**
+   * Deletes the pod, either immediately or after its member has handed over leadership. Needs permission to delete
+   * pods.
+   */
   async act(name: string, action: (typeof POD_ACTIONS)[number]): Promise<void> {
     const member = this.#members.get(name);
     if (member === undefined) throw new SynodError("SYNOD_ERR_NO_ROUTE", `There is no pod ${name}.`);
@@ -74,7 +77,7 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
     for (;;) {
       await pause(systemClock, POLL_MS, signal);
       if (signal.aborted) return;
-      // The API server may be unavailable for a moment. The members are still shown then.
+      // Keep showing the members if the API server is briefly unavailable.
       await this.#poll().catch(() => {});
     }
   }

@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { type KubernetesFlags, withKubernetesOptions } from "../kubernetes-option.ts";
 
-/** Shows a cluster on Kubernetes in a browser of this machine. */
+/** Shows a cluster running on Kubernetes in a local browser. */
 export function viewCommand(): Command {
   const command = new Command("view")
     .description("watch a cluster on Kubernetes in a browser, with the rights of your kubeconfig")

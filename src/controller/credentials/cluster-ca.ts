@@ -20,11 +20,11 @@ const MAX_PREVIOUS = 8;
 /** The content of the Secret `NAME-ca`. */
 export interface ClusterCa {
   readonly current: CertifiedKey;
-  /** Earlier CAs that are still trusted. Their keys are gone. */
+  /** Earlier CAs that are still trusted. Their private keys have been discarded. */
   readonly previous: readonly X509Certificate[];
   /** When clients could first read the current CA, in milliseconds since 1970. */
   readonly publishedMs: number;
-  /** The value of `security.caRotatedAt` for which it was created. */
+  /** The value of `security.caRotatedAt` for which the current CA was created. */
   readonly rotatedAt: string;
 }
 
@@ -40,7 +40,7 @@ export interface CaObjects {
  * write.
  *
  * Losing the CA triggers an ordinary rotation. The old certificate then comes from the members' Secret. It never comes
- * from the ConfigMap, because more people may edit that.
+ * from the ConfigMap, because more people can edit the ConfigMap.
  */
 export async function desiredCa(
   { metadata, spec }: PaxosCluster,
@@ -102,7 +102,7 @@ function expiresSoon({ current }: ClusterCa, nowMs: number): boolean {
   return new X509Certificate(current.cert).validToDate.getTime() - nowMs < REPLACE_BEFORE_MS;
 }
 
-/** The date is not enough: the controller may have been down since it published the new CA. */
+/** Elapsed time alone is not enough: the controller may have been down ever since it published the new CA. */
 function mayDropPrevious({ previous, publishedMs }: ClusterCa, serverPem: string, nowMs: number): boolean {
   const [served] = certificatesIn(serverPem);
   if (served === undefined || nowMs - publishedMs < OVERLAP_MS) return false;

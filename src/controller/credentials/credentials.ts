@@ -41,9 +41,9 @@ export async function prepareCredentials(
   const issued = ca.taken || connect.taken ? null : await prepareCertificates(cluster, stored, nowMs);
   const rules = { [ACCESS_FILE]: JSON.stringify(access) };
   const keyFiles: Files = { ...rules, ...issued?.keyFiles };
-  // New rules get a separate, first write, so that a problem with a certificate cannot delay a revocation. Otherwise
-  // the CA is stored before clients trust it, and trusted before members use it. A missing Secret is created with the
-  // key.
+  // New access rules are written first and separately, so that a certificate problem cannot delay a revocation. The
+  // other writes are ordered so that the CA is stored before clients trust it, and trusted before members use it. If
+  // the members' Secret is missing, it is created together with the cluster key.
   const toKey = (files: Files): Write[] => (key.live === null ? [] : [{ to: key, files }]);
   const due = (all: readonly Write[]): Write[] => all.filter((each) => !each.to.taken && isNeeded(cluster, each));
   const urgent = due(toKey(rules));

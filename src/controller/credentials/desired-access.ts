@@ -30,8 +30,9 @@ export function desiredAccess(
 }
 
 /**
- * A new cluster requires TLS and tokens. An existing one keeps what it has, so an upgrade locks nobody out. A default
- * in the CRD could not tell them apart. Both the StatefulSet and the Secret record `Require`, so either may be lost.
+ * A new cluster requires TLS and tokens. An existing one keeps its current setting, so an upgrade locks nobody out. A
+ * CRD default could not tell the two cases apart. Both the StatefulSet and the Secret record `Require`, so the setting
+ * survives the loss of either.
  */
 function defaultClients(
   name: string,

@@ -8,13 +8,16 @@ import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { type ClusterCa, isCurrent, isValidAt } from "./cluster-ca.ts";
 import type { Files } from "./files.ts";
 
-/** In the members' Secret: the CA from `security.tlsSecret`. It is not in `ca.crt`, which also identifies clients. */
+/**
+ * The file in the members' Secret that holds the CA from `security.tlsSecret`. It is kept out of `ca.crt`, because
+ * `ca.crt` is also used to authenticate clients.
+ */
 export const EXTERNAL_CA_FILE = "external-ca.crt";
 
 export interface ServerCertificate {
   /** The content of `tls.pem`. */
   readonly pem: string;
-  /** The CA that signed it, as PEM. Empty if that is the cluster's own. */
+  /** The CA that signed the certificate, as PEM. Empty if the cluster's own CA signed it. */
   readonly externalCa: string;
   readonly problems: readonly Remark[];
 }

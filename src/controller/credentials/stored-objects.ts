@@ -6,15 +6,15 @@ import { CLUSTER_LABEL, etcdClientSecret, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { type FileObject, type Files, filesOf, secretDataOf } from "./files.ts";
 
-/** A Secret or a ConfigMap that the controller fills, as it is now. */
+/** The current state of a Secret or ConfigMap that the controller populates. */
 export interface Stored {
   readonly kind: "Secret" | "ConfigMap";
   readonly type?: string;
-  /** The metadata that it should have. */
+  /** The desired metadata. */
   readonly metadata: V1ObjectMeta;
   readonly live: FileObject | null;
   readonly files: Files;
-  /** Somebody else's object has this name. */
+  /** The name is taken by an object that does not belong to this cluster. */
   readonly taken: boolean;
 }
 

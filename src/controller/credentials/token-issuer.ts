@@ -6,7 +6,7 @@ import { KubeError } from "../kube/kube-error.ts";
 /** The issuer and keys that let members verify ServiceAccount tokens without calling the API server. */
 export type IssuerKeys = Required<Pick<AccessFile, "issuer" | "tokenKeys">>;
 
-/** All clusters share the response for this long. */
+/** How long the response is cached. All clusters share the cache. */
 const CACHE_MS = 5_000;
 
 /** Reads the API server's public signing keys. By default, every ServiceAccount may do that. */

@@ -104,7 +104,9 @@ export class KubeClient {
     }
   }
 
-  /** Whether the platform gives pods their user ids, and refuses those that choose one. Asks the server only once. */
+  /**
+   * Whether the platform assigns user ids to pods and rejects pods that set their own. Queries the server only once.
+   */
   async assignsUsers(): Promise<boolean> {
     if (this.#assignsUsers === null) {
       const path = `/apis/${OPENSHIFT_GROUP}`;
@@ -153,7 +155,7 @@ export class KubeClient {
     return readJson(what, await this.#exchange(what, { method: "GET", path, accept: "*/*", signal }), false);
   }
 
-  /** Requests a token of a ServiceAccount, as `kubectl create token` does. */
+  /** Requests a token for a ServiceAccount, as `kubectl create token` does. */
   async token(account: Omit<Place, "kind">, audience: string, expirationSeconds: number): Promise<string> {
     const place = { ...account, kind: "ServiceAccount", subresource: "token" } as const;
     const spec = { audiences: [audience], expirationSeconds };
@@ -218,7 +220,7 @@ export class KubeClient {
       resourceVersion,
       timeoutSeconds: String(seconds),
     };
-    // Without this timeout, a silently broken connection would leave the informer blind forever.
+    // Without this timeout, a silently broken connection would make the informer miss all further changes.
     const bound = AbortSignal.any([signal, AbortSignal.timeout(seconds * 1_000 + REQUEST_MS)]);
     const what = `WATCH ${pathOf(place)}`;
     const response = await this.#exchange(what, {

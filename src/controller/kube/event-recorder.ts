@@ -14,7 +14,7 @@ export interface Regarding {
 
 export interface EventText {
   readonly type: "Normal" | "Warning";
-  /** Why, in CamelCase. */
+  /** The reason for the Event, in CamelCase. */
   readonly reason: string;
   /** The action that was taken or refused, in CamelCase. */
   readonly action: string;

@@ -16,7 +16,7 @@ export interface InformerOptions<Kept> {
   /** Called when an object is created, changed or deleted. Exceptions only go to `onError`. */
   readonly onChange: (kept: Kept, change: "set" | "deleted") => void;
   readonly onError: (error: unknown) => void;
-  /** How often to list all objects again without an error, in milliseconds. */
+  /** The interval between full relists when no error forces one, in milliseconds. */
   readonly relistMs?: number;
 }
 
@@ -53,7 +53,7 @@ export class Informer<Kept> {
     this.#options = options;
   }
 
-  /** Resolves after the first complete list; never, if it is stopped before. */
+  /** Resolves after the first complete list. Never resolves if the informer is stopped before then. */
   get synced(): Promise<void> {
     return this.#synced.promise;
   }

@@ -11,8 +11,8 @@ export interface Connection {
 }
 
 /**
- * Finds the API server: inside a pod by its service account, otherwise by `KUBECONFIG` or the kubeconfig file in the
- * home folder. Throws `SYNOD_ERR_BAD_REQUEST` if none of these can be read.
+ * Locates the API server, using the service account inside a pod, and otherwise `KUBECONFIG` or the kubeconfig file in
+ * the home folder. Throws `SYNOD_ERR_BAD_REQUEST` if none of these can be read.
  */
 export async function connectionFromEnvironment(): Promise<Connection> {
   const config = new KubeConfig();

@@ -10,7 +10,7 @@ export type KubeOutcome =
   | "gone"
   | "forbidden"
   | "invalid"
-  /** An admission webhook does not answer. The server refuses the request until somebody repairs the webhook. */
+  /** An admission webhook is not responding. The server refuses the request until somebody repairs the webhook. */
   | "webhookFailed"
   /** Temporary: the server is busy, starting or unreachable. */
   | "unavailable";
@@ -56,7 +56,7 @@ export function answeredError(what: string, status: number, body: string, secret
   return new KubeError(outcome, `${what}: ${serverMessage}`, serverMessage);
 }
 
-/** Converts a request that got no response. */
+/** Builds the error for a request that got no response. */
 export function unansweredError(what: string, error: unknown): KubeError {
   const { cause, name, message } = error as {
     cause?: { code?: string; message?: string };

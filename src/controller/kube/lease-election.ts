@@ -59,7 +59,7 @@ export class LeaseElection {
   readonly #times: LeaseTimes;
   readonly #stop = new AbortController();
   #running: Promise<void> | null = null;
-  /** When the hold expires, on the monotonic clock; null if this process does not hold the Lease. */
+  /** When this process's Lease term expires, on the monotonic clock; null if this process does not hold the Lease. */
   #heldUntil: number | null = null;
   #seenVersion = "";
   #seenAt = 0;
@@ -118,8 +118,8 @@ export class LeaseElection {
     if (lease === null) return this.#take(askedAt, null);
     const holder = lease.spec?.holderIdentity ?? "";
     if (holder === identity) {
-      // The Lease names this process, but it does not hold it: its hold has expired, or an earlier process had the same
-      // identity.
+      // The Lease may name this process even though it is not the holder: either its term has expired, or an earlier
+      // process had the same identity.
       return this.held || this.#hasExpired(lease) ? this.#take(askedAt, lease) : undefined;
     }
     if (this.#heldUntil !== null) this.#lose();
@@ -139,8 +139,8 @@ export class LeaseElection {
   }
 
   /**
-   * Takes or renews the Lease, unless somebody changed it since it was read. The hold counts from `askedAt`, before
-   * that read.
+   * Takes or renews the Lease, unless somebody changed it since it was read. The term starts at `askedAt`, which was
+   * recorded before that read.
    */
   async #take(askedAt: number, lease: Lease | null): Promise<void> {
     const { client, clock, namespace, name, identity, annotations = {} } = this.#options;

@@ -20,7 +20,7 @@ export class PodTunnel {
           if (socket.closed) upstream?.terminate();
           else socket.once("close", () => upstream?.terminate());
         },
-        // The pod may be gone, or the user may lack permission. The caller notices that the connection ends.
+        // The pod may be gone, or the user may lack permission. The caller sees the connection close.
         () => void socket.destroy(),
       );
     });

@@ -28,10 +28,7 @@ export function apiVersionOf(kind: Kind): string {
   return RESOURCES[kind].apiVersion;
 }
 
-/**
- * Identifies an object; without `name`, all objects of a namespace; without `namespace` as well, those of all
- * namespaces.
- */
+/** Identifies an object. Omit `name` for all objects in a namespace, and omit `namespace` too for all namespaces. */
 export interface Place {
   readonly kind: Kind;
   readonly namespace?: string | undefined;

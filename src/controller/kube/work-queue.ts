@@ -13,9 +13,9 @@ export interface WorkQueueOptions {
 const BACK_OFF = { firstMs: 250, mostMs: 30_000 };
 
 /**
- * A queue of keys to process. A key is queued at most once and never processed twice at a time. If it is added while it
- * is being processed, it is processed again afterwards. Failures are retried with exponential back-off. The length is
- * bounded by the number of different keys.
+ * A queue of keys to process. A key is queued at most once and never processed concurrently with itself. If it is added
+ * while it is being processed, it is processed again afterward. Failures are retried with exponential back-off. The
+ * length is bounded by the number of distinct keys.
  */
 export class WorkQueue {
   readonly #options: WorkQueueOptions;
@@ -31,7 +31,7 @@ export class WorkQueue {
     this.#options = options;
   }
 
-  /** Keys that are ready to be processed, without those in progress or scheduled for later. */
+  /** The number of keys ready to be processed, excluding keys in progress or scheduled for later. */
   get depth(): number {
     return this.#waiting.size;
   }
@@ -76,7 +76,7 @@ export class WorkQueue {
     this.#later.set(key, { atMs, cancel: clock.schedule(delayMs, () => this.add(key)) });
   }
 
-  /** Removes the key from the queue, with its failure count. */
+  /** Removes the key from the queue and resets its failure count. */
   forget(key: string): void {
     this.#waiting.delete(key);
     this.#again.delete(key);
@@ -110,8 +110,8 @@ export class WorkQueue {
   }
 
   /**
-   * Keys that were added during failed processing wait for the back-off too, because the processing itself may have
-   * added them.
+   * A key that was re-added during a failed attempt also waits for the back-off, because the attempt itself may have
+   * caused the add.
    */
   #retry(key: string): void {
     if (!this.#running) return;

@@ -8,14 +8,14 @@ import { ownedMetadata } from "./owner.ts";
 import { KEY_MOUNT, keyVolume } from "./pod-parts.ts";
 
 const DEFAULT_KEEP = 24;
-/** A member takes at most ten minutes for a backup, and the job may try it twice. */
+/** A member takes at most ten minutes to produce a backup, and the job may make two attempts. */
 const DEADLINE_SECONDS = 1_800;
 /** How late a backup may begin, such as after an outage of the Kubernetes controllers. */
 const LATE_SECONDS = 600;
-/** Holds the scratch member, and a backup before its upload. */
+/** Holds the scratch member's data, and the backup until it is uploaded. */
 const SCRATCH_MOUNT = { name: "scratch", mountPath: "/tmp" };
 
-/** Saves backups on a schedule. Null if the spec has none. */
+/** The CronJob that saves scheduled backups. Null if the spec has no schedule. */
 export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1CronJob | null {
   const { metadata, spec } = cluster;
   if (spec.backup === undefined) return null;
@@ -51,8 +51,8 @@ export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1Cr
 }
 
 /**
- * The job gets a token that only allows backups. A cluster that still accepts plain clients may have members that do
- * not support tokens, so its job gets the cluster key.
+ * The job gets a token that only allows backups. A cluster that still accepts plaintext clients may have members that
+ * do not support tokens, so its job gets the cluster key.
  */
 function accessToMembers(cluster: PaxosCluster): PodAccess & { readonly args: readonly string[] } {
   const { name, namespace } = cluster.metadata;

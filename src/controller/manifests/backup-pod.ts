@@ -41,7 +41,7 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateS
           ...imageOf(cluster),
           args: ["backup", command, ...args],
           env: [...env, ...place.env],
-          // It has the whole state in memory, like a member.
+          // Like a member, this container holds the whole state in memory.
           ...(spec.resources === undefined ? {} : { resources: spec.resources }),
           terminationMessagePolicy: "FallbackToLogsOnError",
           securityContext: containerSecurity(cluster),

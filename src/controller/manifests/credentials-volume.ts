@@ -9,7 +9,10 @@ export const CREDENTIALS_MOUNT: Readonly<V1VolumeMount> = {
 };
 export const CREDENTIALS_ENV: Readonly<V1EnvVar> = { name: "SYNOD_CREDENTIALS", value: CREDENTIALS_MOUNT.mountPath };
 
-/** The volume of a client: the cluster's CA, and a token for this cluster only. The kubelet keeps both current. */
+/**
+ * A client's credentials volume: the cluster's CA, and a token for this cluster only. The kubelet keeps both up to
+ * date.
+ */
 export function credentialsVolume(cluster: string, namespace: string): V1Volume {
   return {
     name: CREDENTIALS_MOUNT.name,

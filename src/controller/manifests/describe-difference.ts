@@ -3,7 +3,7 @@ import type { Difference } from "./subset.ts";
 /** Enough for an image reference with a digest. */
 const MAX_VALUE_CHARS = 120;
 
-/** Such as "spec.replicas 3 → 5", from the live value to the desired one. */
+/** Formats a difference as the live value followed by the desired one, such as "spec.replicas 3 → 5". */
 export function describeDifference({ path, live, desired }: Difference): string {
   const [before, after] = [valueText(live), valueText(desired)];
   if (live === undefined || live === null) return after === null ? `${path} added` : `${path} ${after}`;

@@ -1,7 +1,7 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import { DESIRED_ANNOTATION } from "../resource/names.ts";
 
-/** The prime of FNV-1a and the initial values of two 32-bit lanes. The first one is the standard's. */
+/** The FNV-1a prime, and the initial values of the two 32-bit lanes. The first lane uses the standard offset basis. */
 const PRIME = 0x01000193;
 const LANES = [0x811c9dc5, 0x9dc5811c] as const;
 

@@ -22,8 +22,8 @@ export function keptMetadata(cluster: string): Required<Pick<V1ObjectMeta, "labe
 }
 
 /**
- * Whether such an object still has the label that Argo CD tracks. A new claim has it, because Kubernetes copies the
- * selector of the StatefulSet, and so do the objects of earlier releases.
+ * Whether a retained object still has the label that Argo CD tracks. New claims have it, because Kubernetes copies the
+ * StatefulSet's selector onto them. Objects created by earlier releases have it too.
  */
 export function isExposed(cluster: string, { metadata }: KubernetesObject): boolean {
   const { labels = {} } = metadata ?? {};

@@ -40,12 +40,15 @@ export function selectorText(cluster: string): string {
   return textOf(memberLabels(cluster));
 }
 
-/** Selects every object of synod, including those that other tools and the chart created. */
+/** Selects every synod object, including those that other tools and the chart created. */
 export function applicationSelectorText(): string {
   return textOf({ [NAME_LABEL]: APPLICATION });
 }
 
-/** Selects the claims of all clusters. Only their names tell whose they are, because some have an earlier label. */
+/**
+ * Selects the claims of all clusters. Some claims still carry an older label, so only a claim's name reliably
+ * identifies its cluster.
+ */
 export function claimSelectorText(): string {
   return textOf({ [NAME_LABEL]: APPLICATION, [COMPONENT_LABEL]: MEMBER });
 }

@@ -8,9 +8,8 @@ import type { Step } from "./subset.ts";
 export type Owned = Readonly<Record<string, unknown>>;
 
 /**
- * The managers that own the field at `steps`. A manager that changes a field takes it from the others. Admission
- * webhooks and defaults of the API server are not managers: what they change still belongs to the sender of the
- * request.
+ * The managers that own the field at `steps`. A manager that changes a field takes over its ownership. Admission
+ * webhooks and API server defaults are not managers: the fields they change still belong to the sender of the request.
  */
 export function ownersOf({ metadata }: KubernetesObject, steps: readonly Step[]): readonly V1ManagedFieldsEntry[] {
   return (metadata?.managedFields ?? []).filter(
@@ -29,13 +28,13 @@ function owns(fields: Owned | undefined, steps: readonly Step[]): boolean {
   return true;
 }
 
-/** The owned fields of a list element, which managedFields names by its key fields. */
+/** The owned fields of a list element, which managedFields identifies by its key fields. */
 function elementIn(owned: Owned, element: unknown): Owned | undefined {
   const key = Object.keys(owned).find((one) => one.startsWith("k:") && hasKey(element, one.slice(2)));
   return key === undefined ? undefined : (owned[key] as Owned);
 }
 
-/** A key field that is missing in the element has the default value, which is the owned one. */
+/** If the element omits a key field, the field has its default value, which is assumed to match the owned key. */
 export function hasKey(element: unknown, key: string): boolean {
   const fields = (element ?? {}) as Readonly<Record<string, unknown>>;
   return Object.entries(JSON.parse(key) as object).every(([field, is]) => (fields[field] ?? is) === is);

@@ -11,7 +11,7 @@ export const DATA_FOLDER = `${DATA_MOUNT.mountPath}/data`;
 const FOLDER_WAIT_SECONDS = 120;
 /** Time for a member to start, including the wait for the lock and reading a large log. */
 const STARTUP_SECONDS = 600;
-/** This is a flag on purpose. An older release rejects it and exits, instead of serving everybody. */
+/** This is a flag on purpose. An older release rejects it and exits, instead of serving unauthenticated clients. */
 export const SECURE_FLAG = "--secure";
 
 /** The member's container. It complies with the restricted Pod Security Standard. */
@@ -29,7 +29,7 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
       { name: "POD_NAME", valueFrom: { fieldRef: { apiVersion: "v1", fieldPath: "metadata.name" } } },
       // For commands that run with `kubectl exec`.
       { name: "SYNOD_KEY_FOLDER", value: KEY_MOUNT.mountPath },
-      // No argument: the release before does not know it, and would not start.
+      // An environment variable, not a flag: the previous release would not recognize the flag and would fail to start.
       ...(spec.holdStateVersion === undefined
         ? []
         : [{ name: "SYNOD_HOLD_STATE_VERSION", value: String(spec.holdStateVersion) }]),
@@ -45,7 +45,7 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
     ],
     ...(spec.resources === undefined ? {} : { resources: spec.resources }),
     ...probes(),
-    // So that the pod's status says why a member crashed.
+    // Makes the pod's status show why a member crashed.
     terminationMessagePolicy: "FallbackToLogsOnError",
     securityContext: containerSecurity(cluster),
     volumeMounts: [DATA_MOUNT, KEY_MOUNT, ...(spec.extraVolumeMounts ?? [])],

@@ -10,7 +10,7 @@ import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { backupLabels, controllerLabels, memberLabels, testLabels } from "./labels.ts";
 import { ownedMetadata } from "./owner.ts";
 
-/** The label that both the Prometheus operator and Prometheus' own chart give to its pods. */
+/** The label that both the Prometheus operator and Prometheus' own chart put on Prometheus pods. */
 const PROMETHEUS: V1NetworkPolicyPeer = {
   namespaceSelector: {},
   podSelector: { matchLabels: { [NAME_LABEL]: "prometheus" } },
@@ -30,9 +30,9 @@ export interface NetworkPolicyObject extends KubernetesObject {
 }
 
 /**
- * Allows connections to members from their peers, the controller, clients and monitoring, and from members to their
- * peers and DNS only, not even to the API server. Null if the cluster wants no policy. Probes come from the node, which
- * policies do not block.
+ * Allows ingress to members from their peers, the controller, clients and monitoring. Allows egress only to peers and
+ * DNS, not even to the API server. Null if the spec disables the policy. Probes come from the node, so policies do not
+ * block them.
  */
 export function networkPolicy(cluster: PaxosCluster): NetworkPolicyObject | null {
   const { metadata, spec } = cluster;
@@ -52,7 +52,7 @@ export function networkPolicy(cluster: PaxosCluster): NetworkPolicyObject | null
       ],
       egress: [
         { to: [peers], ports: [{ protocol: "TCP", port: MEMBER_PORT }] },
-        // No peer is given, because a node-local DNS cache is outside of all pods.
+        // No peer is given, because a node-local DNS cache runs outside the pod network.
         {
           ports: DNS_PORTS.flatMap((port) => [
             { protocol: "UDP", port },
@@ -68,7 +68,7 @@ export function networkPolicy(cluster: PaxosCluster): NetworkPolicyObject | null
 function clientsAndMonitoring(cluster: PaxosCluster): IngressRule[] {
   const { networkPolicy, security, etcd } = cluster.spec;
   const { clients, monitoring = [PROMETHEUS] } = networkPolicy ?? {};
-  // Clients without a token have no rule, and the Secrets of etcd clients are in the cluster's namespace.
+  // No access rule covers clients without a token, and etcd clients have their Secrets in the cluster's namespace.
   const own = [cluster.metadata.namespace];
   return [
     toMembers(clients ?? clientNamespaces(cluster, security?.clients === "Accept" ? own : [])),
@@ -77,7 +77,7 @@ function clientsAndMonitoring(cluster: PaxosCluster): IngressRule[] {
   ].filter(({ from }) => from.length > 0);
 }
 
-/** The namespaces in the access rules, and `more`. A policy cannot select pods by their ServiceAccount. */
+/** The namespaces named in the access rules, plus `more`. A policy cannot select pods by their ServiceAccount. */
 function clientNamespaces(cluster: PaxosCluster, more: readonly string[]): V1NetworkPolicyPeer[] {
   const named = clientRules(cluster).flatMap((rule) => ("namespace" in rule ? [rule.namespace] : []));
   return [...new Set([...more, ...named])].map((namespace) =>
@@ -92,7 +92,7 @@ function controller(): V1NetworkPolicyPeer {
   return { namespaceSelector: {}, podSelector: { matchLabels: controllerLabels() } };
 }
 
-/** The pod of `helm test`, in the cluster's namespace. It must be able to connect regardless of the allowed clients. */
+/** The `helm test` pod, in the cluster's namespace. It must be able to connect regardless of the allowed clients. */
 function chartTest(): V1NetworkPolicyPeer {
   return { podSelector: { matchLabels: testLabels() } };
 }

@@ -5,7 +5,7 @@ import { fieldPath } from "./subset.ts";
 
 /**
  * The paths of fields that the controller once set and that are no longer desired, so that applying `desired` removes
- * them. Only managedFields can tell them from fields that others added.
+ * them. Only managedFields can distinguish them from fields that others added.
  */
 export function* obsoleteFields(desired: KubernetesObject, live: KubernetesObject): Generator<string, void> {
   for (const { manager, operation, subresource, fieldsV1 } of live.metadata?.managedFields ?? []) {
@@ -23,7 +23,7 @@ function* obsolete(owned: Owned, desired: unknown, path: string): Generator<stri
   }
 }
 
-/** Finds the desired value for a key of the owned fields; null for keys that do not name a field or a keyed element. */
+/** Finds the desired value for a managedFields key; null for keys that do not name a field or a keyed element. */
 function find(key: string, desired: unknown, path: string): { readonly path: string; readonly value: unknown } | null {
   const name = key.slice(2);
   if (key.startsWith("f:"))

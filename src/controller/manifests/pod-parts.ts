@@ -11,9 +11,9 @@ import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 
 // The parts that all pods of a cluster share. They comply with the restricted Pod Security Standard.
 
-/** The group that owns the volumes, which is that of the image's user. */
+/** The group that owns the volumes. The image's user belongs to it. */
 const GROUP = 65_532;
-/** Readable by the owner and the group, which is that of the pod's user. */
+/** Readable by the owner and the group. The pod's user belongs to that group. */
 const KEY_MODE = 0o440;
 const KEY_VOLUME = "key";
 
@@ -25,8 +25,8 @@ export function keyVolume({ metadata }: PaxosCluster): V1Volume {
 
 /**
  * Sets no user, so the image's user applies, unless the platform or an admission policy chooses another one. Any user
- * can write to the volumes through their group. Kubernetes sets the group on all files at each start, because an
- * earlier pod may have had another user, and there are few files.
+ * can write to the volumes through the volumes' group. Kubernetes sets the group on all files at each start, because an
+ * earlier pod may have had a different user. There are few files, so this is cheap.
  */
 export function podSecurity({ spec }: PaxosCluster, assignsUsers: boolean): V1PodSecurityContext {
   return {

@@ -1,4 +1,4 @@
-/** Factors of the quantity suffixes. */
+/** The multiplier for each quantity suffix. */
 const SUFFIXES: Readonly<Record<string, number>> = {
   "": 1,
   k: 1e3,

@@ -11,14 +11,14 @@ import { dataClaim } from "./stateful-set.ts";
 /** The job stays for a day, so that its log can be read. */
 const KEEP_SECONDS = 86_400;
 
-/** The volume of the first member. The StatefulSet, which comes later, uses it because of its name. */
+/** The first member's volume claim. The StatefulSet is created later and picks it up by name. */
 export function firstClaim(cluster: PaxosCluster): V1PersistentVolumeClaim {
   const { name, namespace } = cluster.metadata;
   const template = dataClaim(cluster);
   return { ...template, metadata: { ...template.metadata, name: claimName(name, 0), namespace } };
 }
 
-/** The job that restores a backup to that volume. */
+/** The job that restores a backup to the first member's volume. */
 export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUsers: boolean): V1Job {
   const { name } = cluster.metadata;
   const member = ["--data", DATA_FOLDER, "--name", podName(name, 0), "--address", memberAddress(cluster, 0)];

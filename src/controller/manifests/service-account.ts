@@ -13,7 +13,10 @@ export function serviceAccount(cluster: PaxosCluster): V1ServiceAccount {
   };
 }
 
-/** Backup pods have their own service account, so members never get access to a bucket. Null without such pods. */
+/**
+ * Backup pods have their own service account, so members never get access to a bucket. Null if the cluster has no
+ * backup or restore pods.
+ */
 export function backupServiceAccount(cluster: PaxosCluster): V1ServiceAccount | null {
   const { metadata, spec } = cluster;
   if (spec.backup === undefined && spec.restoreFrom === undefined) return null;

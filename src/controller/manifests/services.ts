@@ -38,7 +38,10 @@ export function clientService(cluster: PaxosCluster): V1Service {
   };
 }
 
-/** The Service that selects the leader by the label on its pod. It follows an election within a second or two. */
+/**
+ * The Service that selects the leader by the label on its pod. It switches to a new leader within a second or two of an
+ * election.
+ */
 export function leaderService(cluster: PaxosCluster): V1Service {
   const { metadata } = cluster;
   return {

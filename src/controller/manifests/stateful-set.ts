@@ -12,17 +12,18 @@ const RESTARTED_ANNOTATION = "synod.dev/restarted-at";
 /** Time for a member to hand over leadership and sync its data before it exits. */
 const GRACE_SECONDS = 30;
 
-/** Facts besides the spec that the StatefulSet depends on. */
+/** Inputs other than the spec that the StatefulSet depends on. */
 export interface Given {
-  /** Replace the templates of volume claims. */
+  /** Overrides the volume claim templates. */
   readonly claims?: V1PersistentVolumeClaim[] | undefined;
   /** The platform chooses the user and the group of the pods. */
   readonly assignsUsers?: boolean;
 }
 
 /**
- * The members' StatefulSet. All pods start at once, since none can be ready before a majority runs. Only the controller
- * replaces pods, because it knows who leads. No volume is deleted together with the StatefulSet or a pod.
+ * The members' StatefulSet. All pods start at once, since none can be ready before a majority is running. Only the
+ * controller replaces pods, because it knows which member is the leader. No volume is deleted together with the
+ * StatefulSet or a pod.
  */
 export function statefulSet(
   cluster: PaxosCluster,
@@ -98,7 +99,7 @@ function placement(cluster: PaxosCluster): Partial<V1PodSpec> {
   const spread = spec.topologySpreadConstraints ?? [
     { maxSkew: 1, topologyKey: "kubernetes.io/hostname", whenUnsatisfiable: "ScheduleAnyway" },
   ];
-  // Without a selector, Kubernetes would count no pods, and spread nothing.
+  // Without a selector, the constraint would match no pods and have no effect.
   const members = { labelSelector: { matchLabels: memberLabels(metadata.name) } };
   return {
     topologySpreadConstraints: spread.map((constraint) => ({ ...members, ...constraint })),

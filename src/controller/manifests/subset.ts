@@ -12,10 +12,10 @@ const KEYED_LISTS: Readonly<Record<string, string>> = {
 /** Maps of quantities, which the API server may return in another notation. */
 const QUANTITY_MAPS = new Set(["requests", "limits"]);
 
-/** Maps to which others may add nothing: one more label, and a selector matches other pods. */
+/** Maps that must match exactly, because an extra label changes what a selector matches. */
 const CLOSED_MAPS = new Set(["selector", "matchLabels", "nodeSelector"]);
 
-/** A step into an object: the name of a field, or an element of a list with the text that identifies it. */
+/** One segment of a field path: a field name, or a list element with the label that identifies it. */
 export type Step = string | { readonly element: unknown; readonly label: string };
 
 /** One field whose live value is not the desired one. */
@@ -38,8 +38,8 @@ export function isSubset(desired: unknown, live: unknown): boolean {
 }
 
 /**
- * The desired fields that the live object lacks or has with another value, in the order of the desired object. Empty if
- * and only if `isSubset` holds.
+ * The desired fields that are missing or different in the live object, in the order of the desired object. Empty if and
+ * only if `isSubset` holds.
  */
 export function differences(desired: unknown, live: unknown): Generator<Difference, void> {
   return compare(desired, live, "", []);
@@ -92,7 +92,7 @@ function* compareList(
   }
 }
 
-/** Compares with the live element of the same key. If there are several, one that matches is enough. */
+/** Compares an element with the live element that has the same key. If there are several, one match is enough. */
 function* compareElement(
   element: unknown,
   live: readonly unknown[],

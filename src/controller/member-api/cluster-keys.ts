@@ -1,7 +1,7 @@
 import { fingerprint, parseKey } from "../../auth/key.ts";
 import { KeyRing } from "../../auth/key-ring.ts";
 
-/** The keys of one cluster as in its Secret, 64 hex digits each. */
+/** The keys of one cluster as stored in its Secret, 64 hex digits each. */
 export interface ClusterKeys {
   readonly current: string;
   readonly previous: string | null;

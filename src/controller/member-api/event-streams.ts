@@ -16,9 +16,9 @@ export interface EventStreamsOptions {
   readonly urlOf: (pod: FollowedPod) => string;
   /** Returns the keys of the pod's cluster. Called before each connection. Never rejects. */
   readonly keysOf?: (pod: FollowedPod) => Promise<KeyRing | null>;
-  /** The stream of a pod was opened, or it reported an event after which the leader or the members may be different. */
+  /** Called when a pod's stream opens, or delivers an event that may mean a change of leader or membership. */
   readonly onChange: (pod: FollowedPod) => void;
-  /** The member in that pod reported who leads. */
+  /** Called when the pod's member reports the current leader. */
   readonly onLeader: (pod: FollowedPod, news: LeaderNews) => void;
 }
 
@@ -29,7 +29,7 @@ interface Stream {
   news: LeaderNews | null;
 }
 
-/** Events after which the leader or the members may be different. */
+/** Events that may mean a change of leader or membership. */
 const CHANGES = new Set([
   "electionWon",
   "leaderReady",
@@ -40,10 +40,12 @@ const CHANGES = new Set([
   "fenced",
   "gap",
 ]);
-/** Events that say who leads. A member sends `leader` when a stream is opened, and `leaderChanged` from then on. */
+/**
+ * Events that identify the leader. A member sends `leader` when a stream is opened, and `leaderChanged` from then on.
+ */
 const LEADER_NEWS = new Set(["leader", "leaderChanged"]);
 const BACK_OFF = { firstMs: 100, mostMs: 2_000 };
-/** After this silence a connection counts as broken. Members send a heartbeat every 15 s. */
+/** A connection that is idle for this long is considered broken. Members send a heartbeat every 15 s. */
 const IDLE_MS = 40_000;
 /** Enough for 250 clusters of the maximum size, 9 voters and 9 learners. */
 const MAX_STREAMS = 4_500;
@@ -113,7 +115,7 @@ export class EventStreams {
       onEvent: (event) => this.#receive(stream, event),
     });
     if (opened) this.#open -= 1;
-    // Without a connection, a new leader would go unnoticed.
+    // Drop the last report: while the stream is disconnected, a leader change would go unnoticed.
     stream.news = null;
     return opened;
   }

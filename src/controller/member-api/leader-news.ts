@@ -16,9 +16,9 @@ const MAX_NAME_CHARS = 64;
 const MAX_ADDRESS_CHARS = 262;
 
 /**
- * Parses the data of a `leader` or `leaderChanged` event. Returns null if the member knows no leader, or none of its
- * configuration. Malformed data counts as no news: it comes over the network, from a process that the controller does
- * not authenticate.
+ * Parses the data of a `leader` or `leaderChanged` event. Returns null if the member knows of no leader, or the leader
+ * is not in its configuration. Malformed data is ignored: it comes over the network, from a process that the controller
+ * does not authenticate.
  */
 export function parseLeaderNews(data: string): LeaderNews | null {
   const { cluster, leader, leaderId, address, ballot } = parseFields(data);

@@ -6,11 +6,11 @@ import { type ClusterKeys, ringOf } from "./cluster-keys.ts";
 
 /** Timeout for a member's status. A slower member may be frozen and counts as unreachable. */
 const STATUS_MS = 1_000;
-/** Timeout for the list of members. The member forwards the request to the leader before it answers. */
+/** Timeout for the list of members. The member forwards the request to the leader before it responds. */
 const MEMBERS_MS = 2_500;
 /**
- * Timeout for a change, which is answered once it is complete. Usually that takes milliseconds. After a timeout the
- * member continues the change, and the next pass sees its progress; a change is never made twice.
+ * Timeout for a change. The member responds once the change is complete, which usually takes milliseconds. After a
+ * timeout the member continues the change, and the next pass sees its progress; a change is never made twice.
  */
 const CHANGE_MS = 5_000;
 
@@ -21,7 +21,7 @@ export interface PodAddress {
   readonly secure?: boolean;
 }
 
-/** The URL of the member in a pod. It uses the pod's IP address, so that no other pod can answer. */
+/** The URL of the member in a pod. It uses the pod's IP address, so that no other pod can respond. */
 export function podUrl({ ip, secure = false }: PodAddress): string {
   return `${secure ? "https" : "http"}://${ip.includes(":") ? `[${ip}]` : ip}:${MEMBER_PORT}`;
 }

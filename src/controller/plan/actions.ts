@@ -10,7 +10,7 @@ export interface Notice {
 }
 
 /**
- * One action towards the desired state. Actions run in order. After a failure the pass ends, and the next pass plans
+ * One action toward the desired state. Actions run in order. After a failure the pass ends, and the next pass plans
  * again.
  */
 export type Action =
@@ -31,7 +31,7 @@ export type Action =
   | { readonly type: "rotateKey"; readonly rotatedAt: string }
   /** Removes the previous key from the Secret, once all members use the current one. */
   | { readonly type: "dropPreviousKey" }
-  /** Writes the certificates and access rules that the observation found outdated. */
+  /** Writes the certificates and access rules that were found to be outdated. */
   | { readonly type: "writeCredentials" }
   /**
    * Annotates the pod. This makes the kubelet update the mounted Secret at once instead of at its next sync, without a
@@ -40,7 +40,7 @@ export type Action =
   | { readonly type: "announceKey"; readonly pod: string; readonly key: string }
   /**
    * Creates the immutable bootstrap record. If there is one already, the next pass reads it. `cluster` is the id of an
-   * existing cluster, or the first state version of a new one.
+   * existing cluster, or the initial state version of a new one.
    */
   | {
       readonly type: "createBootstrap";
@@ -52,8 +52,7 @@ export type Action =
   /** Sends the bootstrap record to the member in a pod. */
   | { readonly type: "bootstrap"; readonly ordinal: number; readonly memberId: string }
   /**
-   * Adds a learner and sends it the bootstrap record. Can be repeated: a learner that is listed already is not added
-   * twice.
+   * Adds a learner and sends it the bootstrap record. Idempotent: a learner that is already listed is not added twice.
    */
   | {
       readonly type: "addLearner";
@@ -63,7 +62,7 @@ export type Action =
       readonly address: string;
       readonly configuration: number;
     }
-  /** Writes the member's new address into the configuration. Refused unless that member answers there. */
+  /** Writes the member's new address into the configuration. Refused unless that member responds at that address. */
   | {
       readonly type: "changeAddress";
       readonly ordinal: number;
@@ -103,10 +102,10 @@ export type Action =
 /** The outcome of one pass. */
 export interface Plan {
   readonly actions: readonly Action[];
-  /** Each notice is reported once, and again only after it has been absent. */
+  /** Each notice is reported once. It is reported again only if it clears and then recurs. */
   readonly notices: readonly Notice[];
-  /** The new status, or null if the resource has the right one already. */
+  /** The new status, or null if the resource's status is already up to date. */
   readonly status: PaxosClusterStatus | null;
-  /** When to run the next pass even if nothing changes; null: no need. */
+  /** When to run the next pass even if nothing changes, or null if none is needed. */
   readonly againMs: number | null;
 }

@@ -3,9 +3,9 @@ import { configuredAt, type Situation } from "./situation.ts";
 import { act, type Step } from "./step.ts";
 
 /**
- * Writes the address of a member into the configuration if its pod has another one now, one member at a time. That
- * happens after a restore into another namespace or another Kubernetes cluster, and when `clusterDomain` changes. By
- * themselves, the members find each other only while all of them know where they came from.
+ * Updates a member's address in the configuration when its pod's address has changed, one member at a time. This
+ * happens after a restore into another namespace or Kubernetes cluster, and when `clusterDomain` changes. Without the
+ * update, the members can find each other only as long as they all know their previous addresses.
  */
 export function changeAddress(situation: Situation): Step | null {
   const {

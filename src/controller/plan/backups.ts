@@ -6,11 +6,11 @@ import type { Situation } from "./situation.ts";
 import type { Verdict } from "./step.ts";
 import { parseRfc3339 } from "./time.ts";
 
-/** When the last scheduled backup succeeded, as Kubernetes writes it; undefined if there was none. */
+/** When the last scheduled backup succeeded, in Kubernetes' timestamp format; undefined if there was none. */
 export function lastBackupAt(situation: Situation): string | undefined {
   const { cluster } = situation.observed;
   if (cluster.spec.backup === undefined) return undefined;
-  // A new CronJob does not know its predecessor's jobs.
+  // A recreated CronJob has no record of the previous CronJob's jobs.
   return textOrNothing(cronJobOf(situation)?.status?.lastSuccessfulTime) ?? cluster.status?.lastBackupAt;
 }
 

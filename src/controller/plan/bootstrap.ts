@@ -9,9 +9,9 @@ import { isInitialMember, ordinalsBelow, type Situation } from "./situation.ts";
 import { act, type Step, wait } from "./step.ts";
 
 /**
- * Creates the bootstrap record of a cluster that never existed (rule 13, lost disk, new member). First every member
- * must report its member id, including those on volumes of an earlier cluster. If any volume carries a cluster id, a
- * cluster exists already and nothing is bootstrapped.
+ * Creates the bootstrap record of a cluster that has never existed before (rule 13, lost disk, new member). First every
+ * member must report its member id, including those on volumes of an earlier cluster. If any volume carries a cluster
+ * id, a cluster already exists and nothing is bootstrapped.
  */
 export function planBootstrap(situation: Situation): Step | null {
   const {
@@ -68,7 +68,7 @@ export function confirmBootstrap(situation: Situation): Step | null {
   const missing = [...members.values()].filter((member) => isBlank(member) && isInitialMember(situation, member.id));
   if (missing.length === 0) return null;
   const names = (members: readonly ObservedMember[]): string => members.map(({ name }) => name).join(", ");
-  // The others were rolled back to an older release after the record was made (rule 25a, rolling updates).
+  // Skip members that were rolled back to an older release after the record was created (rule 25a, rolling updates).
   const able = missing.filter(({ newestStateVersion }) => newestStateVersion >= firstStateVersion(bootstrap.cluster));
   if (able.length === 0) {
     return wait(

@@ -8,8 +8,8 @@ import { act, type Step, wait } from "./step.ts";
 const RESTART_MS = 60_000;
 
 /**
- * Replaces an outdated pod that does not run, with or without a quorum. It has nothing to lose, and the new revision
- * may fix it. This is how a cluster recovers from a broken image once a working one is set.
+ * Replaces an outdated pod that is not running, with or without a quorum. Replacing it does no harm, and the new
+ * revision may fix it. This is how a cluster recovers from a broken image once a working one is set.
  */
 export function replaceOutdatedPod({ observed: { statefulSet, pods } }: Situation): Step | null {
   if (statefulSet === null || !statefulSet.specObserved) return null;

@@ -10,9 +10,9 @@ import { rfc3339 } from "./time.ts";
 
 /** The results of a plan that the conditions report. */
 export interface Findings {
-  /** Why the controller changes nothing; null if it does. */
+  /** Why the controller has stopped making changes, or null if it has not. */
   readonly halted: Remark | null;
-  /** What is being done or waited for; null for nothing. */
+  /** The work in progress or being waited for, or null if there is none. */
   readonly progress: Remark | null;
   readonly problems: readonly Remark[];
 }
@@ -109,7 +109,7 @@ function readyOf(situation: Situation, quorate: Verdict): Verdict {
   return { status: "True", reason: "AllMembersReady", message: `All ${desired} members are ready voters.` };
 }
 
-/** The number of wanted members that vote and whose pods are ready. */
+/** The number of desired members that vote and whose pods are ready. */
 export function readyVoters(situation: Situation): number {
   const { configuration, pods, desired } = situation;
   if (configuration === null) return 0;

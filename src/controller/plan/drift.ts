@@ -10,7 +10,7 @@ import { parseRfc3339 } from "./time.ts";
 
 /** A manager that changes a field this soon after the controller has set it is reacting to the controller. */
 const REACTION_MS = 2_000;
-/** How often the controller sets such a field. */
+/** How often the controller reapplies a field that another manager keeps reverting. */
 const TRUCE_MS = 60_000;
 
 /** How a live object differs from the desired one, grouped by remedy. */
@@ -18,11 +18,11 @@ export interface Drift {
   /** Applying the desired object removes these differences. */
   readonly curable: readonly Difference[];
   /**
-   * The API server makes these itself whenever the controller applies the object: an admission webhook changes it, or a
-   * feature is off. Applying it again would change nothing.
+   * Differences that the API server introduces on every apply, because an admission webhook mutates the object or a
+   * feature is disabled. Applying again would change nothing.
    */
   readonly imposed: readonly Difference[];
-  /** Somebody changes these back at once. The controller leaves them alone for a minute. */
+  /** Fields that another manager reverts immediately. The controller leaves them alone for a minute. */
   readonly contested: readonly (Difference & { readonly by: string })[];
 }
 
@@ -49,7 +49,7 @@ export function stampOf({ metadata }: KubernetesObject): string | undefined {
   return metadata?.annotations?.[DESIRED_ANNOTATION];
 }
 
-/** The manager that took a field back right after the controller last set it, within a minute; null if none did. */
+/** The manager that, within the last minute, reverted a field right after the controller set it. Null if none did. */
 function rivalFor(live: KubernetesObject, owners: ReturnType<typeof ownersOf>, nowMs: number): string | null {
   const own = live.metadata?.managedFields?.find(
     ({ manager, operation, subresource }) => manager === MANAGER && operation === "Apply" && subresource === undefined,
@@ -75,7 +75,9 @@ function isHarmful({ kind }: KubernetesObject, { steps: [first, second] }: Diffe
   return first === "spec" && kind !== "NetworkPolicy" && !HARMLESS.includes(String(second));
 }
 
-/** The drift that needs somebody to act. `drifts` has each desired object with the drift of the live one. */
+/**
+ * Reports drift that needs human intervention. `drifts` pairs each desired object with the drift of its live object.
+ */
 export function problemsOfDrift(
   drifts: readonly { readonly desired: KubernetesObject; readonly drift: Drift }[],
 ): readonly Remark[] {

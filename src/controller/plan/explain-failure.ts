@@ -21,8 +21,8 @@ export function explainFailure({ observed: { reports }, name: cluster }: Situati
 }
 
 /**
- * The kubelet's own messages alternate, and every new message is written into the status. Pods with the same message
- * are reported together, so it does not name them.
+ * Uses a fixed message, because the kubelet alternates between messages and each change causes a status write. It omits
+ * the pod's name, so that pods with the same message can be reported together.
  */
 function missingImage(image: string): string {
   return (

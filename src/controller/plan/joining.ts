@@ -6,7 +6,7 @@ import { configuredAt, isInitialMember, type Situation } from "./situation.ts";
 import { act, type Step, wait } from "./step.ts";
 
 /**
- * The next step towards making the member in a pod a voter. It joins as a learner and is promoted once it has caught up
+ * The next step toward making the member in a pod a voter. It joins as a learner and is promoted once it has caught up
  * (rule 17, learner first). With `replaced`, it takes that voter's place. Null if there is nothing to do for it now.
  */
 export function joinStep(
@@ -50,7 +50,7 @@ function promoteStep(
   const reason = replaced === null ? "ScalingUp" : "ReplacingMember";
   if (learner.caughtUp !== true || !isLive(learner))
     return wait(reason, `Waiting for ${learner.name} to catch up with the leader.`);
-  // No quorum check is needed: `stable` has a live majority, and adding a live voter keeps it.
+  // No quorum check is needed: `stable` has a live majority, and adding a live voter preserves that majority.
   if (replaced === null && votersOf(stable).length >= MAX_MEMBERS)
     return wait(reason, `${learner.name} cannot vote yet: the cluster already has ${MAX_MEMBERS} voters, the maximum.`);
   return act(
@@ -101,7 +101,10 @@ export function retryInterruptedJoin(situation: Situation): Step | null {
       );
 }
 
-/** Removes a learner whose pod now runs another member. It can never catch up, and it blocks the new one's name. */
+/**
+ * Removes a learner whose pod now runs a different member. The learner can never catch up, and it holds the name that
+ * the new member needs.
+ */
 export function removeStaleLearner(situation: Situation): Step | null {
   const { stable, members, name, clusterId } = situation;
   if (stable === null) return null;

@@ -8,7 +8,7 @@ import { type Step, wait } from "./step.ts";
 
 /** After this long, ask a kubelet again to mount the key: it may have read the old Secret, or have been offline. */
 const ANNOUNCE_MS = 15_000;
-/** Time between passes while members lack a new key. */
+/** Time between passes until all members have loaded a new key. */
 const POLL_MS = 1_000;
 /** Once the key is older than this, the usual time between passes is enough. */
 const POLL_OFTEN_MS = 120_000;
@@ -72,7 +72,9 @@ export function awaitKey({ members, observed: { secret, nowMs }, name }: Situati
   return wait("DistributingKey", message, nowMs - secret.madeMs < POLL_OFTEN_MS ? POLL_MS : null);
 }
 
-/** Members that do not use this key yet. Those that do not answer are left out: they read the key when they start. */
+/**
+ * Members that do not use this key yet. Members that do not respond are left out: they read the key when they start.
+ */
 function lackingKey(members: Situation["members"], key: string): readonly ObservedMember[] {
   return [...members.values()].filter(({ keys }) => keys[0] !== key);
 }

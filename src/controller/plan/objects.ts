@@ -18,12 +18,14 @@ export interface ObjectsPlan {
   readonly actions: readonly Action[];
   /** The StatefulSet exists, belongs to this cluster, and is not recreated in this pass. */
   readonly statefulSetUsable: boolean;
-  /** In addition, its pod template does not change in this pass. */
+  /** The StatefulSet is usable, and its pod template does not change in this pass. */
   readonly templateUnchanged: boolean;
   /** Null unless a backup is being restored. The StatefulSet is created after the restore. */
   readonly restoring: Remark | null;
   readonly problems: readonly Remark[];
-  /** Kubernetes is still deleting objects of an earlier PaxosCluster of this name. They are recreated afterwards. */
+  /**
+   * Kubernetes is still deleting objects of an earlier PaxosCluster with the same name. They are recreated afterward.
+   */
   readonly awaited: boolean;
 }
 
@@ -113,8 +115,9 @@ function isImmutable({ steps: [first, second] }: Difference): boolean {
 }
 
 /**
- * The StatefulSet's templates of volume claims while the volumes grow; undefined otherwise. Volumes grow first. If
- * their storage class refuses, all other changes to the StatefulSet still go through with the current volumes.
+ * The StatefulSet's existing volume claim templates while volumes are being expanded, otherwise undefined. Volumes are
+ * expanded first. If the storage class does not allow expansion, all other StatefulSet changes still go through with
+ * the current volumes.
  */
 function currentClaims(situation: Situation): V1PersistentVolumeClaim[] | undefined {
   const live = situation.observed.objects.get(`StatefulSet/${namesOf(situation.name).statefulSet}`);
@@ -130,8 +133,8 @@ function recreate(live: KubernetesObject | null): Action[] {
 }
 
 /**
- * Deletes the cluster's disruption budget, network policy and scheduled backups when they are no longer wanted. Other
- * owners' objects of the same names stay.
+ * Deletes the cluster's disruption budget, network policy and scheduled backups when they are no longer wanted. Objects
+ * with the same names but other owners are left alone.
  */
 function deleteUnwanted(situation: Situation, desired: readonly KubernetesObject[]): Action[] {
   const { podDisruptionBudget, networkPolicy, backupCronJob } = namesOf(situation.name);
@@ -146,7 +149,7 @@ function deleteUnwanted(situation: Situation, desired: readonly KubernetesObject
     });
 }
 
-/** Deletes an object, unless Kubernetes is doing that already. */
+/** Deletes an object, unless Kubernetes is already deleting it. */
 function deletionOf({ kind, apiVersion, metadata }: KubernetesObject): Action[] {
   const { name, uid, deletionTimestamp } = metadata ?? {};
   const isKnown = kind !== undefined && apiVersion !== undefined && name !== undefined && uid !== undefined;

@@ -19,14 +19,17 @@ export interface ObservedPod {
   /** The member was started for a cluster whose clients need TLS. */
   readonly secure: boolean;
   /**
-   * The fingerprint of the key that the kubelet was last asked to mount, and when (in milliseconds since 1970). Null:
+   * The fingerprint of the key that the kubelet was last asked to mount, and when (in milliseconds since 1970). Null if
    * it was never asked.
    */
   readonly announced: { readonly key: string; readonly atMs: number } | null;
   readonly image: string;
   /** Why the container is not running, such as ImagePullBackOff or CrashLoopBackOff; null while it runs. */
   readonly waiting: string | null;
-  /** The same in a sentence, from the scheduler, the kubelet or the member that crashed. Null if there is no report. */
+  /**
+   * A sentence explaining why the container is not running, from the scheduler, the kubelet or the member that crashed.
+   * Null if there is no report.
+   */
   readonly explanation: string | null;
   /** Kubernetes did not schedule the pod, because its volume was not bound when it last tried. */
   readonly unscheduledForVolume: boolean;
@@ -39,13 +42,16 @@ export interface ObservedClaim {
   readonly name: string;
   readonly uid: string;
   readonly terminating: boolean;
-  /** Whether it has its volume. */
+  /** Whether the claim is bound to a volume. */
   readonly bound: boolean;
-  /** When the controller last made Kubernetes schedule the claim's pod again; null: never. */
+  /** When the controller last made Kubernetes retry scheduling the claim's pod, or null if it never has. */
   readonly schedulingRetriedMs: number | null;
   /** The requested size. */
   readonly size: string;
-  /** The size that the controller last requested, and when; null: it never did. Somebody may have changed it since. */
+  /**
+   * The size that the controller last requested, and when. Null if it never requested one. Somebody may have changed
+   * the size since.
+   */
   readonly askedFor: { readonly size: string; readonly atMs: number } | null;
   /** Whether Kubernetes deletes the claim together with the PaxosCluster. */
   readonly owned: boolean;
@@ -54,7 +60,7 @@ export interface ObservedClaim {
 /** The member process in a pod, as it describes itself when asked directly. */
 export interface ObservedMember {
   readonly ordinal: number;
-  /** The pod that answered. */
+  /** The uid of the pod that responded. */
   readonly podUid: string;
   readonly name: string;
   readonly id: string;
@@ -64,9 +70,9 @@ export interface ObservedMember {
   readonly fence: { readonly kind: "corrupt" | "copied" | "disk"; readonly reason: string } | null;
   /** Fingerprints of the keys that the member accepts. The first is the one it signs its own calls with. */
   readonly keys: readonly string[];
-  /** The share of the last minute's scheduling periods in which the CPU limit throttled the member, from 0 to 1. */
+  /** The fraction of the last minute's scheduling periods in which the CPU limit throttled the member, from 0 to 1. */
   readonly cpuThrottled: number;
-  /** The newest version of the state that the member understands. */
+  /** The newest state version that the member understands. */
   readonly newestStateVersion: number;
   /** Null for a release without TLS for clients. */
   readonly security: SecurityStatus | null;
@@ -79,20 +85,23 @@ export interface ConfiguredMember {
   readonly address: string;
   readonly role: "voter" | "learner";
   readonly leader: boolean;
-  /** The leader heard from the member recently. Null when no leader answered. */
+  /** The leader heard from the member recently. Null when no leader responded. */
   readonly live: boolean | null;
   readonly caughtUp: boolean | null;
 }
 
 /** The Paxos configuration in force, read from the members themselves and never from a cache. */
 export interface ObservedConfiguration {
-  /** The cluster id of the member that reported it. A member on a foreign volume reports a foreign configuration. */
+  /**
+   * The cluster id of the member that reported it. A member on another cluster's volume reports that cluster's
+   * configuration.
+   */
   readonly cluster: string;
-  /** The slot of the configuration. Every membership change must name it. */
+  /** The slot of the configuration. Every membership change must specify this slot. */
   readonly slot: number;
-  /** Whether an earlier change is still in progress; null when no leader answered. */
+  /** Whether an earlier change is still in progress; null when no leader responded. */
   readonly pending: boolean | null;
-  /** True if a leader answered; false if another member reported what it knows. */
+  /** True if the leader responded, false if this is another member's view. */
   readonly fromLeader: boolean;
   readonly members: readonly ConfiguredMember[];
   readonly removed: readonly string[];
@@ -131,7 +140,7 @@ export interface ObservedSecret {
 
 /** The state of the cluster's certificates and access rules. */
 export interface ObservedCredentials {
-  /** The objects that need a write, as "Kind/name". */
+  /** The objects that need updating, as "Kind/name". */
   readonly outdated: readonly string[];
   /** Fingerprints of the files that members should have loaded. */
   readonly files: Pick<SecurityStatus, "access" | "tls" | "ca">;
@@ -153,23 +162,23 @@ export interface Observed {
   readonly objects: ReadonlyMap<string, KubernetesObject>;
   readonly statefulSet: ObservedStatefulSet | null;
   readonly pods: readonly ObservedPod[];
-  /** From a fresh list, because an empty list means that the cluster's data is gone. */
+  /** Always freshly listed, because an empty list means that the cluster's data is gone. */
   readonly claims: readonly ObservedClaim[];
-  /** Only the members that answered. */
+  /** Only the members that responded. */
   readonly members: readonly ObservedMember[];
   readonly configuration: ObservedConfiguration | null;
   readonly bootstrap: ObservedBootstrap | null;
   readonly secret: ObservedSecret | null;
   readonly credentials: ObservedCredentials;
   /**
-   * What is wrong with a bootstrap record or a Secret that exists but cannot be used. `bootstrap` or `secret` is null
-   * then, which must not be taken for a missing object.
+   * What is wrong with a bootstrap record or a Secret that exists but cannot be used. `bootstrap` or `secret` is then
+   * null, which must not be mistaken for a missing object.
    */
   readonly unusable: readonly string[];
   readonly exposed: readonly ExposedObject[];
   /** What Kubernetes last reported about objects that have not started for a while, by "Kind/name". */
   readonly reports: ReadonlyMap<string, string>;
-  /** The platform gives pods their user and group ids, and refuses those that choose them. OpenShift does this. */
+  /** The platform assigns user and group ids to pods, and rejects pods that set their own. OpenShift does this. */
   readonly assignsUsers: boolean;
   /** Set only between the end of a restore and the first start, and only if the spec has no access rules. */
   readonly backupRules?: BackupRules | undefined;

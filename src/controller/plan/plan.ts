@@ -35,8 +35,8 @@ const BLOCKED: Remark = {
 const NOTHING: Plan = { actions: [], notices: [], status: null, againMs: null };
 
 /**
- * The parts that change members, by priority. The first one with an action wins; parts that only wait do not block the
- * later ones.
+ * The parts of the plan that change members, in priority order. The first one with an action wins; parts that only wait
+ * do not block the later ones.
  */
 const PARTS: readonly ((situation: Situation) => Step | null)[] = [
   planBootstrap,
@@ -53,7 +53,7 @@ const PARTS: readonly ((situation: Situation) => Step | null)[] = [
 ];
 
 /**
- * Decides what to do next to bring a cluster to its spec. A pure function of one observation.
+ * Decides what to do next to bring a cluster in line with its spec. A pure function of one observation.
  *
  * Kubernetes objects come first, then the key, then at most one action on the members, then volumes. An observation can
  * be stale or incomplete. So each action is either harmless in that case, or names the uid, the member id or the
@@ -72,7 +72,7 @@ export function plan(observed: Observed): Plan {
 function reportOnly(situation: Situation, halted: Remark): Plan {
   const problems = problemsOf(situation);
   return {
-    // Pausing must not cause data to be deleted later.
+    // Keep protection and ownership up to date, so that pausing cannot cause data to be deleted later.
     actions: [...planProtection(situation), ...planOwners(situation), ...planLeaderLabel(situation)],
     notices: warnings(problems),
     status: planStatus(situation, { halted, progress: null, problems }, situation.clusterId),
@@ -99,7 +99,7 @@ function startOver(situation: Situation): Plan | null {
   };
 }
 
-/** Keeps objects that outlive the PaxosCluster out of reach of Argo CD. */
+/** Stops Argo CD from deleting objects that outlive the PaxosCluster. */
 function planProtection({ observed }: Situation): readonly Action[] {
   return observed.exposed.map((object) => ({ type: "protect", ...object }));
 }
@@ -130,8 +130,8 @@ function planAll(situation: Situation): Plan {
 }
 
 /**
- * The steps up to the first one with an action. Without pods, or without the key that authorizes calls to members, none
- * is possible.
+ * The steps up to the first one with an action. Without pods, or without the key that authorizes calls to members, no
+ * step is possible.
  */
 function stepsOf(situation: Situation, { statefulSetUsable, templateUnchanged }: ObjectsPlan): readonly Step[] {
   if (!statefulSetUsable || situation.observed.statefulSet === null) return [];
@@ -160,8 +160,8 @@ function awaitStableConfiguration({ clusterId, configuration, stable }: Situatio
 }
 
 /**
- * Keeps the cluster in progress until all its pods are ready, whoever replaced them. A ready pod is one whose member
- * has caught up. Kubernetes reports changes of pods, so frequent polling is not needed.
+ * Reports the cluster as progressing until all its pods are ready, whoever replaced them. A ready pod is one whose
+ * member has caught up. Kubernetes reports pod changes, so frequent polling is not needed.
  */
 function awaitReadyPods({ name, desired, pods }: Situation): Step | null {
   const unready = ordinalsBelow(desired)

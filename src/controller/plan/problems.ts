@@ -21,11 +21,11 @@ import { heldBackVolumes, isGrowing } from "./volumes.ts";
 const SLOW_MS = 120_000;
 /** How long a pod may take to be created and to start before it is reported. */
 const UNSTARTED_MS = 30_000;
-/** Members that the kernel throttles in more than this share of its scheduling periods are reported. */
+/** Report members that the kernel throttles in more than this fraction of scheduling periods. */
 const THROTTLED = 0.25;
-/** How long members may take to elect a leader before it is reported. */
+/** How long members may take to elect a leader before a problem is reported. */
 const LEADERLESS_MS = 30_000;
-/** Reasons why a container waits that do not go away by themselves. */
+/** Container waiting reasons that do not resolve on their own. */
 const FAILED = new Set([
   "ErrImagePull",
   "ImagePullBackOff",
@@ -37,7 +37,7 @@ const FAILED = new Set([
   "RunContainerError",
 ]);
 
-/** Problems that need somebody to act, the most serious first. */
+/** Problems that need human intervention, most serious first. */
 export function problemsOf(situation: Situation): readonly Remark[] {
   return [
     ...unusableObjects(situation),
@@ -52,12 +52,15 @@ export function problemsOf(situation: Situation): readonly Remark[] {
   ].filter((problem) => problem !== null);
 }
 
-/** Somebody wrote something else into the bootstrap record or into the Secret with the key. */
+/** Reports a bootstrap record or key Secret that somebody has overwritten with invalid content. */
 function unusableObjects({ observed }: Situation): readonly Remark[] {
   return observed.unusable.map((message) => ({ reason: "ObjectUnusable", message }));
 }
 
-/** Without the bootstrap record, members that wait for it look as if their data were lost. */
+/**
+ * Skipped while an object is unusable: without a readable bootstrap record, members that are still waiting for it would
+ * appear to have lost their data.
+ */
 function lostCluster(situation: Situation): Remark | null {
   if (situation.observed.unusable.length > 0) return null;
   return allVolumesLost(situation) ?? majorityLost(situation) ?? noLeader(situation);
@@ -118,8 +121,8 @@ function majorityLost({ configuration, members, name }: Situation): Remark | nul
 }
 
 /**
- * A majority of the voters run and answer the controller, and still elect no leader. So they do not reach each other,
- * or are too slow.
+ * A majority of the voters are running and responding to the controller, but have not elected a leader. Either they
+ * cannot reach each other or they are too slow.
  */
 function noLeader(situation: Situation): Remark | null {
   const { configuration, members, observed } = situation;
@@ -162,7 +165,7 @@ function foreignVolumes(situation: Situation): readonly Remark[] {
   }));
 }
 
-/** Without numbers, because every new message is written into the status. */
+/** The message contains no measurements, because every change to it causes a status write. */
 function throttledMembers({ members }: Situation): Remark | null {
   const throttled = [...members.values()]
     .filter(({ cpuThrottled }) => cpuThrottled > THROTTLED)
@@ -208,8 +211,8 @@ function rejectedObject(situation: Situation): Remark | null {
 }
 
 /**
- * Pods that do not exist. A quota, an admission webhook or a priority class prevents it; only the StatefulSet's events
- * say which.
+ * Pods that could not be created. The cause is a quota, an admission webhook or a priority class; only the
+ * StatefulSet's events say which.
  */
 function missingPods(situation: Situation): readonly Remark[] {
   const {
@@ -249,7 +252,7 @@ function failingPods(situation: Situation): readonly Remark[] {
         [...pods.values()].some(({ revision }) => revision !== pod.revision);
       return why === null ? [] : [{ name: pod.name, stopped, text: `(${why}). ${explainFailure(situation, pod)}` }];
     });
-  // Pods often fail for the same reason.
+  // Group the pods, because they often fail for the same reason.
   return [true, false].flatMap((stopped) => {
     const alike = Map.groupBy(
       failing.filter((each) => each.stopped === stopped),
@@ -274,8 +277,8 @@ function failure(
   { ordinal, running, ready, waiting, createdMs }: ObservedPod,
   nowMs: number,
 ): string | null {
-  // The kubelet alternates between these two while it cannot pull the image. Reporting one of them keeps the condition
-  // stable.
+  // The kubelet alternates between these two reasons while it cannot pull the image. Reporting only one of them keeps
+  // the condition stable.
   if (waiting !== null && FAILED.has(waiting)) return waiting === "ErrImagePull" ? "ImagePullBackOff" : waiting;
   if (ready || nowMs - createdMs < (running ? SLOW_MS : UNSTARTED_MS)) return null;
   if (!running) return `not started: ${waiting ?? "it may not be scheduled"}`;

@@ -9,7 +9,7 @@ interface LostVoter {
   readonly voter: ConfiguredMember;
   /** The new member in the voter's pod. */
   readonly successor: ObservedMember;
-  /** Whether the successor is a learner of the cluster already. */
+  /** Whether the successor has already joined as a learner. */
   readonly joining: boolean;
 }
 

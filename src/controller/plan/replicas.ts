@@ -23,8 +23,9 @@ export function statefulSetReplicas(situation: Situation): number {
 }
 
 /**
- * Whether only the volumes can tell who is a member, so that a pod must start on each of them: before the bootstrap,
- * when the StatefulSet is recreated on retained volumes, and when every member that answers has lost its data.
+ * Whether a pod must start on every volume, because only the volumes record who the members are. This is the case
+ * before bootstrap, when the StatefulSet is recreated on retained volumes, and when every responding member has lost
+ * its data.
  */
 function needsAllVolumes(situation: Situation): boolean {
   const {

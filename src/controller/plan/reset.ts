@@ -5,8 +5,7 @@ import { act, type Step, wait } from "./step.ts";
 
 /**
  * Resets members that will never vote again: they delete their data and come back as new members. These are removed
- * members, such as the one on the old volume of an ordinal that is used again, and members whose data is corrupt or
- * copied.
+ * members, such as the one on the old volume of a reused ordinal, and members whose data is corrupt or copied.
  *
  * The data of a fenced member may be the last copy of a write. So a voter is reset only while the others have a live
  * majority without it, and while no other member is being replaced.
@@ -31,8 +30,8 @@ export function planReset(situation: Situation): Step | null {
 }
 
 /**
- * Resets a member that the configuration does not list although the member itself does not say so: it has not heard of
- * its removal yet, or it was removed before it had joined completely. A member for which neither is true refuses the
+ * Resets a member that is missing from the configuration but does not report itself as removed. Either it has not heard
+ * of its removal yet, or it was removed before it had joined completely. In any other case, the member refuses the
  * reset. This step comes last, so that such a refusal blocks no other step.
  */
 export function resetUnlisted(situation: Situation): Step | null {

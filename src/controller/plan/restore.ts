@@ -19,16 +19,16 @@ const RULES_LOST: Remark = {
 /** The objects that stand in for the StatefulSet until the backup is restored. */
 export interface RestorePlan {
   readonly job: V1Job;
-  /** The volume to which the job restores it. */
+  /** The volume that the job restores the backup to. */
   readonly claim: V1PersistentVolumeClaim;
   readonly progress: Remark;
   readonly problems: readonly Remark[];
 }
 
 /**
- * Restores the backup of `spec.restoreFrom` to the volume of the first member, before there is a StatefulSet. The
- * member then is a cluster of its own, and the others join it. Null if the cluster has started before, or the backup is
- * restored.
+ * Restores the backup in `spec.restoreFrom` to the volume of the first member, before there is a StatefulSet. The
+ * member then forms a single-member cluster, and the others join it. Null if the cluster has started before, or the
+ * backup has already been restored.
  */
 export function planRestore({ observed, clusterId, name }: Situation): RestorePlan | null {
   const { cluster, objects, statefulSet, assignsUsers } = observed;
@@ -52,7 +52,10 @@ export function restoredAccess({ backupRules, cluster }: Observed): readonly Acc
   return backupRules === "none" ? undefined : backupRules;
 }
 
-/** No member may start before the status and the Secret have the backup's rules. The defaults may allow more. */
+/**
+ * No member may start before the status and the Secret have the backup's rules. The default rules may be more
+ * permissive.
+ */
 function rulesInPlace(observed: Observed): boolean {
   const { backupRules, cluster, credentials } = observed;
   if (backupRules === undefined) return true;

@@ -6,13 +6,14 @@ import { parseRfc3339, rfc3339 } from "./time.ts";
 
 /** Retry when members have been unready for this long. */
 const UNREADY_MS = 5_000;
-/** Time between retries, and after the StatefulSet was created. */
+/** The delay between retries, and between the StatefulSet's creation and the first retry. */
 const RETRY_MS = 10_000;
 
 /**
  * Makes Kubernetes retry the creation of a missing pod at once. Creating a pod fails while a pod of the same name from
- * an earlier StatefulSet terminates. Kubernetes then retries with a back-off of up to minutes, and does not notice when
- * the old pod is gone. Any change to the StatefulSet triggers a retry, so this sets an annotation.
+ * an earlier StatefulSet is still terminating. Kubernetes then retries with a back-off of up to several minutes, and
+ * does not notice when the old pod is gone. Any change to the StatefulSet triggers a retry, so this sets an
+ * annotation.
  */
 export function retryPodCreation({ observed, pods, name }: Situation): readonly Action[] {
   const { nowMs, statefulSet, objects } = observed;

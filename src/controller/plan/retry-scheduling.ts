@@ -2,14 +2,14 @@ import type { Action } from "./actions.ts";
 import type { Situation } from "./situation.ts";
 import { rfc3339 } from "./time.ts";
 
-/** Time between retries, and after the pod was created. */
+/** The delay between retries, and between the pod's creation and the first retry. */
 const RETRY_MS = 10_000;
 
 /**
- * Makes Kubernetes schedule a pod that still waits for its volume although the volume is bound. The scheduler is told
- * of a bound volume twice: one part then tries the pod again, and another part updates the cache that the attempt
- * reads. If the attempt comes first, it fails, and the next one follows after five minutes. Any change to the claim
- * triggers an attempt at once, so this sets an annotation.
+ * Makes Kubernetes schedule a pod that is still waiting for a volume that is already bound. This works around a race in
+ * the scheduler: when a volume is bound, one handler retries the pod and another updates the cache that the retry
+ * reads. If the retry runs first, it fails, and the next one is five minutes later. Any change to the claim triggers an
+ * immediate retry, so this sets an annotation.
  */
 export function retryScheduling({ observed: { nowMs, claims }, pods }: Situation): readonly Action[] {
   return claims

@@ -66,7 +66,7 @@ function replaceReady(situation: Situation, all: readonly ObservedPod[], outdate
   return isLeader(stable, pod) ? handOver(situation, stable, pod) : replace(pod);
 }
 
-/** Whether exactly the wanted members vote, each of them alive and in its own pod. */
+/** Whether the voters are exactly the desired members, and each is alive and in its own pod. */
 function atFullStrength(situation: Situation, stable: ObservedConfiguration): boolean {
   const { desired, members } = situation;
   const complete = ordinalsBelow(desired).every((ordinal) => {
@@ -81,7 +81,7 @@ function atFullStrength(situation: Situation, stable: ObservedConfiguration): bo
   return complete && stable.members.length === desired;
 }
 
-/** Hands leadership over before the leader's pod is replaced, preferably to a member that was updated already. */
+/** Hands leadership over before the leader's pod is replaced, preferably to a member that has already been updated. */
 function handOver(
   { pods, observed: { statefulSet } }: Situation,
   stable: ObservedConfiguration,
@@ -110,7 +110,7 @@ function replace({ name, uid }: ObservedPod): Step {
   return act([{ type: "deletePod", name, uid }], "RollingUpdate", `Replacing the outdated pod ${name}.`);
 }
 
-/** From the highest ordinal down, as Kubernetes updates a StatefulSet, but with the leader at the end. */
+/** Sorts by descending ordinal, the order in which Kubernetes updates a StatefulSet, but puts the leader last. */
 function leaderLast({ configuration }: Situation, pods: readonly ObservedPod[]): ObservedPod[] {
   const leads = (pod: ObservedPod): number => Number(configuration !== null && isLeader(configuration, pod));
   return [...pods].sort((one, other) => leads(one) - leads(other) || other.ordinal - one.ordinal);
@@ -128,7 +128,7 @@ function podsBelow({ pods }: Situation, count: number): readonly ObservedPod[] |
   return all.length === count ? all : null;
 }
 
-/** How long the condition Quorate has been False, in milliseconds; 0 otherwise. */
+/** How long the Quorate condition has been False, in milliseconds; 0 otherwise. */
 function quorumLostMs({ observed: { cluster, nowMs } }: Situation): number {
   const quorate = cluster.status?.conditions?.find(({ type }) => type === "Quorate");
   if (quorate?.status !== "False") return 0;

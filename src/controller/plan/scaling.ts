@@ -51,8 +51,8 @@ export function planScaleDown(situation: Situation): Step | null {
 }
 
 /**
- * Turns the member in each wanted pod into a voter, one step at a time. Starts with the lowest ordinal for which a step
- * is possible.
+ * Turns the member in each desired pod into a voter, one step at a time. Starts with the lowest ordinal for which a
+ * step is possible.
  */
 export function planScaleUp(situation: Situation): Step | null {
   const { stable, desired, name } = situation;

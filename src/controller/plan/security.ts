@@ -21,14 +21,14 @@ export function lackingCredentials({ members, observed: { credentials } }: Situa
 }
 
 export function awaitCredentials(situation: Situation): Step | null {
-  // Waiting does not help a member that rejects a file. The condition Secure reports that.
+  // Waiting does not help a member that rejects a file. The Secure condition reports that case.
   const lacking = lackingCredentials(situation).filter(({ security }) => security?.problems.length === 0);
   if (lacking.length === 0) return null;
   const message = `Waiting for ${listOf(lacking)} to load the new certificate or access rules.`;
   return wait("DistributingCredentials", message, POLL_MS);
 }
 
-/** The condition Secure. It reflects what the members report, not what the spec asks for. */
+/** The Secure condition. It reflects what the members report, not what the spec asks for. */
 export function secureOf(situation: Situation): Verdict {
   const { credentials, nowMs } = situation.observed;
   const members = [...situation.members.values()];

@@ -7,12 +7,12 @@ import { parseRfc3339 } from "./time.ts";
 export interface Situation {
   readonly observed: Observed;
   readonly name: string;
-  /** The number of members asked for. Always taken from the resource, never from what exists. */
+  /** The desired number of members. Always taken from the resource, never from the live objects. */
   readonly desired: number;
   /** The id of this Paxos cluster; null while it is not bootstrapped or not known. */
   readonly clusterId: string | null;
   readonly pods: ReadonlyMap<number, ObservedPod>;
-  /** Members that answered from the current pod of their ordinal, under that pod's name. */
+  /** Members that responded from the current pod of their ordinal, under that pod's name. */
   readonly members: ReadonlyMap<number, ObservedMember>;
   /** The configuration of this cluster, from the leader or from any other member. */
   readonly configuration: ObservedConfiguration | null;
@@ -36,7 +36,7 @@ export function situationOf(observed: Observed): Situation {
   return { observed, name, desired, clusterId, pods, members, configuration, stable: stableOf(configuration) };
 }
 
-/** An answer from an earlier pod says nothing about the current one, and a terminating pod has no part in the plan. */
+/** A response from an earlier pod says nothing about the current one, and the plan ignores terminating pods. */
 function isInCurrentPod(cluster: string, member: ObservedMember, pods: ReadonlyMap<number, ObservedPod>): boolean {
   const pod = pods.get(member.ordinal);
   return (
@@ -49,7 +49,8 @@ function isInCurrentPod(cluster: string, member: ObservedMember, pods: ReadonlyM
 
 /**
  * Without a bootstrap record and without a status, only the volumes can tell which cluster this is, and one of them may
- * be foreign. So every wanted member must have answered, and all that belong to a cluster must name the same one.
+ * come from another cluster. So every desired member must have responded, and all that belong to a cluster must report
+ * the same one.
  */
 function clusterIdOf(
   { bootstrap, cluster }: Observed,
@@ -77,8 +78,8 @@ export function byOrdinal(pods: readonly ObservedPod[]): ObservedPod[] {
 }
 
 /**
- * The configured members that carry a pod's name: usually one. While a voter is being replaced, the voter and the
- * learner.
+ * The configured members named after a pod. Usually there is one. While a voter is being replaced, there are two: the
+ * voter and the learner.
  */
 export function configuredAt(
   situation: Situation,
@@ -98,7 +99,7 @@ export function isForeign({ clusterId }: Situation, { cluster }: ObservedMember)
   return cluster !== null && clusterId !== null && cluster !== clusterId;
 }
 
-/** How long the condition Ready has been False, in milliseconds; 0 otherwise. */
+/** How long the Ready condition has been False, in milliseconds; 0 otherwise. */
 export function unreadyMs({ cluster, nowMs }: Pick<Observed, "cluster" | "nowMs">): number {
   const ready = cluster.status?.conditions?.find(({ type }) => type === "Ready");
   return ready?.status === "False" ? nowMs - (parseRfc3339(ready.lastTransitionTime) ?? nowMs) : 0;

@@ -59,7 +59,7 @@ function leaderOf(configuration: ObservedConfiguration | null): Pick<PaxosCluste
   return leader === null ? {} : { leader: leader.name, ballot: `${leader.ballot.round}.${leader.name}` };
 }
 
-/** Only a leader knows who has caught up. While none answers, the previous status is repeated. */
+/** Only a leader knows who has caught up. While no leader responds, the previous status is kept. */
 function membersOf(
   { members }: ObservedConfiguration,
   previous: readonly MemberStatusEntry[],

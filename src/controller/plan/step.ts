@@ -3,9 +3,9 @@ import type { Action } from "./actions.ts";
 
 /** A reason and a message, as a condition or an Event shows them. */
 export interface Remark {
-  /** CamelCase, for programs. */
+  /** A machine-readable reason, in CamelCase. */
   readonly reason: string;
-  /** For people: what is happening or wrong, and the next step. */
+  /** A human-readable description of the activity or problem, and the next step. */
   readonly message: string;
 }
 
@@ -18,7 +18,7 @@ export type Verdict = Remark & Pick<Condition, "status">;
  */
 export interface Step {
   readonly actions: readonly Action[];
-  /** What is being done or waited for; null for nothing. */
+  /** The work in progress or being waited for, or null if there is none. */
   readonly progress: Remark | null;
   /** A problem that waiting does not solve. */
   readonly problem: Remark | null;

@@ -12,7 +12,7 @@ export function rfc3339(ms: number): string {
   return `${String(year).padStart(4, "0")}-${two(month)}-${two(day)}T${clock}Z`;
 }
 
-/** Parses such a time into milliseconds since 1970; null for any other text. */
+/** Parses a Kubernetes timestamp into milliseconds since 1970; null for any other text. */
 export function parseRfc3339(text: string): number | null {
   const parts = FORM.exec(text)?.slice(1).map(Number);
   if (parts === undefined) return null;

@@ -5,12 +5,12 @@ import { configuredAt, type Situation } from "./situation.ts";
 import type { Remark } from "./step.ts";
 import { rfc3339 } from "./time.ts";
 
-/** How often to request a size that somebody changes back. */
+/** How often to repeat a resize request that somebody keeps reverting. */
 const ASK_AGAIN_MS = 3_600_000;
 
 /**
- * Volumes: ownership (which decides whether they are deleted with the cluster), size, and deletion of those no longer
- * needed.
+ * Plans volume changes: ownership (which decides whether they are deleted with the cluster), resizing, and deleting
+ * unused volumes.
  */
 export function planVolumes(situation: Situation): readonly Action[] {
   const {
@@ -36,7 +36,7 @@ export function planOwners({ observed: { cluster, claims } }: Situation): readon
     .map(({ name }) => ({ type: "ownClaim", name, owned }));
 }
 
-/** Some volume is smaller than requested: it is about to grow, or its storage class does not allow that. */
+/** Whether any volume is smaller than requested. Either it is about to grow, or its storage class forbids expansion. */
 export function isGrowing(situation: Situation): boolean {
   return tooSmall(situation).length > 0;
 }
@@ -46,7 +46,7 @@ function tooSmall({ observed: { cluster, claims } }: Situation): readonly Observ
   return claims.filter((claim) => !claim.terminating && size > (quantity(claim.size) ?? Infinity));
 }
 
-/** The controller has requested this size already, and somebody changed it back: an admission policy, or a person. */
+/** Whether the controller already requested this size, and an admission policy or a person reverted it. */
 function isHeldBack({ observed: { cluster } }: Situation, { askedFor }: ObservedClaim): boolean {
   return askedFor !== null && sameQuantity(askedFor.size, cluster.spec.storage.size);
 }

@@ -41,10 +41,10 @@ export interface ActorOptions {
 }
 
 /**
- * Carries out the actions of a plan that was made from `observed`. Each action names what it was planned for. Objects
- * are changed and deleted by uid or version, and members refuse a change that names a configuration other than theirs.
- * So an outdated action fails with `conflict` or a coded error and changes nothing, and the next pass makes a new
- * plan.
+ * Carries out the actions of a plan that was made from `observed`. Each action carries the state it was planned
+ * against. Objects are changed and deleted by uid or version, and members refuse a change that specifies a
+ * configuration other than their own. So an outdated action fails with `conflict` or a coded error and changes nothing,
+ * and the next pass makes a new plan.
  */
 export class Actor {
   readonly #options: ActorOptions;
@@ -229,7 +229,7 @@ export class Actor {
     await calls.changes(url).bootstrap(memberId, bootstrapOf(readBootstrap(record)));
   }
 
-  /** Adds a learner, or gives a member another address. */
+  /** Adds a learner, or changes a member's address. */
   async #addMember({
     address,
     memberId,
@@ -264,7 +264,7 @@ export class Actor {
     return url;
   }
 
-  /** The URL of the leader if it is known, otherwise of any member that serves. */
+  /** The URL of the leader if it is known, otherwise of any member that is serving requests. */
   #contactUrl(): string {
     const { members, pods, bootstrap } = this.#observed;
     const serving = members.filter(
@@ -295,7 +295,7 @@ export class Actor {
     const { cluster } = this.#observed;
     await this.#patchClaim(name, ({ metadata }) => {
       const others = (metadata?.ownerReferences ?? []).filter(({ uid }) => uid !== cluster.metadata.uid);
-      // Without blockOwnerDeletion: deleting the cluster need not wait for the volumes.
+      // Omit blockOwnerDeletion: deleting the cluster need not wait for the volumes.
       const { apiVersion, kind, name: ownerName, uid } = ownerReference(cluster);
       const ownerReferences = owned ? [...others, { apiVersion, kind, name: ownerName, uid }] : others;
       return { metadata: { resourceVersion: metadata?.resourceVersion, ownerReferences } };
@@ -319,7 +319,7 @@ export class Actor {
     await this.#patchPod(pod, { labels: { [ROLE_LABEL]: leads ? "leader" : null } });
   }
 
-  /** The uid protects a recreated pod of the same name. */
+  /** The uid precondition avoids patching a recreated pod with the same name. */
   async #patchPod(pod: string, metadata: object): Promise<void> {
     const uid = this.#observed.pods.find(({ name }) => name === pod)?.uid;
     await this.#options.client.patch(
@@ -329,7 +329,7 @@ export class Actor {
   }
 }
 
-/** Another process created it first. The next pass reads the result. */
+/** Ignores the error if another process created the object first. The next pass reads that object. */
 async function ignoreExisting(creation: Promise<unknown>): Promise<void> {
   try {
     await creation;

@@ -10,9 +10,9 @@ import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 type Voter = ObservedBootstrap["voters"][number];
 
 /**
- * The bootstrap record as a ConfigMap (rule 13, lost disk, new member). It is immutable, and the API server creates
- * each name only once, so a second bootstrap cannot replace the first. It has no owner, because it must exist for as
- * long as a volume does.
+ * The bootstrap record as a ConfigMap (rule 13, lost disk, new member). It is immutable, and the API server rejects
+ * duplicate names, so a second bootstrap cannot replace the first. It has no owner, because it must exist for as long
+ * as a volume does.
  */
 export function makeBootstrap({ metadata }: PaxosCluster, cluster: string, voters: readonly Voter[]): V1ConfigMap {
   return {

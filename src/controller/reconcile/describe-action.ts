@@ -43,8 +43,8 @@ function describe(action: Action, observed: Observed): Description | null {
     case "rotateKey":
       return event("RotatedKey", "Created a new key for the members. They still accept the previous key.");
     case "dropPreviousKey":
-      // Members accept the keys of their last two reads of the Secret. Otherwise one that has read the new key and one
-      // that has not could not talk to each other.
+      // Members accept the keys from their last two reads of the Secret. Otherwise one that has read the new key and
+      // one that has not could not talk to each other.
       return event(
         "RetiredKey",
         `All members use the new key, so the previous key was removed from the Secret ${namesOf(observed.cluster.metadata.name).keySecret}. ` +

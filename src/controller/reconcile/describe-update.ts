@@ -5,7 +5,7 @@ import { differences } from "../manifests/subset.ts";
 import { DESIRED_ANNOTATION } from "../resource/names.ts";
 
 /**
- * An Event note is limited to 1,000 characters. At least one field is always named, then as many as fit into this
+ * An Event note is limited to 1,000 characters. At least one field is always named, then as many as fit within this
  * length.
  */
 const MAX_CHARS = 700;

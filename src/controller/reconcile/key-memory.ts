@@ -4,7 +4,7 @@ const MAX_CLUSTERS = 1_000;
 
 /**
  * The last known keys of each cluster, by the uid of its PaxosCluster. They make the loss of a Secret harmless: the new
- * Secret names the lost key as the previous one, which the members still accept.
+ * Secret lists the lost key as the previous one, which the members still accept.
  */
 export class KeyMemory {
   readonly #keys = new Map<string, ClusterKeys>();

@@ -26,8 +26,9 @@ export function drawKey(): string {
 }
 
 /**
- * The Secret with a cluster's keys. It has no owner, so it outlives a deleted PaxosCluster as the volumes do. Members
- * that are restarted on these volumes with another key could not talk to members that still run with the old one.
+ * The Secret with a cluster's keys. It has no owner, so it outlives a deleted PaxosCluster just like the volumes.
+ * Members that are restarted on these volumes with a different key could not talk to members that still run with the
+ * old one.
  */
 export function makeSecret(
   { metadata }: PaxosCluster,
@@ -50,7 +51,10 @@ export function makeSecret(
   };
 }
 
-/** A patch that sets the keys, if the Secret still has that version. `made` is null if the current key stays. */
+/**
+ * A patch that sets the keys, if the Secret still has the given version. `made` is null if the current key is
+ * unchanged.
+ */
 export function secretPatch(resourceVersion: string, keys: ClusterKeys, made: KeyOrigin | null): object {
   return {
     metadata: { resourceVersion, ...(made === null ? {} : { annotations: annotationsOf(made) }) },

@@ -17,15 +17,15 @@ export interface Leadership extends LeaderNews {
 type Content = Readonly<Record<"leader" | "ballot" | "address" | "since" | "cluster" | "memberId", string>>;
 
 /**
- * A conflict needs another writer, such as a second pod's report, a user or a previous controller, so a few attempts
- * are enough.
+ * Conflicts only occur with a concurrent writer (a second pod's report, a user or a previous controller), so a few
+ * attempts are enough.
  */
 const ATTEMPTS = 5;
 
 /**
- * The ConfigMap that shows people and scripts who leads. Reports can arrive in any order and somebody else may write at
- * the same time, so it is updated by compare-and-set: an older ballot never overwrites a newer one of the same cluster.
- * It is for information only. The controller never reads decisions from it.
+ * The ConfigMap that shows people and scripts the current leader. Reports can arrive in any order and somebody else may
+ * write at the same time, so it is updated by compare-and-set: an older ballot never overwrites a newer one of the same
+ * cluster. It is for information only. The controller never bases decisions on it.
  */
 export class LeaderConfigMap {
   readonly #client: KubeClient;
@@ -36,7 +36,7 @@ export class LeaderConfigMap {
     this.#assertHeld = assertHeld;
   }
 
-  /** Writes the report if it is newer than the content. Returns whether it was written. */
+  /** Writes the report if it is newer than the ConfigMap's content. Returns whether it was written. */
   async publish(owner: PaxosCluster, leadership: Leadership): Promise<boolean> {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -51,7 +51,7 @@ export class LeaderConfigMap {
     const { namespace, name } = owner.metadata;
     const place = { kind: "ConfigMap", namespace, name: namesOf(name).leaderConfigMap } as const;
     const present = await this.#client.get<V1ConfigMap>(place);
-    // Another owner's ConfigMap of the same name. The plan reports the conflict.
+    // The name is taken by another owner's ConfigMap. The plan reports the conflict.
     if (present !== null && belonging(owner, present) === "other") return false;
     const content = readContent(present?.data);
     const isNew =
@@ -77,8 +77,8 @@ export class LeaderConfigMap {
   }
 
   /**
-   * A member on a foreign volume reports a foreign cluster. A cluster that was recovered from a volume has no bootstrap
-   * record.
+   * A member on another cluster's volume reports that cluster's id. A cluster that was recovered from a volume has no
+   * bootstrap record.
    */
   async #isBootstrappedAs({ metadata: { namespace, name }, status }: PaxosCluster, cluster: string): Promise<boolean> {
     const record = await this.#client.get<V1ConfigMap>({

@@ -6,7 +6,7 @@ import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { LeaderConfigMap } from "./leader-config-map.ts";
 import { splitKey } from "./reconciler.ts";
 
-/** A pod as the informer keeps it. */
+/** A pod as stored in the informer's cache. */
 export interface WatchedPod extends FollowedPod {
   readonly leaderLabel: boolean;
 }
@@ -30,14 +30,14 @@ export interface LeaderPublisherOptions {
  */
 export class LeaderPublisher {
   readonly #options: LeaderPublisherOptions;
-  /** Pods whose news is being published, by uid, each with the latest news that arrived in the meantime. */
+  /** Pods whose leader report is being published, by uid, each with the latest report received in the meantime. */
   readonly #publishing = new Map<string, { next: LeaderNews | null }>();
 
   constructor(options: LeaderPublisherOptions) {
     this.#options = options;
   }
 
-  /** Publishes what the member in a pod reported, unless a newer ballot was published already. Never rejects. */
+  /** Publishes what the member in a pod reported, unless a newer ballot has already been published. Never rejects. */
   async publish({ uid, key }: FollowedPod, news: LeaderNews): Promise<void> {
     const { mayWrite, onError } = this.#options;
     if (!mayWrite(key)) return;
@@ -71,8 +71,8 @@ export class LeaderPublisher {
   }
 
   /**
-   * Labels the new leader first, so that the leader Service always has an endpoint. The uid protects a recreated pod of
-   * the same name.
+   * Labels the new leader first, so that the leader Service always has an endpoint. The uid precondition protects a
+   * recreated pod of the same name.
    */
   async #label(key: string, leader: string): Promise<void> {
     const { client, podsOf, mayWrite } = this.#options;

@@ -3,8 +3,8 @@ import type { Notice } from "../plan/actions.ts";
 const MAX_CLUSTERS = 1_000;
 
 /**
- * Remembers the notices of each cluster's last pass, so that a lasting problem is reported once. It is reported again
- * only if it went away in between.
+ * Remembers the notices of each cluster's last pass, so that a persistent problem is reported once. It is reported
+ * again only if it went away in between.
  */
 export class NoticeMemory {
   readonly #reported = new Map<string, ReadonlySet<string>>();

@@ -25,7 +25,7 @@ const { electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS } = DEFAULT_TIMINGS;
 
 /**
  * Asks the member in every running pod for its status, then the leader (or any other member) for the configuration.
- * Pods that do not answer in time are left out; earlier answers are never reused.
+ * Pods that do not respond in time are left out; earlier responses are never reused.
  */
 export async function observeMembers(
   calls: MemberCalls,
@@ -48,7 +48,7 @@ async function ask(calls: MemberCalls, urlOf: UrlOf, pod: ObservedPod): Promise<
 }
 
 function describeMember({ pod, status }: Answer): ObservedMember {
-  // Releases that know only version 1 do not report it.
+  // Releases that only support state version 1 do not report `newestStateVersion`.
   const { name, id, cluster, role, fence, keys, newestStateVersion = 1, cpuThrottled = 0 }: Reported = status;
   const { ordinal, uid: podUid } = pod;
   return {

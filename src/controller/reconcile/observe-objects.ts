@@ -131,7 +131,7 @@ function managedObjects({ metadata, spec }: PaxosCluster): readonly (readonly [K
 interface WantedJob {
   readonly kind: Kind;
   readonly name: string;
-  /** Whether the spec asks for it. */
+  /** Whether the spec asks for the job. */
   readonly wanted: boolean;
 }
 
@@ -143,7 +143,7 @@ function jobsOf({ metadata, spec }: PaxosCluster): readonly WantedJob[] {
   ];
 }
 
-/** An older chart does not let the controller read jobs. That must not matter to clusters that need none. */
+/** An older chart does not let the controller read jobs. That must not affect clusters that do not use jobs. */
 async function getJob(
   client: Pick<KubeClient, "get">,
   { kind, name, namespace, wanted }: WantedJob & { readonly namespace: string },
@@ -194,7 +194,7 @@ export function observePod(cluster: string, { metadata, spec, status }: V1Pod): 
   ];
 }
 
-/** The member's container. Others may be in the pod too, such as the proxy of a service mesh. */
+/** The member's container. The pod may have other containers, such as the proxy of a service mesh. */
 function memberStatus(status: V1Pod["status"]): V1ContainerStatus | undefined {
   return status?.containerStatuses?.find(({ name }) => name === CONTAINER);
 }
@@ -213,7 +213,7 @@ function explain(status: V1Pod["status"]): string | null {
   return container?.state?.waiting?.message ?? unscheduled(status)?.message ?? null;
 }
 
-/** The error with which a member ended, or else its last line. */
+/** The error that a member exited with, or else its last log line. */
 function lastWords(log: string): string | null {
   if (log.includes(`unknown option '${SECURE_FLAG}'`))
     return "this release cannot authenticate clients, so it only runs if spec.security.clients is Accept";
@@ -247,7 +247,7 @@ function observeClaim(
   ];
 }
 
-/** Such as "10Gi 2026-01-01T00:00:00Z". */
+/** Parses a value such as "10Gi 2026-01-01T00:00:00Z". */
 function readRequest(text = ""): ObservedClaim["askedFor"] {
   const [size = "", time = ""] = text.split(" ", 2);
   const atMs = Date.parse(time);

@@ -22,7 +22,7 @@ interface Event extends KubernetesObject {
 
 /**
  * What Kubernetes last reported about each object that keeps the cluster from starting, by "Kind/name". Only events say
- * why a quota refuses a pod, or why a volume cannot be made or mounted.
+ * why a quota refuses a pod, or why a volume cannot be provisioned or mounted.
  */
 export async function observeReports(
   client: Pick<KubeClient, "list">,
@@ -59,7 +59,7 @@ function stuck(
   ];
 }
 
-/** Null also if the controller may not read events, as with the Role of an earlier release. */
+/** Also returns null if the controller lacks permission to read events, as with the Role of an earlier release. */
 async function latestNote(
   client: Pick<KubeClient, "list">,
   namespace: string,
@@ -71,7 +71,7 @@ async function latestNote(
     throw error;
   });
   const latest = events.items.toSorted((one, other) => timeOf(other) - timeOf(one))[0];
-  // "create Pod demo-0 in StatefulSet demo failed error: …"
+  // Strip the prefix from notes such as "create Pod demo-0 in StatefulSet demo failed error: …".
   return latest?.note?.replace(/^create \w+ .* failed error: /, "").slice(0, MAX_CHARS) ?? null;
 }
 

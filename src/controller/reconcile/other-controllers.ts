@@ -7,8 +7,8 @@ import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "../resource/names.ts";
 /** How long to cache the list of Leases. */
 const READ_MS = 5_000;
 /**
- * A controller that has not renewed its Lease for this long is gone. Restarts take less. Machines whose clocks differ
- * by more may both act, which is no worse than without this rule.
+ * A controller that has not renewed its Lease for this long is considered gone. A restart is faster than this. If clock
+ * skew exceeds it, both controllers may act, which is no worse than having no check at all.
  */
 const GONE_MS = 60_000;
 
@@ -48,7 +48,10 @@ export class OtherControllers {
     return first === undefined || isOwn(first) ? null : (first.metadata?.namespace ?? null);
   }
 
-  /** Empty without permission to list Leases, as with the ClusterRole of an earlier release. */
+  /**
+   * Returns an empty list if the controller lacks permission to list Leases, as with the ClusterRole of an earlier
+   * release.
+   */
   async #read(): Promise<readonly Lease[]> {
     const { client, own } = this.#options;
     try {

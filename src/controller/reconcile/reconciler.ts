@@ -39,12 +39,14 @@ export interface ReconcilerOptions {
 /** Maximum time between two passes for a cluster. Secrets are not watched, and members do not report every change. */
 const RESYNC_MS = 15_000;
 
-/** Time until the status shows why the API server rejects a changed spec. */
+/**
+ * The delay before the next pass, which updates the status with the API server's reason for rejecting a changed spec.
+ */
 const NEW_REJECTION_MS = 250;
 
 /**
- * Brings clusters to their specs. Each pass reads the current state, makes a plan, and carries out its actions until
- * one fails.
+ * Reconciles clusters with their specs. Each pass reads the current state, makes a plan, and carries out its actions
+ * until one fails.
  */
 export class Reconciler {
   readonly #options: ReconcilerOptions;
@@ -55,7 +57,7 @@ export class Reconciler {
   readonly #rejections = new Map<string, { readonly message: string; readonly generation: number | undefined }>();
   /** Clusters that another controller manages. */
   readonly #leftAlone = new Set<ClusterKey>();
-  /** The uid of each cluster, by key, to forget its data after it was deleted. */
+  /** The uid of each cluster, by key, so that its cached data can be dropped once it is deleted. */
   readonly #uids = new Map<ClusterKey, string>();
 
   constructor(options: ReconcilerOptions) {
@@ -63,7 +65,7 @@ export class Reconciler {
     this.#tokenIssuer = new TokenIssuer(options.client, options.clock);
   }
 
-  /** Whether another controller managed the cluster at the last pass. */
+  /** Whether another controller managed the cluster during the last pass. */
   leavesAlone(key: ClusterKey): boolean {
     return this.#leftAlone.has(key);
   }
@@ -102,7 +104,8 @@ export class Reconciler {
         ),
     ]);
     const rejected = this.#rejections.get(cluster.metadata.uid);
-    // The status still explains the previous spec. After many failures the next pass would be half a minute away.
+    // The status still describes the previous spec, so run again soon. After many failures, the back-off would delay
+    // the next pass by half a minute.
     if (earlier !== undefined && rejected !== undefined && rejected.generation !== earlier.generation)
       return NEW_REJECTION_MS;
     if (failures.length > 0) throw failures[0];
@@ -129,7 +132,7 @@ export class Reconciler {
     return true;
   }
 
-  /** Reports each notice once, and again only after it was absent. */
+  /** Reports each notice once, and again only if it clears and then recurs. */
   #report(cluster: PaxosCluster, notices: readonly Notice[]): void {
     for (const notice of this.#notices.newOnes(cluster.metadata.uid, notices))
       this.#record(cluster, { ...notice, action: "Reconcile" });
@@ -161,14 +164,14 @@ export class Reconciler {
 
   /**
    * Reports a failure that is not expected to go away. Permanent rejections by the API server become part of the
-   * condition Degraded instead.
+   * Degraded condition instead.
    */
   #noteFailure(cluster: PaxosCluster, action: Action, error: unknown): void {
     const { uid, generation } = cluster.metadata;
     if (isRejection(error)) return void this.#rejections.set(uid, { message: error.serverMessage, generation });
     if (!(error instanceof SynodError) || isOutcome(error, "conflict", "unavailable")) return;
     const retryable = error.kind.retryable && error.code !== "SYNOD_ERR_KUBERNETES";
-    // SYNOD_ERR_UNAUTHORIZED: the member has not read the new key yet. The condition Progressing says so.
+    // SYNOD_ERR_UNAUTHORIZED: the member has not read the new key yet. The Progressing condition reports this.
     if (
       retryable ||
       ["SYNOD_ERR_STALE_CONFIGURATION", "SYNOD_ERR_STOPPING", "SYNOD_ERR_UNAUTHORIZED"].includes(error.code)
@@ -189,7 +192,7 @@ export class Reconciler {
   ): Promise<void> {
     if (status === null) return;
     this.#options.assertHeld();
-    // The uid protects a new resource of the same name.
+    // The uid precondition avoids writing to a new resource with the same name.
     await this.#options.client.apply({ apiVersion, kind, metadata: { namespace, name, uid }, status } as PaxosCluster, {
       subresource: "status",
     });

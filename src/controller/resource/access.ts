@@ -2,7 +2,7 @@ import type { AccessRule } from "../../access/access-file.ts";
 import { namesOf } from "./names.ts";
 import type { AccessRuleSpec, PaxosCluster } from "./paxos-cluster.ts";
 
-/** The rules of the spec, or else of the restored backup. Undefined: the defaults apply. */
+/** The access rules from the spec, or else from the restored backup. Undefined if the defaults apply. */
 export function declaredAccess({ spec, status }: PaxosCluster): readonly AccessRuleSpec[] | undefined {
   return spec.security?.access ?? status?.restoredAccess;
 }

@@ -4,7 +4,7 @@ import type { PaxosCluster } from "./paxos-cluster.ts";
 /** A member's port for clients, peers and metrics. */
 export const MEMBER_PORT = 7400;
 export const MEMBER_PORT_NAME = "synod";
-/** Open only with `spec.etcd`. */
+/** Open only if `spec.etcd` is set. */
 export const ETCD_PORT = 2379;
 export const ETCD_PORT_NAME = "etcd";
 export const DATA_CLAIM = "data";
@@ -101,7 +101,10 @@ export function claimName(cluster: string, ordinal: number): string {
   return `${DATA_CLAIM}-${podName(cluster, ordinal)}`;
 }
 
-/** The ordinal in the name of a pod or member of this cluster; null for other names. As numbers, 9 comes before 11. */
+/**
+ * The ordinal in the name of a pod or member of this cluster; null for other names. It is a number, so that 9 sorts
+ * before 11.
+ */
 export function ordinalOf(cluster: string, name: string): number | null {
   const digits = name.startsWith(`${cluster}-`) ? name.slice(cluster.length + 1) : "";
   return /^(0|[1-9]\d{0,5})$/.test(digits) ? Number(digits) : null;
@@ -119,8 +122,8 @@ export function claimOrdinalOf(cluster: string, claim: string): number | null {
 const USUAL_DOMAIN = "cluster.local";
 
 /**
- * Fills in the DNS domain of the Kubernetes cluster, so that nobody needs to know it. The usual one counts as no value,
- * because earlier releases wrote it into every PaxosCluster.
+ * Fills in the DNS domain of the Kubernetes cluster, so that users do not have to set it. `cluster.local` is treated as
+ * unset, because earlier releases wrote it into every PaxosCluster.
  */
 export function withClusterDomain(cluster: PaxosCluster, found: string | null): PaxosCluster {
   const { clusterDomain = USUAL_DOMAIN } = cluster.spec;
@@ -134,7 +137,7 @@ export function memberAddress({ metadata, spec }: PaxosCluster, ordinal: number)
   return `${podName(metadata.name, ordinal)}.${members}.${metadata.namespace}.svc.${spec.clusterDomain ?? USUAL_DOMAIN}:${MEMBER_PORT}`;
 }
 
-/** The name of the clients' Service that works in all namespaces. */
+/** The host name of the client Service, resolvable from any namespace. */
 export function clientHost({
   metadata,
 }: {
@@ -143,7 +146,9 @@ export function clientHost({
   return `${namesOf(metadata.name).client}.${metadata.namespace}.svc`;
 }
 
-/** The names in the members' certificate. They cover the largest cluster, so scaling needs no new one. */
+/**
+ * The names in the members' certificate. They cover the largest cluster, so scaling does not require a new certificate.
+ */
 export function serverNames({ metadata: { name, namespace }, spec }: PaxosCluster): readonly string[] {
   const { client, leader, members } = namesOf(name);
   const domains = [namespace, `${namespace}.svc`, `${namespace}.svc.${spec.clusterDomain ?? USUAL_DOMAIN}`];

@@ -51,8 +51,8 @@ export interface PaxosClusterSpec {
   readonly podLabels?: Readonly<Record<string, string>>;
   readonly podAnnotations?: Readonly<Record<string, string>>;
   /**
-   * For all objects that are deleted together with the PaxosCluster. The volumes, the bootstrap record and the key are
-   * not.
+   * Applied to all objects that are deleted with the PaxosCluster. This excludes the volumes, the bootstrap record and
+   * the key.
    */
   readonly commonLabels?: Readonly<Record<string, string>>;
   readonly commonAnnotations?: Readonly<Record<string, string>>;
@@ -60,11 +60,11 @@ export interface PaxosClusterSpec {
   readonly extraEnvFrom?: readonly V1EnvFromSource[];
   readonly extraVolumes?: readonly V1Volume[];
   readonly extraVolumeMounts?: readonly V1VolumeMount[];
-  /** Fields that replace those of the default security context of the pods. */
+  /** Overrides fields of the pods' default security context. */
   readonly podSecurityContext?: V1PodSecurityContext;
-  /** Fields that replace those of the default security context of the members' container. */
+  /** Overrides fields of the member container's default security context. */
   readonly securityContext?: V1SecurityContext;
-  /** The DNS domain of the Kubernetes cluster. Absent: the one that the controller's pod has. */
+  /** The DNS domain of the Kubernetes cluster. Defaults to the domain of the controller's pod. */
   readonly clusterDomain?: string;
   readonly timings?: { readonly heartbeatMs?: number; readonly electionTimeoutMs?: number };
   readonly memory?: MemorySpec;
@@ -93,7 +93,7 @@ export interface BackupPlace {
 
 export interface BucketSpec {
   readonly bucket: string;
-  /** The folder in the bucket that holds the folders of the clusters. */
+  /** The folder in the bucket that contains one subfolder per cluster. */
   readonly prefix?: string;
   /** The URL of the server. Default: Amazon S3. */
   readonly endpoint?: string;
@@ -106,13 +106,16 @@ export interface BucketSpec {
 
 /** The backup that a new cluster starts from. */
 export interface RestoreSpec extends BackupPlace {
-  /** A backup, or a folder for its newest backup. Default: the folder where this cluster would save its backups. */
+  /**
+   * The path of a backup, or of a folder whose newest backup is used. Default: the folder where this cluster would save
+   * its backups.
+   */
   readonly path?: string;
 }
 
-/** Backups on a schedule. */
+/** Scheduled backups. */
 export interface BackupSpec extends BackupPlace {
-  /** In the format of a CronJob, in the time zone of Kubernetes. */
+  /** A CronJob schedule, interpreted in the Kubernetes cluster's time zone. */
   readonly schedule: string;
   /** An alert fires when the last good backup is older than this. */
   readonly maxAgeHours?: number;
@@ -133,13 +136,13 @@ export interface MemorySpec {
  */
 export interface NetworkPolicySpec {
   readonly enabled?: boolean;
-  /** NetworkPolicy peers. Default: every pod of the namespaces in the access rules. */
+  /** NetworkPolicy peers. Default: every pod in the namespaces named in the access rules. */
   readonly clients?: readonly object[];
-  /** NetworkPolicy peers. Default: the pods of Prometheus in any namespace. */
+  /** NetworkPolicy peers. Default: Prometheus pods in any namespace. */
   readonly monitoring?: readonly object[];
 }
 
-/** Opens etcd's API. */
+/** Enables the etcd API. */
 export interface EtcdSpec {
   /** Each client gets a Secret with a certificate for this common name. */
   readonly clients: readonly string[];
@@ -147,12 +150,12 @@ export interface EtcdSpec {
 
 /** Grants a right to ServiceAccounts, or to the holder of a client certificate. */
 export interface AccessRuleSpec {
-  /** Absent: all ServiceAccounts of `namespace`. */
+  /** If omitted, the rule covers all ServiceAccounts in `namespace`. */
   readonly serviceAccount?: string;
   /** Default: the cluster's namespace. */
   readonly namespace?: string;
   readonly commonName?: string;
-  /** Absent: all keys. */
+  /** If omitted, the rule covers all keys. */
   readonly prefix?: string;
   readonly may: "read" | "write" | "backup";
 }
@@ -178,7 +181,7 @@ export interface Condition {
   readonly type: ConditionType;
   readonly status: "True" | "False" | "Unknown";
   readonly reason: string;
-  /** What is happening or wrong, and the next step. */
+  /** A description of the activity or problem, and the next step. */
   readonly message: string;
   readonly observedGeneration: number;
   readonly lastTransitionTime: string;
@@ -212,7 +215,7 @@ export interface PaxosClusterStatus {
   readonly lastBackupAt?: string;
   /** The access rules of the restored backup. They apply while the spec has none. */
   readonly restoredAccess?: readonly AccessRuleSpec[];
-  /** The last value of `security.keyRotatedAt` that was carried out. */
+  /** The last value of `security.keyRotatedAt` for which the key was rotated. */
   readonly keyRotatedAt?: string;
 }
 

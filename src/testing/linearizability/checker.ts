@@ -17,7 +17,7 @@ export const DEFAULT_BOUNDS: CheckBounds = {
   maxDeadEnds: 2_000_000,
 };
 
-/** Answers that no correct store could give. */
+/** Responses that no correct store could give. */
 export interface Violation {
   /** The key, or undefined if operations on several keys contradict each other. */
   readonly key: string | undefined;
@@ -34,8 +34,8 @@ export type Verdict =
 const MAX_SHOWN = 40;
 
 /**
- * Checks whether a history could come from one atomic store that was empty at first. Each key is a register with put,
- * get, delete, and compare-and-set and compare-and-delete by revision. One revision for the whole store grows with
+ * Checks whether a history could come from one atomic store that started out empty. Each key is a register with put,
+ * get, delete, and compare-and-set and compare-and-delete by revision. A single store-wide revision increases with
  * every write.
  *
  * Keys are independent registers, so each is searched separately (linearizability is local). The store's revision ties

@@ -15,7 +15,7 @@ export class EventList {
   readonly #prev: Int32Array;
   /** The operation of each node, as an index into the definite operations. */
   readonly #operation: Int32Array;
-  /** 1 for a return. */
+  /** 1 if the node is a return, 0 if it is a call. */
   readonly #isReturn: Uint8Array;
   readonly #callNode: Int32Array;
   readonly #returnNode: Int32Array;
@@ -49,7 +49,7 @@ export class EventList {
       this.#isReturn[node] = event & 1;
       ((event & 1) === 0 ? this.#callNode : this.#returnNode)[event >> 1] = node;
     });
-    // Node 0 is both before the first and after the last event.
+    // Node 0 is a sentinel that both precedes the first event and follows the last.
     const last = events.length;
     for (let node = 0; node <= last; node++) {
       this.#next[node] = node === last ? 0 : node + 1;
@@ -65,7 +65,7 @@ export class EventList {
     return this.#next[0] === 0;
   }
 
-  /** Fills `into` with the operations that can come next, by time of call. Returns the first remaining return. */
+  /** Fills `into` with the operations that can come next, ordered by call time. Returns the first remaining return. */
   candidates(into: number[]): { readonly operation: number; readonly returnNs: number } {
     into.length = 0;
     let node = entry(this.#next, 0);

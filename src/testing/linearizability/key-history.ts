@@ -19,15 +19,15 @@ export type Step =
   | { readonly is: "refused"; readonly prevRevision: number }
   | { readonly is: "put"; readonly revision: number }
   | { readonly is: "cas"; readonly prevRevision: number; readonly revision: number }
-  /** `prevRevision` null: deletes any revision. */
+  /** A null `prevRevision` makes the delete unconditional. */
   | { readonly is: "delete"; readonly prevRevision: number | null; readonly revision: number };
 
 export const changesState = (step: Step): step is Extract<Step, { is: "put" | "cas" | "delete" }> =>
   step.is === "put" || step.is === "cas" || step.is === "delete";
 
 /**
- * Writes with an unknown outcome whose value nobody read, grouped by their condition. Times of call, ascending. See
- * register-state.ts.
+ * Writes with an unknown outcome whose value nobody read, grouped by their condition. The lists hold call times in
+ * ascending order. See register-state.ts.
  */
 export interface Unseen {
   /** Unconditional writes. */
@@ -36,9 +36,9 @@ export interface Unseen {
   readonly creates: readonly number[];
   /** Unconditional deletes. */
   readonly deletes: readonly number[];
-  /** Compare-and-sets by required revision, with the earliest time of call. */
+  /** Compare-and-sets by required revision, with the earliest call time. */
   readonly casByRevision: ReadonlyMap<number, number>;
-  /** The same for compare-and-deletes. */
+  /** Compare-and-deletes by required revision, with the earliest call time. */
   readonly cadByRevision: ReadonlyMap<number, number>;
 }
 
@@ -105,7 +105,7 @@ export function prepareKey(operations: readonly Operation[]): KeyHistory | Contr
   return "reason" in known ? known : { definite, unseen, ghosts: ghostsOf(definite, unseen, known) };
 }
 
-/** The write of each value. Values must be unique, so that a read shows which write it saw. */
+/** Maps each value to the operation that wrote it. Values must be unique, so that a read shows which write it saw. */
 function indexWriters(operations: readonly Operation[]): Map<string, Writer> | Contradiction {
   const writers = new Map<string, Writer>();
   for (const operation of operations) {

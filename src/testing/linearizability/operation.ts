@@ -1,6 +1,6 @@
 /**
  * The operations of a history. test/linearizability/format.md documents the format for other programs. All times are
- * nanoseconds of one process's monotonic clock, so they compare across clients.
+ * nanoseconds on one process's monotonic clock, so they are comparable across clients.
  */
 
 /**
@@ -15,9 +15,9 @@ export type Result =
 
 export type Outcome =
   | { readonly outcome: "ok"; readonly result: Result }
-  /** It did not take effect and never will. */
+  /** The operation did not take effect and never will. */
   | { readonly outcome: "fail"; readonly code: string }
-  /** It may have taken effect, may do so later, or never. */
+  /** The operation may have taken effect, may take effect later, or may never do so. */
   | { readonly outcome: "unknown"; readonly code: string };
 
 /** The request of a client. Values written to one key are unique within a history. */
@@ -32,7 +32,7 @@ export type Request =
 export type Operation = Request &
   Outcome & {
     readonly client: number;
-    /** Base URL or name of the member that received it. After retries: the last one. */
+    /** Base URL or name of the member that received the request. If it was retried, the last member tried. */
     readonly member: string;
     readonly invokeNs: number;
     readonly returnNs: number;

@@ -18,8 +18,8 @@ export type SearchResult =
   | { readonly is: "linearizable" }
   | { readonly is: "exhausted" }
   /**
-   * No order explains the key. On the longest partial order found, `stuck` could not be placed; `around` lists the
-   * operations that were possible candidates there.
+   * No ordering explains the key's history. On the longest partial order found, `stuck` could not be placed; `around`
+   * lists the operations that were possible candidates there.
    */
   | {
       readonly is: "not-linearizable";

@@ -59,8 +59,8 @@ export function after(state: RegisterState, step: Extract<Step, { is: "put" | "c
  * delete and the second requires absence. Or the second is a compare-and-delete of the revision that the first just
  * created, on a register that was present before. The other cases:
  *
- * - put, put: ends like the second alone.
- * - put, delete: on a present register ends like the delete alone, on an absent one like nothing.
+ * - put, put: has the same result as the second put alone.
+ * - put, delete: equivalent to the delete alone on a present register, and to a no-op on an absent one.
  * - any write, then a compare-and-set of the revision just created: a put or create could take the second one's place.
  *
  * Of three in a row, the first two or the last two can always be replaced by fewer. One write, or a delete and a
@@ -104,13 +104,13 @@ export function reachable(
   return reached.concat(overwrittenAndRemoved(state, unseen, untilNs, ghosts));
 }
 
-/** The cost of overwriting the register with an unseen write, whatever it holds. Null if there is none. */
+/** The cost of overwriting the register with an unseen write, whatever it holds. Null if no such write is available. */
 function overwrite(state: RegisterState, unseen: Unseen, untilNs: number): RegisterState | null {
   if (state.revision > 0 && isNamed(unseen.casByRevision, state.revision, untilNs)) return state;
   return available(unseen.puts, state.putsUsed, untilNs) ? { ...state, putsUsed: state.putsUsed + 1 } : null;
 }
 
-/** The cost of deleting a present register with an unseen delete. Null if there is none. */
+/** The cost of deleting a present register with an unseen delete. Null if no such delete is available. */
 function remove(state: RegisterState, unseen: Unseen, untilNs: number): RegisterState | null {
   if (state.revision > 0 && isNamed(unseen.cadByRevision, state.revision, untilNs)) return state;
   return available(unseen.deletes, state.deletesUsed, untilNs)

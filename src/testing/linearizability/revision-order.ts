@@ -5,8 +5,8 @@ import type { Operation } from "./operation.ts";
 type Acknowledged = Operation & { readonly outcome: "ok" };
 
 /**
- * Checks the store's revision across keys. No two writes may share a revision. A write that started after an answer
- * arrived must have a higher revision than that answer showed. Uses acknowledged operations only, so other outcomes
+ * Checks the store's revision across keys. No two writes may share a revision. A write that started after a response
+ * arrived must have a higher revision than that response showed. Uses acknowledged operations only, so other outcomes
  * cannot cause a false alarm.
  */
 export function revisionContradiction(operations: readonly Operation[]): Contradiction | undefined {
@@ -16,7 +16,7 @@ export function revisionContradiction(operations: readonly Operation[]): Contrad
 }
 
 /**
- * Finds a read with an older revision than an answer that arrived before the read started. The search would find it as
+ * Finds a read with an older revision than a response that arrived before the read started. The search would find it as
  * well, but this explains it with one sentence and two operations.
  */
 export function staleRead(operations: readonly Operation[]): Contradiction | undefined {
@@ -44,7 +44,10 @@ function sharedRevision(writes: readonly Acknowledged[]): Contradiction | undefi
   return undefined;
 }
 
-/** Goes through time with the highest revision answered so far, and compares each starting operation with it. */
+/**
+ * Sweeps through the history in time order, comparing each operation as it starts with the highest revision returned so
+ * far.
+ */
 function againstTime(
   answered: readonly Acknowledged[],
   started: readonly Acknowledged[],

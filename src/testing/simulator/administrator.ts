@@ -14,12 +14,12 @@ export interface AdministratorParts {
   readonly machines: readonly Machine[];
   readonly checker: SafetyChecker;
   readonly cluster: string;
-  /** For second changes and replacements. */
+  /** The random stream for concurrent second changes and for replacements. */
   readonly laterRandom: SeededRandom;
   readonly log: (line: string) => void;
 }
 
-/** After one of these errors, or no answer, the outcome is unknown. The same request then goes to another member. */
+/** After one of these errors, or no response, the outcome is unknown. The same request then goes to another member. */
 const OUTCOME_UNKNOWN: ReadonlySet<string> = new Set([
   "SYNOD_ERR_NO_LEADER",
   "SYNOD_ERR_CHANGE_UNKNOWN",
@@ -51,7 +51,7 @@ const SMALL_CLUSTER = 3;
 export class Administrator {
   readonly #parts: AdministratorParts;
   readonly #random: SeededRandom;
-  /** Unanswered requests: one, or two from operators that do not know of each other. */
+  /** Unanswered requests: one, or two from operators who are unaware of each other. */
   readonly #open = new Set<ConfigurationChange>();
   #stopped = false;
 

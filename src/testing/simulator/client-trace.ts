@@ -7,7 +7,7 @@ const NS_PER_MS = 1_000_000;
 
 /**
  * The clients' view of a violation, as lines for the trace of the run: the operations that show the violation, and the
- * closest other operations on that key, 20 in total. The operation that the violation names first is marked.
+ * closest other operations on that key, 20 in total. The operation that the violation lists first is marked.
  */
 export function clientTrace({ key, operations: shown }: Violation, all: readonly Operation[]): string[] {
   const [first] = shown;

@@ -37,8 +37,9 @@ const NO_RESULT = { unreachable: null, noAnswer: null } as const;
 const decoder = new TextDecoder();
 
 /**
- * Clients that read, write, delete, and compare-and-set a few shared keys through any member, and record every answer.
- * Some writes carry an idempotency key: the client retries those through other members until it knows the outcome.
+ * Clients that read, write, delete, and compare-and-set a few shared keys through any member, and record every
+ * response. Some writes carry an idempotency key: the client retries those through other members until it knows the
+ * outcome.
  */
 export class Clients {
   readonly operations: Operation[] = [];
@@ -46,7 +47,9 @@ export class Clients {
   readonly #options: ClientOptions;
   readonly #world: World;
   readonly #random: SeededRandom;
-  /** By client: revisions for conditional writes and deletes that have a chance to succeed. */
+  /**
+   * The revisions that each client saw last, so that its conditional writes and deletes have a chance of succeeding.
+   */
   readonly #lastSeen: readonly LastSeen[];
   #stopped = false;
   /** No client starts an operation before this time. */
@@ -183,7 +186,7 @@ export class Clients {
     return this.#world.nowMs < this.#pausedUntilMs;
   }
 
-  /** Runs `task` after `ms`, or at the end of the client pause if one is in effect then. */
+  /** Runs `task` after `ms`, or at the end of the client pause if one is in effect at that point. */
   #whenActive(ms: number, task: () => void): void {
     this.#world.after(ms, () => {
       if (this.paused) this.#whenActive(this.#pausedUntilMs - this.#world.nowMs, task);
@@ -191,15 +194,15 @@ export class Clients {
     });
   }
 
-  /** Many concurrent writes to one member, each from a client of its own. */
+  /** Sends many concurrent writes to one member, each from a separate client. */
   burst(machine: Machine): void {
     if (this.#stopped || this.paused) return;
     for (let left = this.#random.integer(1, MAX_BURST); left > 0; left--) this.#writeOnce(machine);
   }
 
   /**
-   * From now on sends one write to each machine at regular intervals. So progress does not depend on where the other
-   * clients are waiting.
+   * Starts sending one write to each machine at regular intervals, so that progress does not depend on which machines
+   * the other clients are waiting for.
    */
   probe(): void {
     if (this.#stopped) return;
@@ -253,8 +256,8 @@ export class Clients {
   }
 
   /**
-   * Reuses the idempotency key of an executed write for another write, by mistake. That write must never execute (rule
-   * 22, exactly once).
+   * Simulates a client that mistakenly reuses the idempotency key of an executed write. The second write must never
+   * execute (rule 22, exactly once).
    */
   #reuseKey(retry: RetryToken): void {
     const client = this.#options.plan.clients + ++this.#oneTimeClients;
@@ -299,7 +302,7 @@ export class Clients {
     return draw < 0.75 ? { op: "write", key, value } : { op: "cas", key, value, prevRevision };
   }
 
-  /** Sends a request. With a retry token, repeats it until the outcome is known or can no longer be found out. */
+  /** Sends a request. With a retry token, repeats it until the outcome is known or can no longer be determined. */
   #attempt(
     request: Request,
     retry: RetryToken,

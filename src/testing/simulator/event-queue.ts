@@ -3,12 +3,12 @@ type Task = () => void;
 const INITIAL_PLACES = 256;
 
 /**
- * Events ordered by time, and by insertion within one moment. It is a binary heap, with a separate queue for events at
- * the current moment, which make up half of all events. Times, orders and tasks are in parallel arrays: an object per
- * event would cost more than the rest of the queue.
+ * Events ordered by time, and by insertion order for equal times. It is a binary heap, with a separate queue for events
+ * at the current moment, which make up half of all events. Times, orders and tasks are in parallel arrays: an object
+ * per event would cost more than the rest of the queue.
  */
 export class EventQueue {
-  /** Events with an explicit order from here on run after all others of their moment. */
+  /** Events with an order at or above this value run after all other events at the same time. */
   static readonly LAST = 2 ** 52;
   /** The heap. `#tasks.length` is its size. */
   readonly #tasks: Task[] = [];
@@ -24,7 +24,7 @@ export class EventQueue {
     return this.#tasks.length + this.#due.length - this.#dueTaken;
   }
 
-  /** The time of the event taken last. */
+  /** The time of the most recently dequeued event. */
   get nowMs(): number {
     return this.#nowMs;
   }
@@ -35,7 +35,7 @@ export class EventQueue {
     return this.#tasks.length === 0 ? Infinity : (this.#times[0] as number);
   }
 
-  /** Adds an event at `atMs`, which must not be before the event taken last. */
+  /** Adds an event at `atMs`, which must not be before the most recently dequeued event. */
   add(atMs: number, task: Task, order = this.#added++): void {
     if (atMs !== this.#nowMs) return this.#push(atMs, order, task);
     this.#due.push(task);

@@ -19,7 +19,7 @@ export interface FaultParts {
   readonly lull: (ms: number) => void;
   readonly administrator: Administrator;
   readonly checker: SafetyChecker;
-  /** For the faults in `LATER_FAULTS`. */
+  /** The random stream for the faults in `LATER_FAULTS`. */
   readonly laterRandom: SeededRandom;
   readonly log: (line: string) => void;
 }
@@ -31,17 +31,17 @@ const FENCED_LOOK_MS = 400;
 const MAX_CRASHES = 8;
 /** Mean time from start to crash in a crash loop. */
 const CRASHING_LIFE_MS = 150;
-/** Mean time between two breaks of a flapping link. */
+/** Mean time between disconnects of a flapping link. */
 const FLAP_MS = 60;
-/** The maximum number of breaks of a flapping link. */
+/** The maximum number of disconnects of a flapping link. */
 const MAX_FLAPS = 40;
-/** Mean age of the copy to which a volume is restored. */
+/** Mean age of the copy from which a volume is restored. */
 const RESTORE_AGE_MS = 3_000;
 /** On a disk that stays full, another process takes freed space after this time. */
 const TAKE_ROOM_MS = 20;
 /** Mean duration of a pause of all clients. */
 const LULL_MS = 1_500;
-/** The longest pause of all clients. It may reach into the healed phase, where writes must succeed in time. */
+/** The longest pause of all clients. It may extend into the healed phase, where writes must succeed in time. */
 const MAX_LULL_MS = 5_000;
 const HEALTHY_SYNC_MS = 0.5;
 const SLOW = 300;
@@ -56,7 +56,7 @@ export class Faults {
   readonly #parts: FaultParts;
   readonly #world: World;
   readonly #machines: readonly Machine[];
-  /** One stream per fault, so that leaving one out hardly changes the others. */
+  /** One random stream per fault, so that leaving one out hardly changes the others. */
   readonly #randoms: Readonly<Record<Fault, SeededRandom>>;
   readonly #laterRandom: SeededRandom;
   readonly #random: SeededRandom;
@@ -66,7 +66,7 @@ export class Faults {
   #unhealedPaths: readonly Path[] = [];
   /** The machine whose disk stays broken while only a quorum is healed. */
   #brokenDisk: Machine | null = null;
-  /** Cached answer of `quorumStays` for the configuration it was computed for. */
+  /** Cached result of `quorumStays` for the configuration it was computed for. */
   #quorumCheck: { readonly configuration: Configuration; readonly stays: boolean } | null = null;
 
   constructor(parts: FaultParts) {
@@ -172,7 +172,7 @@ export class Faults {
     return hasQuorumConnected([...this.#unhealedPaths, ...isolated], voters);
   }
 
-  /** Makes one link flap for `forMs`. Returns whether it is a link of the leader. */
+  /** Makes one link flap for `forMs`. Returns whether the link connects to the leader. */
   flapSomething(forMs: number): boolean {
     const random = this.#laterRandom;
     const followers = this.#active().filter(({ member }) => member?.leads !== true);
@@ -245,7 +245,7 @@ export class Faults {
     return random.pick(among);
   }
 
-  /** Ends a fault after a random time, unless everything was healed before. */
+  /** Ends a fault after a random time, unless everything has been healed by then. */
   #endLater(random: SeededRandom, end: () => void): void {
     this.#world.after(random.exponential(this.#parts.plan.meanFaultMs), () => {
       if (!this.#healed) end();
@@ -357,7 +357,7 @@ export class Faults {
   }
 
   /**
-   * Takes a copy of the volume now and restores the volume from it later, as an operator might who tries to repair a
+   * Takes a copy of the volume now and restores the volume from it later, as an operator might when trying to repair a
    * member.
    */
   #restoreVolumeLater(machine: Machine, random: SeededRandom): void {
@@ -395,8 +395,8 @@ export class Faults {
   }
 
   /**
-   * Partitions the network around a machine. Often gives it a burst of writes at the same time: too few members accept
-   * those slots.
+   * Partitions the network around a machine. Often gives it a burst of writes at the same time, so that too few members
+   * accept those slots.
    */
   #partition(machine: Machine, random: SeededRandom): void {
     const shape = random.pick(SHAPES);

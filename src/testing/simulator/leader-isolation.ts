@@ -21,8 +21,8 @@ const MAX_ROUNDS = 6;
 const LOOK_MS = 10;
 const TIMEOUT_MS = 3_000;
 /**
- * Mean time that a leader leads before the burst, and mean time between burst and cut. Both are too short for everybody
- * to learn that all its writes were chosen.
+ * Mean time from a leader taking over to the write burst, and mean time from the burst to the partition. Both are too
+ * short for everybody to learn that all its writes were chosen.
  */
 const LEADS_MS = 60;
 const BURST_MS = 12;

@@ -31,7 +31,7 @@ export class MachineDisk {
   #damaged = false;
   #restoreVolume = false;
   #failNextSync = false;
-  /** Outstanding calls, with the time at which each ends. */
+  /** Outstanding calls, with the time at which each completes. */
   readonly #sleeping = new Map<() => void, number>();
 
   constructor(port: MachineDiskPort, random: SeededRandom) {
@@ -71,7 +71,7 @@ export class MachineDisk {
     return this.#restoreVolume;
   }
 
-  /** The process ends. The page cache stays. */
+  /** Simulates the death of the process. The page cache survives. */
   kill(): void {
     this.#disk.kill();
   }
@@ -107,7 +107,7 @@ export class MachineDisk {
     this.#failNextSync = true;
   }
 
-  /** The disk works again: outstanding calls now end soon. */
+  /** The disk works again: outstanding calls now complete soon. */
   recover(): void {
     const { world } = this.#port;
     for (const [end, atMs] of this.#sleeping) if (atMs > world.nowMs + USUAL_MS) world.after(USUAL_MS, end);
@@ -157,7 +157,7 @@ export class MachineDisk {
     world.after(ms, end);
   }
 
-  /** The caller may be awaiting a promise, so drain promises afterwards. */
+  /** The caller may be awaiting a promise, so drain promises afterward. */
   #onceAwake(proceed: () => void): void {
     const { pause, world } = this.#port;
     if (pause.paused) return pause.waitFor(() => this.#onceAwake(proceed));

@@ -44,7 +44,7 @@ export interface MachineOptions {
   readonly callMs: (machine: number) => number;
   /** The message codec of a process that starts on this machine now. */
   readonly codec: (machine: number) => PeerCodec;
-  /** Whether every peer that the machine can meet remembers it with more than this many durable records. */
+  /** Whether every peer that the machine can connect to remembers it as having more than this many durable records. */
   readonly isRemembered: (machine: number, records: number) => boolean;
   /** See `SimulationOptions`. Default: true. */
   readonly skipIdleTicks?: boolean;
@@ -59,7 +59,7 @@ const UNMET_MS = 100;
 const NOTICE_MS = 50;
 /** Errors that an undamaged disk can cause at startup. */
 const TRANSIENT_ERRORS: ReadonlySet<unknown> = new Set(["SYNOD_ERR_DISK", "SYNOD_ERR_NO_SPACE", "EIO", "ENOSPC"]);
-/** First bytes of messages that never settle a promise. Others can, such as parts of snapshots. */
+/** First bytes of messages that never settle a promise. Other messages, such as snapshot parts, can settle one. */
 const NEVER_WAITED_FOR: ReadonlySet<number | undefined> = new Set([PAXOS, FORWARD, FORWARDED, CHECKSUM, DISK]);
 /** Messages that rely on the sender remembering its promises. */
 const VOTING_MESSAGES: ReadonlySet<Message["type"]> = new Set([
@@ -87,7 +87,7 @@ export class Machine {
   readonly #disk: MachineDisk;
   #boot = 0;
   #retired = false;
-  /** Makes this machine's member part of a cluster. Null if it was never asked to join. */
+  /** The record that makes this machine's member part of a cluster. Null if it was never asked to join. */
   #bootstrap: BootstrapRecord | null;
   /** The state that the member read from its disk at the start of this boot. Needed for restored volumes. */
   #recovered: RecoveredState | null = null;
@@ -135,7 +135,7 @@ export class Machine {
     return this.#member !== null || this.#starting;
   }
 
-  /** Whether a process runs here. It may be slow to answer. */
+  /** Whether a process is running on this machine. It may be slow to respond. */
   get reachable(): boolean {
     return this.#member !== null;
   }
@@ -271,8 +271,8 @@ export class Machine {
   }
 
   /**
-   * The process has an earlier release, which does not know this version of the folder. The real one ends with
-   * `SYNOD_ERR_VERSION` at every start (rule 25a, rolling updates).
+   * The process runs an earlier release that does not support this version of the folder. A real process would exit
+   * with `SYNOD_ERR_VERSION` on every start (rule 25a, rolling updates).
    */
   async #refuseFolder(storage: Storage): Promise<void> {
     this.#options.checker.countEffect("refusedFolder");
@@ -365,7 +365,7 @@ export class Machine {
     return true;
   }
 
-  /** The process ends at once. The page cache stays. */
+  /** Kills the process immediately. The page cache survives. */
   kill(): void {
     if (this.#disk.wasRestored && this.#member !== null) this.#retired = true;
     this.#boot += 1;
@@ -411,7 +411,7 @@ export class Machine {
     this.#disk.failSync();
   }
 
-  /** The disk is neither slow nor hung any more. */
+  /** The disk is neither slow nor hung anymore. */
   recoverDisk(): void {
     this.#disk.recover();
   }
@@ -432,7 +432,7 @@ export class Machine {
     this.#clock.step(ms);
   }
 
-  /** The process ends, and any part of the unsynced data is lost. */
+  /** The process dies, and an arbitrary part of the unsynced data is lost. */
   losePower(): void {
     this.kill();
     this.#disk.losePower();
@@ -475,8 +475,8 @@ export class Machine {
   }
 
   /**
-   * A peer took this volume for an old copy. The member fences itself for good, as the real process does (rule 13, lost
-   * disk, new member).
+   * A peer rejected this volume as an old copy. The member fences itself for good, as the real process does (rule 13,
+   * lost disk, new member).
    */
   refused(peer: number): void {
     const { checker, world } = this.#options;
@@ -498,7 +498,10 @@ export class Machine {
     this.whenAwake(this.#boot, () => this.#member === null || notify(this.#member, MEMBER_IDS[peer] as MemberId));
   }
 
-  /** Runs a task in a given boot of the process: after the pause if it is paused, never if that boot has ended. */
+  /**
+   * Runs a task in a given boot of the process. The task is deferred while the process is paused, and dropped if that
+   * boot has ended.
+   */
   whenAwake(boot: number, task: () => void): void {
     if (boot !== this.#boot) return;
     if (this.#pause.paused) return this.#pause.waitFor(() => this.#whenResumed(boot, task));

@@ -13,7 +13,7 @@ export interface NetworkFaults {
   readonly repetition: number;
   readonly reordering: number;
   /**
-   * Probability that a late copy of a protocol message arrives seconds afterwards, whatever happened to the link
+   * Probability that a late copy of a protocol message arrives seconds afterward, whatever happened to the link
    * meanwhile.
    */
   readonly lateness: number;
@@ -26,11 +26,11 @@ export interface Endpoint {
   /** The newest and the oldest message format that its process accepts. */
   readonly version: number;
   readonly oldestVersion: number;
-  /** Number of its durable records. */
+  /** The number of durable records on this machine. */
   readonly records: number;
   /** Whether it accepts a peer that reports this many durable records (rule 13, lost disk, new member). */
   admits(peer: number, records: number): boolean;
-  /** `peer` did not accept it. */
+  /** Called when `peer` rejects this machine's connection. */
   refused(peer: number): void;
   receive(from: number, bytes: Uint8Array): void;
   /** The link is open, and both sides use message format `version`. */
@@ -55,11 +55,11 @@ export class Network {
   readonly #random: SeededRandom;
   readonly #faults: () => NetworkFaults;
   readonly #endpoints: readonly Endpoint[];
-  /** By `#path` of the pair. */
+  /** Indexed by the pair's `#path`. */
   readonly #pairs: Pair[];
   /** Number of cuts per path. Cuts can overlap. */
   readonly #cuts = new Map<number, number>();
-  /** By path: messages that keep their order arrive no earlier than this. */
+  /** For each path, the earliest time at which the next in-order message may arrive. */
   readonly #lastArrivalMs: Float64Array;
   messages = 0;
   /** How many messages each fault affected. */
@@ -80,12 +80,12 @@ export class Network {
     this.#lastArrivalMs = new Float64Array(paths);
   }
 
-  /** A process listens and dials: its links open wherever possible. */
+  /** The machine's process starts listening and dialing, so its links open wherever possible. */
   open(machine: number): void {
     for (let peer = 1; peer <= this.#endpoints.length; peer++) if (peer !== machine) this.#connectLater(machine, peer);
   }
 
-  /** Nothing passes along these paths until `restore` was called as often as `cut`. */
+  /** Nothing passes along these paths until `restore` has been called as many times as `cut`. */
   cut(paths: readonly Path[]): void {
     for (const [from, to] of paths) {
       this.#cuts.set(this.#path(from, to), (this.#cuts.get(this.#path(from, to)) ?? 0) + 1);
@@ -182,7 +182,7 @@ export class Network {
     });
   }
 
-  /** If the peer is unreachable then, the next attempt comes when it starts or when its path is restored. */
+  /** If the peer is still unreachable, the next attempt comes when it starts or when its path is restored. */
   #connectLater(a: number, b: number): void {
     this.#world.after(RECONNECT_MS * (0.5 + this.#random.next()), () => this.#connect(a, b));
   }

@@ -5,11 +5,11 @@ import type { SeededRandom } from "../../scenario/seeded-random.ts";
  *
  * - whole: no partition.
  * - alone: the member is cut off from all others.
- * - minority: it is cut off together with others, as many as still form no quorum.
+ * - minority: it is cut off together with as many others as possible without forming a quorum.
  * - split: two groups of any size.
- * - hub: all reach one member, and nobody else.
+ * - hub: the others can reach only one central member.
  * - bridge: two groups, and one member that reaches both.
- * - chain: each reaches only its neighbours.
+ * - chain: each reaches only its neighbors.
  * - deaf: the member receives nothing.
  * - mute: the member's messages reach nobody.
  */
@@ -31,7 +31,10 @@ export function cutPaths(shape: Shape, members: readonly number[], member: numbe
   );
 }
 
-/** Which messages get through. `order` begins with the member that the partition is about; the rest is random. */
+/**
+ * Which messages get through. `order` begins with the member at the center of the partition; the rest are in random
+ * order.
+ */
 function reachability(
   shape: Shape,
   order: readonly number[],

@@ -4,8 +4,8 @@ import { checkRecords } from "../../transport/handshake.ts";
 import type { Hello } from "../../transport/hello.ts";
 
 /**
- * How many durable records each peer has reported to this process. The real handshake code decides about peers that
- * report fewer (rule 13, lost disk, new member).
+ * How many durable records each peer has reported to this process. The real handshake code decides whether to admit
+ * peers that report fewer (rule 13, lost disk, new member).
  */
 export class PeerRecords {
   readonly #known = new Map<number, number>();
@@ -26,7 +26,7 @@ export class PeerRecords {
     return true;
   }
 
-  /** The process ends. */
+  /** Forgets all counts when the process exits. */
   clear(): void {
     this.#known.clear();
   }

@@ -33,7 +33,7 @@ export const FAULTS = [
   "restoredDisk",
   "lull",
 ] as const;
-/** Faults added later. They draw from their own streams, so that runs without them stay the same. */
+/** Faults added later. They draw from their own random streams, so that runs without them stay the same. */
 export const LATER_FAULTS: ReadonlySet<Fault> = new Set(["flap", "changeTwice", "replace", "restoredDisk", "lull"]);
 export type Fault = (typeof FAULTS)[number];
 
@@ -55,9 +55,9 @@ export interface Plan {
   readonly keys: number;
   /** Mean pause of a client between two operations. */
   readonly pauseMs: number;
-  /** The same for clients with sessions. */
+  /** The mean pause for clients with sessions. */
   readonly sessionPauseMs: number;
-  /** How long a client waits for an answer. */
+  /** How long a client waits for a response. */
   readonly timeoutMs: number;
   /** How often each fault starts, per simulated second. */
   readonly faults: Readonly<Record<Fault, number>>;
@@ -67,7 +67,7 @@ export interface Plan {
   readonly unhealedPartition: Shape;
   /** The state of one member's disk while only a quorum is healed. */
   readonly unhealedDisk: "works" | "full" | "hung";
-  /** No client writes around the time when the quorum heals. */
+  /** Whether clients stop writing around the time that the quorum heals. */
   readonly quiet: boolean;
   readonly network: NetworkFaults;
   readonly syncMs: number;
@@ -85,7 +85,7 @@ export interface Plan {
   readonly snapshotPartBytes: number;
 }
 
-/** Replaces what the seed draws. */
+/** Overrides values that would otherwise be drawn from the seed. */
 export interface PlanOverrides extends Partial<
   Pick<
     Plan,
@@ -168,7 +168,7 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
   );
 }
 
-/** Faults of later releases are 0 here. They draw from their own stream. */
+/** Faults that were added later get a rate of 0 here. Their rates come from a separate random stream. */
 function drawFaults(random: SeededRandom): Plan["faults"] {
   const rate = (usual: number): number => usual * random.pick([0, 0, 1, 3, 10]);
   return {

@@ -15,7 +15,7 @@ export interface ProcessPort {
   readonly random: SeededRandom;
   /** Whether the process has ended. */
   ended(): boolean;
-  /** Runs a task in the process: after the pause if it is paused, never if it has ended. */
+  /** Runs a task in the process. The task is deferred while the process is paused, and dropped if it has ended. */
   run(task: () => void): void;
   member(): Member | null;
   /** Whether to skip ticks that have no effect. */
@@ -48,8 +48,8 @@ export class ProcessClock implements NodeClock {
   }
 
   /**
-   * The first timer with the period of a tick is the member's. Ticks never settle a promise that somebody awaits. Other
-   * timers can, even those that happen to have the same period.
+   * The first timer registered with the tick period is the member's tick timer. Ticks never settle a promise that
+   * somebody awaits. Other timers can, even those that happen to have the same period.
    */
   every(periodMs: number, task: () => void): () => void {
     const isTick = periodMs === DEFAULT_TIMINGS.tickMs && this.#ticks === null;
@@ -77,7 +77,7 @@ export class ProcessClock implements NodeClock {
     this.#ticks?.planNext();
   }
 
-  /** The process ends. */
+  /** Called when the process exits. */
   end(): void {
     this.#ticks?.makeUp();
     this.#ticks?.stop();

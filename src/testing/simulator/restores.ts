@@ -9,19 +9,19 @@ import type { DecidedLog } from "./coordination/check-journal.ts";
 
 /** Bounds the cost of the check. */
 const MAX_LOST_COMMANDS = 64;
-/** The wall clock of the first restore. */
+/** The wall-clock time of the first restore. */
 const FIRST_RESTORE_MS = 1_800_000_000_000;
-/** A restore takes more than a second. Some follow at once, and some weeks later. */
+/** Delays between restores. A restore takes more than a second. Some follow immediately, others weeks later. */
 const PAUSES_MS = [1_000, 60_000, 3_600_000, 30 * 86_400_000];
 const STALE = Uint8Array.of(1);
 
 /**
- * Loses the cluster of a run and restores it, on a single state machine. The backup is from a random point of the
- * decided log, and the commands after it are lost. After each restore, new clients send those same commands, which is
- * the surest way to get the same revisions and sessions again. Then the old clients return, and every request that
+ * Simulates losing a run's cluster and restoring it, on a single state machine. The backup is from a random point of
+ * the decided log, and the commands after it are lost. After each restore, new clients send those same commands, which
+ * is the surest way to get the same revisions and sessions again. Then the old clients return, and every request that
  * relies on a lost command must be refused.
  *
- * `state` is the one before the first slot.
+ * `state` is the state before the first slot.
  */
 export function checkRestores(log: DecidedLog, state: StateMachine, random: SeededRandom): void {
   const commands = [...commandsOf(log)];
@@ -45,7 +45,7 @@ export function checkRestores(log: DecidedLog, state: StateMachine, random: Seed
   const first = save(state);
   clients.serve(state, lost);
   const second = restoreAndLose(first);
-  // Restore the backup of a restored cluster twice, and then go back to the older one.
+  // Restore the backup of a restored cluster twice, and then go back to the older backup.
   for (const backup of [second, second, first]) restoreAndLose(backup);
 }
 
@@ -60,14 +60,14 @@ class LostClients {
     if (state.hasLeases) throw new Violation("a lease survived a restore");
   }
 
-  /** Serves new clients, and then those of earlier clusters. */
+  /** Serves new clients, and then the clients of earlier clusters. */
   serve(state: StateMachine, commands: readonly Uint8Array[]): void {
     const earlier = [...this.#staleRequests];
     const backupRevision = state.revision;
     for (const command of [...commands, encodeCommand({ type: "openSession" })]) {
       const result = applyNext(state, command);
       if (result.type === "sessionOpened") this.#rememberSession(result.session);
-      // A retry can get a result from before the backup. That one is still true.
+      // A retry can get a result from before the backup. Such a result is still valid.
       if (result.type === "written" && result.revision > backupRevision)
         this.#rememberWrite(decodeCommand(command), result.revision);
     }
@@ -104,7 +104,7 @@ function applyNext(state: StateMachine, command: Uint8Array): Result {
   return state.apply(state.slot + 1, command);
 }
 
-/** A chunk is valid only until the next one, so each is copied. */
+/** A chunk is valid only until the next one is read, so each is copied. */
 function save(state: StateMachine): Uint8Array[] {
   return Array.from(state.snapshot().chunks(), (chunk) => new Uint8Array(chunk));
 }

@@ -34,7 +34,7 @@ export class SafetyChecker {
   #highestWon = ZERO_BALLOT;
   /** Ballots whose leaders started to serve. */
   readonly #served: Ballot[] = [];
-  /** The highest slot that any member had applied, at each time when it grew. */
+  /** The highest slot applied by any member, with one entry for each time it increased. */
   readonly #applied: { readonly slot: number; readonly atMs: number }[] = [];
   readonly #checksums = new Map<number, { readonly checksum: number; readonly machine: number }>();
   readonly #limits: Pick<Limits, "maxMessageBytes" | "maxUnchosenBytes">;
@@ -71,7 +71,7 @@ export class SafetyChecker {
   }
 
   /**
-   * How many leaders of higher ballots started to serve. Winning alone does not count: two concurrent candidates can
+   * How many leaders with higher ballots started to serve. Winning alone does not count: two concurrent candidates can
    * both win, and the first yields before it serves.
    */
   servedAbove(ballot: Ballot): number {
@@ -89,7 +89,7 @@ export class SafetyChecker {
     return configurations.at(-1)?.slot === doneSlot && this.#checker.undecidedConfigurations().length === 0;
   }
 
-  /** A member reported a change as done. */
+  /** Called when a member reports a change as done. */
   changed(change: ConfigurationChange, slot: Slot): void {
     this.#count("effect", `change:${change.type}`);
     this.#checker.changed(change, slot, (member) => this.#diskOf(member));
@@ -100,7 +100,10 @@ export class SafetyChecker {
     this.#count("effect", what);
   }
 
-  /** A process started from its disk, whose contents the storage has synced again (rule 5b, sync what was read). */
+  /**
+   * Called when a process starts from its disk, whose contents the storage has synced again (rule 5b, sync what was
+   * read).
+   */
   recovered(machine: number, recovered: RecoveredState): void {
     this.#checker.recovered(machine, recovered);
     this.#checkKept(machine, recovered);
@@ -167,7 +170,7 @@ export class SafetyChecker {
     this.#count("effect", "snapshot");
   }
 
-  /** A message outside the protocol was sent. */
+  /** Counts a sent message that is not part of the Paxos protocol. */
   sent(type: string): void {
     this.#count("message", type);
   }
@@ -230,8 +233,8 @@ export class SafetyChecker {
   }
 
   /**
-   * A lower bound on how long no leader served between two times, in simulated milliseconds. Only valid while there are
-   * leases: then a leader that serves adds an entry to the log several times per second.
+   * A lower bound on how long there was no serving leader between two times, in simulated milliseconds. Only valid
+   * while there are leases: then a serving leader adds an entry to the log several times per second.
    */
   silentMs(fromMs: number, toMs: number): number {
     let silentMs = 0;

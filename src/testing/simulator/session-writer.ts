@@ -8,24 +8,24 @@ export interface SessionWriterPort {
   /** Mean pause between two writes. */
   readonly meanPauseMs: number;
   readonly stopped: () => boolean;
-  /** Runs a task after `ms`, or later if all clients pause then. */
+  /** Runs a task after `ms`, or later if all clients are paused at that point. */
   after(ms: number, task: () => void): void;
-  /** Sends a command to some member, once. The outcome is null if no answer came. */
+  /** Sends a command to some member, once. The outcome is null if no response came. */
   send(command: Uint8Array, done: (outcome: Result | SynodError | null) => void): void;
   /** Starts a write through some member. It is retried with the same token until its outcome is known. */
   write(retry: RetryToken, done: () => void): void;
 }
 
 const REOPEN_MS = 200;
-/** Concurrent writes. They go to different members, so sequence numbers arrive in any order. */
+/** The maximum number of concurrent writes. They go to different members, so sequence numbers arrive in any order. */
 const MAX_OPEN = 4;
 /** Maximum number of writes per session. */
 const MAX_WRITES = 40;
 
 /**
  * A client that writes under a session. It has several writes outstanding, each with its own sequence number, and
- * reports up to which number it has all results. It closes each session eventually, mostly while writes are still being
- * retried (rule 22, exactly once).
+ * reports the sequence number up to which it has received all results. It closes each session eventually, mostly while
+ * writes are still being retried (rule 22, exactly once).
  */
 export class SessionWriter {
   readonly #port: SessionWriterPort;

@@ -34,7 +34,7 @@ interface OpenFile extends FileHandle {
   readonly file: SimulatedFile;
 }
 
-/** A call of a process. It ends once, or never if the process ends first. */
+/** A disk call made by a process. It completes exactly once, or never if the process dies first. */
 interface Call<T> {
   readonly process: number;
   readonly operation: Operation;
@@ -48,8 +48,8 @@ interface Call<T> {
 const AT_ONCE = Promise.resolve();
 
 /**
- * A disk in memory with the three levels that matter. Data in the process is lost with the process. Data in the page
- * cache is lost with the power, in any part. Synced data stays. Calls of a killed process never return.
+ * An in-memory disk with three levels of durability. Data in the process is lost when the process dies. Any part of the
+ * page cache can be lost in a power failure. Synced data survives. Calls made by a killed process never return.
  */
 export class SimulatedDisk {
   /** Every call in order, recorded while `traced` is set. */
@@ -83,13 +83,13 @@ export class SimulatedDisk {
     this.#random = new SeededRandom(seed);
   }
 
-  /** Ends the process during its `calls`-th call from now. Resolves when that has happened. */
+  /** Kills the process during its `calls`-th call from now. Resolves when that has happened. */
   crashAfter(calls: number): Promise<void> {
     this.#callsLeft = calls;
     return new Promise((resolve) => (this.#onCrash = resolve));
   }
 
-  /** The process ends. The page cache stays. */
+  /** Kills the process. The page cache survives. */
   kill(): void {
     this.#process += 1;
     this.#underWay = 0;

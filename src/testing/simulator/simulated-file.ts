@@ -9,7 +9,7 @@ const MIN_ZERO_BYTES = 4_096;
 /** Files longer than this are not expected to be filled. */
 const MAX_EXPECTED = 65_536;
 
-/** Bytes that grow at the end. Memory is allocated on the first write; everything beyond it reads as zeros. */
+/** A growable byte buffer. Memory is allocated on the first write; everything beyond the allocation reads as zeros. */
 class Growing {
   #bytes: Uint8Array<ArrayBuffer> = NO_BYTES;
   #length = 0;
@@ -49,8 +49,8 @@ class Growing {
   }
 
   /**
-   * Copies a range from another file, and the length up to its end. Ranges that the other file has not allocated read
-   * as zeros here, too.
+   * Copies a range from another file, growing this file to the end of the range if needed. Ranges that the other file
+   * has not allocated read as zeros here, too.
    */
   takeOver(other: Growing, from: number, to: number): void {
     const end = Math.min(to, other.#length);

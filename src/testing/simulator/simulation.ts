@@ -26,7 +26,7 @@ import { type DrainPromises, World } from "./world.ts";
 export interface SimulationOptions {
   readonly seed: number;
   readonly drainPromises: DrainPromises;
-  /** Replaces parts of the plan that the seed draws. */
+  /** Overrides parts of the plan drawn from the seed. */
   readonly overrides?: PlanOverrides;
   /**
    * Two releases, given by their message codecs. Machines are updated from one to the other during the fault phase.
@@ -57,7 +57,7 @@ export interface SimulationReport {
   readonly faults: Readonly<Record<string, number>>;
   /** How often each event, message, record and effect of the protocol occurred. */
   readonly reached: ReadonlyMap<string, number>;
-  /** The lowest version that the state of a running member had at the end. */
+  /** The lowest state version among the running members at the end of the run. */
   readonly stateVersion: number;
   /** A checksum of the whole trace: the same for the same seed. */
   readonly fingerprint: number;
@@ -68,9 +68,9 @@ export interface SimulationReport {
  * also be answered. The bound covers elections, catch-up and client timeouts.
  */
 const PROGRESS_MS = 15_000;
-/** After this time, everything that was sent before it has arrived. */
+/** Long enough for all in-flight messages to arrive. */
 const UNDER_WAY_MS = 1_000;
-/** How long leadership must then stay stable. */
+/** How long leadership must stay stable once the cluster has recovered. */
 const STEADY_MS = 3_000;
 /** Within this time an idle leader must notice that its disk does not respond. */
 const QUIET_MS = 3_000;
@@ -161,8 +161,8 @@ class Simulation {
   }
 
   /**
-   * Restarts one machine after another with the later release, evenly spread over the fault phase. Every other one
-   * rolls back to the earlier release for a while, and in the end all try to, one after another.
+   * Restarts one machine after another with the later release, evenly spread over the fault phase. Every second machine
+   * rolls back to the earlier release for a while, and at the end all of them try to roll back, one after another.
    */
   #updateOneByOne(): void {
     const stepMs = this.#plan.faultPhaseMs / (2 * this.#machines.length + 2);
@@ -251,11 +251,11 @@ class Simulation {
     await this.#expectProgress(when, stays);
     if (await this.#expectSteadyLeader(when, { most: 1, canStay: stays }))
       this.#expectSteppedDown(this.#faults.stalled);
-    // A full disk shows only once the reserved space is used up, so check a second time.
+    // A full disk has an effect only once the reserved space is used up, so check a second time.
     await this.#expectProgress(when, stays);
   }
 
-  /** Waits for the acknowledgement of a write that started after all earlier messages arrived. */
+  /** Waits for the acknowledgment of a write that started after all earlier messages arrived. */
   async #expectProgress(when: string, canProgress: () => boolean = () => true): Promise<void> {
     const fromMs = this.#world.nowMs + UNDER_WAY_MS;
     const progressed = (): boolean => this.#clients.newestAcknowledgedMs >= fromMs;
@@ -266,8 +266,8 @@ class Simulation {
 
   /**
    * Leadership must stay where it is: neither a member that cannot hear the leader nor a flapping link may depose it
-   * (rule 7, pre-vote; rule 8, quorum-connected leader). Membership changes may, because a leader that is being removed
-   * hands over. Returns whether no such change interfered.
+   * (rule 7, pre-vote; rule 8, quorum-connected leader). Membership changes may move leadership, because a leader that
+   * is being removed hands over. Returns whether no such change interfered.
    */
   async #expectSteadyLeader(
     when: string,
@@ -338,8 +338,8 @@ class Simulation {
   }
 
   /**
-   * Whether the leader has raised the state as far as possible (rule 25a, rolling updates). The leader cannot know
-   * which versions a permanently lost member supports.
+   * Whether the leader has raised the state version as far as possible (rule 25a, rolling updates). The leader cannot
+   * know which versions a permanently lost member supports.
    */
   #hasRaisedState(): boolean {
     const members = this.#members;
@@ -348,7 +348,7 @@ class Simulation {
     return members.every(({ member }) => member?.state.version === understood);
   }
 
-  /** Nobody renews a lease any more, so all must end within their TTL and a second (rule 25, leases). */
+  /** Leases are no longer being renewed, so each must expire within its TTL plus one second (rule 25, leases). */
   async #expectLeasesEnd(): Promise<void> {
     // A removed member keeps the state that it had when it left.
     const hasLeases = (): boolean => this.#members.some(({ member }) => member?.state.hasLeases === true);
@@ -403,7 +403,7 @@ class Simulation {
   }
 }
 
-/** FNV-1a over the UTF-16 code units of a text, continuing from `seed`. Avoids encoding the text to bytes. */
+/** FNV-1a over the UTF-16 code units of a string, continuing from `seed`. Avoids encoding the text to bytes. */
 function hashText(text: string, seed: number): number {
   let hash = seed ^ 0x811c9dc5;
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);

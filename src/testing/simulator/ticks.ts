@@ -19,8 +19,8 @@ export interface TickPort {
 }
 
 /**
- * The ticks of one boot of a member. Ticks without effect are skipped, and caught up on before any other input reaches
- * the member. The run stays the same as if each tick were an event, at a fraction of the cost.
+ * The ticks of one boot of a member. Ticks that have no effect are skipped, then replayed before any other input
+ * reaches the member. The run stays the same as if each tick were an event, at a fraction of the cost.
  */
 export class Ticks {
   readonly #world: World;
@@ -29,7 +29,7 @@ export class Ticks {
   readonly #leaveOut: boolean;
   /** When several machines tick at the same moment, they do so in the order in which they booted. */
   readonly #order: number;
-  /** The first tick that neither happened nor was caught up on. Infinity while a tick waits for the end of a pause. */
+  /** The first tick that has not yet been run or replayed. Infinity while a tick waits for the end of a pause. */
   #nextMs: number;
   /** The tick that is scheduled as an event. Infinity if there is none. */
   #plannedMs = Infinity;

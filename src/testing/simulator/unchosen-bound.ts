@@ -9,9 +9,9 @@ interface Proposed {
 }
 
 /**
- * Checks the limit on what one member proposes before it is chosen (rule 26, bounded work). Several proposals must stay
- * below the limit in total; a single one may be larger. Adopted values do not count, because the reports to a new
- * leader may hold that much.
+ * Checks the limit on the size of one member's unchosen proposals (rule 26, bounded work). Several proposals must stay
+ * below the limit in total; a single one may be larger. Adopted values do not count, because the promises that a new
+ * leader receives may already report that much.
  */
 export class UnchosenBound {
   readonly #member: number;

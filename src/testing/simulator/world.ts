@@ -2,7 +2,7 @@ import { InvariantError } from "../../codec/assert.ts";
 import { SeededRandom } from "../../scenario/seeded-random.ts";
 import { EventQueue } from "./event-queue.ts";
 
-/** More events than this at one moment means an endless loop. The busiest run stays far below. */
+/** More events than this at one moment means an endless loop. The busiest run stays far below this limit. */
 export const MAX_EVENTS_PER_MOMENT = 100_000;
 
 /**
@@ -46,19 +46,19 @@ export class World {
   }
 
   /**
-   * Runs `task` at `atMs`, which must not be in the past. Events of one moment run by ascending `order`; those of
-   * `after` come first.
+   * Runs `task` at `atMs`, which must not be in the past. Simultaneous events run in ascending `order`; events
+   * scheduled with `after` come first.
    */
   runAt(atMs: number, task: () => void, order: number): void {
     this.#queue.add(atMs, task, order);
   }
 
-  /** The next `order` for `runAt`, higher than all before. */
+  /** The next `order` for `runAt`, higher than all previous ones. */
   lateOrder(): number {
     return EventQueue.LAST + this.#lasts++;
   }
 
-  /** The current event may settle promises. Their continuations run before the next event. */
+  /** Declares that the current event may settle promises. Their continuations run before the next event. */
   expectPromises(): void {
     this.#pending = true;
   }

@@ -1,6 +1,6 @@
 import type { Tally } from "./tally.ts";
 
-/** Update interval of the bar on a terminal, and of the lines elsewhere. */
+/** How often to update the progress bar on a terminal, and how often to print a line on other outputs. */
 const BAR_MS = 500;
 const LINE_MS = 10_000;
 
@@ -13,7 +13,10 @@ export interface ProgressOptions {
   readonly write: (text: string) => void;
 }
 
-/** Shows the progress of a search: a line that updates on a terminal, a new line now and then elsewhere. */
+/**
+ * Shows the progress of a search. On a terminal it updates one line in place; otherwise it periodically prints a new
+ * line.
+ */
 export class Progress {
   readonly #options: ProgressOptions;
   #shownMs = 0;

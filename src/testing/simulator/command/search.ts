@@ -9,7 +9,7 @@ export interface SearchOptions {
   /** How many seeds to run, and for how long. */
   readonly seeds: number;
   readonly untilMs: number;
-  /** Seeds that are run even if there is no time left, because a machine can be slow. */
+  /** The minimum number of seeds to run even if time runs out, as it can on a slow machine. */
   readonly atLeast?: number;
   readonly jobs: number;
   readonly overrides: PlanOverrides;

@@ -4,7 +4,7 @@ import type { SearchFailure, ThreadMessage, SeedAnswer, ThreadTime } from "./thr
 
 const THREAD = new URL(`./thread${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`, import.meta.url);
 const SEED_MS = 60_000;
-/** Name of the failure of a seed that exceeded its time limit. */
+/** The failure name for a seed that exceeded its time limit. */
 export const SEED_TIMEOUT = "SeedTimeout";
 
 /** Default limit of real time per seed, in milliseconds: many times what a seed needs, even on a busy machine. */
@@ -14,8 +14,7 @@ export function usualLimitMs({ faultPhaseMs = 0 }: PlanOverrides): number {
 
 export interface SeedThreadOptions {
   /**
-   * A seed that takes longer than this in real time fails, and its thread is terminated. The start of the thread does
-   * not count.
+   * A seed that takes longer than this in real time fails, and its thread is terminated. Thread startup does not count.
    */
   readonly limitMs: number;
   /** Receives the trace of the seeds that are run with `traced`, line by line. */
@@ -23,8 +22,8 @@ export interface SeedThreadOptions {
 }
 
 /**
- * A thread that runs one seed after another. If the thread ends (an uncaught error, out of memory, an endless loop),
- * the current seed has failed with that, and the next one gets a new thread.
+ * A thread that runs one seed after another. If the thread dies (an uncaught error, out of memory, an endless loop),
+ * the current seed fails with that cause, and the next one gets a new thread.
  */
 export class SeedThread {
   readonly #options: SeedThreadOptions;
@@ -35,14 +34,14 @@ export class SeedThread {
   #answer: ((answer: SeedAnswer | ThreadTime) => void) | null = null;
   /** Why the thread is ending, if known before it has ended. */
   #cause: SearchFailure | null = null;
-  /** A failure that ended the thread after it had answered: an error that came too late. */
+  /** A late error that killed the thread after it had already reported its result. */
   #late: SearchFailure | null = null;
 
   constructor(options: SeedThreadOptions) {
     this.#options = options;
   }
 
-  /** Runs one seed. Never throws: every failure is an answer, including the end of the thread. */
+  /** Runs one seed. Never throws: every failure is returned as a result, even if the thread dies. */
   async run(seed: number, overrides: PlanOverrides, traced = false): Promise<SeedAnswer> {
     if (this.#late !== null) return this.#takeLate(this.#late);
     this.#seed = seed;
@@ -67,7 +66,7 @@ export class SeedThread {
   }
 
   /**
-   * Ends the thread. Returns its processor time, or the failure that ended it after its last answer, or null if no
+   * Ends the thread. Returns its processor time, or the failure that ended it after its last result, or null if no
    * thread ran.
    */
   async stop(): Promise<SeedAnswer | ThreadTime | null> {

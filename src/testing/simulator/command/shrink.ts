@@ -9,8 +9,8 @@ const SHORTEST_MS = 100;
 /**
  * Simplifies a failing run. Looks for overrides with which the seed still fails in the same way, but with a shorter
  * fault phase and fewer kinds of faults, clients, keys and members. Tries each simplification separately and keeps it
- * if the run still fails. One success can enable another, so it goes through the list several times, every other time
- * backwards.
+ * if the run still fails. One success can enable another, so it goes through the list several times, alternating
+ * direction.
  */
 export async function shrink(seed: number, start: PlanOverrides, fails: Fails): Promise<PlanOverrides> {
   const failure = await fails(start);

@@ -33,7 +33,7 @@ export interface ThreadTime {
   readonly cpuMs: number;
 }
 
-/** Messages from the thread. "begins" precedes the current seed, and a line belongs to its trace. */
+/** Messages from the thread. "begins" is sent before each seed, and each line belongs to that seed's trace. */
 export type ThreadMessage =
   | SeedAnswer
   | ThreadTime
@@ -65,7 +65,7 @@ function cpuMs(): number {
 // The main program of a search thread: runs one task after another, then reports where the time went.
 if (!isMainThread && parentPort !== null) {
   const port = parentPort;
-  // Members create errors all the time as answers, and nobody reads their stack traces.
+  // Members constantly create errors as ordinary responses, and nobody reads their stack traces.
   Error.stackTraceLimit = 0;
   const profile = new TimeProfile();
   const beginMs = cpuMs();
@@ -76,8 +76,8 @@ if (!isMainThread && parentPort !== null) {
     send({ type: "begins" });
     profile.next();
     void runSeed(task, task.traced ? log : undefined).then((answer) => {
-      // Node reports an unhandled rejection at the end of the event loop's turn. Answering after that attributes it to
-      // this seed.
+      // Node reports an unhandled rejection at the end of the event loop's turn. Sending the result after that ensures
+      // that the rejection is attributed to this seed.
       setImmediate(send, answer);
     });
   });

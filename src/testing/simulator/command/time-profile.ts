@@ -26,7 +26,7 @@ export class TimeProfile {
     else if (place === FIRST_SEED + SAMPLED_SEEDS) this.#stop();
   }
 
-  /** Ends sampling. Returns the result so far, which is empty after too few seeds. */
+  /** Ends sampling. Returns the result so far, which is empty if too few seeds have run. */
   end(): TimeByPart {
     this.#stop();
     return this.#time;
@@ -54,7 +54,7 @@ export class TimeProfile {
   }
 }
 
-/** Null for the cost of sampling itself. */
+/** Returns null for the profiler's own overhead. */
 function partOf({ functionName, url }: { readonly functionName: string; readonly url: string }): string | null {
   const file = /\/src\/((?:testing\/)?[a-z-]+)\//.exec(url)?.[1];
   if (file !== undefined) return `src/${file}`;

@@ -1,8 +1,8 @@
 const MAX_LINES = 30;
 
 /**
- * The part of a failing run's trace to read first: its end. If clients noticed the failure, the part during their
- * operations, merged with the clients' own lines. Every line starts with its time.
+ * The part of a failing run's trace to read first: its end. If clients noticed the failure, returns the part that
+ * covers their operations instead, merged with the clients' own lines. Every line starts with its time.
  */
 export function traceEnd(trace: readonly string[], clients: readonly string[]): string[] {
   const [first, last] = [clients[0], clients.at(-1)];

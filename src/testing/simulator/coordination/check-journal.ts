@@ -21,7 +21,7 @@ export interface DecidedLog {
   decided(slot: number): Uint8Array | undefined;
   /** When a member first applied the slot, in simulated milliseconds. */
   appliedAtMs(slot: number): number;
-  /** How long no leader served between two times. */
+  /** How long the cluster had no serving leader between the two times. */
   silentMs(fromMs: number, toMs: number): number;
 }
 
@@ -29,21 +29,21 @@ export interface DecidedLog {
 export interface ClockFaults {
   /** The difference between the fastest and the slowest clock, as a fraction of their rate. */
   readonly drift: number;
-  /** How much of log time comes from jumps of the clocks, and not from time that passed. Real clocks do not jump. */
+  /** How much log time is due to clock jumps rather than elapsed time. Real clocks do not jump. */
   readonly jumpMs: number;
 }
 
 /**
- * Replays the decided log on a single state machine, and compares every answer of the run with it. Each answer names a
- * revision, so together with the check of `Journal.heard` this shows that the run was strictly serializable. `state` is
- * the one before the first slot.
+ * Replays the decided log on a single state machine, and compares every response in the run with it. Each response
+ * carries a revision, so together with the check in `Journal.heard` this shows that the run was strictly serializable.
+ * `state` is the state before the first slot.
  */
 export function checkJournal(journal: Journal, log: DecidedLog, state: StateMachine, clocks: ClockFaults): void {
   const replay = new Replay(state, log);
   for (const { command, result } of journal.acknowledged) replay.expectResult(command, result);
   for (const { query, result } of journal.answered) {
     if (query.type !== "range" || result.type !== "range") continue;
-    // Version 1 of the state has no history to compare with.
+    // State version 1 has no history to compare with.
     if (result.revision < replay.state.compactRevision) continue;
     expectEqual(replay.state.answer({ ...query, revision: result.revision }), result);
   }
@@ -51,7 +51,7 @@ export function checkJournal(journal: Journal, log: DecidedLog, state: StateMach
   expectTokensGrow(replay.state);
   for (const { id, ttlMs, sentMs } of journal.renewals) {
     const endedMs = replay.endOf(id, sentMs);
-    // Nobody can renew a lease while no leader serves, so that time must not count (rule 25, leases).
+    // Nobody can renew a lease while no leader is serving, so that time must not count (rule 25, leases).
     const livedMs = endedMs - sentMs - log.silentMs(sentMs, endedMs);
     if (livedMs < ttlMs * (1 - clocks.drift) - clocks.jumpMs)
       throw new Violation(`a lease of ${ttlMs} ms ended after ${livedMs.toFixed(1)} ms, without the time of outages`);
@@ -64,7 +64,7 @@ class Replay {
   /** The results of each command, by its bytes. */
   readonly #results = new Map<string, Result[]>();
   readonly #leases = new Set<LeaseId>();
-  /** When each lease ended. A grant that is repeated after the end creates the lease again. */
+  /** When each lease ended. A grant that is repeated after its lease has ended recreates the lease. */
   readonly #ended = new Map<LeaseId, number[]>();
 
   constructor(state: StateMachine, log: DecidedLog) {
@@ -92,7 +92,7 @@ class Replay {
     }
   }
 
-  /** Clients sent one renewal for each lease, and each was answered on its own. */
+  /** Clients sent one renewal for each lease, and each got its own response. */
   #addRenewals(ids: readonly LeaseId[], results: readonly Result[]): void {
     ids.forEach((id, index) => {
       const result = results[index] as Result;
@@ -126,8 +126,8 @@ class Replay {
 }
 
 /**
- * A watch delivers each change between its two ends once, in order, with the right records (rule 24, watches without
- * gaps).
+ * A watch delivers each change between its start and end positions exactly once, in order, with the right records (rule
+ * 24, watches without gaps).
  */
 function expectAllChanges(state: StateMachine, { start, end, from, next, changes }: Watched): void {
   if (from === null || next === null) return;
@@ -147,7 +147,7 @@ function expectAllChanges(state: StateMachine, { start, end, from, next, changes
 }
 
 function isSameChange(expected: Change, actual: Change): boolean {
-  // The previous record may have been compacted, which the replay does not do.
+  // The member may have compacted the previous record, whereas the replay never compacts.
   const previous = actual.previous === null ? null : expected.previous;
   return changeText({ ...expected, previous }) === changeText(actual);
 }
@@ -178,7 +178,7 @@ function isRepetitionOf(first: Result, result: Result): boolean {
 }
 
 function expectEqual(expected: QueryResult, actual: RangeResult): void {
-  // The store has moved on since.
+  // Ignore the store's revision, which has advanced since the read.
   if (expected.type === "range" && textOf({ ...expected, revision: actual.revision }) === textOf(actual)) return;
   throw new Violation(`a read at revision ${actual.revision} returned something else than the log says`);
 }

@@ -57,7 +57,7 @@ export class Coordinator {
     after(random.exponential(MEAN_PAUSE_MS), () => stopped() || task());
   }
 
-  /** A text or number that no other request has. */
+  /** A number that no other request uses. */
   #unique(): number {
     this.#count += 1;
     return this.#count * 100 + this.#number;
@@ -82,7 +82,7 @@ export class Coordinator {
     const sentMs = this.#port.nowMs();
     this.#write(command, (result) => {
       const renewed = result?.type === "leaseGranted" || result?.type === "leaseRenewed";
-      // A repeated grant is answered with the time that is left, which counts from the first one.
+      // A repeated grant returns the remaining TTL, measured from the first grant.
       const isFull = result?.type !== "leaseGranted" || result.remainingMs === ttlMs;
       if (renewed && isFull) this.#port.journal.renewals.push({ id, ttlMs, sentMs });
       done(renewed);
@@ -132,7 +132,7 @@ export class Coordinator {
         if (result === null && isRepeatable && left > 0) return after(50 * random.next(), () => attempt(left - 1));
         if (result !== null) {
           journal.acknowledged.push({ command: bytes, result, sentMs });
-          // A retried transaction is answered with its first revision, which can be older than the last attempt.
+          // A retried transaction returns its original revision, which can predate the last attempt.
           if (result.type === "transaction") journal.heard(result.revision, floor, "a transaction");
         }
         done(result);
@@ -172,7 +172,7 @@ export class Coordinator {
   #drawTransaction(session: Session): Transaction {
     const { random } = this.#port;
     const operations = (): Operation[] => {
-      // Two changes of one key in a branch would be refused, so each key has at most one.
+      // A branch that changes the same key twice would be rejected, so each key gets at most one operation.
       const keys = Array.from({ length: KEYS }, (_, number) => keyFromText(`t${number}`));
       return keys.filter(() => random.chance(0.5)).map((key) => this.#drawOperation(key, session));
     };
@@ -215,7 +215,7 @@ export class Coordinator {
       this.#read({ type: "range", ...keysWithPrefix(keyFromText(LOCK)), revision: 0, limit: 0 }, (queue) => {
         const first = queue?.type === "range" ? firstOf(queue.items) : undefined;
         if (first === undefined || Buffer.compare(first.key, key) !== 0) return done();
-        // Some holders are as slow as if they had been paused past the end of their lease.
+        // Some holders are delayed, as if they had been paused until after their lease expired.
         const delayMs = this.#port.random.chance(0.3) ? 2 * ttlMs : 0;
         this.#port.after(delayMs, () => this.#writeGuarded(key, first.createRevision, done));
       });

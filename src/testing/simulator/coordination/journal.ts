@@ -24,15 +24,13 @@ export interface Renewal {
   readonly sentMs: number;
 }
 
-/**
- * The requests of a run's coordinators, with their answers. `check-journal.ts` compares them with the log.
- */
+/** The requests of a run's coordinators, with their responses. `check-journal.ts` compares them with the log. */
 export class Journal {
   readonly acknowledged: Acknowledged[] = [];
   readonly answered: Answered[] = [];
   readonly renewals: Renewal[] = [];
   readonly watched: Watched[] = [];
-  /** The highest revision in any answer so far. */
+  /** The highest revision in any response so far. */
   #newest = 0;
 
   /** The lowest revision that a request sent from now on may see. */
@@ -40,7 +38,7 @@ export class Journal {
     return this.#newest;
   }
 
-  /** A request that was sent when `newest` had the value `floor` was answered at this revision. */
+  /** Records a response at `revision`. `floor` is the value that `newest` had when the request was sent. */
   heard(revision: number, floor: number, what: string): void {
     if (revision < floor)
       throw new Violation(`${what} saw revision ${revision}, but revision ${floor} was known before it was sent`);

@@ -11,7 +11,10 @@ export type Watch = ReturnType<Member["watch"]>;
 type HistoryPosition = Watch["from"];
 type ChangeBatch = Parameters<WatchReader["take"]>[0];
 
-/** The changes that one watch delivered. Without a bug, these are all changes of its range between two positions. */
+/**
+ * The changes that one watch delivered. Unless there is a bug, these are all the changes in its range between two
+ * positions.
+ */
 export interface Watched extends Pick<WatchRequest, "start" | "end"> {
   from: HistoryPosition | null;
   next: HistoryPosition | null;
@@ -30,14 +33,14 @@ const RETRY_MS = 100;
 const SLOW_MS = 500;
 
 /**
- * A client that follows changes, and continues on another member whenever its watch ends. Now and then it is too slow
- * to take more.
+ * A client that follows changes, and continues on another member whenever its watch ends. Occasionally it falls behind
+ * and applies backpressure.
  */
 export class Watcher {
   readonly #port: WatcherPort;
   readonly #watched: Watched[];
   #current: Watched;
-  /** Changes of an earlier watch of this client are ignored. */
+  /** Identifies the current watch, so that changes from this client's earlier watches are ignored. */
   #attempt = 0;
 
   constructor(port: WatcherPort, watched: Watched[]) {
