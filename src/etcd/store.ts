@@ -4,7 +4,7 @@ import { type Call, Code } from "../grpc/call.ts";
 import type { COMMANDS } from "../state/command-table.ts";
 import { type Command, encodeCommand } from "../state/commands.ts";
 import type { Result } from "../state/results.ts";
-import { type Caller, withCaller } from "../state/users/caller.ts";
+import { type UserCaller, withCaller } from "../state/users/caller.ts";
 import { AuthError } from "./auth/auth-error.ts";
 import { Identity } from "./auth/identity.ts";
 import { EtcdError } from "./errors.ts";
@@ -43,7 +43,7 @@ export class Store {
   }
 
   /** Executes a valid command. Its retry token, if any, is replaced with one from the member's session. */
-  write<C extends Command>(command: C, caller: Caller = this.identity.caller): Promise<ResultOf<C>> {
+  write<C extends Command>(command: C, caller: UserCaller = this.identity.caller): Promise<ResultOf<C>> {
     return new Promise((resolve, reject) => {
       const session = "retry" in command ? this.member.session() : null;
       const retry = session?.begin() ?? NO_RETRY;

@@ -405,7 +405,7 @@ export class Member {
     if (this.#stopped) return;
     this.#core.step({ type: "durable", record });
     for (const message of this.#held.release(record)) this.#linked.transmit(message);
-    // Flush at once: a whole batch of writes waits for this acknowledgment. There is only one per sync, so waiting
+    // Flush at once: a whole batch of writes waits for this acknowledgement. There is only one per sync, so waiting
     // would batch nothing.
     this.#parts.links.flush();
     this.#schedule();

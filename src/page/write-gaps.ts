@@ -29,7 +29,7 @@ export function writesSince(writes: readonly Write[], fromMs: number): Write[] {
 
 function gapsOf(writes: readonly Write[], nowMs: number): number[] {
   const ends = writes.flatMap(({ endedMs, failed }) => (endedMs === null || failed ? [] : [endedMs]));
-  // Before the first acknowledgment, the wait began with the first write.
+  // Before the first acknowledgement, the wait began with the first write.
   const times = [writes[0]?.sentMs ?? nowMs, ...ends.sort((a, b) => a - b), nowMs];
   return times.slice(1).map((time, index) => time - (times[index] as number));
 }

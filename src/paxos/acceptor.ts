@@ -23,7 +23,7 @@ export class Acceptor {
    */
   #from: Slot;
   #through: Slot;
-  /** The leader that is owed an acknowledgment of that range. */
+  /** The leader that is owed an acknowledgement of that range. */
   #ackTo: MemberId | null = null;
 
   constructor(context: Context, recovered: RecoveredState) {
@@ -173,7 +173,7 @@ export class Acceptor {
   }
 
   /**
-   * Sends one acknowledgment for all accepts since the last call. It goes out once they are durable (rule 5, durable
+   * Sends one acknowledgement for all accepts since the last call. It goes out once they are durable (rule 5, durable
    * first).
    */
   flushAck(): void {
@@ -185,7 +185,7 @@ export class Acceptor {
 
   #raisePromise(ballot: Ballot): void {
     assert(compareBallots(ballot, this.#promised) > 0, "a promise never decreases");
-    // Drop any pending acknowledgment for the old ballot, because it would be sent with the new ballot.
+    // Drop any pending acknowledgement for the old ballot, because it would be sent with the new ballot.
     this.#ackTo = null;
     this.#promised = maxBallot(ballot, this.#promised);
     this.#restartRange((this.#context.log.last + 1) as Slot);

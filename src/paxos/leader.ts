@@ -47,9 +47,9 @@ export interface MemberProgress {
 }
 
 /**
- * Phase 2 of one ballot. The leader proposes consecutive slots without waiting for earlier ones, counts acknowledgments
- * of exactly this ballot, and announces what is chosen. It serves clients only after its barrier and everything below
- * it are chosen (rule 3, adopt per slot).
+ * Phase 2 of one ballot. The leader proposes consecutive slots without waiting for earlier ones, counts
+ * acknowledgements of exactly this ballot, and announces what is chosen. It serves clients only after its barrier and
+ * everything below it are chosen (rule 3, adopt per slot).
  */
 export class Leader {
   readonly ballot: Ballot;

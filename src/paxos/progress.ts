@@ -59,7 +59,7 @@ export class Progress {
     this.next = (through + 1) as Slot;
   }
 
-  /** The member acknowledged `from` to `through`. A late acknowledgment that adds nothing is ignored. */
+  /** The member acknowledged `from` to `through`. A late acknowledgement that adds nothing is ignored. */
   acknowledge({ from, through }: { readonly from: Slot; readonly through: Slot }, nowMs: number): void {
     this.hear(nowMs);
     if (through <= this.through) return;

@@ -59,7 +59,7 @@ export class Checker {
   readonly #knownChosen = new Map<number, number>();
   readonly #failedCommands = new Set<string>();
   /**
-   * Per member, the acknowledgment checked last. The next one usually continues from there, and votes are never
+   * Per member, the acknowledgement checked last. The next one usually continues from there, and votes are never
    * withdrawn.
    */
   readonly #acknowledged = new Map<

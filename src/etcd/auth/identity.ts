@@ -3,9 +3,9 @@ import type { Call } from "../../grpc/call.ts";
 import { type KeyRange, oneKey } from "../../state/key-range.ts";
 import type { Query, QueryResult } from "../../state/queries.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
-import { ANONYMOUS, type Caller, MAX_NAME_BYTES } from "../../state/users/caller.ts";
+import { ANONYMOUS, type UserCaller, MAX_NAME_BYTES } from "../../state/users/caller.ts";
 import { TokenTable } from "../../state/users/token-table.ts";
-import { type Rights, UserTable } from "../../state/users/user-table.ts";
+import { type UserRights, UserTable } from "../../state/users/user-table.ts";
 import { commonNameOf } from "../port/common-name.ts";
 import { AuthError, type Reason } from "./auth-error.ts";
 
@@ -25,7 +25,7 @@ export class Identity {
   /** Empty if the call has none. */
   readonly #token: string;
   /** Cached so that a stream stays open after its token expires. */
-  #login: Caller | null = null;
+  #login: UserCaller | null = null;
 
   constructor(member: { readonly auth: AuthState }, call: Call) {
     this.#member = member;
@@ -34,7 +34,7 @@ export class Identity {
   }
 
   /** A token takes precedence over a client certificate, even an invalid token. */
-  get caller(): Caller {
+  get caller(): UserCaller {
     return (this.#token === "" ? this.#fromCertificate() : this.#fromToken()) ?? ANONYMOUS;
   }
 
@@ -43,7 +43,7 @@ export class Identity {
   }
 
   /** The user's rights, or the reason why the user has none. */
-  get rights(): Rights | Reason {
+  get rights(): UserRights | Reason {
     const { users } = this.#member.auth;
     const rights = users.rightsOf(users.enabled ? this.caller : ANONYMOUS);
     return typeof rights === "string" && this.#token !== "" ? "invalidToken" : rights;
@@ -76,14 +76,14 @@ export class Identity {
     return result.keys.every((key) => rights.read.covers(oneKey(key))) ? null : "permissionDenied";
   }
 
-  #fromToken(): Caller | null {
+  #fromToken(): UserCaller | null {
     if (this.#login !== null) return this.#login;
     const token = this.#member.auth.tokens.get(hashToken(this.#token.replace(/^Bearer /, "")));
     if (token !== undefined && Date.now() < token.expiresAtMs) this.#login = token;
     return this.#login;
   }
 
-  #fromCertificate(): Caller | null {
+  #fromCertificate(): UserCaller | null {
     const { isUsed, revision } = this.#member.auth.users;
     // Until the first user is added, the state version may not support named callers.
     const user = isUsed ? commonNameOf(this.#call.socket) : null;

@@ -4,14 +4,14 @@ import { utf8 } from "../../codec/utf8.ts";
 import { keyToText } from "../key.ts";
 
 /** The user behind a command from the etcd port. Commands from synod's own API have no caller. */
-export interface Caller {
+export interface UserCaller {
   /** Empty if the request named no user. */
   readonly user: string;
   /** The revision of the user table at which the user proved its identity. */
   readonly revision: number;
 }
 
-export const ANONYMOUS: Caller = Object.freeze({ user: "", revision: 0 });
+export const ANONYMOUS: UserCaller = Object.freeze({ user: "", revision: 0 });
 
 /** The maximum length of a user or role name, in UTF-8 bytes. */
 export const MAX_NAME_BYTES = 255;
@@ -29,7 +29,7 @@ const MAX_SHARED_BYTES = 512;
 const shared = new ByteWriter(8_192);
 
 /** Prefixes an encoded command with its caller. The name must not exceed `MAX_NAME_BYTES`. */
-export function withCaller({ user, revision }: Caller, command: Uint8Array): Uint8Array {
+export function withCaller({ user, revision }: UserCaller, command: Uint8Array): Uint8Array {
   const bytes = command.length + 3 * user.length + 10;
   const writer = (bytes <= MAX_SHARED_BYTES ? shared.reset() : new ByteWriter(bytes)).u8(CALLER_CODE);
   if (user === "") return writer.u8(0).raw(command).take();
@@ -54,7 +54,7 @@ export function hasAnonymousCaller(bytes: Uint8Array): boolean {
 }
 
 /** The caller of a command that has one. Throws `DecodeError`. */
-export function callerOf(bytes: Uint8Array): Caller {
+export function callerOf(bytes: Uint8Array): UserCaller {
   if (hasAnonymousCaller(bytes)) return ANONYMOUS;
   const reader = new ByteReader(bytes.subarray(1));
   return { user: decodeName(reader.raw(reader.u8())), revision: reader.u53() };

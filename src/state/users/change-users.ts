@@ -1,4 +1,4 @@
-import type { Caller } from "./caller.ts";
+import type { UserCaller } from "./caller.ts";
 import type { Denial } from "./denial.ts";
 import { byStart, exclusiveEnd } from "./key-spans.ts";
 import type { TokenTable } from "./token-table.ts";
@@ -9,7 +9,7 @@ import { type Role, ROOT, type User, type UserTable } from "./user-table.ts";
 type Outcome = Denial | null;
 
 /** Applies a change if the caller may make it. The checks run in etcd's order, so clients get the same errors. */
-export function changeUsers(table: UserTable, tokens: TokenTable, caller: Caller, change: UserChange): Outcome {
+export function changeUsers(table: UserTable, tokens: TokenTable, caller: UserCaller, change: UserChange): Outcome {
   const rights = table.rightsOf(caller);
   if (typeof rights === "string") return rights;
   if (!rights.root && change.kind !== "logIn") return "permissionDenied";

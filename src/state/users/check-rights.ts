@@ -6,15 +6,15 @@ import { type LeaseId, NO_LEASE } from "../records.ts";
 import type { Result } from "../results.ts";
 import type { StateTables } from "../state-tables.ts";
 import type { Operation, Transaction } from "../transactions/transaction.ts";
-import type { Caller } from "./caller.ts";
+import type { UserCaller } from "./caller.ts";
 import { changeUsers } from "./change-users.ts";
-import type { Rights } from "./user-table.ts";
+import type { UserRights } from "./user-table.ts";
 
 /**
  * Applies a change to users, or checks the caller's rights for any other command. Returns null if the state machine
  * should now run the command. Throws `DecodeError` before it changes anything.
  */
-export function applyUserRules(tables: StateTables, caller: Caller, command: Uint8Array): Result | null {
+export function applyUserRules(tables: StateTables, caller: UserCaller, command: Uint8Array): Result | null {
   if (command[0] === COMMANDS.changeUsers.code) {
     const reason = changeUsers(tables.users, tables.tokens, caller, userChangeOf(command));
     return reason === null ? { type: "usersChanged" } : { type: "denied", reason };
@@ -26,7 +26,7 @@ export function applyUserRules(tables: StateTables, caller: Caller, command: Uin
 }
 
 /** Whether a user without the root role may run this command. */
-function mayRun(rights: Rights, command: Command, leased: LeasedKeys): boolean {
+function mayRun(rights: UserRights, command: Command, leased: LeasedKeys): boolean {
   switch (command.type) {
     case "put":
     case "delete":
@@ -50,12 +50,12 @@ function mayRun(rights: Rights, command: Command, leased: LeasedKeys): boolean {
 }
 
 /** Checks both branches at every depth, so a denial does not reveal how the compares came out. */
-function mayTransact(rights: Rights, { compares, success, failure }: Transaction, leased: LeasedKeys): boolean {
+function mayTransact(rights: UserRights, { compares, success, failure }: Transaction, leased: LeasedKeys): boolean {
   const isAllowed = (operation: Operation): boolean => mayOperate(rights, operation, leased);
   return compares.every((range) => rights.read.covers(range)) && success.every(isAllowed) && failure.every(isAllowed);
 }
 
-function mayOperate(rights: Rights, operation: Operation, leased: LeasedKeys): boolean {
+function mayOperate(rights: UserRights, operation: Operation, leased: LeasedKeys): boolean {
   switch (operation.type) {
     case "range":
       return rights.read.covers(operation);
@@ -71,12 +71,12 @@ function mayOperate(rights: Rights, operation: Operation, leased: LeasedKeys): b
   }
 }
 
-function mayWrite({ read, write }: Rights, range: KeyRange, alsoReads: boolean): boolean {
+function mayWrite({ read, write }: UserRights, range: KeyRange, alsoReads: boolean): boolean {
   return write.covers(range) && (!alsoReads || read.covers(range));
 }
 
 /** The user must be able to write every key of the lease. That takes one lookup per span, not one per key. */
-function mayUseLease({ write }: Rights, lease: LeaseId, leased: LeasedKeys): boolean {
+function mayUseLease({ write }: UserRights, lease: LeaseId, leased: LeasedKeys): boolean {
   let key = lease === NO_LEASE ? null : leased.firstFrom(lease, "");
   while (key !== null) {
     const end = write.endOfSpanAt(key);

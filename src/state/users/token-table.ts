@@ -2,11 +2,11 @@ import type { ByteReader } from "../../codec/byte-reader.ts";
 import { ByteWriter } from "../../codec/byte-writer.ts";
 import { numberMap, type OrderedMap } from "../ordered-map.ts";
 import type { FrozenTable, StateTable } from "../state-table.ts";
-import type { Caller } from "./caller.ts";
+import type { UserCaller } from "./caller.ts";
 import { readName } from "./user-change.ts";
 
 /** A login. The state holds only the token's hash, so a stolen backup cannot be used to log in. */
-export interface Token extends Caller {
+export interface Token extends UserCaller {
   readonly hash: string;
   /** In milliseconds since 1970. */
   readonly expiresAtMs: number;

@@ -2,7 +2,7 @@ import type { ByteReader } from "../../codec/byte-reader.ts";
 import { ByteWriter } from "../../codec/byte-writer.ts";
 import { type OrderedMap, stringMap } from "../ordered-map.ts";
 import type { FrozenTable, StateTable } from "../state-table.ts";
-import type { Caller } from "./caller.ts";
+import type { UserCaller } from "./caller.ts";
 import type { Denial } from "./denial.ts";
 import { KeySpans } from "./key-spans.ts";
 import { type Permission, readName, readPermission, writePermission } from "./user-change.ts";
@@ -30,13 +30,13 @@ export interface Role {
 }
 
 /** A user's merged permissions. `root` allows everything, whatever the spans say. */
-export interface Rights {
+export interface UserRights {
   readonly root: boolean;
   readonly read: KeySpans;
   readonly write: KeySpans;
 }
 
-const ALL_RIGHTS: Rights = Object.freeze({ root: true, read: new KeySpans([]), write: new KeySpans([]) });
+const ALL_RIGHTS: UserRights = Object.freeze({ root: true, read: new KeySpans([]), write: new KeySpans([]) });
 
 const RECORD_KIND = 9;
 /** Bounds on the estimated memory of the table and of one user or role, in bytes. All members must agree on them. */
@@ -58,7 +58,7 @@ export class UserTable implements StateTable {
   readonly recordKind = RECORD_KIND;
   readonly #users: OrderedMap<string, User> = stringMap();
   readonly #roles: OrderedMap<string, Role> = stringMap();
-  readonly #cache = new Map<string, Rights>();
+  readonly #cache = new Map<string, UserRights>();
   #cachedPermissions = 0;
   #enabled = false;
   #revision = 1;
@@ -105,7 +105,7 @@ export class UserTable implements StateTable {
   }
 
   /** The caller's current rights, or the reason why it has none. */
-  rightsOf(caller: Caller): Rights | Denial {
+  rightsOf(caller: UserCaller): UserRights | Denial {
     if (!this.#enabled) return ALL_RIGHTS;
     if (caller.user === "") return "noUser";
     const user = this.#users.get(caller.user);
@@ -114,7 +114,7 @@ export class UserTable implements StateTable {
     return this.#cache.get(user.name) ?? this.#mergeRoles(user);
   }
 
-  #mergeRoles({ name, roles }: User): Rights {
+  #mergeRoles({ name, roles }: User): UserRights {
     if (roles.includes(ROOT)) return ALL_RIGHTS;
     const permissions = roles.flatMap((role) => this.#roles.get(role)?.permissions ?? []);
     const read = new KeySpans(permissions.filter(({ access }) => access !== "write"));

@@ -255,7 +255,7 @@ class Simulation {
     await this.#expectProgress(when, stays);
   }
 
-  /** Waits for the acknowledgment of a write that started after all earlier messages arrived. */
+  /** Waits for the acknowledgement of a write that started after all earlier messages arrived. */
   async #expectProgress(when: string, canProgress: () => boolean = () => true): Promise<void> {
     const fromMs = this.#world.nowMs + UNDER_WAY_MS;
     const progressed = (): boolean => this.#clients.newestAcknowledgedMs >= fromMs;
