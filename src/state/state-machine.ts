@@ -257,7 +257,7 @@ export class StateMachine {
     return this.#parse(command) ? this.#applyParsed(command) : this.#refuseUndecodable(command);
   }
 
-  /** UserRights are checked as of this point in the log, not as of the time the request arrived. */
+  /** Rights are checked as of this point in the log, not as of the time the request arrived. */
   #applyForCaller(bytes: Uint8Array): Result | Steps<Result> {
     const command = withoutCaller(bytes);
     if (!this.#parse(command)) return this.#refuseUndecodable(bytes);
