@@ -22,6 +22,8 @@ export interface EtcdHost {
   readonly service: Service;
   /** The revision that this member has applied. */
   revision(): number;
+  /** The oldest revision that this member can read. */
+  compactRevision(): number;
   /** The users and tokens that this member has applied. Undefined until it has a state. */
   auth(): AuthState | undefined;
   memory(): { readonly usedBytes: number; readonly quotaBytes: number };

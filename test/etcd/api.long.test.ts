@@ -130,6 +130,16 @@ describe("watches", () => {
     notified.cancel();
   });
 
+  test("a change at the compacted revision has no previous value", async () => {
+    await put("edge", "1");
+    const { revision } = (await put("edge", "2")).header;
+    await client.call("KV/Compact", { revision });
+    const call = await watch({ key: bytes("edge"), start_revision: revision, prev_kv: true });
+    expect((await call.next()).events).toEqual([{ kv: expect.objectContaining({ value: "2" }) }]);
+    await put("edge", "3");
+    expect((await call.next()).events[0].prev_kv.value).toBe("2");
+  });
+
   test("a refused or compacted watch does not end its stream", async () => {
     await put("other", "");
     const { revision } = (await put("other", "")).header;

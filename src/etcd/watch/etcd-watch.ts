@@ -3,6 +3,7 @@ import type { Watch, WatchReader, WatchRequest } from "../../api/service.ts";
 import type { ChangeBatch } from "../../client/watch-types.ts";
 import type { SynodError } from "../../errors/synod-error.ts";
 import { ALL_KEYS, compareKeys, isOneKey, isToTheEnd } from "../../state/key-range.ts";
+import type { Change } from "../../state/records.ts";
 import { checkRange } from "../../state/transactions/check.ts";
 import { Code } from "../../grpc/call.ts";
 import { EtcdError, etcdError } from "../errors.ts";
@@ -27,6 +28,8 @@ export class EtcdWatch implements WatchReader, Holder {
   readonly #store: Store;
   readonly #owner: WatchOwner;
   readonly #withPrevious: boolean;
+  /** The compacted revision when the watch began. */
+  readonly #compactRevision: number;
   readonly #fragments: boolean;
   readonly #wantsProgress: boolean;
   readonly #wantsNoEvents: boolean;
@@ -42,6 +45,7 @@ export class EtcdWatch implements WatchReader, Holder {
     this.#store = store;
     this.#owner = owner;
     this.#withPrevious = request.prev_kv;
+    this.#compactRevision = store.member.host.compactRevision();
     this.#fragments = request.fragment;
     this.#wantsProgress = request.progress_notify;
     this.#wantsNoEvents = request.filters.includes(Filter.noPut) && request.filters.includes(Filter.noDelete);
@@ -60,7 +64,7 @@ export class EtcdWatch implements WatchReader, Holder {
         this.#owner.stalled(this);
         return false;
       }
-      const events = encodeEvents(changes, this.#withPrevious);
+      const events = encodeEvents(withoutPreviousAt(this.#compactRevision, changes), this.#withPrevious);
       this.#held.push(events);
       this.#heldRevision = last.revision;
       if (last.revision >= next.revision) this.#store.member.heldEvents.add(this, events);
@@ -111,6 +115,12 @@ export class EtcdWatch implements WatchReader, Holder {
   #head(revision: number, fragment: boolean): Uint8Array {
     return encode(WATCH_RESPONSE, { header: this.#store.member.header(revision), watch_id: this.id, fragment });
   }
+}
+
+/** etcd has no previous values for the compacted revision. Kubernetes relies on that to refuse a watch as too old. */
+function withoutPreviousAt(revision: number, changes: readonly Change[]): readonly Change[] {
+  if (changes[0]?.revision !== revision) return changes;
+  return changes.map((change) => (change.revision === revision ? { ...change, previous: null } : change));
 }
 
 function toWatchRequest({ member }: Store, request: WatchCreateRequest): WatchRequest {

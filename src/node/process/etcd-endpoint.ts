@@ -117,6 +117,7 @@ export class EtcdEndpoint {
     return {
       service,
       revision: () => service.member?.state.revision ?? 0,
+      compactRevision: () => service.member?.state.compactRevision ?? 0,
       auth: () => service.member?.state,
       memory: () => service.member?.memoryUse ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },
       clientUrl: async (member) => (member.id === service.identity().id ? this.url : this.#peerUrl(member)),
