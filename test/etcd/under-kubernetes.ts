@@ -1,6 +1,7 @@
 // Runs three members with TLS as the store of a Kubernetes API server, and prints the flags for that server. Then it
 // kills and restarts one member every 45 seconds, until Ctrl-C. Every other victim is the leader.
 import { setTimeout as pause } from "node:timers/promises";
+import { setDefaultCredentials } from "../../src/client/credentials.ts";
 import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
 
 const KILL_EVERY_MS = 45_000;
@@ -8,9 +9,10 @@ const DOWN_MS = 3_000;
 
 const cluster = new LocalCluster({ nodes: 3, folder: ".synod/kubernetes", fresh: true, etcd: true, secure: true });
 await cluster.startAll();
+const files = cluster.credentials ?? "";
+setDefaultCredentials(files);
 await cluster.waitForLeader(KILL_EVERY_MS);
 const urls = cluster.list().map(({ etcd }) => etcd?.replace("http:", "https:"));
-const files = cluster.credentials;
 console.log(`--etcd-servers=${urls.join(",")}`);
 console.log(`--etcd-cafile=${files}/ca.crt --etcd-certfile=${files}/tls.crt --etcd-keyfile=${files}/tls.key`);
 
