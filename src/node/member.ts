@@ -521,9 +521,19 @@ export class Member {
     )
       this.#followConfiguration();
     if (effects.fetchSnapshot !== null) this.#snapshots.fetch(effects.fetchSnapshot.from, effects.fetchSnapshot.slot);
+    if (effects.events.some(({ type }) => type === "leaderChanged")) this.#probeFormerLeaders();
     this.#publish(effects.events);
     // Run another turn: writes that were definitely not executed go to the next leader, if there is one by then.
     if (effects.failedProposals.length > 0 || effects.events.length > 0) this.#schedule();
+  }
+
+  /**
+   * A leader that hangs keeps its links open, so the writes that were forwarded to it would time out. Once its link is
+   * closed, those that are safe to retry go to the next leader.
+   */
+  #probeFormerLeaders(): void {
+    for (const peer of this.#linked.all())
+      if (peer !== this.#core.leader && this.#writes.waitsFor(peer)) this.#parts.links.probe?.(peer);
   }
 
   /** Updates the links to the new configuration. A member that was removed stops serving reads. */

@@ -335,6 +335,11 @@ export class Transport {
       this.#endChallenge(peer, "copied");
   }
 
+  /** Closes the link to a peer within two ping intervals, unless the peer responds. */
+  probe(memberId: MemberId): void {
+    this.#peers.get(memberId)?.link?.connection.probe();
+  }
+
   /** Closes the link to a peer that violates the protocol. Redials later if the peer is in our list. */
   drop(memberId: MemberId, reason: string): void {
     const peer = this.#peers.get(memberId);

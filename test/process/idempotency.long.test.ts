@@ -91,3 +91,17 @@ it(retried, () =>
     }
   }),
 );
+
+it("a write that was forwarded to a paused leader goes to the next leader instead of timing out", () =>
+  withCluster({ nodes: 3, disk: "real" }, async (cluster) => {
+    const { name } = await cluster.leader();
+    const follower = cluster.node(cluster.names.find((other) => other !== name) ?? "");
+    await cluster.untilServing(follower.name);
+    await cluster.pause(name);
+    const answer = await put(follower.url, "k", "once", KEY);
+    expect(answer).toMatchObject({ status: 200 });
+    // The old leader now reads the forwarded write, and must not execute it again.
+    await cluster.resume(name);
+    await cluster.untilServing(name);
+    expect(await get(cluster.node(name).url, "k")).toMatchObject({ body: "once", revision: answer.revision });
+  }));

@@ -339,6 +339,7 @@ class Node {
         flush: () => this.#transport?.flush(),
         setPeers: (peers) => this.#transport?.setPeers(peers),
         drop: (peer, reason) => this.#transport?.drop(peer, reason),
+        probe: (peer) => this.#transport?.probe(peer),
         noteRecords: (from, records) => this.#transport?.noteRecords(from, records),
       },
       clock: systemClock,

@@ -503,6 +503,11 @@ export class WriteRouter {
     this.#wait(write);
   }
 
+  /** Whether a batch that was forwarded to `peer` still has no response. */
+  waitsFor(peer: MemberId): boolean {
+    return [...this.#batches.values()].some(({ leader }) => leader === peer);
+  }
+
   /** The link to `peer` closed, so batches forwarded over it will never be answered. */
   linkClosed(peer: MemberId): void {
     for (const [id, batch] of this.#batches) if (batch.leader === peer) this.#retryOrGiveUp(id);
