@@ -4,7 +4,7 @@ import { SynodClient } from "../client/client.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { parseSeconds } from "./values.ts";
+import { parseSeconds, toMs } from "./values.ts";
 
 interface CheckFlags extends EndpointFlags {
   readonly wait: number;
@@ -24,7 +24,7 @@ async function check({ endpoint, wait }: CheckFlags): Promise<void> {
     // The client retries until the call times out, so a long timeout on the first write waits for a cluster that is
     // starting.
     const { revision } = await timed("wrote", key, () =>
-      client.put(key, key, { prevRevision: 0, timeoutMs: 1_000 * wait }),
+      client.put(key, key, { prevRevision: 0, timeoutMs: toMs(wait) }),
     );
     const record = await timed("read", key, () => client.get(key));
     if (record?.modRevision !== revision || Buffer.from(record.value).toString() !== key) {

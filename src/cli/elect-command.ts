@@ -4,11 +4,11 @@ import type { SynodClient } from "../client/client.ts";
 import type { Leader, Leadership } from "../client/coordination/leadership.ts";
 import { untilAborted } from "../client/coordination/until-success.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { type Contest, EXIT_HELP, runContest } from "./run/contest.ts";
+import { type Contest, ELECT_EXIT_HELP, runContest } from "./run/contest.ts";
 import { healthCheck } from "./run/health-check.ts";
 import { runWhileHeld } from "./run/run-while-held.ts";
 import { serveStatus } from "./run/status-server.ts";
-import { parseAddress, parsePageUrl, parsePeriod } from "./values.ts";
+import { parseAddress, parsePageUrl, parsePeriod, toMs } from "./values.ts";
 
 interface ElectFlags extends EndpointFlags {
   readonly ttl: number;
@@ -36,7 +36,7 @@ export function electCommand(): Command {
     .option("--value <text>", "value that identifies this process to others while it leads", hostname())
     .option("--listen <host:port>", "serve the leader, the fencing token and the time left at GET /", parseAddress)
     .option("--health <url>", "lead only while this URL answers with a 2xx status", parsePageUrl)
-    .addHelpText("after", HELP + EXIT_HELP)
+    .addHelpText("after", HELP + ELECT_EXIT_HELP)
     .action((name: string, command: readonly string[], flags: ElectFlags, self: Command) => {
       if (command.length === 0 && flags.listen === undefined)
         self.error("error: name a command to run, or an address with --listen");
@@ -51,13 +51,13 @@ async function campaign(
   command: readonly string[],
   { ttl, value, health, listen }: ElectFlags,
 ): Promise<number> {
-  const renewWhile = health === undefined ? {} : { renewWhile: healthCheck(health, 1_000 * ttl) };
+  const renewWhile = health === undefined ? {} : { renewWhile: healthCheck(health, toMs(ttl)) };
   let leadership: Leadership | null = null;
   const own = (): OwnPlace => ({ value, leadership });
   const closeStatus = listen === undefined ? () => {} : await serveElection(client, name, listen, own);
   try {
     for (;;) {
-      leadership = await client.elect(name, { value, ttlMs: 1_000 * ttl, signal: stop, onRetry, ...renewWhile });
+      leadership = await client.elect(name, { value, ttlMs: toMs(ttl), signal: stop, onRetry, ...renewWhile });
       process.stderr.write(`synod: this process leads ${name} with the token ${leadership.token}.\n`);
       const code = await lead(leadership, command, stop).finally(() => leadership?.release());
       if (code !== null) return code;

@@ -5,7 +5,7 @@ import type { LeaseId } from "../client/types.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";
-import { parsePeriod } from "./values.ts";
+import { parsePeriod, toMs } from "./values.ts";
 
 export function leaseCommand(): Command {
   const lease = new Command("lease").description("grant, renew, end and list leases");
@@ -14,10 +14,7 @@ export function leaseCommand(): Command {
       .description("grant a lease and print its id, for `synod kv put --lease`")
       .option("--ttl <seconds>", "time after which the lease ends unless it is renewed", parsePeriod, 60)
       .action(({ endpoint, ttl }: EndpointFlags & { readonly ttl: number }) =>
-        withClient(
-          endpoint,
-          async (client) => `${leaseToText((await client.grantLease({ ttlMs: 1_000 * ttl })).id)}\n`,
-        ),
+        withClient(endpoint, async (client) => `${leaseToText((await client.grantLease({ ttlMs: toMs(ttl) })).id)}\n`),
       ),
   );
   lease.addCommand(

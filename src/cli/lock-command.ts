@@ -1,10 +1,10 @@
 import { Command } from "commander";
 import { SynodError } from "../errors/synod-error.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { type Contest, EXIT, EXIT_HELP, runContest } from "./run/contest.ts";
+import { type Contest, EXIT, LOCK_EXIT_HELP, runContest } from "./run/contest.ts";
 import { findSuccess, recordSuccess } from "./run/past-success.ts";
 import { runWhileHeld } from "./run/run-while-held.ts";
-import { parsePeriod, parseSeconds } from "./values.ts";
+import { parsePeriod, parseSeconds, toMs } from "./values.ts";
 
 interface LockFlags extends EndpointFlags {
   readonly ttl: number;
@@ -34,7 +34,7 @@ export function lockCommand(): Command {
       "do nothing if the command has succeeded within this time, here or elsewhere; at most 30 days",
       parsePeriod,
     )
-    .addHelpText("after", HELP + EXIT_HELP)
+    .addHelpText("after", HELP + LOCK_EXIT_HELP)
     .action((name: string, command: readonly string[], flags: LockFlags) =>
       runContest(flags.endpoint, (contest) => runLocked(contest, name, command, flags)),
     );
@@ -46,9 +46,9 @@ async function runLocked(
   command: readonly string[],
   { ttl, wait, onceIn }: LockFlags,
 ): Promise<number> {
-  const waitMs = wait === undefined ? {} : { waitMs: wait === false ? 0 : 1_000 * wait };
+  const waitMs = wait === undefined ? {} : { waitMs: wait === false ? 0 : toMs(wait) };
   const lock = await client
-    .lock(name, { ttlMs: 1_000 * ttl, signal: stop, onRetry, ...waitMs })
+    .lock(name, { ttlMs: toMs(ttl), signal: stop, onRetry, ...waitMs })
     .catch((error: unknown) => {
       if (error instanceof SynodError && error.code === "SYNOD_ERR_LOCK_HELD") return null;
       throw error;
@@ -59,13 +59,15 @@ async function runLocked(
   }
   try {
     const earlier = onceIn === undefined ? null : await findSuccess(client, name);
+    // `runWhileHeld` forwards only the signals that arrive after it has started the command.
+    stop.throwIfAborted();
     if (earlier !== null) {
-      process.stderr.write(`synod: nothing to do. The command has succeeded ${earlier}.\n`);
+      process.stderr.write(`synod: nothing to do. The command already succeeded ${earlier}.\n`);
       return 0;
     }
     const code = await runWhileHeld(lock, command);
     if (code === null) process.stderr.write(`synod: the lock ${name} was lost, so the command was stopped.\n`);
-    if (code === 0 && onceIn !== undefined) await recordSuccess(client, lock, 1_000 * onceIn);
+    if (code === 0 && onceIn !== undefined) await recordSuccess(client, lock, toMs(onceIn));
     return code ?? EXIT.lost;
   } finally {
     await lock.release();

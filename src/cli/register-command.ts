@@ -4,7 +4,7 @@ import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { type Contest, runContest } from "./run/contest.ts";
 import { healthCheck } from "./run/health-check.ts";
 import { runCommand } from "./run/run-command.ts";
-import { parsePageUrl, parsePeriod } from "./values.ts";
+import { parsePageUrl, parsePeriod, toMs } from "./values.ts";
 
 interface RegisterFlags extends EndpointFlags {
   readonly ttl: number;
@@ -38,8 +38,8 @@ async function register(
   { ttl, health }: RegisterFlags,
 ): Promise<number> {
   const over = new AbortController();
-  const renewWhile = health === undefined ? {} : { renewWhile: healthCheck(health, 1_000 * ttl) };
-  const registering = client.register(key, value, { ttlMs: 1_000 * ttl, signal: over.signal, onRetry, ...renewWhile });
+  const renewWhile = health === undefined ? {} : { renewWhile: healthCheck(health, toMs(ttl)) };
+  const registering = client.register(key, value, { ttlMs: toMs(ttl), signal: over.signal, onRetry, ...renewWhile });
   const unregister = async (): Promise<void> => {
     over.abort();
     const registration = await registering.catch(() => null);

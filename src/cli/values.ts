@@ -38,6 +38,11 @@ export function parseSeconds(text: string): number {
   return ms / 1_000;
 }
 
+/** Converts the result of `parseSeconds` to whole milliseconds. Multiplying is not enough: 1000 * 16.1 has a fraction. */
+export function toMs(seconds: number): number {
+  return Math.round(1_000 * seconds);
+}
+
 /** Parses a duration given in milliseconds or with a unit. Returns milliseconds. */
 export function parseMs(text: string): number {
   const ms = readDuration(text, "ms");

@@ -16,15 +16,22 @@ export const EXIT = {
   failed: 125,
 } as const;
 
-export const EXIT_HELP = `
-Exit codes:
-  113       another process holds the lock (with --no-wait)
-  114       the lock was not free in time (with --wait)
-  115       the lock was lost while the command ran
+const COMMAND_EXITS = `\
   125       synod failed before it could run the command
   126, 127  the command cannot be executed, or was not found
   other     the exit code of the command; 128 + N if signal N ended it
 `;
+
+export const ELECT_EXIT_HELP = `
+Exit codes:
+${COMMAND_EXITS}`;
+
+export const LOCK_EXIT_HELP = `
+Exit codes:
+  113       another process holds the lock (with --no-wait)
+  114       the lock was not free in time (with --wait)
+  115       the lock was lost while the command ran
+${COMMAND_EXITS}`;
 
 export interface Contest {
   readonly client: SynodClient;

@@ -5,13 +5,16 @@ import { signalGroup } from "./process-group.ts";
  * Reads a timeout in seconds from each line, and kills the process group if it expires before the next line arrives.
  * Writes a line once the timer is running. On EOF, which means that synod has died, it asks the group to terminate
  * immediately.
+ *
+ * The trap makes a canceled timer wait for its `sleep` before it exits. Otherwise each renewal would orphan a process,
+ * and as PID 1 of a container, synod would collect them as zombies.
  */
 const SCRIPT = `
 trap '' PIPE
 timer=
 while read -r seconds; do
   [ -z "$timer" ] || kill "$timer"
-  (sleep "$seconds"; kill -s KILL -- "-$1") > /dev/null & timer=$!
+  (trap exit TERM; sleep "$seconds"; kill -s KILL -- "-$1") > /dev/null & timer=$!
   echo
 done
 kill -s TERM -- "-$1"

@@ -32,3 +32,10 @@ it("synod elect --listen answers with its own token as soon as it leads, whateve
   program.child.kill();
   expect(await program.ended).toBe(0);
 });
+
+it("synod elect --help lists only the exit codes that it can return", async () => {
+  const program = new Program([process.execPath, launcher, "elect", "--help"]);
+  expect(await program.ended).toBe(0);
+  expect(program.output).toMatch(/^ {2}125 /m);
+  expect(program.output).not.toMatch(/^ {2}11[345] /m);
+});
