@@ -5,7 +5,7 @@ import { refuseParameters } from "./request-fields.ts";
 import type { Route } from "./routes.ts";
 import type { Service } from "./service.ts";
 
-/** How long a client may take to read 64 KiB, and the whole backup. Until then the member cannot free deleted data. */
+/** How long a client may take to read 64 KiB, and the whole backup. Meanwhile the member cannot free deleted data. */
 const CHUNK_MS = 15_000;
 const BACKUP_MS = 10 * 60_000;
 /** 32 MiB a second. A faster backup takes so much CPU time and disk bandwidth that it slows down writes. */

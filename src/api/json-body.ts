@@ -67,6 +67,6 @@ export function readBoolean(value: unknown, what: string): boolean {
 /** A lease id in hexadecimal, the format used in responses. */
 export function readLeaseId(value: unknown, what: string): LeaseId {
   const id = typeof value === "string" ? leaseFromText(value) : null;
-  if (id === null) throw badRequest(`${what} must be the id of a lease, a string of up to 16 hex digits.`);
+  if (id === null) throw badRequest(`${what} must be a lease id: a string of up to 16 hex digits.`);
   return id;
 }

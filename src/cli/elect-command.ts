@@ -39,7 +39,7 @@ export function electCommand(): Command {
     .addHelpText("after", HELP + ELECT_EXIT_HELP)
     .action((name: string, command: readonly string[], flags: ElectFlags, self: Command) => {
       if (command.length === 0 && flags.listen === undefined)
-        self.error("error: name a command to run, or an address with --listen");
+        self.error("error: give a command to run, or an address with --listen");
       return runContest(flags.endpoint, (contest) => campaign(contest, name, command, flags));
     });
 }

@@ -20,7 +20,7 @@ export function leaseCommand(): Command {
   lease.addCommand(
     withEndpoint(new Command("renew"))
       .description("renew a lease, so that its full TTL starts again")
-      .argument("<id>", "", parseLease)
+      .argument("<id>", "id of the lease, in hexadecimal", parseLease)
       .action((id: LeaseId, { endpoint }: EndpointFlags) =>
         withClient(endpoint, async (client) => `ends in ${(await client.renewLease(id)).ttlMs / 1_000} s\n`),
       ),
@@ -28,7 +28,7 @@ export function leaseCommand(): Command {
   lease.addCommand(
     withEndpoint(new Command("revoke"))
       .description("end a lease and delete its keys")
-      .argument("<id>", "", parseLease)
+      .argument("<id>", "id of the lease, in hexadecimal", parseLease)
       .action((id: LeaseId, { endpoint }: EndpointFlags) =>
         withClient(endpoint, async (client) => `deleted ${(await client.revokeLease(id)).deleted} keys\n`),
       ),
@@ -53,7 +53,7 @@ async function list(client: SynodClient): Promise<string> {
 
 function parseLease(text: string): LeaseId {
   const id = leaseFromText(text);
-  if (id === null) throw new InvalidArgumentError("It must be the id of a lease, up to 16 hex digits.");
+  if (id === null) throw new InvalidArgumentError("It must be a lease id: up to 16 hex digits.");
   return id;
 }
 

@@ -6,7 +6,7 @@ export interface EndpointFlags {
   readonly endpoint?: string;
 }
 
-/** Where to read the cluster keys, if the cluster uses them; see `readCallKeys`. */
+/** The location of the cluster keys, if the cluster uses them; see `readCallKeys`. */
 export interface KeyFlags {
   readonly keyFolder?: string;
   readonly keyFile?: string;

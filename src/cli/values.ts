@@ -38,7 +38,7 @@ export function parseSeconds(text: string): number {
   return ms / 1_000;
 }
 
-/** Converts the result of `parseSeconds` to whole milliseconds. Multiplying is not enough: 1000 * 16.1 has a fraction. */
+/** Converts seconds to whole milliseconds. Multiplying is not enough: 1000 * 16.1 is 16100.000000000002. */
 export function toMs(seconds: number): number {
   return Math.round(1_000 * seconds);
 }
@@ -121,7 +121,7 @@ export function parseMemberName(text: string): string {
     );
   }
   if (isMemberId(text))
-    throw new InvalidArgumentError("It must not have the form of a member id, 32 hex digits: commands accept either.");
+    throw new InvalidArgumentError("It must not be 32 hex digits, because commands would mistake it for a member id.");
   return text;
 }
 

@@ -22,14 +22,14 @@ export interface LockGuard extends Guard {
 }
 
 /**
- * Checks a guard. Throws `SYNOD_ERR_BAD_REQUEST` for a token that no lock can have. The token 0, perhaps a variable
- * that was never set, would otherwise let the write happen just because nobody holds the lock.
+ * Checks a guard. Throws `SYNOD_ERR_BAD_REQUEST` for a token that no lock can have. An unset variable can produce the
+ * token 0. That token would let the write through whenever nobody holds the lock.
  */
 export function lockGuardOf({ key, token }: Guard): LockGuard {
   if (!(Number.isSafeInteger(token) && token >= 1))
     throw new SynodError(
       "SYNOD_ERR_BAD_REQUEST",
-      "The token of a guard is the fencing token of a lock, an integer above 0.",
+      "The guard's token must be the lock's fencing token, a positive integer.",
     );
   return { key: keyOf(key), token };
 }

@@ -189,7 +189,7 @@ export class ClientConnection {
     this.#retired = true;
     for (const [id, events] of this.#watches) {
       this.#unwatch(id);
-      events?.ended(new SynodError("SYNOD_ERR_UNREACHABLE", `${this.url}: the connection is no longer used.`));
+      events?.ended(new SynodError("SYNOD_ERR_UNREACHABLE", `${this.url}: the client is closing this connection.`));
     }
     this.#closeIfDone();
   }

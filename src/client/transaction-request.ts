@@ -82,7 +82,7 @@ function relate<T>(
   if (not !== undefined) return { relation: "notEqual", operand: not };
   if (greater !== undefined) return { relation: "greater", operand: greater };
   if (less !== undefined) return { relation: "less", operand: less };
-  throw invalid("A test needs one of not, greater or less, or a plain value.");
+  throw invalid("A comparison must be a plain value, or an object with `not`, `greater` or `less`.");
 }
 
 function operationOf(step: Step): Operation {

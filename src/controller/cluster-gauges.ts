@@ -1,7 +1,7 @@
 import { Gauge, type Registry } from "prom-client";
 import type { PaxosCluster } from "./resource/paxos-cluster.ts";
 
-/** Suits every schedule that runs at least once a day. */
+/** The default suits any backup schedule that runs at least once a day. */
 const DEFAULT_MAX_AGE_HOURS = 25;
 
 export type CountedCluster = Pick<PaxosCluster, "metadata" | "spec" | "status">;

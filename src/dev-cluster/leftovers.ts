@@ -63,6 +63,6 @@ async function untilGone(pid: number): Promise<void> {
   }
   throw new SynodError(
     "SYNOD_ERR_NODE_STATE",
-    `Process ${pid}, left over from an earlier run, does not end after SIGKILL.`,
+    `Process ${pid}, left over from an earlier run, is still running after SIGKILL.`,
   );
 }

@@ -65,7 +65,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_NO_SUCH_LEASE: final(
     404,
-    "The lease does not exist. It has ended, and its keys were deleted. Grant a new one.",
+    "The lease does not exist. It has ended or was never granted. Grant a new one, and write its keys again.",
   ),
   SYNOD_ERR_LEASE_EXISTS: final(409, "Another lease has this id. Leave the id out to get a free one."),
   SYNOD_ERR_TOO_MANY_LEASES: temporary(
@@ -75,7 +75,7 @@ export const ERRORS = {
   SYNOD_ERR_TTL: final(400, "The TTL of a lease must be from 1 second to 30 days."),
   SYNOD_ERR_LOCK_LOST: final(
     412,
-    "The lock given as guard is no longer held: its key is gone or belongs to a later holder. Nothing was changed.",
+    "The lock that guards this write is no longer held: its key is gone or belongs to a later holder. Nothing was changed.",
   ),
   SYNOD_ERR_LOCK_HELD: temporary(409, "Another process holds the lock. Nothing was changed."),
   SYNOD_ERR_COMPACTED: final(
@@ -84,7 +84,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_FUTURE_REVISION: final(
     400,
-    "The store has not reached this revision yet. Leave it out to read the newest.",
+    "The store has not reached this revision yet. Omit the revision to use the latest one.",
   ),
   SYNOD_ERR_UPDATING: temporary(
     503,
@@ -100,7 +100,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_UNAUTHORIZED: final(
     401,
-    "This request needs a token derived from the cluster's key. Nothing was changed. On the command line, name the file with the key: --key-file FILE.",
+    "This request needs a token derived from the cluster's key. Nothing was changed. On the command line, pass the key with --key-file FILE.",
   ),
   SYNOD_ERR_TLS_REQUIRED: final(
     426,

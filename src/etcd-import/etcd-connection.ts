@@ -7,7 +7,7 @@ import { decodeResponse, encodeRequest, type Method, type Responses } from "./et
 const PING_MS = 10_000;
 const REQUEST_MS = 30_000;
 const PREFIX_BYTES = 5;
-/** Watches ask for fragments, which have about 2 MiB. */
+/** Watches request fragmented responses, of about 2 MiB each. */
 const MAX_MESSAGE_BYTES = 64 * 1024 * 1024;
 const WINDOW_BYTES = 4 * 1024 * 1024;
 
@@ -69,7 +69,7 @@ export class EtcdConnection {
     let stream;
     try {
       stream = this.#session.request(headers, { signal });
-      // The loop below gets the errors. One that comes after it no longer matters.
+      // The loop below handles errors. Errors after the loop has ended do not matter.
       stream.on("error", () => {});
       // An immediate error comes in the headers.
       for (const event of ["response", "trailers"])

@@ -12,8 +12,8 @@ interface CommandTraits {
   /** Whether the command can make the state larger. For transactions, `growth.ts` also inspects the operations. */
   readonly growsState: boolean;
   /**
-   * Whether the command may be sent again when its outcome is unknown (rule 22, exactly once). `withToken`: only if its
-   * second byte, which says what retry token it carries, is not `RETRY_NONE`. `always`: executing it twice has the same
+   * Whether the command may be sent again when its outcome is unknown (rule 22, exactly once). `withToken`: only if it
+   * carries a retry token, that is, its second byte is not `RETRY_NONE`. `always`: executing it twice has the same
    * effect as executing it once.
    */
   readonly repeatable: "withToken" | "always" | "never";

@@ -74,7 +74,7 @@ export function readRangeQuery(reader: ByteReader): RangeQuery {
 
 /** Every query has exactly one encoding, so a field whose flag is set must not be zero. */
 function positive(value: number): number {
-  if (value === 0) throw new DecodeError("a field of a range is announced but zero");
+  if (value === 0) throw new DecodeError("a range field is zero although its flag is set");
   return value;
 }
 

@@ -19,7 +19,8 @@ export class SnapshotCheck {
   /** Throws `DecodeError` unless all bytes were pushed and belong to a state with this checksum. */
   finish(checksum: number): void {
     if (!this.#ended || !this.#records.isComplete) throw new DecodeError("the snapshot is incomplete");
-    if (this.#position?.checksum !== checksum) throw new DecodeError("the snapshot is of another state");
+    if (this.#position?.checksum !== checksum)
+      throw new DecodeError("the snapshot's checksum does not match the expected state");
   }
 
   #read(record: Uint8Array): void {

@@ -60,7 +60,7 @@ export class StateMachine {
   readonly #fields = new CommandFields();
   readonly #head = new Digest();
   readonly #body = new Digest();
-  /** The rest of the current command, if it takes several steps. */
+  /** The remaining steps of the current command, if it takes several. */
   #unfinished: Steps<Result> | null = null;
   #slot: number;
   #version: number;

@@ -121,7 +121,7 @@ describe("POST /v1/transactions", () => {
     ["a number as a lease", { then: [{ put: "a", value: "", lease: 7 }] }, "then[0].lease"],
     ["broken base64", { then: [{ put: "a", value: { base64: "*" } }] }, "then[0].value"],
     ["an incomplete guard", { guard: { key: "a" } }, "guard.token"],
-    ["a guard that needs no lock", { guard: { key: "nobody", token: 0 } }, "fencing token of a lock"],
+    ["a guard that needs no lock", { guard: { key: "nobody", token: 0 } }, "must be the lock's fencing token"],
   ])("refuses %s, and says where it is", async (_what, body, place) => {
     const { url, service } = await startApi();
     const answer = await post(url, "/v1/transactions", body);

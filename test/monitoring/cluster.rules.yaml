@@ -182,7 +182,7 @@ tests:
                   summary: "Member c-1 of n/c is down",
                   description:
                     "No other member has had a connection to it for five minutes. The cluster keeps serving requests
-                    while a quorum is left, but tolerates one failure less.",
+                    while a quorum is left, but tolerates one fewer failure.",
                   runbook_url: "https://synod.dev/runbooks/SynodMemberDown",
                 },
             },

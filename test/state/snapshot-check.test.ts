@@ -27,7 +27,7 @@ describe("the check of a snapshot that arrives", () => {
     for (const missing of [1, 10, bytes.length - 60, bytes.length])
       expect(() => check([bytes.subarray(0, bytes.length - missing)])).toThrow("incomplete");
     expect(() => check([bytes, Uint8Array.of(1, 0, 0, 0, 5)])).toThrow("after the snapshot's end");
-    expect(() => check([bytes], checksum + 1)).toThrow("another state");
+    expect(() => check([bytes], checksum + 1)).toThrow("does not match the expected state");
   });
 
   test("refuses a format that this release does not know, before anything else is read", () => {

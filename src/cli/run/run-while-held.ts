@@ -6,9 +6,8 @@ import { onStopSignal } from "./stop-signals.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /**
- * The processes are killed when this fraction of the TTL has passed since the last renewal was sent. Given the
- * fractions that `KeptLease` uses, this is halfway between when the lock is reported lost and when somebody else can
- * take it.
+ * The processes are killed when this fraction of the TTL has passed since the last renewal was sent. That is halfway
+ * between two moments: when `KeptLease` reports the loss, and when another process can take the lock.
  */
 const KILL_AFTER = 0.925;
 const END_WITHIN = 1 / 2;

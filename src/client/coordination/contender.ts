@@ -147,7 +147,7 @@ export class Contender {
   async #ahead(): Promise<Ahead> {
     const ahead = (await this.#readAhead("local")) ?? (await this.#readAhead("linearizable"));
     if (ahead === null)
-      throw new SynodError("SYNOD_ERR_LOCK_LOST", "The key with which this process waited for the lock was deleted.");
+      throw new SynodError("SYNOD_ERR_LOCK_LOST", "This process was waiting for the lock, but its key was deleted.");
     return ahead;
   }
 

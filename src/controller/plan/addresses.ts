@@ -26,6 +26,6 @@ export function changeAddress(situation: Situation): Step | null {
   return act(
     [{ type: "changeAddress", ordinal, podUid, memberId, address, configuration: stable.slot }],
     "ChangingAddress",
-    `${podName(name, ordinal)} is now at ${address}. Writing this into the configuration, once the members reach it there.`,
+    `${podName(name, ordinal)} is now at ${address}. Updating the configuration as soon as the members can reach it there.`,
   );
 }

@@ -86,7 +86,7 @@ export function problemsOfDrift(
       reason: "FieldContested",
       message:
         `"${difference.by}" changes ${objectKey(desired)} back whenever the controller sets ` +
-        `${describeDifference(difference)}. The controller now tries once a minute. Keep one of them from managing it.`,
+        `${describeDifference(difference)}. The controller now tries once a minute. Stop the other manager from changing it.`,
     })),
   );
   const harmful = drifts.flatMap(({ desired, drift }) => {

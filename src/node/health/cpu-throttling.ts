@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 
-/** The statistics of this process's control group: version 2, then version 1. */
+/** The files with this process's CPU statistics: for cgroup v2, then for cgroup v1. */
 const FILES = ["/sys/fs/cgroup/cpu.stat", "/sys/fs/cgroup/cpu/cpu.stat"];
 /** Time between two samples. */
 export const SAMPLE_MS = 10_000;

@@ -3,7 +3,7 @@ import type { ByteWriter } from "../../codec/byte-writer.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import { ERRORS, type ErrorCode } from "../../errors/table.ts";
 
-/** Writes a coded error for a peer. Its details are left out. */
+/** Writes a coded error for a peer. Omits its `details`. */
 export function writeError(writer: ByteWriter, error: SynodError): ByteWriter {
   return writer.text(error.code).text(error.message);
 }

@@ -30,7 +30,7 @@ export async function takeBackup(
   // state, because two states may not fit in memory.
   const checkMemory = (): void => {
     if (member.state !== state || (member.memoryFull && !wasFull))
-      throw new SynodError("SYNOD_ERR_BUSY", "The member needs the memory that the backup takes.");
+      throw new SynodError("SYNOD_ERR_BUSY", "The member aborted the backup to free memory.");
   };
   const release = (): void => {
     snapshot.release();

@@ -53,7 +53,7 @@ export class VersionBlock {
   /** Replaces the contents with the rest of a record, starting after its kind. */
   fill(reader: ByteReader): void {
     const bytes = reader.raw(reader.remaining);
-    if (bytes.length % 4 !== 0) throw new DecodeError("the store has a part of a version");
+    if (bytes.length % 4 !== 0) throw new DecodeError("a version in the store is truncated");
     this.start = 0;
     this.end = 0;
     this.extend(bytes.length / 4);

@@ -30,7 +30,7 @@ describe("a backup", () => {
     const reading = bytes[Symbol.iterator]();
     reading.next();
     member.state = new StateMachine();
-    expect(() => reading.next()).toThrow("needs the memory");
+    expect(() => reading.next()).toThrow("aborted the backup to free memory");
   });
 
   it("ends when it fills the memory, but not when that was full before", async () => {
@@ -39,7 +39,7 @@ describe("a backup", () => {
     const reading = early.bytes[Symbol.iterator]();
     reading.next();
     member.memoryFull = true;
-    expect(() => reading.next()).toThrow("needs the memory");
+    expect(() => reading.next()).toThrow("aborted the backup to free memory");
     expect([...(await takeBackup(member, ABOUT)).bytes].length).toBeGreaterThan(3);
   });
 });

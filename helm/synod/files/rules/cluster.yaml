@@ -39,7 +39,7 @@ groups:
           summary: "Member {{ $labels.peer }} of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} is down"
           description: >-
             No other member has had a connection to it for five minutes. The cluster keeps serving requests while a
-            quorum is left, but tolerates one failure less.
+            quorum is left, but tolerates one fewer failure.
           runbook_url: https://synod.dev/runbooks/SynodMemberDown
       - alert: SynodLinkDown
         expr: |
