@@ -5,7 +5,7 @@ import type { LeaseId } from "../client/types.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";
-import { parsePeriod } from "./values.ts";
+import { parsePeriod, toMs } from "./values.ts";
 
 export function leaseCommand(): Command {
   const lease = new Command("lease").description("grant, renew, end and list leases");
@@ -14,16 +14,13 @@ export function leaseCommand(): Command {
       .description("grant a lease and print its id, for `synod kv put --lease`")
       .option("--ttl <seconds>", "time after which the lease ends unless it is renewed", parsePeriod, 60)
       .action(({ endpoint, ttl }: EndpointFlags & { readonly ttl: number }) =>
-        withClient(
-          endpoint,
-          async (client) => `${leaseToText((await client.grantLease({ ttlMs: 1_000 * ttl })).id)}\n`,
-        ),
+        withClient(endpoint, async (client) => `${leaseToText((await client.grantLease({ ttlMs: toMs(ttl) })).id)}\n`),
       ),
   );
   lease.addCommand(
     withEndpoint(new Command("renew"))
       .description("renew a lease, so that its full TTL starts again")
-      .argument("<id>", "", parseLease)
+      .argument("<id>", "id of the lease, in hexadecimal", parseLease)
       .action((id: LeaseId, { endpoint }: EndpointFlags) =>
         withClient(endpoint, async (client) => `ends in ${(await client.renewLease(id)).ttlMs / 1_000} s\n`),
       ),
@@ -31,7 +28,7 @@ export function leaseCommand(): Command {
   lease.addCommand(
     withEndpoint(new Command("revoke"))
       .description("end a lease and delete its keys")
-      .argument("<id>", "", parseLease)
+      .argument("<id>", "id of the lease, in hexadecimal", parseLease)
       .action((id: LeaseId, { endpoint }: EndpointFlags) =>
         withClient(endpoint, async (client) => `deleted ${(await client.revokeLease(id)).deleted} keys\n`),
       ),
@@ -56,7 +53,7 @@ async function list(client: SynodClient): Promise<string> {
 
 function parseLease(text: string): LeaseId {
   const id = leaseFromText(text);
-  if (id === null) throw new InvalidArgumentError("It must be the id of a lease, up to 16 hex digits.");
+  if (id === null) throw new InvalidArgumentError("It must be a lease id: up to 16 hex digits.");
   return id;
 }
 
