@@ -134,7 +134,7 @@ function write(service: Service, reply: FastifyReply, keyWrite: KeyWrite, { retr
 }
 
 function rangeQuery(parameters: QueryParameters): RangeRead {
-  const range = keysWithPrefix(parameters.bytes("prefix") ?? NO_BYTES);
+  const range = keysWithPrefix(parameters.key("prefix") ?? NO_BYTES);
   const after = parameters.cursor("cursor") ?? parameters.bytes("after");
   const only = parameters.text("only");
   if (only !== undefined && only !== "keys" && only !== "count") throw badRequest('only must be "keys" or "count".');

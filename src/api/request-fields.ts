@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import type { IncomingHttpHeaders } from "node:http";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Consistency } from "./service.ts";
@@ -45,6 +46,13 @@ export class QueryParameters {
 
   bytes(name: string): Uint8Array | undefined {
     return this.#values.get(name);
+  }
+
+  /** A key or a prefix. It must be UTF-8, like a key in a path: text in another encoding would silently match nothing. */
+  key(name: string): Uint8Array | undefined {
+    const bytes = this.#values.get(name);
+    if (bytes === undefined || isUtf8(bytes)) return bytes;
+    throw badRequest(`The ${name} must be percent-encoded UTF-8. For binary keys, use a transaction or the client.`);
   }
 
   text(name: string): string | undefined {

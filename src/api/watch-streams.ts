@@ -68,8 +68,8 @@ function optionsOf(request: FastifyRequest): WatchStreamOptions {
 }
 
 function rangeOf(parameters: QueryParameters): KeyRange {
-  const key = parameters.bytes("key");
-  const prefix = parameters.bytes("prefix");
+  const key = parameters.key("key");
+  const prefix = parameters.key("prefix");
   if (key !== undefined && prefix !== undefined) throw badRequest("Give either a key or a prefix.");
   return key === undefined ? keysWithPrefix(prefix ?? new Uint8Array(0)) : oneKey(key);
 }

@@ -278,6 +278,7 @@ describe("the listing", () => {
     "colour=red",
     "consistency=eventual",
     "prefix=%zz",
+    "prefix=%ff",
     "cursor=",
     "cursor=a/b",
     `after=${"x".repeat(1025)}`,

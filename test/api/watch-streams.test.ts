@@ -102,6 +102,8 @@ describe("GET /v1/watch", () => {
 
   it.each([
     ["from=x", "SYNOD_ERR_BAD_REQUEST"],
+    ["prefix=%ff", "SYNOD_ERR_BAD_REQUEST"],
+    ["key=gr%f6%df", "SYNOD_ERR_BAD_REQUEST"],
     ["from=0", "SYNOD_ERR_BAD_REQUEST"],
     ["prefix=a&key=a", "SYNOD_ERR_BAD_REQUEST"],
     ["previous=1", "SYNOD_ERR_BAD_REQUEST"],
