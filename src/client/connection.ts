@@ -234,7 +234,7 @@ export class ClientConnection {
 
   #flush(): void {
     if (this.#batch.length === 0 || this.#socket.readyState !== WebSocket.OPEN) return;
-    const bytes = this.#batch.finish();
+    const bytes = Buffer.from(this.#batch.view());
     if (bytes.length > FULL_BATCH_BYTES) this.#batch = new ByteWriter(BATCH_BYTES);
     else this.#batch.reset();
     this.#batchNumber += 1;

@@ -41,7 +41,7 @@ export function readQuery(reader: ByteReader): Query {
   const kind = reader.u8();
   switch (kind) {
     case RANGE:
-      return { type: "range", ...readRangeQuery(reader) };
+      return readRangeQuery(reader);
     case LEASE:
       return { type: "lease", id: reader.i64(), keys: reader.boolean() };
     case LEASES:

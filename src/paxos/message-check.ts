@@ -80,8 +80,10 @@ function ballotsIn(message: Message): readonly Ballot[] {
 /** Every numeric field of a message is a slot, except the nonce. */
 function slotsIn(message: Message): readonly number[] {
   const slots = message.type === "promise" ? message.entries.map(({ slot }) => slot as number) : [];
-  for (const [name, value] of Object.entries(message) as [string, unknown][])
+  for (const name in message) {
+    const value: unknown = message[name as keyof Message];
     if (typeof value === "number" && name !== "nonce") slots.push(value);
+  }
   return slots;
 }
 

@@ -1,5 +1,6 @@
 import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
 import { ByteWriter } from "../codec/byte-writer.ts";
+import { pooledCopy } from "../codec/pooled-copy.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, NEWEST_STATE_VERSION, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
@@ -93,13 +94,13 @@ export function encodeCommand(command: Command): Uint8Array {
     WRITE_OVERHEAD + ("key" in command ? command.key.length : 0) + ("value" in command ? command.value.length : 0);
   return bytes > LARGEST_SHARING
     ? writeCommand(new ByteWriter(bytes), command).take()
-    : writeCommand(shared.reset(), command).finish();
+    : pooledCopy(writeCommand(shared.reset(), command).view());
 }
 
 /** For commands whose size is known only once they are written. */
 function encodeOfAnySize(command: Command): Uint8Array {
   const writer = writeCommand(growing.reset(), command);
-  if (writer.length <= LARGEST_SHARING) return writer.finish();
+  if (writer.length <= LARGEST_SHARING) return pooledCopy(writer.view());
   growing = new ByteWriter(2 * LARGEST_SHARING);
   return writer.take();
 }

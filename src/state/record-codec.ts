@@ -21,6 +21,9 @@ import {
  *     record   createRevision u53, modRevision u53, version u53, hasLease u8, lease i64 if so, value bytes
  */
 
+type RangeOperation = { readonly type: "range" } & RangeQuery;
+type Writable<T> = { -readonly [Field in keyof T]: T[Field] };
+
 const HAS_REVISION = 1;
 const HAS_LIMIT = 2;
 const ONLY_KEYS = 4;
@@ -53,7 +56,7 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
 }
 
 /** Reads the output of `writeRangeQuery`. Throws `DecodeError`. */
-export function readRangeQuery(reader: ByteReader): RangeQuery {
+export function readRangeQuery(reader: ByteReader): RangeOperation {
   const flags = reader.u8();
   if (flags > ALL_FLAGS || (flags & (ONLY_KEYS | ONLY_COUNT)) === (ONLY_KEYS | ONLY_COUNT))
     throw new DecodeError(`unknown flags of a range: ${flags}`);
@@ -61,15 +64,12 @@ export function readRangeQuery(reader: ByteReader): RangeQuery {
   const end = reader.bytes();
   const revision = flags & HAS_REVISION ? positive(reader.u53()) : 0;
   const limit = flags & HAS_LIMIT ? positive(reader.u53()) : 0;
-  return {
-    start,
-    end,
-    revision,
-    limit,
-    ...(flags & ONLY_KEYS ? { only: "keys" } : flags & ONLY_COUNT ? { only: "count" } : {}),
-    ...(flags & HAS_FILTER ? { filter: readFilter(reader) } : {}),
-    ...(flags & HAS_ORDER ? { order: readOrder(reader) } : {}),
-  };
+  // Spreading the optional fields would take longer than all the rest.
+  const query: Writable<RangeOperation> = { type: "range", start, end, revision, limit };
+  if (flags & (ONLY_KEYS | ONLY_COUNT)) query.only = flags & ONLY_KEYS ? "keys" : "count";
+  if (flags & HAS_FILTER) query.filter = readFilter(reader);
+  if (flags & HAS_ORDER) query.order = readOrder(reader);
+  return query;
 }
 
 /** Every query has exactly one encoding, so a field whose flag is set must not be zero. */

@@ -386,8 +386,10 @@ export class StateMachine {
       throw error;
     }
     const outcome = yield* runTransaction(this.#keys, transaction);
-    if (typeof outcome !== "string") return { type: "transaction", repeated: false, ...outcome };
-    return refused(outcome, outcome === "SYNOD_ERR_COMPACTED" ? this.#store.compactRevision : 0);
+    if (typeof outcome === "string")
+      return refused(outcome, outcome === "SYNOD_ERR_COMPACTED" ? this.#store.compactRevision : 0);
+    const { revision, succeeded, results } = outcome;
+    return { type: "transaction", repeated: false, revision, succeeded, results };
   }
 
   /**

@@ -75,5 +75,7 @@ export class Retries {
 
 /** The records that a transaction read could take any amount of memory, so they are not kept. */
 function remembered(result: Result): Result {
-  return result.type === "transaction" ? { type: "transaction", repeated: true, ...withoutRecords(result) } : result;
+  if (result.type !== "transaction") return result;
+  const { revision, succeeded, results } = withoutRecords(result);
+  return { type: "transaction", repeated: true, revision, succeeded, results };
 }

@@ -27,16 +27,17 @@ export function checkTransaction(transaction: Transaction): void {
   for (const branch of [transaction.success, transaction.failure]) if (canConflict(branch)) changesOf(branch);
 }
 
-/** Most branches have a single step, which cannot conflict with another. */
+/** Most branches have a single write, which cannot conflict with another. */
 function canConflict(branch: readonly Operation[]): boolean {
-  return branch.length > 1 || branch[0]?.type === "transaction";
+  const writes = branch.filter(({ type }) => type !== "range");
+  return writes.length > 1 || writes[0]?.type === "transaction";
 }
 
 function checkSizes({ compares, success, failure }: Transaction, allowed: number): void {
   const largest = Math.max(compares.length, success.length, failure.length);
   if (largest > allowed) {
     throw invalid(
-      `It has more than ${MAX_OPERATIONS} conditions or steps, those of the transactions around them included. Split it.`,
+      `It has more than ${MAX_OPERATIONS} conditions or steps, counting those of enclosing transactions. Split it.`,
     );
   }
   for (const { start, end } of compares) checkRange({ start, end });

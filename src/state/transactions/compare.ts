@@ -6,12 +6,16 @@ import type { Compare, Relation } from "./transaction.ts";
 
 /** Whether all compares hold in the latest committed state. */
 export function* allHold(store: KeyStore, compares: readonly Compare[]): Steps<boolean> {
-  for (const compare of compares) if (!(yield* holds(store, compare))) return false;
+  for (const compare of compares) {
+    const holds = isOneKey(compare)
+      ? holdsFor(compare, store.get(compare.start))
+      : yield* holdsForRange(store, compare);
+    if (!holds) return false;
+  }
   return true;
 }
 
-function* holds(store: KeyStore, compare: Compare): Steps<boolean> {
-  if (isOneKey(compare)) return holdsFor(compare, store.get(compare.start));
+function* holdsForRange(store: KeyStore, compare: Compare): Steps<boolean> {
   const only = compare.target === "value" ? {} : ({ only: "keys" } as const);
   let { start } = compare;
   for (;;) {

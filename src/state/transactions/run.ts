@@ -1,4 +1,4 @@
-import { InvariantError } from "../../codec/assert.ts";
+import { assert } from "../../codec/assert.ts";
 import type { ErrorCode } from "../../errors/table.ts";
 import { isOneKey, keyAfter } from "../key-range.ts";
 import type { Keyspace } from "../keyspace.ts";
@@ -94,30 +94,29 @@ class TransactionRun {
     return this.#wrote ? this.#keys.writing : this.#keys.store.revision;
   }
 
+  /** Steps on a single key run without a generator of their own, which would cost as much as the step itself. */
   *branch({ steps }: Branch): Steps<OperationResult[]> {
     const results: OperationResult[] = [];
     for (const { operation, nested } of steps) {
-      if (nested === null) {
-        results.push(yield* this.#run(operation));
-        continue;
-      }
-      const inner = yield* this.branch(nested);
-      results.push({ type: "transaction", revision: this.#revision, succeeded: nested.succeeded, results: inner });
+      if (operation.type === "put") results.push(this.#put(operation));
+      else if (operation.type === "range") results.push(yield* this.#range(operation));
+      else if (operation.type === "transaction") results.push(yield* this.#nested(nested));
+      else if (isOneKey(operation) && !operation.returnPrevious) results.push(this.#deleteKey(operation.start));
+      else results.push(yield* this.#delete(operation));
     }
     return results;
   }
 
-  *#run(operation: Operation): Steps<OperationResult> {
-    switch (operation.type) {
-      case "put":
-        return this.#put(operation);
-      case "delete":
-        return yield* this.#delete(operation);
-      case "range":
-        return yield* this.#range(operation);
-      case "transaction":
-        throw new InvariantError("Invariant violated: a nested transaction has a branch of its own");
-    }
+  *#nested(branch: Branch | null): Steps<OperationResult> {
+    assert(branch !== null, "a nested transaction has a branch of its own");
+    const results = yield* this.branch(branch);
+    return { type: "transaction", revision: this.#revision, succeeded: branch.succeeded, results };
+  }
+
+  #deleteKey(key: Uint8Array): OperationResult {
+    const existed = this.#keys.delete(key);
+    this.#wrote ||= existed;
+    return { type: "delete", revision: this.#revision, deleted: existed ? 1 : 0, previous: [] };
   }
 
   #put({ key, value, lease, returnPrevious }: Operation & { type: "put" }): OperationResult {
@@ -149,9 +148,9 @@ class TransactionRun {
 
   *#range(query: RangeQuery): Steps<OperationResult> {
     const revision = query.revision === 0 ? this.#revision : query.revision;
-    const result = yield* readRange(this.#keys.store, query, revision, Math.max(0, this.#room));
-    this.#room -= sizeOf(result.items);
-    return { type: "range", revision: this.#revision, ...result };
+    const { items, more, count } = yield* readRange(this.#keys.store, query, revision, Math.max(0, this.#room));
+    this.#room -= sizeOf(items);
+    return { type: "range", revision: this.#revision, items, more, count };
   }
 
   /** Returns as many of the items as fit in the response. */

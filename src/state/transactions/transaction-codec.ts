@@ -87,16 +87,17 @@ function readCompare(reader: ByteReader): Compare {
   const byte = reader.u8();
   const target = TARGETS[Math.floor(byte / RELATIONS.length)];
   const relation = RELATIONS[byte % RELATIONS.length] as Relation;
-  const range = { start: reader.bytes(), end: reader.bytes() };
+  const start = reader.bytes();
+  const end = reader.bytes();
   switch (target) {
     case "value":
-      return { ...range, relation, target, operand: reader.bytes() };
+      return { start, end, relation, target, operand: reader.bytes() };
     case "lease":
-      return { ...range, relation, target, operand: reader.i64() };
+      return { start, end, relation, target, operand: reader.i64() };
     case undefined:
       throw new DecodeError(`unknown compare ${byte}`);
     default:
-      return { ...range, relation, target, operand: reader.u53() };
+      return { start, end, relation, target, operand: reader.u53() };
   }
 }
 
@@ -117,7 +118,7 @@ function readOperation(reader: ByteReader, depth: number): Operation {
       return { type: "delete", returnPrevious, start: reader.bytes(), end: reader.bytes() };
     }
     case RANGE:
-      return { type: "range", ...readRangeQuery(reader) };
+      return readRangeQuery(reader);
     case TRANSACTION:
       return { type: "transaction", ...readTransaction(reader, depth + 1) };
     default:

@@ -47,7 +47,7 @@ export function packSectors(header: Uint8Array, payload: Uint8Array, tag: number
     const end = start + SECTOR_PAYLOAD_BYTES;
     const length = Math.min(payload.length - from, end - at);
     sectors.set(length === payload.length ? payload : payload.subarray(from, from + length), at);
-    sectors.fill(0, at + length, end);
+    if (at + length < end) sectors.fill(0, at + length, end);
     writeTag(sectors, end, tag);
     from += length;
   }
