@@ -36,7 +36,8 @@ export class LinkToken {
     address.searchParams.delete("token");
     // Not `Strict`, because the terminal that displays the link can itself be a web page.
     void reply.header("set-cookie", `${cookie}${this.#token}; Path=/; HttpOnly; SameSite=Lax`);
-    return reply.redirect(address.pathname + address.search, 303);
+    // A browser reads a path that starts with two slashes as another host.
+    return reply.redirect(address.pathname.replace(/^\/+/, "/") + address.search, 303);
   }
 
   #isToken(given = ""): boolean {

@@ -81,7 +81,7 @@ const library = {
   scenarios: scriptsIn("test/scenarios"),
 };
 const engines = await compileEngines(Object.values(library.missions).join("\n"));
-const style = ["lanes.css", "style.css"].map((file) => readFileSync(join(PAGE, file), "utf8")).join("\n");
+const style = ["lanes.css", "style.css", "phone.css"].map((file) => readFileSync(join(PAGE, file), "utf8")).join("\n");
 
 /** One HTML file with styles, data and code inside. */
 function html({ title, css, body, code }) {

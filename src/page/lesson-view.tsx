@@ -15,25 +15,32 @@ interface Props {
 /** The lesson's current text and question. */
 export function LessonView({ lesson, at, answers, onAnswer }: Props) {
   const heard = lesson.parts.map((part, index) => ({ part, index })).filter(({ part }) => part.after <= at);
-  const passage = heard.findLast(({ part }) => part.type === "passage")?.part;
+  const latest = heard.findLast(({ part }) => part.type === "passage");
+  const passage = latest?.part;
   const questions = heard.flatMap(({ part, index }) => (part.type === "question" ? [{ ...part, index }] : []));
   // An answer stays visible until the lesson shows new text. The same step may already ask the next question.
   const shown = questions.filter(
     ({ index, answeredIn }) => !answers.has(index) || (passage?.after ?? -1) <= answeredIn,
   );
+  const viewOf = (question: Question & { index: number }) => (
+    <QuestionView
+      key={question.index}
+      question={question}
+      answer={answers.get(question.index)}
+      at={at}
+      onAnswer={(choice) => onAnswer(question.index, choice)}
+    />
+  );
+  // The answer to an earlier question comes before the text that builds on it.
+  const earlier = shown.filter(({ index }) => index < (latest?.index ?? -1));
   return (
     <div class="lesson" aria-live="polite">
-      <p>{passage?.text ?? lesson.intro}</p>
+      {[
+        ...earlier.map(viewOf),
+        <p key="passage">{passage?.text ?? lesson.intro}</p>,
+        ...shown.slice(earlier.length).map(viewOf),
+      ]}
       {at === 0 && <p class="hint">{lengthOf(lesson)} Press Step to begin.</p>}
-      {shown.map((question) => (
-        <QuestionView
-          key={question.index}
-          question={question}
-          answer={answers.get(question.index)}
-          isShown={at >= question.answeredIn}
-          onAnswer={(choice) => onAnswer(question.index, choice)}
-        />
-      ))}
     </div>
   );
 }
@@ -46,16 +53,18 @@ function lengthOf({ parts }: Lesson): string {
 interface QuestionProps {
   question: Question;
   answer: number | undefined;
-  isShown: boolean;
+  at: number;
   onAnswer(choice: number): void;
 }
 
-function QuestionView({ question: { text, choices }, answer, isShown, onAnswer }: QuestionProps) {
+function QuestionView({ question: { text, choices, answeredIn }, answer, at, onAnswer }: QuestionProps) {
   const isOpen = answer === undefined;
+  const isShown = at >= answeredIn;
+  const look = at > answeredIn ? "question past" : "question";
   // Until the answer is revealed, show only the reader's guess, to leave room for the steps.
   const shown = [...choices.entries()].filter(([index]) => isOpen || isShown || index === answer);
   return (
-    <fieldset class={isOpen ? "question open" : "question"} tabIndex={-1}>
+    <fieldset class={isOpen ? "question open" : look} tabIndex={-1}>
       <legend>{text}</legend>
       {shown.map(([index, choice]) => (
         <button

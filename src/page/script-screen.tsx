@@ -18,6 +18,7 @@ import { ShareButton } from "./share-button.tsx";
 import type { Place } from "./share.ts";
 import { Slots } from "./slots.tsx";
 import { useFocusRecovery } from "./use-focus.ts";
+import { useNewTextInView } from "./use-new-text.ts";
 import { END, useTime } from "./use-time.ts";
 
 interface Props {
@@ -66,6 +67,7 @@ export function ScriptScreen(props: Props) {
   const canAct = lesson === null && !(isAtEnd && recording.failure !== null);
   const main = useRef<HTMLElement>(null);
   useFocusRecovery(main);
+  useNewTextInView(main);
 
   return (
     <>
@@ -128,8 +130,10 @@ function Stage({ recording, at, frame, touched }: StageParts) {
   const rows = isOnSlide || matchMedia(PHONE).matches ? FEW_ROWS : MAX_ROWS;
   return (
     <>
-      <MemberCards members={frame.members} touched={touched} />
-      <LaneDrawing lanes={lanesAt(recording, at, rows)} members={frame.members.length} />
+      <div class="picture">
+        <MemberCards members={frame.members} touched={touched} />
+        <LaneDrawing lanes={lanesAt(recording, at, rows)} members={frame.members.length} />
+      </div>
       <InFlight frame={frame} />
       <Slots frame={frame} />
     </>

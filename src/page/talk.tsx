@@ -25,7 +25,10 @@ function showDemos(engine: Engine): void {
     // While the demo has the focus, the keys control it. Esc gives them back to the slides.
     place.tabIndex = 0;
     place.addEventListener("keydown", (event) => {
-      if (event.key === "Escape") (document.activeElement as HTMLElement | null)?.blur();
+      if (event.key !== "Escape") return;
+      // Otherwise reveal.js gets this key too, and shows its overview of all slides.
+      event.stopPropagation();
+      (document.activeElement as HTMLElement | null)?.blur();
     });
     // Answering disables the button, which would drop the focus.
     place.addEventListener("click", ({ target }) => {

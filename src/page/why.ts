@@ -135,7 +135,7 @@ function ofPromise(reaction: Reaction, ballot: string): string {
   if (hasEvent(reaction, "electionWon")) {
     const first = reaction.answers.find(({ payload }) => payload.type === "accept")?.payload;
     const isFree = first?.type === "accept" && first.values.length === 1;
-    const proposed = isFree ? "its barrier, an empty entry" : "what they reported, then its barrier";
+    const proposed = isFree ? "its barrier, an empty entry" : "the reports with the highest ballots";
     return `Member ${to} has a majority of promises for ${ballot}. It now leads and proposes ${proposed}.`;
   }
   if (hasEvent(reaction, "promiseReceived"))

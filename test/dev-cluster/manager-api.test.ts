@@ -57,3 +57,15 @@ it("the manager obeys only those who have the printed link, and keeps its token 
   expect(await stopNode(link, { cookie: `other=1; ${cookie}` })).toBe(200);
   expect(stopped).toEqual(["n1"]);
 });
+
+it("the manager never redirects to another host", async () => {
+  const { link } = await startManager();
+  const { origin, search } = new URL(link);
+  const location = await new Promise((resolve, reject) => {
+    const sent = request(origin, { path: `/.//evil.example/${search}` }, (response) => {
+      resolve(response.resume().headers.location);
+    });
+    sent.on("error", reject).end();
+  });
+  expect(location).toBe("/evil.example/");
+});

@@ -81,3 +81,14 @@ export async function stopClock(page: Page): Promise<void> {
   await page.clock.install({ time: 0 });
   await page.clock.pauseAt(24 * 3_600_000);
 }
+
+/** Whether a reader sees this edge of the first match: it is in the window, and nothing covers it. */
+export function isInView(page: Page, selector: string, edge: "top" | "bottom"): Promise<boolean> {
+  return page
+    .locator(selector)
+    .first()
+    .evaluate((element, side) => {
+      const { left, width, top, bottom } = element.getBoundingClientRect();
+      return element.contains(document.elementFromPoint(left + width / 2, side === "top" ? top + 2 : bottom - 2));
+    }, edge);
+}

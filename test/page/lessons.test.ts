@@ -24,6 +24,13 @@ describe("the lesson", () => {
     }
   });
 
+  it("about a dead leader says that y is replaced only once the log shows it", () => {
+    const recording = record(lessons.find(({ name }) => name === "3-the-leader-dies")?.text ?? "");
+    const { after, answeredIn } = lessonOf(recording).parts.findLast(({ type }) => type === "question") as Question;
+    const values = [after, answeredIn].map((at) => recording.frames[at]?.members[0]?.cells.get(3)?.value);
+    expect(values).toEqual(["y", "barrier(2.3)"]);
+  });
+
   it.each(lessons)("$name proves the answer to each question", ({ text }) => {
     const afterQuestions = text.split(/^#\? .*$/m).slice(1);
     for (const part of afterQuestions) expect(part).toMatch(/^expect /m);

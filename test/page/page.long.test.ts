@@ -11,7 +11,7 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { lessonOf } from "../../src/page/lesson.ts";
 import { record } from "../../src/page/recording.ts";
-import { axeFindings, HAS_BROWSER, setHidden, stopClock, unreadableLabels, useBrowser } from "./browser.ts";
+import { axeFindings, HAS_BROWSER, isInView, setHidden, stopClock, unreadableLabels, useBrowser } from "./browser.ts";
 import { scriptsIn } from "./scripts.ts";
 
 const PHONE = { width: 360, height: 740 };
@@ -102,6 +102,24 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
       expect(errors).toEqual([]);
     },
   );
+
+  it.each(["2-a-write", "4-which-value"])("a phone shows the picture and the new text of %s together", async (name) => {
+    const { page } = await open(linkTo(name), PHONE);
+    const text = (): Promise<string | null> => page.locator(".lesson").textContent();
+    while ((await page.getByRole("button", { name: "Next lesson" }).count()) === 0) {
+      const before = await text();
+      if ((await page.locator(".question.open").count()) > 0) await page.getByText("Show me").click();
+      else await page.keyboard.press("ArrowRight");
+      expect(await isInView(page, ".members", "top"), "the members").toBe(true);
+      expect(await isInView(page, ".lanes", "bottom"), "the latest arrow").toBe(true);
+      if ((await text()) !== before) expect(await isInView(page, ".lesson > :visible", "top"), "the text").toBe(true);
+    }
+  });
+
+  it("an answer comes before the text that builds on it", async () => {
+    const { page } = await open(`${pathToFileURL(file).href}#s=2-a-write&a=1.0&at=999`, LAPTOP);
+    expect(await page.locator(".lesson").textContent()).toMatch(/Is x chosen\?.*Look at the.*When can the leader/);
+  });
 
   it.each(["light", "dark"] as const)("everybody can use the %s page", async (colorScheme) => {
     const { page } = await open(linkTo(lessons[0] as string), LAPTOP);
@@ -251,6 +269,7 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     await page.keyboard.press("ArrowRight");
     await slide.getByText("Any two majorities share a member.").waitFor();
     await page.keyboard.press("Escape");
+    expect(await page.locator(".reveal.overview").count(), "the slide stays on the wall").toBe(0);
     await page.keyboard.press("ArrowRight");
     await slide.getByRole("heading", { name: "A write" }).waitFor();
     await slide.getByText("Step 1 of").waitFor();

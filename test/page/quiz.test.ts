@@ -9,12 +9,14 @@ const POINTS = 26;
 /** These lessons must answer every question. */
 const FIRST_LESSONS = 6;
 
-/** All the text that each lesson shows when it is played to the end. */
+/** The text of each lesson, without the wrong answers: a reader who guesses right may skip those. */
 const texts = scriptsIn("docs/lessons").map(([, script]) => {
   const recording = record(script);
   const { intro, parts } = lessonOf(recording);
   const said = parts.flatMap((part) =>
-    part.type === "passage" ? [part.text] : [part.text, ...part.choices.flatMap((choice) => [choice.text, choice.why])],
+    part.type === "passage"
+      ? [part.text]
+      : [part.text, ...part.choices.flatMap(({ isRight, text, why }) => (isRight ? [text, why] : []))],
   );
   const reasons = recording.frames.filter(({ isQuiet }) => !isQuiet).map((frame) => frame.why);
   return [intro, ...said, ...reasons].join("\n");
