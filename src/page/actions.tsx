@@ -1,9 +1,11 @@
 import type { ComponentChildren } from "preact";
+import { useRef } from "preact/hooks";
 import { isHeartbeat } from "../scenario/network.ts";
 import { selectorOf } from "./edit.ts";
 import { messageText } from "./message-text.ts";
 import type { MemberView } from "./member-view.ts";
 import type { Frame, UnderWay } from "./recording.ts";
+import { useMoveKeys } from "./use-move-keys.ts";
 
 interface Props {
   frame: Frame;
@@ -15,10 +17,12 @@ interface Props {
 
 /** A button for every move that the player can make now. */
 export function Actions({ frame, value, act }: Props) {
+  const root = useRef<HTMLDivElement>(null);
+  const selected = useMoveKeys(root, frame.members.length);
   return (
-    <div class="actions">
+    <div class="actions" ref={root}>
       <h2 tabIndex={-1}>Your move</h2>
-      <Members frame={frame} value={value} act={act} />
+      <Members frame={frame} value={value} act={act} selected={selected} />
       <div class="row">
         <Do command="run" act={act}>
           Deliver everything
@@ -68,7 +72,7 @@ function MessageList({ messages, act }: { messages: readonly UnderWay[]; act: Pr
             <button type="button" onClick={() => act(`deliver ${selector}`)}>
               Deliver
             </button>
-            <button type="button" onClick={() => act(`drop ${selector}`)}>
+            <button type="button" data-key="d" onClick={() => act(`drop ${selector}`)}>
               Drop
             </button>
             <button type="button" onClick={() => act(`duplicate ${selector}`)}>
@@ -76,6 +80,7 @@ function MessageList({ messages, act }: { messages: readonly UnderWay[]; act: Pr
             </button>
             <button
               type="button"
+              data-key="h"
               onClick={() => act(held ? "release" : `hold ${envelope.payload.type} ${envelope.from}>${envelope.to}`)}
             >
               {held ? "Release all" : "Hold"}
@@ -102,14 +107,19 @@ function oldestOfEachKind(underWay: readonly UnderWay[]): UnderWay[] {
 const PATIENCE_MS = 400;
 
 /** Three buttons for each member. The rest are collapsed, or five members would fill the screen. */
-function Members({ frame, value, act }: Props) {
+function Members({ frame, value, act, selected }: Props & { selected: number | null }) {
   return (
     <div class="member-actions">
       {frame.members.map((member) => (
-        <div key={member.number} role="group" aria-label={`Member ${member.number}`}>
+        <div
+          key={member.number}
+          role="group"
+          aria-label={`Member ${member.number}`}
+          class={member.number === selected ? "selected" : ""}
+        >
           <b>{member.number}</b>
           {member.role === "down" ? (
-            <Do command={`restart ${member.number}`} act={act}>
+            <Do command={`restart ${member.number}`} act={act} shortcut="k">
               Restart
             </Do>
           ) : (
@@ -132,10 +142,10 @@ function MemberActions({
       <Do command={`campaign ${number}`} act={act}>
         Try to lead
       </Do>
-      <Do command={`propose ${number} ${value}`} act={act}>
+      <Do command={`propose ${number} ${value}`} act={act} shortcut="w">
         Write {value}
       </Do>
-      <Do command={`kill ${number}`} act={act}>
+      <Do command={`kill ${number}`} act={act} shortcut="k">
         Kill
       </Do>
       {unsynced > 0 && (
@@ -170,9 +180,16 @@ function MemberActions({
   );
 }
 
-function Do({ command, act, children }: { command: string; act: Props["act"]; children: ComponentChildren }) {
+interface DoProps {
+  command: string;
+  act: Props["act"];
+  shortcut?: string;
+  children: ComponentChildren;
+}
+
+function Do({ command, act, shortcut, children }: DoProps) {
   return (
-    <button type="button" onClick={() => act(command)}>
+    <button type="button" data-key={shortcut} onClick={() => act(command)}>
       {children}
     </button>
   );

@@ -2,9 +2,11 @@ import { useState } from "preact/hooks";
 import { Chooser, type Library, LIVE } from "./chooser.tsx";
 import { Live } from "./live.tsx";
 import type { Engine } from "./load-engine.ts";
+import type { MemberStatus } from "./member-status.ts";
 import { MissionScreen } from "./mission-screen.tsx";
 import { ScriptScreen } from "./script-screen.tsx";
 import type { Place } from "./share.ts";
+import { ThisMember } from "./this-member.tsx";
 import { END } from "./use-time.ts";
 
 /** The initial script for free play. */
@@ -15,6 +17,8 @@ interface Props {
   /** The state from a shared link, or null. */
   place: Place | null;
   hasCluster: boolean;
+  /** The status of the member that serves the page, or null. */
+  member: MemberStatus | null;
   /** The page's HTML before the first render. */
   html: string;
   engine: Engine;
@@ -22,7 +26,7 @@ interface Props {
   loadWithout(rule: string): Promise<Engine>;
 }
 
-export function App({ library, place, hasCluster, html, engine, loadWithout }: Props) {
+export function App({ library, place, hasCluster, member, html, engine, loadWithout }: Props) {
   const first = hasCluster ? LIVE : (Object.keys(library.lessons)[0] ?? null);
   /** Null in free play, whose script is `own`. */
   const [name, setName] = useState<string | null>(place === null ? first : place.name);
@@ -37,7 +41,8 @@ export function App({ library, place, hasCluster, html, engine, loadWithout }: P
     setOwn(script);
     setName(null);
   };
-  const chooser = <Chooser library={library} name={name} open={open} hasCluster={hasCluster} />;
+  const liveTitle = member === null ? (hasCluster ? "The live cluster" : null) : `What ${member.name} sees`;
+  const chooser = <Chooser library={library} name={name} open={open} liveTitle={liveTitle} />;
   if (name === LIVE)
     return (
       <>
@@ -45,7 +50,11 @@ export function App({ library, place, hasCluster, html, engine, loadWithout }: P
           <h1>synod</h1>
           {chooser}
         </header>
-        <Live learn={() => open(Object.keys(library.lessons)[0] ?? null)} />
+        {member === null ? (
+          <Live learn={() => open(Object.keys(library.lessons)[0] ?? null)} />
+        ) : (
+          <ThisMember first={member} />
+        )}
       </>
     );
   const mission = library.missions[name ?? ""];

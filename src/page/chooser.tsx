@@ -14,13 +14,15 @@ interface Props {
   library: Library;
   /** Null for free play. */
   name: string | null;
+  /** The menu entry for the cluster or member that serves the page; null if there is none. */
+  liveTitle: string | null;
   open(name: string | null): void;
 }
 
 /** Each screen renders its own menu. After a choice, the new menu takes over the focus from the old one. */
 let hadFocus = false;
 
-export function Chooser({ library, name, open, hasCluster }: Props & { hasCluster: boolean }) {
+export function Chooser({ library, name, open, liveTitle }: Props) {
   const titleOf = (script: string): string => script.split("\n", 1)[0]?.replace(/^# /, "") ?? "";
   const menu = useRef<HTMLSelectElement>(null);
   useLayoutEffect(() => {
@@ -35,7 +37,7 @@ export function Chooser({ library, name, open, hasCluster }: Props & { hasCluste
     <label>
       <span class="hidden">Lesson or scenario</span>
       <select ref={menu} value={name ?? ""} onChange={({ currentTarget }) => choose(currentTarget.value)}>
-        {hasCluster && <option value={LIVE}>The live cluster</option>}
+        {liveTitle !== null && <option value={LIVE}>{liveTitle}</option>}
         <optgroup label="Lessons">
           {Object.entries(library.lessons).map(([key, script], index) => (
             <option key={key} value={key}>

@@ -1,7 +1,7 @@
-import { type RefObject } from "preact";
-import { useLayoutEffect, useRef } from "preact/hooks";
-import { stepsUntil } from "./lanes.ts";
+import { useRef } from "preact/hooks";
+import { endOfNextCommand, endOfPreviousCommand, stepsUntil } from "./lanes.ts";
 import type { Recording } from "./recording.ts";
+import { useKeys } from "./use-keys.ts";
 import type { Time } from "./use-time.ts";
 
 /** The playback buttons. They always stay in the same position. */
@@ -12,6 +12,8 @@ export function Controls({ time, recording }: { time: Time; recording: Recording
     " ": time.step,
     ArrowRight: time.step,
     ArrowLeft: time.back,
+    "Shift+ArrowRight": () => time.go(endOfNextCommand(recording, at)),
+    "Shift+ArrowLeft": () => time.go(endOfPreviousCommand(recording, at)),
     p: () => time.play(!isPlaying),
   });
   const last = recording.frames.length - 1;
@@ -47,28 +49,4 @@ export function Controls({ time, recording }: { time: Time; recording: Recording
       </label>
     </footer>
   );
-}
-
-/** On a slide, the demo responds only to keys pressed while it has the focus. */
-function useKeys(root: RefObject<HTMLElement | null>, keys: Readonly<Record<string, () => void>>): void {
-  useLayoutEffect(() => {
-    const onKey = (event: KeyboardEvent): void => {
-      const action = keys[event.key];
-      if (action === undefined || event.ctrlKey || event.metaKey || event.altKey) return;
-      const { target } = event;
-      const demo = root.current?.closest("synod-lesson");
-      if (demo !== null && demo !== undefined && !(target instanceof Node && demo.contains(target))) return;
-      if (target instanceof Element && needsKey(target, event.key)) return;
-      event.preventDefault();
-      action();
-    };
-    document.addEventListener("keydown", onKey);
-    return () => document.removeEventListener("keydown", onKey);
-  });
-}
-
-/** Whether the focused control uses this key itself. The menu keeps ↑ and ↓, so ← and → still control playback. */
-function needsKey(control: Element, key: string): boolean {
-  if (key === " ") return control.matches("button, summary, select, [type=checkbox]");
-  return control.matches(key.startsWith("Arrow") ? "[type=range]" : "select");
 }

@@ -68,3 +68,17 @@ export function previousFrame({ frames }: Recording, at: number): number {
     frames.findLastIndex((frame, index) => index < at && !frame.isQuiet),
   );
 }
+
+/** The last frame of the command that the next step belongs to. */
+export function endOfNextCommand(recording: Recording, at: number): number {
+  const next = recording.frames[nextFrame(recording, at)];
+  return Math.max(
+    0,
+    recording.frames.findLastIndex(({ command }) => command === next?.command),
+  );
+}
+
+/** The last frame before the current command, or the first frame if there is none. */
+export function endOfPreviousCommand({ frames }: Recording, at: number): number {
+  return Math.max(0, frames.findIndex(({ command }) => command === frames[at]?.command) - 1);
+}

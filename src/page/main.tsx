@@ -2,15 +2,17 @@ import { render } from "preact";
 import { App } from "./app.tsx";
 import { hasLiveCluster } from "./live.tsx";
 import { loadEngine } from "./load-engine.ts";
+import { memberStatus } from "./member-status.ts";
 import { engines, library } from "./page-data.ts";
 import { fromHash } from "./share.ts";
 
 // Capture the HTML before the first render, so that Share can save it as a file.
 const html = `<!doctype html>\n${document.documentElement.outerHTML}`;
 const root = document.getElementById("app") as HTMLElement;
-const [place, hasCluster, engine] = await Promise.all([
+const [place, hasCluster, member, engine] = await Promise.all([
   fromHash(location.hash || (root.dataset["place"] ?? ""), library),
   hasLiveCluster(),
+  memberStatus(),
   loadEngine(engines, null),
 ]);
 // Opening a shared link in this tab changes only the fragment, which does not load the page again.
@@ -21,6 +23,7 @@ render(
     library={library}
     place={place}
     hasCluster={hasCluster}
+    member={member}
     html={html}
     engine={engine}
     loadWithout={(rule) => loadEngine(engines, rule)}

@@ -4,6 +4,7 @@ import { Actions } from "./actions.tsx";
 import { Controls } from "./controls.tsx";
 import { continueFrom, unusedValue } from "./edit.ts";
 import { InFlight } from "./in-flight.tsx";
+import { KeyHelp } from "./key-help.tsx";
 import { LaneDrawing } from "./lane-drawing.tsx";
 import { FEW_ROWS, lanesAt, MAX_ROWS } from "./lanes.ts";
 import { lessonOf } from "./lesson.ts";
@@ -95,6 +96,7 @@ export function ScriptScreen(props: Props) {
           {isAtEnd && !time.isAsked && end}
           {canAct && frame !== undefined && <Actions frame={frame} value={unusedValue(recording)} act={act} />}
           {lesson === null && <ScriptText text={text} />}
+          <KeyHelp hasMoves={lesson === null} />
         </div>
         <div class="stage">
           {frame !== undefined && (

@@ -123,4 +123,19 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
     expect(await page.locator("option", { hasText: "live cluster" }).count()).toBe(0);
     expect(errors).toEqual([]);
   });
+
+  it("shows what the member that serves it sees", async () => {
+    const cluster = await startCluster();
+    const { page, errors } = await open(`${cluster.list()[0]?.url}/`, { width: 360, height: 740 });
+    await page.selectOption("select", { label: "What n1 sees" });
+    const card = page.locator(".nodes li", { hasText: "n2" });
+    await card.getByText("connected", { exact: true }).waitFor();
+    await cluster.kill("n2");
+    await card.getByText("not connected").waitFor();
+    expect(await page.getByRole("button").count()).toBe(0);
+    expect(await axeFindings(page)).toEqual([]);
+    await cluster.kill("n1");
+    await page.getByText("n1 is not responding").waitFor();
+    expect(errors).toEqual([]);
+  });
 });

@@ -209,6 +209,29 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
     expect(await focused()).toMatch(/^<h2.*Your move/);
   });
 
+  it("the moves have keyboard shortcuts, and ? lists them", async () => {
+    const { page, errors } = await open(linkTo("a-lost-write"), LAPTOP);
+    await page.getByRole("slider").press("End");
+    for (const key of ["1", "w", "d", "h", "3", "k", "k", "?"]) await page.keyboard.press(key);
+    expect(await page.locator(".script pre").textContent()).toContain(
+      "propose 1 a\ndrop accept 1>2 count=1\nhold accept 1>3\nkill 3\nrestart 3\n",
+    );
+    expect(await page.getByText("select a member").isVisible()).toBe(true);
+    expect(errors).toEqual([]);
+  });
+
+  it("Shift and an arrow key move by a whole command", async () => {
+    const { page } = await open(linkToScript("two-values", "cluster 3\ncampaign 1\nrun\nkill 2\n"), LAPTOP);
+    for (const [key, text] of [
+      ["Shift+ArrowLeft", "Member 3 learns"],
+      ["Shift+ArrowLeft", "Member 1 wants to lead"],
+      ["Shift+ArrowRight", "Member 3 learns"],
+    ] as const) {
+      await page.keyboard.press(key);
+      expect(await page.locator(".why").textContent()).toContain(text);
+    }
+  });
+
   it("a shared lesson opens at the same step, with the same answers", async () => {
     const { page } = await open(linkTo("2-a-write"), LAPTOP);
     await playByKeyboard(page, "2-a-write");
