@@ -5,7 +5,7 @@ import { useVisible } from "./use-visible.ts";
 
 const EVERY_MS = 1_000;
 
-/** What the member that serves the page knows about its cluster. This view changes nothing. */
+/** The cluster as the serving member sees it. This view changes nothing. */
 export function ThisMember({ first }: { first: MemberStatus }) {
   const { status, isConnected } = useStatus(first);
   const { name, role, leader, ballot, chosen, applied } = status;
