@@ -4,6 +4,7 @@ import { Actions } from "./actions.tsx";
 import { Controls } from "./controls.tsx";
 import { continueFrom, unusedValue } from "./edit.ts";
 import { InFlight } from "./in-flight.tsx";
+import { KeyHelp } from "./key-help.tsx";
 import { LaneDrawing } from "./lane-drawing.tsx";
 import { FEW_ROWS, lanesAt, MAX_ROWS } from "./lanes.ts";
 import { lessonOf } from "./lesson.ts";
@@ -18,6 +19,7 @@ import { ShareButton } from "./share-button.tsx";
 import type { Place } from "./share.ts";
 import { Slots } from "./slots.tsx";
 import { useFocusRecovery } from "./use-focus.ts";
+import { useNewTextInView } from "./use-new-text.ts";
 import { END, useTime } from "./use-time.ts";
 
 interface Props {
@@ -66,6 +68,7 @@ export function ScriptScreen(props: Props) {
   const canAct = lesson === null && !(isAtEnd && recording.failure !== null);
   const main = useRef<HTMLElement>(null);
   useFocusRecovery(main);
+  useNewTextInView(main);
 
   return (
     <>
@@ -93,6 +96,7 @@ export function ScriptScreen(props: Props) {
           {isAtEnd && !time.isAsked && end}
           {canAct && frame !== undefined && <Actions frame={frame} value={unusedValue(recording)} act={act} />}
           {lesson === null && <ScriptText text={text} />}
+          <KeyHelp hasMoves={lesson === null} />
         </div>
         <div class="stage">
           {frame !== undefined && (
@@ -128,8 +132,10 @@ function Stage({ recording, at, frame, touched }: StageParts) {
   const rows = isOnSlide || matchMedia(PHONE).matches ? FEW_ROWS : MAX_ROWS;
   return (
     <>
-      <MemberCards members={frame.members} touched={touched} />
-      <LaneDrawing lanes={lanesAt(recording, at, rows)} members={frame.members.length} />
+      <div class="picture">
+        <MemberCards members={frame.members} touched={touched} />
+        <LaneDrawing lanes={lanesAt(recording, at, rows)} members={frame.members.length} />
+      </div>
       <InFlight frame={frame} />
       <Slots frame={frame} />
     </>
