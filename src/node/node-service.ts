@@ -24,6 +24,7 @@ import { SynodError } from "../errors/synod-error.ts";
 import type { Fetch } from "../client/http-call.ts";
 import type { SecurityStatus } from "../client/types.ts";
 import { MemberMetrics, type MemberSample } from "../metrics/metrics.ts";
+import { shareScrapes } from "../metrics/shared-scrapes.ts";
 import { ZERO_BALLOT } from "../paxos/ballot.ts";
 import { allMembers, type Configuration, type MemberInfo } from "../paxos/configuration.ts";
 import { firstStateVersion, type MemberId } from "../paxos/ids.ts";
@@ -82,6 +83,7 @@ export interface NodeServiceOptions {
 export class NodeService implements Service {
   readonly eventHistory: EventHistory;
   readonly memberMetrics: MemberMetrics;
+  readonly #scrape = shareScrapes(() => this.memberMetrics.scrape());
   readonly membership: MembershipService;
   readonly peerClocks: PeerClocks;
   readonly #options: NodeServiceOptions;
@@ -359,7 +361,7 @@ export class NodeService implements Service {
   }
 
   metrics(): Promise<{ readonly contentType: string; readonly text: string }> {
-    return this.memberMetrics.scrape();
+    return this.#scrape();
   }
 
   #sample(): MemberSample {
