@@ -20,11 +20,13 @@ export function noRoom(): SynodError {
 /**
  * Tracks the memory of incoming bodies and unread responses. Refuses those that are too large for the memory that is
  * left, unless the request may have changed something: then its client must get the response.
+ *
+ * Requests without a caller count against `strangers`, so that they cannot use up the memory of `clients`.
  */
-export function countMemory(app: FastifyInstance, memory: ClientMemory): void {
+export function countMemory(app: FastifyInstance, clients: ClientMemory, strangers: ClientMemory): void {
   app.decorateRequest("holding", {
     getter() {
-      return memory.of(this.raw.socket);
+      return (this.caller === undefined ? strangers : clients).of(this.raw.socket);
     },
   });
   app.addHook("preParsing", ({ headers, holding }, _reply, payload, done) => {

@@ -50,6 +50,8 @@ const REQUEST_TIMEOUT_MS = 60_000;
 const KEEP_ALIVE_TIMEOUT_MS = 65_000;
 const DEFAULT_MAX_CONNECTIONS = 10_000;
 const DEFAULT_MAX_CLIENT_BYTES = 64 * 1024 * 1024;
+/** The limit for unread responses to public routes and to refused requests. */
+const MAX_STRANGER_BYTES = 4 * 1024 * 1024;
 const TOO_MANY_CONNECTIONS =
   "Clients have reached their connection limit on this member. The request was not executed. Ask another member, and close connections that you no longer need.";
 const NO_HTTPS = "This member has no certificate for clients. Use http://, or put tls.pem into its key folder.";
@@ -285,7 +287,8 @@ class ApiServer implements Api {
       }
       this.#guard(request, reply, done);
     });
-    countMemory(this.#app, this.#memory);
+    const strangers = new ClientMemory(MAX_STRANGER_BYTES, () => this.#options.onLimit?.("memory"));
+    countMemory(this.#app, this.#memory, strangers);
     this.#app.addHook("onSend", (_request, reply, payload, done) => {
       if (this.#closed !== null) void reply.header("connection", "close");
       done(null, payload);
@@ -308,7 +311,9 @@ class ApiServer implements Api {
     const { access = "client" } = request.routeOptions.config;
     if (access === "public") {
       this.#connections.servesPublic(request.socket);
-      return done();
+      if (!hasBody(request.raw)) return done();
+      void reply.header("connection", "close");
+      return done(badRequest("This request takes no body."));
     }
     this.#admit(request.raw, (caller) => {
       if (caller instanceof Error) {
@@ -389,6 +394,10 @@ class ApiServer implements Api {
       return void socket.destroy();
     refuseSocket(socket, badRequest(`The request is not valid HTTP: ${error.message}.`));
   }
+}
+
+function hasBody({ headers }: IncomingMessage): boolean {
+  return Number(headers["content-length"] ?? 0) > 0 || headers["transfer-encoding"] !== undefined;
 }
 
 /** Rewrites a request whose target is a whole URL to the usual form, with the host in the `Host` header. */
