@@ -23,6 +23,17 @@ export async function readParts(parts: AsyncIterable<Uint8Array>): Promise<ReadB
   return reader.finish();
 }
 
+/** Reads only the first two lines of a backup, and does not check the rest. Throws `SYNOD_ERR_BAD_BACKUP`. */
+export async function readFactsOnly(parts: AsyncIterable<Uint8Array>): Promise<BackupFacts> {
+  let head = NOTHING;
+  for await (const part of parts) {
+    head = Buffer.concat([head, part]);
+    const read = parseHead(head);
+    if (read !== null) return read.facts;
+  }
+  throw badBackup("it has no beginning");
+}
+
 /**
  * Reads a backup and restores its state in memory: a backup is considered valid only if that works. The bytes may come
  * in pieces of any size. Throws `SYNOD_ERR_BAD_BACKUP`, and cannot be used after that.
@@ -59,13 +70,10 @@ export class BackupReader {
 
   #readHead(): void {
     const head = this.#held;
-    const begins = head.subarray(0, FIRST_LINE.length).toString("latin1");
-    if (/^synod backup [2-9]/.test(begins)) throw badBackup("a newer release of synod wrote it");
-    if (!FIRST_LINE.startsWith(begins)) throw badBackup("it does not begin like one");
-    const end = head.indexOf(NEW_LINE, FIRST_LINE.length) + 1;
-    if ((end === 0 && head.length > MAX_HEAD_BYTES) || end > MAX_HEAD_BYTES) throw badBackup("its head is too long");
-    if (end === 0) return;
-    this.#facts = readFacts(head.subarray(FIRST_LINE.length, end).toString("utf8"));
+    const read = parseHead(head);
+    if (read === null) return;
+    const { facts, end } = read;
+    this.#facts = facts;
     this.#digest.update(head.subarray(0, end));
     this.#held = NOTHING;
     this.#takeState(head.subarray(end));
@@ -90,6 +98,16 @@ export class BackupReader {
     this.#digest.update(bytes);
     restoring(() => this.#restorer.push(bytes));
   }
+}
+
+/** The facts, and the offset at which the state begins. Null if `head` does not have the first two lines yet. */
+function parseHead(head: Buffer): { readonly facts: BackupFacts; readonly end: number } | null {
+  const begins = head.subarray(0, FIRST_LINE.length).toString("latin1");
+  if (/^synod backup [2-9]/.test(begins)) throw badBackup("a newer release of synod wrote it");
+  if (!FIRST_LINE.startsWith(begins)) throw badBackup("it does not begin like one");
+  const end = head.indexOf(NEW_LINE, FIRST_LINE.length) + 1;
+  if ((end === 0 && head.length > MAX_HEAD_BYTES) || end > MAX_HEAD_BYTES) throw badBackup("its head is too long");
+  return end === 0 ? null : { facts: readFacts(head.subarray(FIRST_LINE.length, end).toString("utf8")), end };
 }
 
 function readFacts(line: string): BackupFacts {

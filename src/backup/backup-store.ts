@@ -24,14 +24,3 @@ export interface BackupStore {
 export async function scheduledIn(store: BackupStore): Promise<string[]> {
   return (await store.list()).map(({ name }) => name).filter(isScheduled);
 }
-
-/**
- * Deletes all but the newest `keep` scheduled backups, and returns how many it deleted. `saved` always stays, even if
- * the clock was set back and others look newer.
- */
-export async function keepNewest(store: BackupStore, keep: number, saved: string): Promise<number> {
-  const others = (await scheduledIn(store)).filter((name) => name !== saved);
-  const old = others.slice(0, Math.max(0, others.length - (keep - 1)));
-  for (const name of old) await store.remove(name);
-  return old.length;
-}

@@ -5,8 +5,8 @@ import type { BackupFacts } from "../backup/backup-format.ts";
 import { nameTaken } from "../backup/backup-folder.ts";
 import { locateBackup, openStore, readBackup } from "../backup/backup-location.ts";
 import { backupName } from "../backup/backup-name.ts";
-import { keepNewest } from "../backup/backup-store.ts";
 import { writing } from "../backup/local-files.ts";
+import { keepNewest } from "../backup/rotation.ts";
 import { drawClusterId } from "../bootstrap/cluster-id.ts";
 import { download } from "../client/download.ts";
 import { SynodError } from "../errors/synod-error.ts";
@@ -110,8 +110,10 @@ async function rotate(folder: string, { keep, scratch, ...flags }: RotateFlags):
   const store = await openStore(folder);
   const nameFor = (digest: string): string => backupName(nowMs, digest);
   const { facts, name } = await saveChecked({ parts: await requestBackup(flags), store, nameFor, scratch });
-  const deleted = await keepNewest(store, keep, name);
+  const { deleted, spared } = await keepNewest(store, keep, { name, cluster: facts.cluster });
   process.stdout.write(`Saved and checked ${describe(facts)}, in ${store.locate(name)}. Deleted ${deleted} older.\n`);
+  for (const other of spared)
+    process.stdout.write(`Kept ${store.locate(other)} of an earlier cluster. Delete it if you no longer need it.\n`);
 }
 
 async function list(folder: string): Promise<void> {

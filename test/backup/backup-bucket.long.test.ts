@@ -66,6 +66,21 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
     expect(await bucket().list()).toEqual([{ name: expect.not.stringContaining(old), bytes: BACKUP.length }]);
   });
 
+  it("keeps the last backup of an earlier cluster", async () => {
+    const old = "2020-01-01T00-00-00Z.backup";
+    await bucket().add(old, staged(sampleBackup({ cluster: "lost" })));
+    const { output } = await synod([
+      "backup",
+      "rotate",
+      bucket().locate(""),
+      "--keep",
+      "1",
+      ...(await serveBackup(BACKUP)),
+    ]);
+    expect(output).toContain(`Deleted 0 older.\nKept ${bucket().locate(old)} of an earlier cluster.`);
+    expect(await bucket().list()).toHaveLength(2);
+  });
+
   it("never overwrites or deletes another backup of the same name", async () => {
     await bucket().add(NAME, staged());
     await expect(bucket().add(NAME, staged(sampleBackup({ cluster: "d" })))).rejects.toThrow("a.backup exists");

@@ -5,7 +5,8 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { BackupFolder } from "../../src/backup/backup-folder.ts";
 import { locateBackup, openStore, readBackup } from "../../src/backup/backup-location.ts";
 import { backupName } from "../../src/backup/backup-name.ts";
-import { keepNewest } from "../../src/backup/backup-store.ts";
+import { keepNewest } from "../../src/backup/rotation.ts";
+import { sampleBackup } from "./backup-source.ts";
 
 const HOUR_MS = 3_600_000;
 const NOON_MS = Date.parse("2026-01-02T12:00:00Z");
@@ -21,7 +22,7 @@ describe("a folder of backups", () => {
   const save = async (atMs: number, keep: number): Promise<number> => {
     const name = backupName(atMs, "0123456789abcdef");
     await writeFile(join(folder, name), "");
-    return keepNewest(new BackupFolder(folder), keep, name);
+    return (await keepNewest(new BackupFolder(folder), keep, { name, cluster: "c" })).deleted;
   };
 
   it("keeps the newest backups, and all files that are not backups", async () => {
@@ -41,6 +42,19 @@ describe("a folder of backups", () => {
     for (let hour = 0; hour < 3; hour++) await save(NOON_MS + hour * HOUR_MS, 3);
     expect(await save(NOON_MS - 24 * HOUR_MS, 3)).toBe(1);
     expect(await readdir(folder)).toContain("2026-01-01T12-00-00Z-0123456789ab.backup");
+  });
+
+  it("keeps the last backup of a lost cluster when a new one saves to the same folder", async () => {
+    const names: string[] = [];
+    let rotated;
+    for (const cluster of ["lost", "lost", "new", "new", "new", "new"]) {
+      const name = backupName(NOON_MS + names.length * HOUR_MS, "0123456789abcdef");
+      names.push(name);
+      await writeFile(join(folder, name), sampleBackup({ cluster }));
+      rotated = await keepNewest(new BackupFolder(folder), 2, { name, cluster });
+    }
+    expect(rotated).toEqual({ deleted: 1, spared: [names[1]] });
+    expect((await readdir(folder)).sort()).toEqual([names[1], names[4], names[5]]);
   });
 
   it("deletes what an interrupted backup left, but not what may still be written", async () => {
