@@ -75,16 +75,19 @@ describe("a secure member", () => {
     expect(files.status()).toMatchObject({ tls, problems: [expect.stringContaining(problem)] });
   });
 
-  it.skipIf(!canPreload)("is named by its peer if its clock is wrong, and clients go elsewhere", async () => {
+  it.skipIf(!canPreload).each([
+    [-50, /^401 .*valid from .* clock shows/],
+    [24 * 60, /^401 .*expired at .* clock shows/],
+  ])("is named by its peer if its clock is off by %i minutes, and clients go elsewhere", async (minutes, refusal) => {
     const cluster = await create(FILES);
-    await cluster.start(["a"], shiftedClock(cluster.members.folder, -50 * 60));
+    await cluster.start(["a"], shiftedClock(cluster.members.folder, minutes * 60));
     await cluster.start(["b"]);
     await cluster.bootstrap();
     await cluster.untilAll(
-      ({ name, peers }) => Math.round((peers[0]?.clockSkewMs ?? 0) / 60_000) === (name === "a" ? 50 : -50),
+      ({ name, peers }) => Math.round((peers[0]?.clockSkewMs ?? 0) / 60_000) === (name === "a" ? -minutes : minutes),
     );
     const token = await issuer.token("shop:worker");
-    expect(await cluster.call(token, "GET /v1/status")).toMatch(/^401 .*valid from .* clock shows/);
+    expect(await cluster.call(token, "GET /v1/status")).toMatch(refusal);
     expect((await cluster.client(token).status()).name).toBe("b");
   });
 

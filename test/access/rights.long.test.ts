@@ -95,14 +95,16 @@ describe("the table of rights", () => {
     }
   });
 
-  it.each(OPERATIONS)("holds for the WebSocket operation %s", async (_name, allowed, operation) => {
-    const passed = await whoPasses((token) =>
-      operation(cluster.client(token, true)).then(
-        () => 200,
-        (error: SynodError) => error.kind.status,
-      ),
-    );
-    expect(passed).toEqual(allowed.toSorted());
+  it.each(OPERATIONS)("holds for the WebSocket operation %s at both members", async (_name, allowed, operation) => {
+    for (const url of cluster.members.urls) {
+      const passed = await whoPasses((token) =>
+        operation(cluster.client(token, true, [url])).then(
+          () => 200,
+          (error: SynodError) => error.kind.status,
+        ),
+      );
+      expect(passed).toEqual(allowed.toSorted());
+    }
   });
 });
 

@@ -115,9 +115,9 @@ export class SecureCluster {
   }
 
   /** A client that is closed when the test ends. With null, it has no credentials. */
-  client(token: TokenCredentials["token"] | null, session = false): SynodClient {
+  client(token: TokenCredentials["token"] | null, session = false, endpoints = this.members.urls): SynodClient {
     const credentials = token === null ? undefined : { ca: ca.cert, token };
-    const client = new SynodClient({ endpoints: this.members.urls, credentials, session, timeoutMs: STEP_TIMEOUT_MS });
+    const client = new SynodClient({ endpoints, credentials, session, timeoutMs: STEP_TIMEOUT_MS });
     onTestFinished(() => client.close());
     return client;
   }
