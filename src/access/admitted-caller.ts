@@ -56,13 +56,17 @@ export class AdmittedCaller implements Caller, Authority {
     if (need === "client") {
       if (rights.isEmpty) throw this.deny({ action });
     } else if (need === "backup" ? rights.backup : rights.administer) {
-      this.#host.audit.privileged(this.#entry(action));
+      this.record(action);
     } else if (need === "backup" && this.scope !== null) {
       throw this.deny({ action });
     } else {
       this.#host.audit.refused("forbidden", this.#entry(action));
       throw new SynodError("SYNOD_ERR_UNAUTHORIZED");
     }
+  }
+
+  record(action: string): void {
+    this.#host.audit.privileged(this.#entry(action));
   }
 
   deny({ action, key }: Denial): SynodError {

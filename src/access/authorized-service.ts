@@ -38,8 +38,11 @@ export interface Authority extends Omit<Caller, "service"> {
   readonly scope: string | null;
   /** Logs a denial and returns its error. */
   deny(denial: Denial): SynodError;
+  /** Logs a privileged action that was allowed. */
+  record(action: string): void;
 }
 
+const EXPORT = "export all keys";
 const FOREIGN_LEASE: Denial = { action: "use a lease that has keys outside its prefixes, or over 10,000 keys" };
 
 /**
@@ -133,10 +136,23 @@ export class AuthorizedService implements Service {
   }
 
   async backup(only?: "keyspace"): Promise<Backup> {
-    // The bytes also contain the access rules and password hashes.
-    if (only === "keyspace" && this.#caller.rights.read.isAll) return { ...(await this.#service.backup()), bytes: [] };
+    if (only === "keyspace") return this.#export();
     this.#caller.require("backup", "take a backup");
     return this.#service.backup();
+  }
+
+  /** An export can take minutes, so the rights are checked again before each part. */
+  async #export(): Promise<Backup> {
+    const caller = this.#caller;
+    if (caller.rights.read.isAll) caller.record(EXPORT);
+    else caller.require("backup", EXPORT);
+    const backup = await this.#service.backup();
+    const checkMemory = (): void => {
+      if (!caller.rights.read.isAll && !caller.rights.backup) throw caller.deny({ action: EXPORT });
+      backup.checkMemory();
+    };
+    // The bytes also contain the access rules and password hashes.
+    return { ...backup, bytes: [], checkMemory };
   }
 
   get membership(): Membership {

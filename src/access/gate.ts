@@ -130,6 +130,11 @@ export class Gate implements Gatekeeper {
     return this.#refuse(new SynodError(code, "The proof matches no key of this member."), socket.remoteAddress);
   }
 
+  /** Logs and counts a link from somebody who did not prove to be a member. */
+  refusedLink(address: string | undefined, reason: string): void {
+    this.#host.audit.refused("unauthenticated", { who: "anonymous", address, what: `link refused: ${reason}` });
+  }
+
   hasKey(socket: Socket): boolean {
     return this.#proven.has(socket);
   }

@@ -115,7 +115,10 @@ export interface Backup {
   readonly bytes: Iterable<Uint8Array>;
   /** The same keys and leases, for other formats. Call `checkMemory` periodically while you read them. */
   readonly keyspace: FrozenKeyspace;
-  /** Throws `SYNOD_ERR_BUSY` if the member needs to reclaim the memory that this state holds. */
+  /**
+   * Throws `SYNOD_ERR_BUSY` if the member needs to reclaim the memory that this state holds, and `SYNOD_ERR_FORBIDDEN`
+   * if the caller has lost its right to it.
+   */
   readonly checkMemory: () => void;
   readonly release: () => void;
 }

@@ -28,6 +28,8 @@ export interface Refusal extends Rejection {
   readonly dialled: MemberId | null;
   /** Which side refused. */
   readonly by: "us" | "peer";
+  /** The IP address of the other side, if we refused. */
+  readonly address?: string | undefined;
 }
 
 /** Receives link events and messages, synchronously. Never called after `close`. */
@@ -352,11 +354,12 @@ export class Transport {
   }
 
   #refuse(connection: Connection, dialled: Peer | null, verdict: Rejection): void {
+    const address = connection.remoteAddress;
     this.#connections.delete(connection);
     connection.close(verdict.code, verdict.message);
     this.#dialFailed(dialled);
     if (dialled !== null) dialled.refused = verdict.message;
-    this.#listener.onRefused?.({ ...verdict, dialled: dialled?.memberId ?? null, by: "us" });
+    this.#listener.onRefused?.({ ...verdict, dialled: dialled?.memberId ?? null, by: "us", address });
   }
 
   #onInbound(connection: Connection, hello: Hello, local: Hello): void {

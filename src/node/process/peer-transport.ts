@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { isIPv6 } from "node:net";
 import type { Logger } from "pino";
+import type { Gate } from "../../access/gate.ts";
 import type { KeyRing } from "../../auth/key-ring.ts";
 import { type Fetch, fetchWith } from "../../client/fetch-with.ts";
 import type { BootstrapRecord, Storage } from "../../storage/interface.ts";
@@ -36,11 +37,12 @@ export function createTransport(parts: {
   readonly member: Member;
   readonly codec: PeerCodec;
   readonly log: Logger;
+  readonly gate: Pick<Gate, "refusedLink">;
   readonly keys: KeyRing | null;
   readonly names: NameLookup;
   readonly addresses: PeerAddresses;
 }): Transport {
-  const { storage, bootstrap, member, codec, log, keys, names, addresses } = parts;
+  const { storage, bootstrap, member, codec, log, gate, keys, names, addresses } = parts;
   const boot = randomBytes(8).toString("hex");
   return new Transport({
     hello: () => ({
@@ -72,6 +74,9 @@ export function createTransport(parts: {
         member.linkDown(peer);
       },
       onRefused: (refusal) => {
+        // Anybody can cause these refusals, so they go to the audit log, which limits its lines.
+        if (refusal.by === "us" && refusal.dialled === null && refusal.hello === null)
+          return gate.refusedLink(refusal.address, refusal.message);
         log.warn({ refusal }, "link refused");
         if (keys !== null && refusal.by === "peer" && refusal.code === CLOSE.copied)
           member.fence({ kind: "copied", reason: refusal.message });

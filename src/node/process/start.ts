@@ -365,6 +365,7 @@ class Node {
       member,
       codec: this.#codec,
       log: this.#log,
+      gate: this.#access,
       keys: settings.keys,
       names: this.#names,
       addresses: this.#addresses,
