@@ -92,11 +92,12 @@ export class Authenticator {
       currentDate: new Date(this.#nowMs()),
     }).catch((error: object) => Promise.reject(this.#explain(error)));
     const { aud, exp, iat, sub } = payload as Required<JWTPayload>;
-    if (exp - Math.min(iat, this.#nowMs() / 1000 + CLOCK_TOLERANCE_S) > MAX_LIFETIME_S)
-      throw refused("it is valid for more than 24 hours");
     const [, namespace, name] = /^system:serviceaccount:([^:/]+):([^:/]+)$/.exec(sub) ?? [];
     if (namespace === undefined || name === undefined) throw refused("its subject is not a ServiceAccount");
     if (![aud].flat().some((one) => this.#isAudience(one, namespace))) throw this.#explain({ claim: "aud" });
+    // A pod's default token lasts a year, but its wrong audience is the reason that helps its user.
+    if (exp - Math.min(iat, this.#nowMs() / 1000 + CLOCK_TOLERANCE_S) > MAX_LIFETIME_S)
+      throw refused("it is valid for more than 24 hours");
     const keyId = protectedHeader.kid;
     const trust = this.trustIn(keyId);
     return this.#unlessExpired({ kind: "serviceAccount", namespace, name, expiresMs: exp * 1000, keyId, trust });

@@ -16,7 +16,7 @@ import { SynodError } from "../../src/errors/synod-error.ts";
 import type { Command } from "../../src/state/commands.ts";
 import { includesKey, oneKey, TO_THE_END } from "../../src/state/key-range.ts";
 import type { Operation, Transaction } from "../../src/state/transactions/transaction.ts";
-import { AUDIENCE, Issuer, ISSUER } from "./issuer.ts";
+import { AUDIENCE, Issuer, ISSUER, nowS } from "./issuer.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
@@ -110,6 +110,14 @@ it("a token is verified once, also during a flood from another address, and stil
   nowMs += 3_600_000;
   expect(() => authenticator.authenticate(token, "friend")).toThrow("expired");
   await flood;
+});
+
+it("a pod's default token is refused for its audience, although it is also valid for a year", async () => {
+  const issuer = new Issuer("first");
+  const token = await issuer.token("shop:worker", { aud: [ISSUER], exp: nowS() + 365 * 24 * 3600 });
+  const trust = { audience: AUDIENCE, issuer: ISSUER, tokenKeys: { keys: [issuer.jwk] } };
+  const authenticator = new Authenticator({ clients: "Require", rules: [], ...trust }, Date.now);
+  await expect(authenticator.authenticate(token, "friend")).rejects.toThrow(`its audience is not ${AUDIENCE}`);
 });
 
 it("a denied retry does not claim that the first attempt changed nothing", () => {
