@@ -132,11 +132,12 @@ export class AuthorizedService implements Service {
     };
   }
 
-  async backup(only?: "keyspace"): Promise<Backup> {
+  async backup(only?: "keyspace", consistency?: Consistency): Promise<Backup> {
     // The bytes also contain the access rules and password hashes.
-    if (only === "keyspace" && this.#caller.rights.read.isAll) return { ...(await this.#service.backup()), bytes: [] };
+    if (only === "keyspace" && this.#caller.rights.read.isAll)
+      return { ...(await this.#service.backup(only, consistency)), bytes: [] };
     this.#caller.require("backup", "take a backup");
-    return this.#service.backup();
+    return this.#service.backup(only, consistency);
   }
 
   get membership(): Membership {

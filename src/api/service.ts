@@ -142,9 +142,10 @@ export interface Service {
    * Takes a backup that includes every write acknowledged before this call. Rejects with the same errors as a read. The
    * member keeps this state in memory until `release` is called, even if not all of it was read.
    *
-   * A caller that asks only for the `keyspace` may get no `bytes`. The right to read all keys is enough for that.
+   * A caller that asks only for the `keyspace` may get no `bytes`. The right to read all keys is enough for that. A
+   * `local` backup needs no quorum, and has only the writes that this member has applied.
    */
-  backup(only?: "keyspace"): Promise<Backup>;
+  backup(only?: "keyspace", consistency?: Consistency): Promise<Backup>;
 
   /** `command` comes from `encodeCommand` and has passed `validateCommand`. It can be a view into a larger buffer. */
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void;

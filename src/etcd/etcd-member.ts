@@ -6,6 +6,8 @@ import { getQuery } from "../state/queries.ts";
 import { type AuthState, NO_USERS } from "./auth/identity.ts";
 import { Passwords } from "./auth/passwords.ts";
 import { WatchGuard } from "./auth/watch-guard.ts";
+import { hasCode } from "./errors.ts";
+import { LeaderMonitor } from "./leader-monitor.ts";
 import { shortId } from "./proto/integers.ts";
 import { WriteSession } from "./write-session.ts";
 import { HeldEvents } from "./watch/held-events.ts";
@@ -33,6 +35,7 @@ export interface EtcdHost {
   onFault(error: unknown, method: string): void;
   /** How often idle watches get a progress notification, in milliseconds. */
   readonly progressMs: number;
+  readonly electionTimeoutMs: number;
   /** The total memory limit for responses larger than 1 MiB, in bytes. */
   readonly largeResponseBytes: number;
 }
@@ -51,11 +54,14 @@ export class EtcdMember {
   readonly passwords = new Passwords();
   readonly watches: WatchGuard = new WatchGuard(this);
   readonly heldEvents: HeldEvents;
+  readonly leaderMonitor: LeaderMonitor;
   readonly #unfollow: () => void;
   /** How much of `host.largeResponseBytes` is in use. */
   reservedBytes = 0;
   /** The number of snapshots and hashes in progress. */
   exports = 0;
+  /** Whether `catchUp` has succeeded since the member started. Until then, its state can be hours old. */
+  hasCaughtUp = false;
   #cluster = Long.UZERO;
   #term = 0;
   #hasLeader = false;
@@ -67,12 +73,14 @@ export class EtcdMember {
     this.host = host;
     this.id = shortId(host.service.identity().id);
     this.heldEvents = new HeldEvents(Math.min(host.largeResponseBytes / 2, MAX_HELD_EVENT_BYTES));
+    this.leaderMonitor = new LeaderMonitor(this, host.electionTimeoutMs);
     this.#unfollow = host.service.events(() => (this.#stale = true));
   }
 
   close(): void {
     this.#unfollow();
     this.watches.close();
+    this.leaderMonitor.close();
   }
 
   get auth(): AuthState {
@@ -107,10 +115,22 @@ export class EtcdMember {
   /** Resolves once this member has applied every write acknowledged before this call. Fails the same way as a read. */
   catchUp(): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.host.service.read(getQuery(ALL_KEYS.start), "linearizable", (outcome) =>
-        outcome instanceof Error ? reject(outcome) : resolve(),
-      );
+      this.host.service.read(getQuery(ALL_KEYS.start), "linearizable", (outcome) => {
+        if (outcome instanceof Error) return reject(outcome);
+        this.hasCaughtUp = true;
+        resolve();
+      });
     });
+  }
+
+  /** Like `catchUp`, but a member without a quorum makes do with the state that it has. */
+  async catchUpIfPossible(): Promise<void> {
+    if (this.leaderMonitor.isCutOff) return;
+    try {
+      await this.catchUp();
+    } catch (error) {
+      if (!hasCode(error, "SYNOD_ERR_NO_LEADER") && !hasCode(error, "SYNOD_ERR_TIMEOUT")) throw error;
+    }
   }
 
   /** The session for the next write. */

@@ -60,7 +60,8 @@ class Export {
 
   /** Throws "too many requests" if the member runs too many exports. */
   static async start(store: Store): Promise<Export> {
-    const backup = await store.service.backup("keyspace");
+    // If the member has a quorum, it caught up before it admitted the call.
+    const backup = await store.service.backup("keyspace", "local");
     if (store.member.exports < MAX_EXPORTS && !store.signal.aborted) return new Export(store, backup);
     backup.release();
     throw etcdError("too many requests");

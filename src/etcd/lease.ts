@@ -1,8 +1,11 @@
 import type Long from "long";
-import { randomLeaseId, randomNonce } from "../client/random-ids.ts";
+import type { Type } from "protobufjs";
+import { randomNonce } from "../client/random-ids.ts";
 import { Code } from "../grpc/call.ts";
+import type { LeaseStatus } from "../state/queries.ts";
 import { type LeaseId, NO_LEASE } from "../state/records.ts";
-import { EtcdError, etcdError, hasCode } from "./errors.ts";
+import { etcdError, hasCode } from "./errors.ts";
+import { nextLeaseId } from "./lease-ids.ts";
 import { duplexStream, fail, type Method, type Stream, unary } from "./method.ts";
 import { fromLeaseId, toCount, toLeaseId } from "./proto/integers.ts";
 import { encode, messageType } from "./proto/schema.ts";
@@ -16,6 +19,8 @@ const MAX_TTL = 9_000_000_000;
 const MAX_RENEWALS = 1_024;
 
 const LEASE_RESPONSE = messageType("LeaseResponse");
+const LEASES_RESPONSE = messageType("LeaseLeasesResponse");
+const TIME_TO_LIVE_RESPONSE = messageType("LeaseTimeToLiveResponse");
 
 interface LeaseRequest {
   readonly ID: Long;
@@ -35,9 +40,9 @@ export const LEASE_METHODS: readonly Method[] = [
   unary(["etcdserverpb.Lease/LeaseLeases", "lease/leases", "Empty", "LeaseLeasesResponse"], list),
 ];
 
-/** Grants a lease for `ttl` seconds and returns its id. For `NO_LEASE`, it generates a random id. */
+/** Grants a lease for `ttl` seconds and returns its id. For `NO_LEASE`, it generates an id. */
 export async function grantLease(store: Store, wanted: LeaseId, ttl: number): Promise<LeaseId> {
-  const id = wanted === NO_LEASE ? randomLeaseId() : wanted;
+  const id = wanted === NO_LEASE ? nextLeaseId() : wanted;
   await store.write({ type: "grantLease", id, ttlMs: ttl * 1_000, nonce: randomNonce(), retry: NO_RETRY });
   return id;
 }
@@ -54,25 +59,43 @@ async function revoke({ ID }: LeaseRequest, store: Store): Promise<object> {
   return { header: store.member.header(revision) };
 }
 
-async function timeToLive(request: LeaseRequest & { readonly keys: boolean }, store: Store): Promise<object> {
-  const { ID } = request;
-  const { revision, lease, keys, more } = await store.read({ type: "lease", id: toLeaseId(ID), keys: request.keys });
-  const header = store.member.header(revision);
-  if (lease === null) return { header, ID, TTL: -1 };
-  if (more) throw tooManyToList(keys.length, "keys of a lease");
+/** The state returns long lists in pages. Protobuf merges concatenated messages, so each page is encoded alone. */
+async function timeToLive({ ID, keys }: LeaseRequest & { readonly keys: boolean }, store: Store): Promise<object> {
+  const query = { type: "lease", id: toLeaseId(ID), keys } as const;
+  const parts: Uint8Array[] = [];
+  let page = await store.read(query);
+  while (page.more) {
+    parts.push(encodePage(store, TIME_TO_LIVE_RESPONSE, { keys: page.keys }));
+    page = await store.read({ ...query, after: page.keys.at(-1) as Uint8Array }, "local");
+  }
+  const header = store.member.header(page.revision);
+  if (page.lease === null) return { header, ID, TTL: -1 };
   // Log time lags behind the clock, so the real remaining time is always a little shorter.
-  return { header, ID, TTL: seconds(lease.remainingMs - 1), grantedTTL: seconds(lease.ttlMs), keys };
+  const [TTL, grantedTTL] = [seconds(page.lease.remainingMs - 1), seconds(page.lease.ttlMs)];
+  return [...parts, encode(TIME_TO_LIVE_RESPONSE, { header, ID, TTL, grantedTTL, keys: page.keys })];
 }
 
 async function list(_request: unknown, store: Store): Promise<object> {
-  const { revision, leases, more } = await store.read({ type: "leases" });
-  if (more) throw tooManyToList(leases.length, "leases");
-  return { header: store.member.header(revision), leases: leases.map(({ id }) => ({ ID: fromLeaseId(id) })) };
+  const parts: Uint8Array[] = [];
+  let page = await store.read({ type: "leases" });
+  while (page.more) {
+    parts.push(encodePage(store, LEASES_RESPONSE, { leases: idsOf(page.leases) }));
+    page = await store.read({ type: "leases", after: (page.leases.at(-1) as LeaseStatus).id }, "local");
+  }
+  const header = store.member.header(page.revision);
+  return [...parts, encode(LEASES_RESPONSE, { header, leases: idsOf(page.leases) })];
 }
 
-/** etcd's responses cannot say that a list is incomplete. */
-function tooManyToList(limit: number, what: string): EtcdError {
-  return new EtcdError(Code.resourceExhausted, `synod cannot list more than ${limit} ${what}.`);
+/** As in etcd, the lease that expires first comes first. This holds only within one page. */
+function idsOf(leases: readonly LeaseStatus[]): object[] {
+  return leases.toSorted((a, b) => a.remainingMs - b.remainingMs).map(({ id }) => ({ ID: fromLeaseId(id) }));
+}
+
+/** Throws if the member has no memory left for the response. */
+function encodePage(store: Store, type: Type, page: object): Uint8Array {
+  const bytes = encode(type, page);
+  store.reserve(bytes.length);
+  return bytes;
 }
 
 function seconds(ms: number): number {

@@ -59,7 +59,7 @@ async function status(_request: unknown, { member }: Store): Promise<object> {
 }
 
 async function alarm(request: { readonly action: number; readonly alarm: number }, { member }: Store): Promise<object> {
-  if (request.action === AlarmAction.activate)
+  if (request.action === AlarmAction.activate && request.alarm !== AlarmType.none)
     throw new EtcdError(Code.unimplemented, "synod raises and clears its alarms by itself.");
   const listed = request.action === AlarmAction.get && request.alarm !== AlarmType.corrupt && hasNoSpace(member);
   return { header: member.header(), alarms: listed ? [{ memberID: member.id, alarm: AlarmType.noSpace }] : [] };

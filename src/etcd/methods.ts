@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Service } from "../api/service.ts";
-import { type CallHandler, type CallListener, Code } from "../grpc/call.ts";
+import { type Call, type CallHandler, type CallListener, Code } from "../grpc/call.ts";
 import { restricted } from "./auth/admit.ts";
 import { AUTH_METHODS } from "./auth/methods.ts";
 import { CLUSTER_METHODS } from "./cluster.ts";
@@ -37,11 +37,18 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
     try {
       const method = BY_PATH.get(call.path);
       if (method === undefined) throw new EtcdError(Code.unimplemented, `unknown method ${call.path}`);
-      if (!member.hasLeader && call.metadata("hasleader") === "true") throw etcdError("no leader");
-      return method.serve(new Store(member, serviceFor(call.socket), call));
+      if (!member.hasLeader && requiresLeader(call)) throw etcdError("no leader");
+      const store = new Store(member, serviceFor(call.socket), call);
+      const listener = method.serve(store);
+      if (method.streams && requiresLeader(call)) member.leaderMonitor.guard(call, store.signal);
+      return listener;
     } catch (error) {
       fail({ call, member }, error);
       return IGNORE;
     }
   };
+}
+
+function requiresLeader(call: Call): boolean {
+  return call.metadata("hasleader") === "true";
 }

@@ -196,11 +196,13 @@ export class NodeService implements Service {
     member.read(finish);
   }
 
-  async backup(): Promise<Backup> {
+  async backup(_only?: "keyspace", consistency: Consistency = "linearizable"): Promise<Backup> {
     const member = this.#runningMember();
-    await new Promise<void>((resolve, reject) => {
-      member.read((error) => (error === null ? resolve() : reject(this.#explain(error))));
-    });
+    if (consistency !== "local") {
+      await new Promise<void>((resolve, reject) => {
+        member.read((error) => (error === null ? resolve() : reject(this.#explain(error))));
+      });
+    }
     const { name } = this.#storage.identity;
     const rules = this.#options.accessRules();
     return takeBackup(member, { cluster: this.#cluster ?? "", member: name, release: this.#options.version, rules });

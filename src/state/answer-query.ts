@@ -22,13 +22,13 @@ export function* answerQuery(keys: Keyspace, query: Query, logTimeMs: number): S
     case "lease": {
       const lease = keys.leases.get(query.id);
       if (lease === undefined) return { type: "lease", revision, lease: null, keys: [], more: false };
-      const found = query.keys ? keys.keysOf(lease.id, MAX_LISTED + 1) : [];
+      const found = query.keys ? keys.keysOf(lease.id, MAX_LISTED + 1, query.after) : [];
       const more = found.length > MAX_LISTED;
       return { type: "lease", revision, lease: leaseStatus(lease, logTimeMs), keys: found.slice(0, MAX_LISTED), more };
     }
     case "leases": {
       const leases = [];
-      for (const lease of keys.leases.all()) {
+      for (const lease of keys.leases.all(query.after)) {
         if (leases.length === MAX_LISTED) return { type: "leases", revision, leases, more: true };
         leases.push(leaseStatus(lease, logTimeMs));
       }

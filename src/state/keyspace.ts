@@ -57,8 +57,8 @@ export class Keyspace {
   }
 
   /** The first `limit` keys of a lease, ignoring the changes of a partly applied command. */
-  keysOf(lease: LeaseId, limit: number): Uint8Array[] {
-    return this.#leasedKeys.committed(lease, limit);
+  keysOf(lease: LeaseId, limit: number, after?: Uint8Array): Uint8Array[] {
+    return this.#leasedKeys.committed(lease, limit, after);
   }
 
   /** Ends a lease: deletes its keys in byte order, in one revision. Returns the number of deleted keys. */

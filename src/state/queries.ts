@@ -4,9 +4,12 @@ import type { LeaseId, RangeQuery, RangeResult } from "./records.ts";
 /** A read-only query of the state. */
 export type Query =
   | ({ readonly type: "range" } & RangeQuery)
-  /** A lease and its remaining TTL. If `keys` is set, also the keys attached to it. */
-  | { readonly type: "lease"; readonly id: LeaseId; readonly keys: boolean }
-  | { readonly type: "leases" };
+  /**
+   * A lease and its remaining TTL. If `keys` is set, also the keys attached to it. `after` continues a list that had
+   * `more`. It works only inside a member: the client protocol does not carry it.
+   */
+  | { readonly type: "lease"; readonly id: LeaseId; readonly keys: boolean; readonly after?: Uint8Array }
+  | { readonly type: "leases"; readonly after?: LeaseId };
 
 export interface LeaseStatus {
   readonly id: LeaseId;

@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { rm } from "node:fs/promises";
-import { get } from "node:http";
+import { request } from "node:http";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { TestCluster, until } from "../process/cluster.ts";
@@ -170,6 +170,29 @@ describe("leases, locks and elections", () => {
     expect((await client.call("Lease/LeaseTimeToLive", { ID: 1 })).TTL).toBe(-1);
   });
 
+  test("leases are listed by their expiry, and generated ids ascend", async () => {
+    const ids: number[] = [];
+    for (const TTL of [900, 700, 700, 700, 700, 800]) ids.push((await client.call("Lease/LeaseGrant", { TTL })).ID);
+    const listed: number[] = (await client.call("Lease/LeaseLeases")).leases.map(({ ID }: Reply) => ID);
+    expect(listed.filter((id) => ids.includes(id))).toEqual([...ids.slice(1), ids[0]]);
+    expect(ids).toEqual(ids.toSorted((a, b) => a - b));
+  });
+
+  test("lists of leases and of their keys can be longer than a page of the state", async () => {
+    const ids = Array.from({ length: 10_100 }, (_, index) => 100_000 + index);
+    for (let done = 0; done < ids.length; done += 100) {
+      const batch = ids.slice(done, done + 100);
+      await Promise.all(batch.map(grant));
+      const success = batch.map((id) => ({ request_put: { key: bytes(`leased/${id}`), lease: 100_000 } }));
+      await client.call("KV/Txn", { success });
+    }
+    const { leases } = await client.call("Lease/LeaseLeases");
+    const listed: number[] = leases.map(({ ID }: Reply) => ID);
+    expect(listed.filter((id) => id >= 100_000 && id < 200_000).sort((a, b) => a - b)).toEqual(ids);
+    const { keys, grantedTTL } = await client.call("Lease/LeaseTimeToLive", { ID: 100_000, keys: true });
+    expect([keys, grantedTTL]).toEqual([ids.map((id) => `leased/${id}`), 600]);
+  });
+
   test("a lock skips waiters that gave up or lost their lease", async () => {
     for (const id of [10, 11, 12, 13]) await grant(id);
     const name = bytes("lock");
@@ -233,12 +256,27 @@ describe("the JSON gateway", () => {
     expect(await text("/readyz/non_learner")).toBe("ok\n");
   });
 
-  test("refuses web pages and foreign host names", async () => {
-    expect((await post("kv/put", '{"key": "YQ=="}', { origin: "http://evil.test" })).status).toBe(403);
+  test("an alarm request without a type changes nothing", async () => {
+    expect((await post("maintenance/alarm", '{"action": "ACTIVATE"}')).status).toBe(200);
+    expect((await post("maintenance/alarm", '{"action": "ACTIVATE", "alarm": "NOSPACE"}')).status).toBe(501);
+  });
+
+  test("refuses web pages", async () => {
+    for (const origin of ["http://evil.test", "null"])
+      expect((await post("kv/put", '{"key": "YQ=="}', { origin })).status).toBe(403);
+  });
+
+  test.each([
+    ["POST", "/v3/maintenance/status", 200],
+    ["GET", "/version", 200],
+    ["GET", "/health", 200],
+    ["GET", "/v3/maintenance/status", 501],
+  ])("%s %s with an unknown host name gets %i", async (method, path, expected) => {
+    const options = { method, headers: { host: "etcd:2379" } };
     const status = await new Promise((resolve) =>
-      get(`${url}/version`, { headers: { host: "evil.test" } }, (response) => resolve(response.resume().statusCode)),
+      request(url + path, options, (response) => resolve(response.resume().statusCode)).end(),
     );
-    expect(status).toBe(421);
+    expect(status).toBe(expected);
   });
 });
 

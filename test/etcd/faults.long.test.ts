@@ -29,6 +29,44 @@ test("writes through a follower survive the leader's death, and each runs once",
   });
 });
 
+test("a watch that opens during an election waits for it", async () => {
+  await withCluster({ nodes: 3, disk: "real", etcd: true }, async (cluster) => {
+    for (const name of cluster.names) await cluster.untilServing(name);
+    const leader = await cluster.leader();
+    const [asked, paused] = cluster.names.filter((name) => name !== leader.name) as [string, string];
+    const client = new GrpcClient(cluster.node(asked).etcd ?? "");
+    await cluster.pause(paused);
+    await cluster.kill(leader.name);
+    await until("the leader is missed", async () => ((await client.call("Maintenance/Status")).leader ? "no" : null));
+    const call = client.open("Watch/Watch");
+    call.send({ create_request: { key } });
+    // After this round trip, the watch request has arrived.
+    await client.call("Maintenance/Status");
+    await cluster.resume(paused);
+    expect(await call.next()).toMatchObject({ created: true });
+    const { revision } = (await client.call("KV/Put", { key })).header;
+    expect((await call.next()).events).toMatchObject([{ kv: { mod_revision: revision } }]);
+    client.close();
+  });
+});
+
+test("with users, a watch that opens as the quorum is lost gets an error that lets it reconnect", async () => {
+  await withCluster({ nodes: 2, disk: "real", etcd: true, electionTimeoutMs: 1_500 }, async (cluster) => {
+    for (const name of cluster.names) await cluster.untilServing(name);
+    const client = new GrpcClient(cluster.node("n1").etcd ?? "");
+    const root = { name: "root", password: "secret" };
+    await client.call("Auth/UserAdd", root);
+    await client.call("Auth/UserGrantRole", { user: "root", role: "root" });
+    await client.call("Auth/AuthEnable");
+    const { token } = await client.call("Auth/Authenticate", root);
+    await cluster.kill("n2");
+    const call = client.open("Watch/Watch", { token });
+    call.send({ create_request: { key } });
+    await expect(call.next().then(() => call.next())).rejects.toThrow("14 The cluster has no leader");
+    client.close();
+  });
+});
+
 test("a member without a quorum ends its watches, and still serves serializable reads", async () => {
   await withCluster({ nodes: 2, disk: "real", etcd: true, electionTimeoutMs: 1_500 }, async (cluster) => {
     const client = new GrpcClient(cluster.node("n1").etcd ?? "");
@@ -46,6 +84,30 @@ test("a member without a quorum ends its watches, and still serves serializable 
     expect((await client.call("KV/Range", { key, serializable: true })).count).toBe(1);
     const { responses } = await client.call("KV/Txn", { success: [{ request_range: { key, serializable: true } }] });
     expect(responses[0].response_range.count).toBe(1);
+    client.close();
+  });
+});
+
+test("a member without a quorum ends idle streams that require a leader, and still exports its keys", async () => {
+  await withCluster({ nodes: 2, disk: "real", etcd: true, electionTimeoutMs: 1_500 }, async (cluster) => {
+    const client = new GrpcClient(cluster.node("n1").etcd ?? "");
+    await cluster.untilServing("n1");
+    await client.call("KV/Put", { key });
+    await client.call("Lease/LeaseGrant", { ID: 1, TTL: 600 });
+    const { hash } = await client.call("Maintenance/HashKV");
+    const renewals = client.open("Lease/LeaseKeepAlive", { hasleader: "true" });
+    renewals.send({ ID: 1 });
+    await renewals.next();
+    await cluster.kill("n2");
+    // The first call begins before the member knows that it is alone.
+    expect(await client.call("Maintenance/HashKV")).toMatchObject({ hash });
+    await expect(renewals.next()).rejects.toThrow("14 etcdserver: no leader");
+    const snapshot = client.open("Maintenance/Snapshot");
+    snapshot.send({});
+    let file = "";
+    for (let part = await snapshot.next(); part !== undefined; part = await snapshot.next()) file += part.blob;
+    expect(file).toContain("counter");
+    expect(await client.call("Maintenance/Defragment")).toEqual({});
     client.close();
   });
 });

@@ -27,12 +27,17 @@ const AUDIENCES: readonly (readonly [prefix: string, Audience])[] = [
   ["/grpc.health.v1.Health/", "anyone"],
 ];
 
+/** These describe one member. They must work without a quorum, because that is when people rescue their data. */
+const LOCAL_METHODS = /^\/etcdserverpb\.Maintenance\/(Snapshot|HashKV|Hash|Defragment)$/;
+
 /**
  * Restricts a method to its audience. A follower may not have applied a login or grant that the client already knows
  * about, so it catches up before it rejects a call. It also catches up before it lets anyone act as root.
  */
 export function restricted(method: Method): Method {
   const audience = AUDIENCES.find(([prefix]) => method.path.startsWith(prefix))?.[1] ?? "root";
+  const isLocal = LOCAL_METHODS.test(method.path);
+  const isWatch = method.path === "/etcdserverpb.Watch/Watch";
   const serveNow = (store: Store): CallListener => {
     const reason = check(store, audience);
     if (reason !== null) throw new AuthError(reason);
@@ -40,11 +45,16 @@ export function restricted(method: Method): Method {
   };
   const serve = (store: Store): CallListener => {
     const { member, identity } = store;
-    if (audience === "root") return new WaitingCall(store, serveNow);
+    if (isLocal) return new WaitingCall(store, serveNow, member.catchUpIfPossible());
+    if (audience === "root") return new WaitingCall(store, serveNow, member.catchUp());
     // A watch does no read that would bring permissions up to date, so catch up when its stream opens.
     const inDoubt =
       identity.hasInvalidToken || (member.auth.users.enabled && (method.streams || check(store, audience) !== null));
-    return inDoubt && member.hasLeader ? new WaitingCall(store, serveNow) : serveNow(store);
+    // A watch also waits for the member's start, or for an election. It must not fail here with "no leader", because the
+    // Go client would give it up.
+    if (isWatch && (inDoubt || !member.hasCaughtUp || !member.hasLeader))
+      return new WaitingCall(store, serveNow, member.catchUpIfPossible());
+    return inDoubt && member.hasLeader ? new WaitingCall(store, serveNow, member.catchUp()) : serveNow(store);
   };
   return { ...method, serve };
 }
@@ -63,12 +73,9 @@ class WaitingCall implements CallListener {
   #listener: CallListener | null = null;
   #closed = false;
 
-  constructor(store: Store, serve: (store: Store) => CallListener) {
+  constructor(store: Store, serve: (store: Store) => CallListener, caughtUp: Promise<void>) {
     store.call.pause();
-    store.member
-      .catchUp()
-      .then(() => this.#start(store, serve))
-      .catch((error: unknown) => fail(store, error));
+    caughtUp.then(() => this.#start(store, serve)).catch((error: unknown) => fail(store, error));
   }
 
   #start(store: Store, serve: (store: Store) => CallListener): void {

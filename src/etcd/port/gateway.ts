@@ -1,5 +1,4 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { ERRORS } from "../../errors/table.ts";
 import { type CallHandler, Code } from "../../grpc/call.ts";
 import { etcdError } from "../errors.ts";
 import type { EtcdMember } from "../etcd-member.ts";
@@ -12,8 +11,6 @@ const BY_PATH = new Map(METHODS.map((method) => [method.gatewayPath, method]));
 const METHOD_PATH = /^\/v3(?:beta|alpha)?\/(?:kv\/(?=lease\/))?(.+)$/;
 
 export interface GatewayOptions {
-  /** Whether a request with this `Host` header may be served. */
-  allowsHost(header: string | undefined): boolean;
   /** The memory limit for unfinished requests and unread responses, in bytes. */
   readonly maxBufferedBytes: number;
 }
@@ -42,11 +39,10 @@ export class Gateway {
       response.setHeader("connection", "close");
       return send(json(503, { error: message, code, message }));
     }
-    // Web pages must not use this API. Browsers send `Origin` with every POST, so we can reject them.
+    // Web pages must not use this API. Browsers send `Origin` with every POST, even after DNS rebinding, and only
+    // a POST reaches data. So any host name is safe here.
     if (request.headers.origin !== undefined)
       return send(json(403, { code: Code.permissionDenied, message: "Web pages may not use etcd's API." }));
-    if (!this.#options.allowsHost(request.headers.host))
-      return send(json(421, { code: Code.permissionDenied, message: ERRORS.SYNOD_ERR_HOST_NAME.meaning }));
     const [path = "", query] = (request.url ?? "").split("?");
     const page = PAGES.get(path);
     if (page !== undefined)

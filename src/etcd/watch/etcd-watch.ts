@@ -131,7 +131,9 @@ function toWatchRequest({ member }: Store, request: WatchCreateRequest): WatchRe
   checkRange(range);
   if (!isOneKey(range) && !isToTheEnd(range) && compareKeys(range.start, range.end) >= 0)
     throw new EtcdError(Code.unknown, "mvcc: watcher range is empty");
-  const revision = toCount(request.start_revision) || (member.lagsOwnResponses ? member.revision + 1 : 0);
+  // Without a revision, the member refuses the watch unless it is sure that it has caught up.
+  const next = member.hasCaughtUp || member.lagsOwnResponses ? member.revision + 1 : 0;
+  const revision = toCount(request.start_revision) || next;
   const watch = { ...range, from: revision === 0 ? null : { revision, skip: 0 } };
   if (request.filters.includes(Filter.noPut)) return { ...watch, only: "deletes" };
   return request.filters.includes(Filter.noDelete) ? { ...watch, only: "puts" } : watch;

@@ -37,10 +37,11 @@ export interface EtcdOptions {
   readonly etcdProgressMs?: number;
 }
 
-export interface EtcdParts extends Pick<EtcdPortOptions, "allowsHost" | "maxConnections" | "onLimit"> {
+export interface EtcdParts extends Pick<EtcdPortOptions, "maxConnections" | "onLimit"> {
   readonly service: NodeService;
   readonly gate: Gate;
   readonly memory: MemoryPlan;
+  readonly electionTimeoutMs: number;
   readonly log: Logger;
   ownAddress(): string | null;
   /** Null if the peer does not respond. */
@@ -110,7 +111,7 @@ export class EtcdEndpoint {
   }
 
   #host(): EtcdHost {
-    const { service, memory, log } = this.#parts;
+    const { service, memory, electionTimeoutMs, log } = this.#parts;
     const { etcdProgressMs: progressMs = DEFAULT_PROGRESS_MS } = this.#options;
     if (progressMs < MIN_PROGRESS_MS || progressMs > MAX_PROGRESS_MS)
       throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--etcd-progress-ms must be from 100 ms to one hour.");
@@ -123,6 +124,7 @@ export class EtcdEndpoint {
       clientUrl: async (member) => (member.id === service.identity().id ? this.url : this.#peerUrl(member)),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
       progressMs,
+      electionTimeoutMs,
       largeResponseBytes: Math.min(memory.processBytes * LARGE_RESPONSE_SHARE, MAX_RESPONSE_BYTES),
     };
   }

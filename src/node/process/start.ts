@@ -251,9 +251,9 @@ class Node {
     });
   }
 
-  #hostNames(...more: string[]): HostNames {
+  #hostNames(): HostNames {
     return new HostNames({
-      allowed: [hostname(), ...(this.#parts.options.allowHost ?? []), ...more],
+      allowed: [hostname(), ...(this.#parts.options.allowHost ?? [])],
       searchDomains: this.#searchDomains,
       members: () => allMembers(this.#service.configuration),
     });
@@ -269,12 +269,12 @@ class Node {
     const { options, settings, limits } = this.#parts;
     if (options.etcdListen === undefined) return;
     const { EtcdEndpoint } = await import("./etcd-endpoint.ts");
-    const names = this.#hostNames(URL.parse(options.etcdAdvertise ?? "")?.hostname ?? "localhost");
     const fetch = fetchByName(this.#names, settings.keys);
     this.#etcd = new EtcdEndpoint(options, {
       service: this.#service,
       gate: this.#access,
       memory: settings.memory,
+      electionTimeoutMs: settings.timings.electionTimeoutMs,
       log: this.#log,
       ownAddress: () => this.#ownAddress(),
       askStatus: async (peer) => {
@@ -282,7 +282,6 @@ class Node {
         if (address === null) return null;
         return new MemberClient(`http://${address}`, { timeoutMs: PEER_STATUS_MS, fetch }).status().catch(() => null);
       },
-      allowsHost: (header) => names.allows(header),
       maxConnections: this.#maxConnections(),
       onLimit: () => limits.report("connections"),
     });

@@ -48,8 +48,9 @@ export class LeaseTable implements StateTable {
     return this.#leases.has(id);
   }
 
-  all(): Iterable<Lease> {
-    return this.#leases.values();
+  /** The leases in the order of their ids. Skips ids up to `after`. */
+  all(after?: LeaseId): Iterable<Lease> {
+    return this.#leases.values(after === undefined ? undefined : after + 1n);
   }
 
   /** The current leases, sorted by id, in O(1). Later changes do not affect the copy. */

@@ -44,9 +44,9 @@ export class LeasedKeys implements StateTable {
     this.#before = null;
   }
 
-  /** The first keys of a lease in byte order, at most `limit`, as readers see them. */
-  committed(lease: LeaseId, limit: number): Uint8Array[] {
-    return keysOf(this.#before ?? this.#entries, lease, limit);
+  /** The first keys of a lease in byte order, at most `limit`, as readers see them. Skips keys up to `after`. */
+  committed(lease: LeaseId, limit: number, after?: Uint8Array): Uint8Array[] {
+    return keysOf(this.#before ?? this.#entries, lease, limit, after === undefined ? "" : `${byteStringOf(after)}\0`);
   }
 
   /** The first keys of a lease in byte order, at most `limit`, as the current command sees them. */
@@ -81,10 +81,10 @@ export class LeasedKeys implements StateTable {
   }
 }
 
-function keysOf(entries: OrderedMap<ByteString, true>, lease: LeaseId, limit: number): Uint8Array[] {
+function keysOf(entries: OrderedMap<ByteString, true>, lease: LeaseId, limit: number, from = ""): Uint8Array[] {
   const id = idString(lease);
   const keys: Uint8Array[] = [];
-  for (const entry of entries.keys(id)) {
+  for (const entry of entries.keys(id + from)) {
     if (keys.length >= limit || !entry.startsWith(id)) break;
     keys.push(bytesOf(entry.slice(ID_LENGTH)));
   }
