@@ -4,7 +4,7 @@ import type { Logger } from "pino";
 import type { Gate } from "../../access/gate.ts";
 import type { Service } from "../../api/service.ts";
 import { parseHostPort, parseListen } from "../../client/host-port.ts";
-import type { MemberStatus, Status } from "../../client/types.ts";
+import type { Status } from "../../client/types.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import type { EtcdHost } from "../../etcd/etcd-member.ts";
 import { commonNameOf } from "../../etcd/port/common-name.ts";
@@ -13,6 +13,7 @@ import { followTlsFiles, type PortTls, type TlsFiles } from "../../etcd/port/tls
 import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
 import type { MemoryPlan } from "../memory/memory-plan.ts";
 import type { NodeService } from "../node-service.ts";
+import { PeerUrls } from "./peer-urls.ts";
 
 /** The interval that kubeadm configures. etcd's own default is ten minutes. */
 const DEFAULT_PROGRESS_MS = 5_000;
@@ -21,8 +22,6 @@ const MAX_PROGRESS_MS = 3_600_000;
 /** The share of the process's memory that large responses may use, and gRPC's size limit for a single response. */
 const LARGE_RESPONSE_SHARE = 1 / 8;
 const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
-/** How long a peer's URL is used before the peer is asked again, in milliseconds. */
-const URL_CACHE_MS = 1_000;
 
 export interface EtcdOptions {
   /** host:port on which to serve etcd's API. Without it, the member does not serve that API. */
@@ -53,7 +52,7 @@ export class EtcdEndpoint {
   readonly #options: EtcdOptions;
   readonly #parts: EtcdParts;
   readonly #port: EtcdPort;
-  readonly #peerUrls = new Map<string, { readonly url: Promise<string | null>; readonly askedMs: number }>();
+  readonly #peerUrls: PeerUrls;
   #files: TlsFiles | null = null;
   #portNumber: number | null = null;
 
@@ -65,6 +64,11 @@ export class EtcdEndpoint {
       maxBufferedBytes: parts.memory.clientsBytes,
       tls: () => this.#tls(),
       serviceFor: (socket) => this.#serviceFor(socket),
+    });
+    const { service } = parts;
+    this.#peerUrls = new PeerUrls({
+      peers: () => allMembers(service.configuration).filter(({ id }) => id !== service.identity().id),
+      askStatus: (peer) => parts.askStatus(peer),
     });
   }
 
@@ -94,6 +98,7 @@ export class EtcdEndpoint {
 
   close(): Promise<void> {
     this.#files?.close();
+    this.#peerUrls.close();
     return this.#port.close();
   }
 
@@ -121,25 +126,11 @@ export class EtcdEndpoint {
       compactRevision: () => service.member?.state.compactRevision ?? 0,
       auth: () => service.member?.state,
       memory: () => service.member?.memoryUse ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },
-      clientUrl: async (member) => (member.id === service.identity().id ? this.url : this.#peerUrl(member)),
+      clientUrl: async (member) => (member.id === service.identity().id ? this.url : this.#peerUrls.get(member.id)),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
       progressMs,
       electionTimeoutMs,
       largeResponseBytes: Math.min(memory.processBytes * LARGE_RESPONSE_SHARE, MAX_RESPONSE_BYTES),
     };
-  }
-
-  /** A peer that is down keeps its last known URL, because clients drop members that have none. */
-  #peerUrl({ id }: MemberStatus): Promise<string | null> | null {
-    const members = allMembers(this.#parts.service.configuration);
-    for (const known of this.#peerUrls.keys())
-      if (!members.some((each) => each.id === known)) this.#peerUrls.delete(known);
-    const peer = members.find((member) => member.id === id);
-    if (peer === undefined) return null;
-    const last = this.#peerUrls.get(id);
-    if (last !== undefined && performance.now() - last.askedMs < URL_CACHE_MS) return last.url;
-    const url = this.#parts.askStatus(peer).then((status) => (status?.id === id ? status.etcd : last?.url) ?? null);
-    this.#peerUrls.set(id, { url, askedMs: performance.now() });
-    return url;
   }
 }

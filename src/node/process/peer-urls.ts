@@ -1,0 +1,63 @@
+import type { Status } from "../../client/types.ts";
+import type { MemberInfo } from "../../paxos/configuration.ts";
+
+/** How long a peer's URL is used before the peer is asked again, in milliseconds. */
+const CACHE_MS = 1_000;
+const DISCOVER_MS = 2_000;
+
+export interface PeerUrlsPort {
+  /** The other members of the cluster. */
+  peers(): readonly MemberInfo[];
+  /** Null if the peer does not respond. */
+  askStatus(peer: MemberInfo): Promise<Pick<Status, "id" | "etcd"> | null>;
+}
+
+interface Question {
+  readonly url: Promise<string | null>;
+  readonly askedMs: number;
+}
+
+/**
+ * The URLs at which peers serve etcd's API. A peer that is down keeps its last known URL, because clients drop members
+ * that have none: `etcdctl endpoint health --cluster` would not even mention it. So each peer is asked while it is up,
+ * before any client needs its URL.
+ */
+export class PeerUrls {
+  readonly #port: PeerUrlsPort;
+  readonly #questions = new Map<string, Question>();
+  readonly #answered = new Set<string>();
+  readonly #timer = setInterval(() => this.#discover(), DISCOVER_MS).unref();
+
+  constructor(port: PeerUrlsPort) {
+    this.#port = port;
+  }
+
+  /** Null if the peer has no such URL, or has never responded. */
+  async get(id: string): Promise<string | null> {
+    const peer = this.#port.peers().find((each) => each.id === id);
+    if (peer === undefined) return null;
+    const last = this.#questions.get(id);
+    if (last !== undefined && performance.now() - last.askedMs < CACHE_MS) return last.url;
+    const url = this.#ask(peer, last?.url);
+    this.#questions.set(id, { url, askedMs: performance.now() });
+    return url;
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+  }
+
+  async #ask(peer: MemberInfo, lastUrl: Question["url"] | undefined): Promise<string | null> {
+    const status = await this.#port.askStatus(peer).catch(() => null);
+    if (status?.id !== peer.id) return lastUrl ?? null;
+    this.#answered.add(peer.id);
+    return status.etcd ?? null;
+  }
+
+  #discover(): void {
+    const ids = new Set<string>(this.#port.peers().map(({ id }) => id));
+    for (const id of this.#questions.keys()) if (!ids.has(id)) this.#questions.delete(id);
+    for (const id of this.#answered) if (!ids.has(id)) this.#answered.delete(id);
+    for (const id of ids) if (!this.#answered.has(id)) void this.get(id);
+  }
+}

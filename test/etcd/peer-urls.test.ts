@@ -1,0 +1,21 @@
+import { expect, onTestFinished, test, vi } from "vitest";
+import { PeerUrls } from "../../src/node/process/peer-urls.ts";
+import { LEADER } from "../node/lone-member.ts";
+
+const peer = { id: LEADER, name: "n2", address: "n2:7000" };
+
+test("a peer that is down has its URL, even if no client asked while it was up", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  let isUp = false;
+  let answers = 0;
+  const askStatus = async () => {
+    if (!isUp) return null;
+    answers += 1;
+    return { id: peer.id, etcd: "http://n2:2379" };
+  };
+  const urls = new PeerUrls({ peers: () => [peer], askStatus });
+  for (isUp of [false, true, false]) await vi.advanceTimersByTimeAsync(10_000);
+  expect([await urls.get(peer.id), answers]).toEqual(["http://n2:2379", 1]);
+  urls.close();
+});
