@@ -50,8 +50,8 @@ export function restricted(method: Method): Method {
     // A watch does no read that would bring permissions up to date, so catch up when its stream opens.
     const inDoubt =
       identity.hasInvalidToken || (member.auth.users.enabled && (method.streams || check(store, audience) !== null));
-    // A watch also waits for the member's start, or for an election. It must not fail here with "no leader", because the
-    // Go client would give it up.
+    // A watch also waits for the member's start, or for an election. It must not fail here with "no leader", because
+    // the Go client would give it up.
     if (isWatch && (inDoubt || !member.hasCaughtUp || !member.hasLeader))
       return new WaitingCall(store, serveNow, member.catchUpIfPossible());
     return inDoubt && member.hasLeader ? new WaitingCall(store, serveNow, member.catchUp()) : serveNow(store);
