@@ -135,18 +135,18 @@ export class AuthorizedService implements Service {
     };
   }
 
-  async backup(only?: "keyspace"): Promise<Backup> {
-    if (only === "keyspace") return this.#export();
+  async backup(only?: "keyspace", consistency?: Consistency): Promise<Backup> {
+    if (only === "keyspace") return this.#export(consistency);
     this.#caller.require("backup", "take a backup");
-    return this.#service.backup();
+    return this.#service.backup(only, consistency);
   }
 
   /** An export can take minutes, so the rights are checked again before each part. */
-  async #export(): Promise<Backup> {
+  async #export(consistency: Consistency | undefined): Promise<Backup> {
     const caller = this.#caller;
     if (caller.rights.read.isAll) caller.record(EXPORT);
     else caller.require("backup", EXPORT);
-    const backup = await this.#service.backup();
+    const backup = await this.#service.backup("keyspace", consistency);
     const checkMemory = (): void => {
       if (!caller.rights.read.isAll && !caller.rights.backup) throw caller.deny({ action: EXPORT });
       backup.checkMemory();
