@@ -1,6 +1,12 @@
 /**
- * Node.js options for members. Most allocations are garbage within a millisecond. A young generation of this size frees
- * them at no cost; with a smaller one they reach the old generation, which is then collected every second, taking a
- * tenth of the CPU time. Node accepts these options only on the command line, not in `NODE_OPTIONS`.
+ * Node.js options for members. They take effect only on Node's own command line.
+ *
+ * Most allocations are garbage within a millisecond, and a young generation of this size frees them at almost no cost.
+ * V8 counts the log's buffers toward the old generation. With its default size, a busy member would run a full
+ * collection twice a second, although the log keeps those buffers until the next snapshot.
  */
-export const MEMBER_NODE_FLAGS: readonly string[] = ["--min-semi-space-size=16", "--max-semi-space-size=32"];
+export const MEMBER_NODE_FLAGS: readonly string[] = [
+  "--min-semi-space-size=16",
+  "--max-semi-space-size=16",
+  "--initial-old-space-size=128",
+];
