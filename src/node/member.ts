@@ -189,9 +189,14 @@ export class Member {
    * watch that begins with the next change would report all changes since.
    */
   #hasCaughtUp(): boolean {
+    this.#noteFirstContact();
+    return this.#firstChosen !== null && this.#applier.slot >= this.#firstChosen;
+  }
+
+  /** Also runs every second. Otherwise the first watch would set the target, and fail on a busy follower. */
+  #noteFirstContact(): void {
     const { inContact, ballot, leaderBallot, knownChosenThrough } = this.#core.status();
     if (inContact && ballotsEqual(ballot, leaderBallot)) this.#firstChosen ??= knownChosenThrough;
-    return this.#firstChosen !== null && this.#applier.slot >= this.#firstChosen;
   }
 
   /**
@@ -613,6 +618,7 @@ export class Member {
     this.#history.tick();
     if (nowMs - this.#reportedAtMs < REPORT_MS) return;
     this.#reportedAtMs = nowMs;
+    this.#noteFirstContact();
     this.#agreement.report();
     this.#space.tick();
     this.#raise.advance();

@@ -54,6 +54,13 @@ it("a member begins no watch with the next change before it has caught up after 
   expect(watch(lone)).toEqual([]);
 });
 
+it("a member that caught up long ago begins its first watch, although it lags at that moment", async () => {
+  const lone = await startMember();
+  await passes(lone, 1_100, true);
+  await hear(lone, 2);
+  expect(watch(lone)).toEqual([]);
+});
+
 it("a watch that is up to date survives a compaction of all history", async () => {
   const lone = await startMember();
   const received: Change[] = [];
