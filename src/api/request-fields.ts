@@ -48,7 +48,7 @@ export class QueryParameters {
     return this.#values.get(name);
   }
 
-  /** A key or a prefix. It must be UTF-8, like a key in a path: text in another encoding would silently match nothing. */
+  /** A key or a prefix. It must be UTF-8, because text in another encoding would silently match nothing. */
   key(name: string): Uint8Array | undefined {
     const bytes = this.#values.get(name);
     if (bytes === undefined || isUtf8(bytes)) return bytes;
