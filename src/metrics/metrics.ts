@@ -1,9 +1,10 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
-import { collectDefaultMetrics, Histogram, Registry } from "prom-client";
+import { collectDefaultMetrics, Registry } from "prom-client";
 import type { PaxosEvent, ProposalFailure } from "../paxos/interface.ts";
 import { COMMANDS } from "../state/command-table.ts";
 import type { Result } from "../state/results.ts";
 import { AccessMetrics } from "./access-metrics.ts";
+import { BucketTally } from "./bucket-tally.ts";
 import { MemberGauges } from "./gauges.ts";
 import { PeerMetrics } from "./peers.ts";
 import type { MemberSample } from "./sample.ts";
@@ -52,8 +53,8 @@ const DELAY_RESOLUTION_MS = 10;
 
 /**
  * The metrics of one member. Each member has a registry of its own, because tests run several members in one process.
- * Metrics must be cheap: gauges are read only at scrape time, and a counter is a plain number until then. Histograms
- * cost more, so they get one value for each slot or sync, never one for each command.
+ * Metrics must be cheap: gauges are read only at scrape time, and counters and histograms are plain numbers until
+ * then.
  */
 export class MemberMetrics {
   readonly #registry = new Registry();
@@ -62,9 +63,9 @@ export class MemberMetrics {
   readonly #gauges: MemberGauges;
   readonly #peers: PeerMetrics;
   readonly #delay = monitorEventLoopDelay({ resolution: DELAY_RESOLUTION_MS });
-  readonly #commitSeconds: Histogram;
-  readonly #fdatasyncSeconds: Histogram;
-  readonly #turnSeconds: Histogram;
+  readonly #commitSeconds: BucketTally;
+  readonly #fdatasyncSeconds: BucketTally;
+  readonly #turnSeconds: BucketTally;
   readonly #preVotesStarted: TallySeries;
   readonly #electionsStarted: TallySeries;
   readonly #electionsWon: TallySeries;
@@ -224,8 +225,8 @@ export class MemberMetrics {
     this.#registry.clear();
   }
 
-  #histogram(name: string, help: string): Histogram {
-    return new Histogram({ name, help, buckets: LATENCY_BUCKETS, registers: [this.#registry] });
+  #histogram(name: string, help: string): BucketTally {
+    return new BucketTally(this.#registry, name, help, LATENCY_BUCKETS);
   }
 
   #counter(name: string, help: string): TallySeries {
