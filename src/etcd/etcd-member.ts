@@ -68,6 +68,7 @@ export class EtcdMember {
   #stale = true;
   #session: WriteSession | null = null;
   #reportedRevision = 0;
+  #header: ResponseHeader | null = null;
 
   constructor(host: EtcdHost) {
     this.host = host;
@@ -105,11 +106,13 @@ export class EtcdMember {
     return this.#reportedRevision > this.host.revision();
   }
 
-  /** The header of a response that reports `revision` to a client. */
+  /** The header of a response that reports `revision` to a client. Equal headers in a row are the same object. */
   header(revision = this.revision): ResponseHeader {
     this.#refresh();
     if (revision > this.#reportedRevision) this.#reportedRevision = revision;
-    return { cluster_id: this.#cluster, member_id: this.id, revision, raft_term: this.#term };
+    if (this.#header?.revision !== revision)
+      this.#header = { cluster_id: this.#cluster, member_id: this.id, revision, raft_term: this.#term };
+    return this.#header;
   }
 
   /** Resolves once this member has applied every write acknowledged before this call. Fails the same way as a read. */
@@ -142,6 +145,7 @@ export class EtcdMember {
   #refresh(): void {
     if (!this.#stale) return;
     const { cluster, leader, ballot } = this.host.service.leaderNews();
+    this.#header = null;
     this.#hasLeader = leader !== null;
     this.#stale = !this.#hasLeader;
     if (cluster !== null) this.#cluster = shortId(cluster);

@@ -11,8 +11,10 @@ import { toCount } from "../proto/integers.ts";
 import { encode } from "../proto/schema.ts";
 import { Filter, type WatchCreateRequest } from "../proto/watch.ts";
 import type { Store } from "../store.ts";
-import { encodeEvents, WATCH_RESPONSE } from "./events.ts";
+import { encodeEvents, encodeHeader, WATCH_RESPONSE } from "./events.ts";
 import type { Holder } from "./held-events.ts";
+
+const FRAGMENT = encode(WATCH_RESPONSE, { fragment: true });
 
 /** The stream that a watch belongs to. */
 export interface WatchOwner {
@@ -25,6 +27,8 @@ export interface WatchOwner {
 export class EtcdWatch implements WatchReader, Holder {
   readonly id: Long;
   readonly source: Watch;
+  /** Protobuf merges concatenated messages, so each field of a response can be encoded alone. */
+  readonly #encodedId: Uint8Array;
   readonly #store: Store;
   readonly #owner: WatchOwner;
   readonly #withPrevious: boolean;
@@ -42,6 +46,8 @@ export class EtcdWatch implements WatchReader, Holder {
   /** Throws if the request is invalid, or if the member cannot serve it. */
   constructor(store: Store, owner: WatchOwner, id: Long, request: WatchCreateRequest) {
     this.id = id;
+    // A copy, because the encoder's result is part of a larger buffer.
+    this.#encodedId = new Uint8Array(encode(WATCH_RESPONSE, { watch_id: id }));
     this.#store = store;
     this.#owner = owner;
     this.#withPrevious = request.prev_kv;
@@ -65,6 +71,11 @@ export class EtcdWatch implements WatchReader, Holder {
         return false;
       }
       const events = encodeEvents(withoutPreviousAt(this.#compactRevision, changes), this.#withPrevious);
+      if (this.#held.length === 0 && last.revision < next.revision) {
+        this.#idle = false;
+        this.#store.call.send(this.#header(next.revision - 1), this.#encodedId, events);
+        return true;
+      }
       this.#held.push(events);
       this.#heldRevision = last.revision;
       if (last.revision >= next.revision) this.#store.member.heldEvents.add(this, events);
@@ -97,23 +108,25 @@ export class EtcdWatch implements WatchReader, Holder {
 
   /** Sends a progress notification, if the client asked for them and had no events since the last call. */
   notifyIfIdle(revision: number): void {
-    if (this.#wantsProgress && this.#idle && this.isAt(revision)) this.#store.call.send(this.#head(revision, false));
+    if (this.#wantsProgress && this.#idle && this.isAt(revision))
+      this.#store.call.send(this.#header(revision), this.#encodedId);
     this.#idle = true;
   }
 
-  /** Some clients resume after the header's revision, so it must be this watch's position, not the store's. */
   #sendHeld(revision: number): void {
     const { call, member } = this.#store;
     member.heldEvents.release(this);
     const held = this.#held;
     this.#held = [];
     this.#idle = false;
-    if (!this.#fragments) return call.send(this.#head(revision, false), ...held);
-    held.forEach((events, index) => call.send(this.#head(revision, index < held.length - 1), events));
+    const head = [this.#header(revision), this.#encodedId];
+    if (this.#fragments) for (const events of held.splice(0, held.length - 1)) call.send(...head, FRAGMENT, events);
+    call.send(...head, ...held);
   }
 
-  #head(revision: number, fragment: boolean): Uint8Array {
-    return encode(WATCH_RESPONSE, { header: this.#store.member.header(revision), watch_id: this.id, fragment });
+  /** Some clients resume after the header's revision, so it must be this watch's position, not the store's. */
+  #header(revision: number): Uint8Array {
+    return encodeHeader(this.#store.member.header(revision));
   }
 }
 

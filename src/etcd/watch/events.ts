@@ -1,4 +1,5 @@
 import type { Change } from "../../state/records.ts";
+import type { ResponseHeader } from "../etcd-member.ts";
 import { keyValue } from "../kv/responses.ts";
 import { encode, messageType } from "../proto/schema.ts";
 import { EventType } from "../proto/watch.ts";
@@ -9,6 +10,14 @@ export const WATCH_RESPONSE = messageType("WatchResponse");
 let lastChanges: readonly Change[] = [];
 let lastPlain: Uint8Array | null = null;
 let lastWithPrevious: Uint8Array | null = null;
+
+let lastHeader: { readonly header: ResponseHeader; readonly bytes: Uint8Array } | null = null;
+
+/** The header of a `WatchResponse`. The responses of one turn share the bytes, because they share the object. */
+export function encodeHeader(header: ResponseHeader): Uint8Array {
+  if (lastHeader?.header !== header) lastHeader = { header, bytes: encode(WATCH_RESPONSE, { header }) };
+  return lastHeader.bytes;
+}
 
 /** The events of a `WatchResponse`, to be sent after its other fields. Watchers of the same range share the bytes. */
 export function encodeEvents(changes: readonly Change[], withPrevious: boolean): Uint8Array {
