@@ -44,7 +44,8 @@ try {
   else if (options.stabilityMinutes !== null)
     say(await runStability(await startSynod(), load, options.stabilityMinutes));
   else if (options.etcdApi) say(await compareEtcdApi(await startBoth(), options));
-  else if (options.kubernetes) say(await compareKubernetes(await startBoth(), options, folder));
+  else if (options.kubernetes)
+    say(await compareKubernetes(await startBoth(), options, folder, await EtcdLoad.build(folder)));
   else await compare();
 } finally {
   await end();

@@ -16,7 +16,7 @@ const LOG_CHARACTERS = 4000;
 
 /** A `kube-apiserver` without controllers or nodes, and a client for it. */
 export class ApiServer {
-  readonly #etcdUrls: readonly string[];
+  readonly etcdUrls: readonly string[];
   readonly #folder: string;
   readonly #token = randomUUID();
   #agent = new Agent();
@@ -24,7 +24,7 @@ export class ApiServer {
   #child: ChildProcess | undefined;
 
   constructor(etcdUrls: readonly string[], folder: string) {
-    this.#etcdUrls = etcdUrls;
+    this.etcdUrls = etcdUrls;
     this.#folder = folder;
     process.on("exit", () => this.#child?.kill("SIGKILL"));
   }
@@ -82,7 +82,7 @@ export class ApiServer {
     const certFile = file("api-server.crt", cert);
     const keyFile = file("api-server.key", key);
     return Object.entries({
-      "etcd-servers": this.#etcdUrls.join(","),
+      "etcd-servers": this.etcdUrls.join(","),
       "bind-address": HOST,
       "advertise-address": HOST,
       "secure-port": this.#port,

@@ -1,6 +1,7 @@
 import { progress } from "../measure.ts";
 import type { BenchOptions } from "../options.ts";
 import { MISSING, section } from "../report/report.ts";
+import type { EtcdLoad } from "../systems/etcd-load.ts";
 import { cpuSeconds, residentMib } from "../systems/process-facts.ts";
 import type { System } from "../systems/system.ts";
 import { ApiServer } from "./api-server.ts";
@@ -35,13 +36,14 @@ export async function compareKubernetes(
   systems: readonly System[],
   options: BenchOptions,
   folder: string,
+  etcdLoad: EtcdLoad,
 ): Promise<string> {
   const results: Result[] = [];
   for (const system of systems) {
     const api = new ApiServer(system.etcdUrls(), folder);
     try {
       await api.start();
-      results.push(await measure(system, api, options));
+      results.push(await measure(system, { api, etcdLoad }, options));
     } finally {
       await api.stop();
     }
@@ -51,7 +53,11 @@ export async function compareKubernetes(
   return [section(title, [HEADINGS, ...table]), ...results.map(({ memory }) => memory)].join("\n\n");
 }
 
-async function measure(system: System, api: ApiServer, { scale, objects, only }: BenchOptions): Promise<Result> {
+async function measure(
+  system: System,
+  { api, etcdLoad }: Pick<LoadContext, "api" | "etcdLoad">,
+  { scale, objects, only }: BenchOptions,
+): Promise<Result> {
   const rows: Row[] = [];
   const timed: LoadContext["timed"] = async (title, count, work) => {
     const before = { ms: performance.now(), store: system.cpuSeconds(), api: cpuSeconds(api.pid) };
@@ -64,6 +70,7 @@ async function measure(system: System, api: ApiServer, { scale, objects, only }:
   };
   const warmUp: LoadContext = {
     api,
+    etcdLoad,
     scale: scale / 4,
     objects,
     timed: async (_title, _count, work) => void (await work()),
@@ -71,7 +78,7 @@ async function measure(system: System, api: ApiServer, { scale, objects, only }:
   await KUBERNETES_LOADS.pods(warmUp);
   await KUBERNETES_LOADS.leases(warmUp);
   for (const [id, load] of Object.entries(KUBERNETES_LOADS))
-    if (only.has(id)) await load({ api, scale, objects, timed });
+    if (only.has(id)) await load({ api, etcdLoad, scale, objects, timed });
   const members = system.memoryMib().join(", ");
   return {
     rows,

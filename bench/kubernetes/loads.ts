@@ -1,15 +1,19 @@
-import { createInterface } from "node:readline";
+import type { EtcdLoad } from "../systems/etcd-load.ts";
 import { waitFor } from "../systems/wait.ts";
 import { VALUE_BYTES } from "../workloads.ts";
+import { AddedObjects } from "./added-objects.ts";
 import type { ApiServer } from "./api-server.ts";
 
 const CLIENTS = 100;
+const OBJECTS_PER_STEP = 50_000;
+const DATA = { value: "v".repeat(VALUE_BYTES) };
 const PODS = "/api/v1/namespaces/default/pods";
 const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 const LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
 
 export interface LoadContext {
   readonly api: ApiServer;
+  readonly etcdLoad: EtcdLoad;
   readonly scale: number;
   readonly objects: number;
   /** Measures `work`, which handles `count` objects, as one row of the results. */
@@ -57,14 +61,32 @@ async function leases({ api, scale, timed }: LoadContext): Promise<void> {
   await closedLoop(CLIENTS, (index) => api.call("DELETE", `${LEASES}/node-${index}`));
 }
 
-async function objects({ api, objects: count, timed }: LoadContext): Promise<void> {
-  const { resourceVersion } = (await api.call<Resource>("GET", CONFIG_MAPS)).metadata;
-  const data = { value: "v".repeat(VALUE_BYTES) };
+async function configMaps({ api, scale, timed }: LoadContext): Promise<void> {
+  const count = Math.ceil(10_000 * scale);
+  const path = "/api/v1/namespaces/kube-public/configmaps";
+  const { resourceVersion } = (await api.call<Resource>("GET", path)).metadata;
   const create = (index: number): Promise<unknown> =>
-    api.call("POST", CONFIG_MAPS, { metadata: { name: `object-${index}` }, data });
-  await timed("Objects created and watched", count, () =>
-    Promise.all([watch(api, resourceVersion, count), closedLoop(count, create)]),
-  );
+    api.call("POST", path, { metadata: { name: `object-${index}` }, data: DATA });
+  await timed("ConfigMaps created and watched", count, async () => {
+    const changes = new AddedObjects(api, path, resourceVersion);
+    await Promise.all([changes.readUpTo(count), closedLoop(count, create)]);
+    changes.close();
+  });
+}
+
+/** Writes straight to the store. Through the API server, a million objects would take a quarter of an hour. */
+async function objects({ api, etcdLoad, objects: count, timed }: LoadContext): Promise<void> {
+  const first = await api.call<Resource>("POST", CONFIG_MAPS, { metadata: { name: "copy-000000000" }, data: DATA });
+  await timed("Objects stored and watched", count, async () => {
+    const changes = new AddedObjects(api, CONFIG_MAPS, first.metadata.resourceVersion);
+    // In steps, because a watch cannot resume once it is further behind than the API server's cache reaches.
+    for (let start = 1; start < count; start += OBJECTS_PER_STEP) {
+      const end = Math.min(count, start + OBJECTS_PER_STEP);
+      const flags = { first: start, total: end - start, clients: CLIENTS, connections: 6 };
+      await Promise.all([changes.readUpTo(end - 1), etcdLoad.run("copies", api.etcdUrls, flags)]);
+    }
+    changes.close();
+  });
   await timed("Objects listed", count, () => list(api, count));
   // That list came from the API server's cache. Only a restart makes it read everything from the store.
   await api.stop();
@@ -75,23 +97,6 @@ async function objects({ api, objects: count, timed }: LoadContext): Promise<voi
       api.call("GET", `${CONFIG_MAPS}?resourceVersion=0&labelSelector=none`),
     );
   });
-}
-
-async function watch(api: ApiServer, since: string, count: number): Promise<void> {
-  let version = since;
-  // The API server ends a watch that falls behind.
-  for (let seen = 0; seen < count;) {
-    const input = await api.open("GET", `${CONFIG_MAPS}?watch=true&resourceVersion=${version}`);
-    const lines = createInterface({ input });
-    for await (const line of lines) {
-      const { type, object } = JSON.parse(line) as { type: string; object: Resource };
-      if (type !== "ADDED") throw new Error(`The watch failed: ${line}`);
-      version = object.metadata.resourceVersion;
-      if (++seen === count) break;
-    }
-    lines.close();
-    input.destroy();
-  }
 }
 
 async function list(api: ApiServer, count: number): Promise<void> {
@@ -105,5 +110,5 @@ async function list(api: ApiServer, count: number): Promise<void> {
   if (listed !== count) throw new Error(`The list has ${listed} objects instead of ${count}.`);
 }
 
-/** The loads by id. All but `objects` delete what they create. */
-export const KUBERNETES_LOADS = { pods, leases, objects };
+/** The loads by id. `pods` and `leases` delete what they create, so they can run twice. */
+export const KUBERNETES_LOADS = { pods, leases, "config-maps": configMaps, objects };
