@@ -8,8 +8,8 @@ export interface NodeClock {
   random(): number;
   /** Runs `task` after all inputs that are already waiting, never synchronously. */
   defer(task: () => void): void;
-  /** Runs `task` in about a millisecond. Without this method, things that should happen soon wait for the next tick. */
-  soon?(task: () => void): void;
+  /** Runs `task` after a delay that is shorter than a tick. Without this method, its work waits for the next tick. */
+  soon?(delayMs: number, task: () => void): void;
   /** Runs `task` every `periodMs` until the returned function is called. */
   every(periodMs: number, task: () => void): () => void;
 }
@@ -19,7 +19,7 @@ export const systemClock: NodeClock = {
   nowMs: () => performance.now(),
   random: () => randomInt(0x1_0000_0000) / 0x1_0000_0000,
   defer: (task) => void setImmediate(task),
-  soon: (task) => void setTimeout(task, 1),
+  soon: (delayMs, task) => void setTimeout(task, delayMs),
   every(periodMs, task) {
     const timer = setInterval(task, periodMs);
     return () => clearInterval(timer);

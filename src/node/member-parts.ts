@@ -65,6 +65,8 @@ export interface MemberParts {
   readonly observer: MemberObserver;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
+  /** As in `CoreOptions`. */
+  readonly thrifty?: boolean;
   /** Default: the plan for a large machine. */
   readonly memory?: MemoryPlan;
   /** Frees the memory of objects that are no longer in use. Default: leave that to the process. */

@@ -5,7 +5,7 @@ import { ballotsEqual } from "../paxos/ballot.ts";
 import { isMember, isVoter, type MemberInfo } from "../paxos/configuration.ts";
 import { type CoreStatus, PaxosCore } from "../paxos/core.ts";
 import type { MemberId, Slot } from "../paxos/ids.ts";
-import { DEFAULT_TIMINGS, type Effects } from "../paxos/interface.ts";
+import { DEFAULT_TIMINGS, type Effects, type Input } from "../paxos/interface.ts";
 import { hasNoEffects } from "../paxos/outbox.ts";
 import type { SnapshotHandle } from "../paxos/records.ts";
 import { NEWEST_STATE_VERSION, USERS_STATE_VERSION } from "../state/command-table.ts";
@@ -20,6 +20,7 @@ import { ForwardedWrites } from "./writes/forwarded-writes.ts";
 import { HeldMessages } from "./apply/held-messages.ts";
 import { LogClock } from "./writes/log-clock.ts";
 import { LinkedPeers } from "./peers/linked-peers.ts";
+import { LeaderTimers } from "./leader-timers.ts";
 import type { MemberParts } from "./member-parts.ts";
 import { type MemberAnswer, type MemberRequest, MemberRequests, type MembersView } from "./members/member-requests.ts";
 import { PEER_CODEC } from "./peers/peer-codec.ts";
@@ -81,6 +82,7 @@ export class Member {
   readonly #memory: MemoryGuard;
   readonly #history: HistoryKeeper;
   readonly #awake: AwakeTime;
+  readonly #leaderTimers: LeaderTimers;
   /** How long a member serves watches without a leader, in milliseconds. */
   readonly #maxLonelyMs: number;
   /** When this member was last in contact with a leader, in awake time. */
@@ -93,8 +95,6 @@ export class Member {
   #sweptAtMs = 0;
   #reportedAtMs = 0;
   #scheduled = false;
-  #announcing = false;
-  #announcedRevision = 0;
   #fence: Fence | null = null;
   #left = false;
   #stopped = false;
@@ -124,6 +124,7 @@ export class Member {
       recovered,
       timings,
       limits,
+      thrifty: parts.thrifty ?? false,
       nonceSeed,
     });
     storage.forgetEntries();
@@ -154,6 +155,11 @@ export class Member {
     });
     this.#memberRequests = new MemberRequests(this.#memberRequestPort(), nonceSeed);
     this.#snapshots = new MemberSnapshots({ ...parts, maxLogBytes: memory.logBytes }, this.#snapshotsPort());
+    this.#leaderTimers = new LeaderTimers(this.#core, clock, {
+      state: () => this.state,
+      tick: () => this.#timerFired(this.#tickAt(clock.nowMs())),
+      release: () => this.#timerFired({ type: "release" }),
+    });
     this.#stopTicks = clock.every(timings.tickMs, () => this.#tick());
     this.#schedule();
   }
@@ -475,38 +481,27 @@ export class Member {
 
   #turn(): void {
     const startedMs = this.#clock.nowMs();
-    const moreWrites = this.#writes.route();
+    const moreWrites = !this.#core.collects && this.#writes.route();
     this.#reads.route();
     this.#carryOut(this.#core.takeEffects());
     const moreToApply = this.#applier.run();
     this.#reads.release();
     this.#watches.changed();
     this.#parts.links.flush();
-    this.#announceSoon();
+    this.#leaderTimers.update();
     if (moreWrites || moreToApply) this.#schedule();
     this.#parts.observer.turnEnded((this.#clock.nowMs() - startedMs) / 1_000);
   }
 
-  /**
-   * Notifies the followers of chosen changes. They apply a change, and tell their watchers, only when they hear that it
-   * is chosen. Usually the next accept tells them. If no accept is sent within a millisecond, a heartbeat is sent
-   * instead. While there are leases, somebody is probably waiting for a lock, so an idle leader does not wait for the
-   * next accept.
-   */
-  #announceSoon(): void {
-    const { unannounced, unchosenBytes } = this.#core;
-    const { revision, hasLeases } = this.state;
-    const { soon, defer } = this.#clock;
-    if (unannounced === null || revision === this.#announcedRevision || this.#announcing || soon === undefined) return;
-    this.#announcing = true;
-    (hasLeases && unchosenBytes === 0 ? defer : soon)(() => {
-      this.#announcing = false;
-      if (this.#stopped) return;
-      if (this.#core.unannounced !== unannounced) return this.#announceSoon();
-      this.#announcedRevision = revision;
-      this.#core.step({ type: "tick", nowMs: this.#awake.advance(this.#clock.nowMs()), random: this.#clock.random() });
-      this.#turn();
-    });
+  /** Passes a timer's input to the core, and runs a turn. */
+  #timerFired(input: Input): void {
+    if (this.#stopped) return;
+    this.#core.step(input);
+    this.#turn();
+  }
+
+  #tickAt(nowMs: number): Input {
+    return { type: "tick", nowMs: this.#awake.advance(nowMs), random: this.#clock.random() };
   }
 
   #carryOut(effects: Effects): void {
@@ -587,7 +582,7 @@ export class Member {
 
   /** Stands in for a tick that was skipped before `quietUntilMs`. It only advances the clock. */
   passTick(nowMs: number): void {
-    this.#core.step({ type: "tick", nowMs: this.#awake.advance(nowMs), random: this.#clock.random() });
+    this.#core.step(this.#tickAt(nowMs));
     this.#logClock.tick(nowMs);
     if (nowMs - this.#sweptAtMs >= SWEEP_MS) this.#sweptAtMs = nowMs;
   }
@@ -598,9 +593,8 @@ export class Member {
     // Defer the tick until waiting messages are handled, so that a heartbeat that has already arrived beats the
     // election timer.
     this.#clock.defer(() => {
-      if (this.#stopped) return;
-      this.#core.step({ type: "tick", nowMs: this.#awake.advance(nowMs), random: this.#clock.random() });
-      this.#turn();
+      this.#leaderTimers.tick();
+      if (!this.#stopped) this.#timerFired(this.#tickAt(nowMs));
     });
     if (nowMs - this.#sweptAtMs >= SWEEP_MS) this.#sweep(nowMs);
   }

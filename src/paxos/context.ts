@@ -9,6 +9,7 @@ export interface Context {
   readonly self: MemberId;
   readonly timings: Timings;
   readonly limits: Limits;
+  readonly thrifty: boolean;
   readonly outbox: Outbox;
   readonly log: ReplicaLog;
   /** The time and the random number of the last tick. Only `PaxosCore` sets them. */

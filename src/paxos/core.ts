@@ -65,6 +65,8 @@ export interface CoreOptions {
   readonly recovered: RecoveredState;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
+  /** Whether a leader sends new entries at once only to a quorum. See `Thrift`. Default: false. */
+  readonly thrifty?: boolean;
   /**
    * The first nonce of this boot. It is random, so a late response to a message from the previous boot matches nothing.
    */
@@ -158,6 +160,7 @@ export class PaxosCore {
       self: options.self,
       timings: { ...DEFAULT_TIMINGS, ...options.timings },
       limits: { ...DEFAULT_LIMITS, ...options.limits },
+      thrifty: options.thrifty ?? false,
       outbox: this.#outbox,
       log: new ReplicaLog(recovered),
       nowMs: 0,
@@ -228,6 +231,16 @@ export class PaxosCore {
     return this.#leader?.unannounced ?? null;
   }
 
+  /** Whether this leader is waiting for the input `release`. */
+  get holdsBack(): boolean {
+    return this.#leader?.holdsBack ?? false;
+  }
+
+  /** Whether the caller should collect new commands for a later proposal. This ends with `release` at the latest. */
+  get collects(): boolean {
+    return this.#leader?.collects ?? false;
+  }
+
   /** The bytes that this leader has proposed and that are not chosen yet. */
   get unchosenBytes(): number {
     return this.#leader?.unchosenBytes ?? 0;
@@ -292,6 +305,8 @@ export class PaxosCore {
         return this.#propose(input.proposalId, input.commands, input.grows ?? true);
       case "read":
         return this.#read(input.readId);
+      case "release":
+        return this.#leader?.release();
       case "durable":
         return this.#durable(input.record);
       case "syncFailed":

@@ -25,6 +25,8 @@ export type Input =
     }
   /** Start a linearizable read. The result is the slot that must be applied first. The caller chooses `readId`. */
   | { readonly type: "read"; readonly readId: number }
+  /** A thrifty leader stops holding back what it has proposed so far. Due a few milliseconds after `holdsBack`. */
+  | { readonly type: "release" }
   /** Every record up to number `record` is durable. */
   | { readonly type: "durable"; readonly record: number }
   /**

@@ -19,6 +19,7 @@ import { Progress } from "./progress.ts";
 import type { Proposals } from "./proposals.ts";
 import { type LeaderView, Reconfiguration } from "./reconfiguration.ts";
 import { bytesEqual } from "./replica-log.ts";
+import { Thrift } from "./thrift.ts";
 import { decodeControlValue, encodeValue } from "./value.ts";
 
 interface OwnAccept {
@@ -60,6 +61,7 @@ export class Leader {
   readonly #reconfiguration: Reconfiguration;
   readonly #linksDown: ReadonlySet<MemberId>;
   readonly #peers = new Map<MemberId, Progress>();
+  readonly #thrift: Thrift;
   /** The first slot of this ballot. `#base <= #nextSlot`. */
   readonly #base: Slot;
   /** The slot of the barrier. Null until it is proposed: adopted configurations come first. */
@@ -108,6 +110,7 @@ export class Leader {
     this.#heartbeatAtMs = context.nowMs;
     this.#linksDown = parts.linksDown;
     this.#reconfiguration = new Reconfiguration(context, parts.learner, ballot);
+    this.#thrift = new Thrift(context);
     this.#trackMembers();
     this.#proposeAdopted(adopted.values);
     this.heartbeat();
@@ -150,8 +153,8 @@ export class Leader {
       progress.linkUp = !this.#linksDown.has(id);
       this.#peers.set(id, progress);
     }
-    if (!done) return;
-    for (const peer of this.#peers.keys()) if (!isMember(configuration, peer)) this.#peers.delete(peer);
+    if (done) for (const peer of this.#peers.keys()) if (!isMember(configuration, peer)) this.#peers.delete(peer);
+    this.#thrift.track(this.#peers.values());
   }
 
   get #view(): LeaderView {
@@ -334,6 +337,7 @@ export class Leader {
     if (progress === undefined || !ballotsEqual(message.ballot, this.ballot)) return;
     assert(message.through < this.#nextSlot, "a slot is accepted at a ballot only after its leader proposed it");
     progress.acknowledge(message, this.#context.nowMs);
+    this.#thrift.rank();
     this.#countVotes();
   }
 
@@ -423,17 +427,47 @@ export class Leader {
    * inputs. Members that need the same entries share one message object, so the transport encodes it once.
    */
   pump(): void {
+    if (!this.#isThrifty) this.release();
     let made: Map<Slot, Accept> | null = null;
+    let needed: Progress[] | null = null;
     for (const progress of this.#peers.values()) {
-      if (progress.linkUp && progress.next < this.#nextSlot) this.#pumpPeer(progress, (made ??= new Map()));
+      if (!progress.linkUp || progress.next >= this.#nextSlot) continue;
+      const isNeeded = !this.#isThrifty || (needed ??= this.#thrift.needed(this.#ownThrough)).includes(progress);
+      if (isNeeded || progress.next <= this.#thrift.releasedThrough)
+        this.#pumpPeer(progress, (made ??= new Map()), isNeeded);
     }
   }
 
-  #pumpPeer(progress: Progress, made: Map<Slot, Accept>): void {
+  /** Nothing is held back while writes wait for an election, a transfer or a membership change. */
+  get #isThrifty(): boolean {
+    return this.#context.thrifty && this.#ready && !this.#paused && this.#reconfiguration.done;
+  }
+
+  /** Whether some members get the newest entry only after `release`. */
+  get holdsBack(): boolean {
+    return this.#thrift.releasedThrough < this.#nextSlot - 1;
+  }
+
+  /**
+   * Whether new commands should wait, so that more of them share a slot. They would wait for this leader's sync anyway,
+   * unless its disk is so slow that slots are chosen without it.
+   */
+  get collects(): boolean {
+    return this.holdsBack && this.#ownAccepts.length > 0 && this.#ownThrough >= this.#context.log.chosenThrough;
+  }
+
+  /** Sends everything that was proposed so far to all members. */
+  release(): void {
+    this.#thrift.releasedThrough = (this.#nextSlot - 1) as Slot;
+  }
+
+  #pumpPeer(progress: Progress, made: Map<Slot, Accept>, isNeeded: boolean): void {
     const { log, limits, outbox, nowMs } = this.#context;
     while (progress.next < this.#nextSlot && progress.inflightBytes < limits.maxInflightBytes) {
       if (progress.next <= log.cutThrough) progress.rewind((log.chosenThrough + 1) as Slot, nowMs);
       const message = made.get(progress.next) ?? this.#acceptFrom(progress.next);
+      // An accept that was held back is no announcement, because the other followers do not get it.
+      if (isNeeded) this.#toldThrough = message.chosenThrough;
       if (message.values.length === 0) return;
       made.set(message.firstSlot, message);
       outbox.send(progress.peer, message);
@@ -449,7 +483,6 @@ export class Leader {
   #acceptFrom(firstSlot: Slot): Accept {
     const { log, limits } = this.#context;
     const values = log.slice(firstSlot, this.#nextSlot - 1, limits.maxMessageBytes).map((entry) => entry.value);
-    this.#toldThrough = log.chosenThrough;
     return { type: "accept", ballot: this.ballot, firstSlot, values, chosenThrough: log.chosenThrough };
   }
 
@@ -463,6 +496,8 @@ export class Leader {
   /** Starts a new round of heartbeats, with a new nonce. */
   heartbeat(): void {
     const { outbox, log, nowMs } = this.#context;
+    // A member that hears of a chosen slot needs its entry.
+    this.release();
     this.#nonce = this.#context.nextNonce();
     this.#heartbeatAtMs = nowMs;
     this.#announcedThrough = log.chosenThrough;
@@ -512,17 +547,31 @@ export class Leader {
   }
 
   /**
-   * Sends a heartbeat if one is due, or if there is something newly chosen to announce. Retransmits unacknowledged
-   * entries.
+   * Sends a heartbeat if one is due, announces newly chosen slots, and retransmits unacknowledged entries.
    */
   tick(): void {
-    const { nowMs, timings, log } = this.#context;
+    const { nowMs, timings } = this.#context;
     const due = nowMs - this.#heartbeatAtMs >= timings.heartbeatMs;
     if (due) this.#reconfiguration.askAgain();
-    if (due || this.#announcedThrough < log.chosenThrough) this.heartbeat();
+    if (due) this.heartbeat();
+    else if (this.#owesAnnouncement) this.#announce();
     for (const progress of this.#peers.values()) {
       if (nowMs >= this.#resendAtMs(progress)) progress.rewind(this.#resendFrom((progress.through + 1) as Slot), nowMs);
     }
+  }
+
+  get #owesAnnouncement(): boolean {
+    return (this.#isThrifty ? this.#toldThrough : this.#announcedThrough) < this.#context.log.chosenThrough;
+  }
+
+  /** A thrifty leader uses an accept, which may be empty. Unlike a heartbeat, an empty accept gets no reply. */
+  #announce(): void {
+    if (!this.#isThrifty) return this.heartbeat();
+    this.release();
+    const empty = this.#acceptFrom(this.#nextSlot);
+    this.#toldThrough = empty.chosenThrough;
+    for (const { peer, next } of this.#peers.values())
+      if (next >= this.#nextSlot) this.#context.outbox.send(peer, empty);
   }
 
   /** When to retransmit unacknowledged entries. The timeout doubles with each attempt. */
@@ -533,8 +582,8 @@ export class Leader {
 
   /** The next time at which a tick has something to do, if no message arrives first. */
   get quietUntilMs(): number {
-    const { nowMs, timings, log } = this.#context;
-    if (this.#announcedThrough < log.chosenThrough || !this.inContactWithQuorum()) return nowMs;
+    const { nowMs, timings } = this.#context;
+    if (this.holdsBack || this.#owesAnnouncement || !this.inContactWithQuorum()) return nowMs;
     let untilMs = this.#heartbeatAtMs + timings.heartbeatMs;
     for (const progress of this.#peers.values()) {
       const silentAtMs = progress.heardAtMs + timings.electionTimeoutMs;

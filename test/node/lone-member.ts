@@ -46,8 +46,9 @@ export class LoneMember {
   readonly #timers: (() => void)[] = [];
   readonly #soon: (() => void)[] = [];
 
-  constructor(storage: Partial<Storage> = {}) {
+  constructor(storage: Partial<Storage> = {}, thrifty = false) {
     this.member = new Member({
+      thrifty,
       storage: this.#storage(storage),
       bootstrap: BOOTSTRAP,
       state: new StateMachine(),
@@ -72,7 +73,7 @@ export class LoneMember {
         nowMs: () => this.nowMs,
         random: () => 0.5,
         defer: (task) => this.defer(task),
-        soon: (task) => void this.#soon.push(task),
+        soon: (_, task) => void this.#soon.push(task),
         every: (_, task) => {
           this.#timers.push(task);
           return () => {};
@@ -108,7 +109,7 @@ export class LoneMember {
     await new Promise((resolve) => setImmediate(resolve));
   }
 
-  /** Runs what the member wants to do in about a millisecond. The clock stands still. */
+  /** Runs what the member wants to do before the next tick. The clock stands still. */
   async soon(): Promise<void> {
     for (const task of this.#soon.splice(0)) task();
     await new Promise((resolve) => setImmediate(resolve));

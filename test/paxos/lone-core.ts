@@ -45,6 +45,7 @@ export interface LoneCoreOptions {
   readonly configurationSlot?: number;
   readonly recovered?: RecoveredState;
   readonly limits?: Partial<Limits>;
+  readonly thrifty?: boolean;
 }
 
 /** A configuration of the members with these numbers. */
@@ -78,6 +79,7 @@ export class LoneCore {
       configurationSlot = 0,
       recovered = NOTHING,
       limits = {},
+      thrifty = false,
     } = options;
     this.core = new PaxosCore({
       self: memberIdOf(1),
@@ -85,6 +87,7 @@ export class LoneCore {
       configurationSlot: slot(configurationSlot),
       recovered,
       limits,
+      thrifty,
       nonceSeed: 0,
     });
     this.settle();

@@ -353,6 +353,7 @@ class Node {
       },
       timings: settings.timings,
       ...(options.limits === undefined ? {} : { limits: options.limits }),
+      thrifty: true,
       memory: settings.memory,
       collectGarbage,
       keepHistoryMs: settings.keepHistoryMs,

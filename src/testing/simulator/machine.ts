@@ -33,6 +33,7 @@ export interface MachineOptions {
   readonly network: () => Network;
   readonly checker: SafetyChecker;
   readonly limits: Partial<Limits>;
+  readonly thrifty?: boolean;
   /** Default: the production limits. */
   readonly stateLimits?: StateLimits;
   readonly segmentBytes: number;
@@ -253,6 +254,7 @@ export class Machine {
       bootstrap,
       state,
       limits,
+      thrifty: this.#options.thrifty ?? false,
       snapshotBytes,
       snapshotPartBytes,
       links: {

@@ -74,6 +74,7 @@ export interface Plan {
   /** The rate of each machine's clock, relative to simulated time. */
   readonly clockRates: readonly number[];
   readonly limits: Pick<Limits, "retainedLogBytes" | "maxMessageBytes" | "maxUnchosenBytes">;
+  readonly thrifty: boolean;
   /**
    * Limits on sessions and their results. Idempotency keys keep the production limits, because an expired key may
    * legitimately execute again.
@@ -97,6 +98,9 @@ export interface PlanOverrides extends Partial<
   /** Faults to leave out. */
   readonly without?: readonly (Fault | "network")[];
 }
+
+/** From this seed on, half of the runs have thrifty leaders. Lower seeds that tests name must lead to the same run. */
+export const FIRST_THRIFTY_SEED = 798_000_000;
 
 export const NO_NETWORK_FAULTS: NetworkFaults = {
   latencyMs: 0.2,
@@ -146,6 +150,7 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
       maxMessageBytes: random.pick([500, 100_000]),
       maxUnchosenBytes: random.pick([4_000, 16_000_000]),
     },
+    thrifty: seed >= FIRST_THRIFTY_SEED && seed % 2 === 0,
     stateLimits: drawStateLimits(seed),
     snapshotPartBytes: new SeededRandom(seed ^ 0x510e527f).pick([SNAPSHOT_PART_BYTES, SNAPSHOT_PART_BYTES, 2_000, 300]),
     segmentBytes: random.pick([8_192, 65_536]),

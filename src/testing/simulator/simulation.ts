@@ -116,6 +116,7 @@ class Simulation {
         network: () => this.#network,
         checker: this.#checker,
         limits,
+        thrifty: plan.thrifty,
         stateLimits,
         segmentBytes,
         snapshotBytes,

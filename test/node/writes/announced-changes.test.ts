@@ -42,7 +42,7 @@ async function startLeader(): Promise<LoneMember> {
   return lone;
 }
 
-it("tells an idle cluster within about a millisecond that a change is chosen, without waiting for the next heartbeat", async () => {
+it("tells an idle cluster within two milliseconds that a change is chosen, without waiting for the next heartbeat", async () => {
   const lone = await startLeader();
   await lone.soon();
   await follow(lone);

@@ -1,0 +1,41 @@
+import { isVoter, quorumSize } from "./configuration.ts";
+import type { Context } from "./context.ts";
+import type { Slot } from "./ids.ts";
+import type { Progress } from "./progress.ts";
+
+/**
+ * A thrifty leader sends a new entry at once only to the followers that it needs for a quorum. The others get several
+ * entries together a few milliseconds later, which saves them messages and syncs. This cannot affect safety, because
+ * the network may delay any message (docs/decisions/0014-a-thrifty-leader.md).
+ */
+export class Thrift {
+  /** Slots up to this one go to every member. */
+  releasedThrough: Slot = 0 as Slot;
+  readonly #context: Context;
+  /** The fastest member comes first. */
+  #ranking: Progress[] = [];
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Call this when the members change. */
+  track(peers: Iterable<Progress>): void {
+    this.#ranking = [...peers];
+  }
+
+  /**
+   * The followers that get new entries at once: the voters that have acknowledged the most, and did so first. One more
+   * is needed while the leader's own disk is slower than theirs.
+   */
+  needed(ownThrough: Slot): Progress[] {
+    const { configuration, log } = this.#context;
+    const count = quorumSize(configuration) - (ownThrough >= log.chosenThrough ? 1 : 0);
+    return this.#ranking.filter(({ peer, linkUp }) => linkUp && isVoter(configuration, peer)).slice(0, count);
+  }
+
+  /** Call this after each acknowledgement. The sort is stable, so a member that only draws level stays behind. */
+  rank(): void {
+    this.#ranking.sort((a, b) => b.through - a.through);
+  }
+}
