@@ -37,7 +37,7 @@ export interface Call {
   send(...parts: Uint8Array[]): void;
   /** Ends the call once all queued messages have been sent. */
   end(code: Code, message?: string): void;
-  /** Delivers no more messages until `resume`. Flow control then slows the client down. */
+  /** Call it from `message`. Delivers no more messages until `resume`. Flow control then slows the client down. */
   pause(): void;
   resume(): void;
 }

@@ -3,12 +3,15 @@ import { type Call, type CallHandler, type CallListener, Code } from "./call.ts"
 import { DEFAULT_WINDOW, NO_BYTES } from "./http2/frames.ts";
 import type { Stream, StreamListener } from "./http2/stream.ts";
 import { Inbox } from "./inbox.ts";
+import type { Inflater, Inflation, Refusal } from "./inflater.ts";
 import type { Pin } from "./memory.ts";
 import { encodeStatus, RESPONSE_HEADERS } from "./status.ts";
 import type { Upload, Uploads } from "./uploads.ts";
 
 /** Each message starts with a compression flag and the message length. */
 const PREFIX_BYTES = 5;
+/** The flag of a message that is not compressed. */
+const PLAIN = 0;
 /** How long a client has to finish sending a message, excluding any time during which we block it. */
 const MESSAGE_SECONDS = 60;
 
@@ -19,6 +22,7 @@ export interface CallContext {
   readonly handler: CallHandler;
   readonly maxMessageBytes: number;
   readonly uploads: Uploads;
+  readonly inflater: Inflater;
   /** The streams whose response did not fit into memory. The server ends them. */
   readonly refused: Set<Stream>;
 }
@@ -34,6 +38,8 @@ export class ServerCall implements Call, StreamListener {
   #unfinishedSeconds = 0;
   #upload: Upload | undefined;
   #uploadWaits = false;
+  /** The message that is being inflated. Later messages wait for it. */
+  #inflation: Inflation | undefined;
   /** We assume that the handler keeps the latest message until it responds. */
   #pin: Pin | undefined;
   #delivered = false;
@@ -76,7 +82,7 @@ export class ServerCall implements Call, StreamListener {
     if (this.#over) return;
     let length = 0;
     for (const part of parts) length += part.length;
-    this.#unpin();
+    if (this.#inflation === undefined) this.#unpin();
     if (!this.#responded) this.#stream.respond(RESPONSE_HEADERS);
     this.#responded = true;
     prefix.writeUInt32BE(length, 1);
@@ -116,7 +122,7 @@ export class ServerCall implements Call, StreamListener {
       if (rest < end && !this.#over)
         (this.#inbox ??= new Inbox(this.#stream.host.account)).append(bytes, rest, end, this.#expected);
     }
-    if (this.#over || this.#paused) return;
+    if (this.#over || this.#waits) return;
     if (this.#stream.requestEnded) this.#endRequest();
     else this.#askForMore();
   }
@@ -126,7 +132,7 @@ export class ServerCall implements Call, StreamListener {
   }
 
   tick(): void {
-    if (this.#unreadBytes === 0 || this.#paused || this.#uploadWaits) return;
+    if (this.#unreadBytes === 0 || this.#waits || this.#uploadWaits) return;
     if (++this.#unfinishedSeconds >= MESSAGE_SECONDS)
       this.end(Code.unavailable, `The request did not arrive within ${MESSAGE_SECONDS} s.`);
   }
@@ -141,6 +147,7 @@ export class ServerCall implements Call, StreamListener {
     this.#over = true;
     this.#unpin();
     this.#endUpload();
+    if (this.#inflation !== undefined) this.#context.inflater.remove(this.#inflation);
     this.#inbox?.skipTo(this.#inbox.end);
     const listener = this.#listener;
     this.#listener = undefined;
@@ -151,11 +158,15 @@ export class ServerCall implements Call, StreamListener {
     return this.#inbox?.length ?? 0;
   }
 
+  get #waits(): boolean {
+    return this.#paused || this.#inflation !== undefined;
+  }
+
   /** Delivers whole messages, and returns the position after the last one. */
   #deliver(bytes: Buffer, start: number, end: number): number {
     let at = start;
     this.#delivering = true;
-    while (end - at >= PREFIX_BYTES && !this.#paused && !this.#over) {
+    while (end - at >= PREFIX_BYTES && !this.#waits && !this.#over) {
       this.#readPrefix(bytes, at);
       const next = at + this.#expected;
       if (this.#over || next > end) break;
@@ -164,18 +175,36 @@ export class ServerCall implements Call, StreamListener {
       this.#endUpload();
       this.#unpin();
       this.#pin = this.#stream.host.account.pin(bytes);
-      this.#listener?.message(bytes.subarray(at + PREFIX_BYTES, next));
+      const message = bytes.subarray(at + PREFIX_BYTES, next);
+      if (bytes[at] === PLAIN) this.#listener?.message(message);
+      else this.#inflate(message);
       at = next;
     }
     this.#delivering = false;
     return at;
   }
 
+  #inflate(bytes: Buffer): void {
+    this.#inflation = { bytes, done: (outcome) => this.#inflated(outcome) };
+    this.#context.inflater.add(this.#inflation);
+  }
+
+  #inflated(outcome: Buffer | Refusal): void {
+    if (!Buffer.isBuffer(outcome)) return this.end(outcome.code, outcome.message);
+    this.#unpin();
+    this.#pin = this.#stream.host.account.pin(outcome);
+    this.#inflation = undefined;
+    this.#delivering = true;
+    this.#listener?.message(outcome);
+    this.#delivering = false;
+    this.received(NO_BYTES, 0, 0);
+  }
+
   #readPrefix(bytes: Buffer, at: number): void {
     const length = bytes.readUInt32BE(at + 1);
     const max = this.#context.maxMessageBytes;
-    if (bytes[at] !== 0)
-      this.end(Code.unimplemented, "Compressed requests are not supported. Turn off compression in the client.");
+    if (bytes[at] !== PLAIN && this.metadata("grpc-encoding") !== "gzip")
+      this.end(Code.unimplemented, "The only supported compression is gzip.");
     // This is grpc-go's error text, which some programs match on.
     else if (length > max)
       this.end(Code.resourceExhausted, `grpc: received message larger than max (${length} vs. ${max})`);

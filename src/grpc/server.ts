@@ -3,6 +3,7 @@ import { type Cancel, systemClock, type Timers } from "../clock/clock.ts";
 import { type CallHandler, Code } from "./call.ts";
 import { Connection, CONNECTION_BYTES, type ConnectionHost } from "./http2/connection.ts";
 import type { Stream } from "./http2/stream.ts";
+import { Inflater } from "./inflater.ts";
 import { Account, Budget } from "./memory.ts";
 import { isGrpc, refuseRequest } from "./not-grpc.ts";
 import { ServerCall } from "./server-call.ts";
@@ -50,6 +51,7 @@ export class GrpcServer {
       handler,
       maxMessageBytes: limits.maxMessageBytes,
       uploads: this.#uploads,
+      inflater: new Inflater(budget, limits.maxMessageBytes),
       refused: this.#refused,
     };
     this.#host = {

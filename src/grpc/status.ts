@@ -23,7 +23,7 @@ function percentEncode(message: string): string {
 export function encodeStatus(code: Code, message: string, responded: boolean): Buffer {
   if (responded && code === Code.ok && message === "") return OK_TRAILERS;
   return encodeHeaders({
-    ...(responded ? {} : { ...HEADERS, "grpc-accept-encoding": "identity" }),
+    ...(responded ? {} : { ...HEADERS, "grpc-accept-encoding": "identity,gzip" }),
     "grpc-status": String(code),
     ...(message === "" ? {} : { "grpc-message": percentEncode(message) }),
   });

@@ -51,7 +51,7 @@ it("percent-encodes the status message", async () => {
 
 it.each([
   ["too large", message("", MIB + 1), Code.resourceExhausted],
-  ["compressed", Buffer.of(1, 0, 0, 0, 0), Code.unimplemented],
+  ["compressed in an unknown way", Buffer.of(1, 0, 0, 0, 0), Code.unimplemented],
   ["truncated", message("a", 2), Code.internal],
 ])("refuses a message that is %s, and keeps the connection", async (_, bytes, code) => {
   const session = (await TestServer.start()).connect();
