@@ -3,7 +3,14 @@ import type { FrozenKeyspace } from "../state/keyspace.ts";
 import type { Steps } from "../state/steps.ts";
 import type { Entry } from "./bolt-format.ts";
 import { type StreamedFile, writeBolt } from "./bolt-writer.ts";
-import { COMPACTION_KEYS, DIGEST_BYTES, encodeLease, encodeRevision, encodeVersion } from "./records.ts";
+import {
+  COMPACTION_KEYS,
+  DIGEST_BYTES,
+  ETCD_STORAGE_VERSION,
+  encodeLease,
+  encodeRevision,
+  encodeVersion,
+} from "./records.ts";
 import { storedVersions } from "./stored-versions.ts";
 
 /** `etcdutl snapshot restore` adds the members. Users and roles are not exported. */
@@ -31,8 +38,9 @@ function* leaseEntries({ leases }: FrozenKeyspace): Generator<Entry, void, undef
 }
 
 function metaEntries(compactRevision: number): Entry[] {
-  if (compactRevision === 0) return [];
-  return COMPACTION_KEYS.map((name) => ({ key: Buffer.from(name), value: encodeRevision(compactRevision) }));
+  const names = compactRevision === 0 ? [] : COMPACTION_KEYS;
+  const compactions = names.map((name) => ({ key: Buffer.from(name), value: encodeRevision(compactRevision) }));
+  return [...compactions, { key: Buffer.from("storageVersion"), value: Buffer.from(ETCD_STORAGE_VERSION) }];
 }
 
 function* withDigest(chunks: Iterable<Buffer>): Generator<Buffer, void, undefined> {

@@ -14,7 +14,6 @@ import { HeldEvents } from "./watch/held-events.ts";
 
 /** The etcd release whose API we implement. Kubernetes and Patroni use it to decide which features to enable. */
 export const ETCD_VERSION = "3.6.8";
-export const ETCD_STORAGE_VERSION = "3.6.0";
 
 const MAX_HELD_EVENT_BYTES = 128 * 1024 * 1024;
 

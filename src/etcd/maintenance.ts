@@ -1,7 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { ETCD_STORAGE_VERSION } from "../etcd-snapshot/records.ts";
 import { Code } from "../grpc/call.ts";
 import { EtcdError, etcdError } from "./errors.ts";
-import { ETCD_STORAGE_VERSION, ETCD_VERSION, type EtcdMember } from "./etcd-member.ts";
+import { ETCD_VERSION, type EtcdMember } from "./etcd-member.ts";
 import { type Method, serverStream, unary, unsupported } from "./method.ts";
 import { shortId } from "./proto/integers.ts";
 import { AlarmAction, AlarmType, ServingStatus } from "./proto/maintenance.ts";

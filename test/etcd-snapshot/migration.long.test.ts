@@ -76,6 +76,7 @@ describe.skipIf(!HAS_TOOLS)("a migration (needs etcd, etcdctl and etcdutl)", () 
       // This also runs bbolt's own check of all pages.
       expect(JSON.parse(await tool("etcdutl", "snapshot", "status", file, "-w", "json"))).toMatchObject({
         revision: 17,
+        version: "3.6.0",
       });
       await tool("etcdutl", "snapshot", "restore", file, "--data-dir", folder);
       const restored = await startEtcd({ flags: { "data-dir": folder } });

@@ -1,4 +1,5 @@
-import { ETCD_STORAGE_VERSION, ETCD_VERSION, type EtcdMember } from "../etcd-member.ts";
+import { ETCD_STORAGE_VERSION } from "../../etcd-snapshot/records.ts";
+import { ETCD_VERSION, type EtcdMember } from "../etcd-member.ts";
 import { hasNoSpace } from "../maintenance.ts";
 
 export interface Page {
