@@ -5,6 +5,7 @@ import { partsOf, readRecordedResult, type RecordedResult, writeRecordedResult }
 
 /** The minimum size of a recorded result with its sequence number. */
 const MIN_RESULT_BYTES = 17;
+const DELETE = { delete: true };
 
 /** A client's session. If a snapshot shares it, `SessionTable` makes changes only to a copy. */
 export class Session {
@@ -47,12 +48,10 @@ export class Session {
   /** Drops the results up to a sequence number. */
   acknowledge(sequence: number): void {
     this.acknowledged = sequence;
-    let first = this.#results.minKey();
-    while (first !== undefined && first <= sequence) {
-      this.#parts -= partsOf(this.#results.get(first) as RecordedResult);
-      this.#results.delete(first);
-      first = this.#results.minKey();
-    }
+    this.#results.editRange(0, sequence, true, (_, recorded) => {
+      this.#parts -= partsOf(recorded);
+      return DELETE;
+    });
   }
 
   /** A copy that belongs to a later epoch. It is not in the LRU list yet. */

@@ -1,9 +1,10 @@
 import { expect, it } from "vitest";
-import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
-import { slot } from "../../../src/paxos/ids.ts";
-import type { Message } from "../../../src/paxos/messages.ts";
-import { put } from "../../state/helpers.ts";
-import { LoneMember } from "../lone-member.ts";
+import { ZERO_BALLOT } from "../../src/paxos/ballot.ts";
+import { slot } from "../../src/paxos/ids.ts";
+import type { Message } from "../../src/paxos/messages.ts";
+import type { Storage } from "../../src/storage/interface.ts";
+import { put } from "../state/helpers.ts";
+import { LoneMember } from "./lone-member.ts";
 
 /** Answers all messages of the member as a follower with an empty log would. Returns the messages. */
 async function follow(lone: LoneMember): Promise<Message[]> {
@@ -30,10 +31,11 @@ function answerOf(message: Message): Message | null {
   return { type: "accepted", ballot: message.ballot, from: message.firstSlot, through };
 }
 
-async function startLeader(): Promise<LoneMember> {
-  const lone: LoneMember = new LoneMember({
-    append: (records, firstRecord) => void setImmediate(() => lone.member.durable(firstRecord + records.length - 1)),
-  });
+async function startLeader(thrifty = false, disk = { hangs: false }): Promise<LoneMember> {
+  const append: Storage["append"] = (records, firstRecord) => {
+    if (!disk.hangs) setImmediate(() => lone.member.durable(firstRecord + records.length - 1));
+  };
+  const lone: LoneMember = new LoneMember({ append }, thrifty);
   for (let tries = 0; !lone.member.leads; tries++) {
     if (tries > 100) throw new Error("the member does not become the leader");
     await lone.passes(100);
@@ -55,4 +57,23 @@ it("tells an idle cluster within two milliseconds that a change is chosen, witho
   expect(heard).toContainEqual(
     expect.objectContaining({ type: "heartbeat", chosenThrough: accept?.type === "accept" ? accept.firstSlot : null }),
   );
+});
+
+it("holds an accept and a second write back only until its timer fires, even if its disk hangs", async () => {
+  const disk = { hangs: false };
+  const lone = await startLeader(true, disk);
+  await lone.soon();
+  await follow(lone);
+  disk.hangs = true;
+  const entriesSent = (): number[] =>
+    lone.sent.flatMap((sent) =>
+      sent.type === "paxos" && sent.message.type === "accept" ? [sent.message.values.length] : [],
+    );
+  for (const key of ["a", "b"]) {
+    lone.member.write(put(key, "v"), () => {});
+    await lone.receive({ type: "disk", records: 0, full: false });
+  }
+  expect(entriesSent()).toEqual([1]);
+  await lone.soon();
+  expect(entriesSent()).toEqual([1, 1, 2]);
 });
