@@ -236,7 +236,7 @@ export class PaxosCore {
     return this.#leader?.holdsBack ?? false;
   }
 
-  /** Whether the caller should collect new commands for a later proposal. This ends with `release` at the latest. */
+  /** Whether the caller should collect new commands for a later proposal. `release` always ends the wait. */
   get collects(): boolean {
     return this.#leader?.collects ?? false;
   }
