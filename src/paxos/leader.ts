@@ -35,6 +35,8 @@ interface QueuedProposal {
 }
 
 const MAX_REWIND_DOUBLINGS = 4;
+/** Members report their progress only in replies to heartbeats. Without one for too long, they would seem to lag. */
+const MAX_SLOTS_PER_HEARTBEAT = 100;
 
 /** The progress of one member, as its leader knows it. */
 export interface MemberProgress {
@@ -560,13 +562,17 @@ export class Leader {
     }
   }
 
+  get #savesHeartbeats(): boolean {
+    return this.#isThrifty && this.#context.log.chosenThrough - this.#announcedThrough < MAX_SLOTS_PER_HEARTBEAT;
+  }
+
   get #owesAnnouncement(): boolean {
-    return (this.#isThrifty ? this.#toldThrough : this.#announcedThrough) < this.#context.log.chosenThrough;
+    return (this.#savesHeartbeats ? this.#toldThrough : this.#announcedThrough) < this.#context.log.chosenThrough;
   }
 
   /** A thrifty leader uses an accept, which may be empty. Unlike a heartbeat, an empty accept gets no reply. */
   #announce(): void {
-    if (!this.#isThrifty) return this.heartbeat();
+    if (!this.#savesHeartbeats) return this.heartbeat();
     this.release();
     const empty = this.#acceptFrom(this.#nextSlot);
     this.#toldThrough = empty.chosenThrough;

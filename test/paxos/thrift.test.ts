@@ -47,6 +47,12 @@ describe("a thrifty leader", () => {
     expect(receivers(leader([2]).propose(1, "a").input({ type: "read", readId: 1 }))).toEqual([2, 3]);
   });
 
+  it("asks its followers for their progress long before they seem to lag, even if no heartbeat is due", () => {
+    const core = leader([2]);
+    for (let id = 1; id <= 100; id++) core.propose(id, "a").acknowledge(id + 1);
+    expect(core.pass(10).all("heartbeat", 3)).toMatchObject([{ chosenThrough: 101 }]);
+  });
+
   it("prefers another follower once that one was faster", () => {
     const core = leader([2]).propose(1, "a").input({ type: "release" }).acknowledge(2, [3]).acknowledge(2, [2]);
     core.sent.length = 0;
