@@ -447,7 +447,7 @@ export class Leader {
 
   /** Whether some members get the newest entry only after `release`. */
   get holdsBack(): boolean {
-    return this.#thrift.releasedThrough < this.#nextSlot - 1;
+    return this.#isThrifty && this.#thrift.releasedThrough < this.#nextSlot - 1;
   }
 
   /**
