@@ -43,9 +43,7 @@ try {
   else if (options.backupMib !== null) say(await runBackup(await startSynod(), load, folder, options.backupMib));
   else if (options.stabilityMinutes !== null)
     say(await runStability(await startSynod(), load, options.stabilityMinutes));
-  else if (options.etcdApi) say(await compareEtcdApi(await startBoth(), options));
-  else if (options.kubernetes)
-    say(await compareKubernetes(await startBoth(), options, folder, await EtcdLoad.build(folder)));
+  else if (options.etcdApi || options.kubernetes) say(await compareOnEtcdPort());
   else await compare();
 } finally {
   await end();
@@ -69,11 +67,12 @@ async function compareSecure(): Promise<string> {
   return comparison.run(options);
 }
 
-/** Returns synod and then etcd, unless the options leave etcd out. */
-async function startBoth(): Promise<readonly System[]> {
+/** Measures synod and then etcd, unless the options leave etcd out. */
+async function compareOnEtcdPort(): Promise<string> {
   if (!(await findEtcd())) throw new Error("Put `etcd`, its `benchmark` tool and `go` on PATH.");
-  await startSynod(options.etcd ? await EtcdLoad.build(folder) : null);
-  return systems;
+  const etcdLoad = await EtcdLoad.build(folder);
+  await startSynod(options.etcd ? etcdLoad : null);
+  return options.etcdApi ? compareEtcdApi(systems, options) : compareKubernetes(systems, options, folder, etcdLoad);
 }
 
 async function compare(): Promise<void> {
