@@ -37,7 +37,10 @@ export interface Call {
   send(...parts: Uint8Array[]): void;
   /** Ends the call once all queued messages have been sent. */
   end(code: Code, message?: string): void;
-  /** Call it from `message`. Delivers no more messages until `resume`. Flow control then slows the client down. */
+  /**
+   * Delivers no more messages until `resume`, except for one that is already being inflated. Flow control then slows
+   * the client down.
+   */
   pause(): void;
   resume(): void;
 }
