@@ -60,9 +60,12 @@ test("with users, a watch that opens as the quorum is lost gets an error that le
     await client.call("Auth/AuthEnable");
     const { token } = await client.call("Auth/Authenticate", root);
     await cluster.kill("n2");
-    const call = client.open("Watch/Watch", { token });
-    call.send({ create_request: { key } });
-    await expect(call.next().then(() => call.next())).rejects.toThrow("14 The cluster has no leader");
+    // The member cannot tell a wrong token from one that was issued after it was cut off.
+    const [known, unknown] = [{ token }, { token: "unknown" }].map((metadata) => client.open("Watch/Watch", metadata));
+    for (const call of [known, unknown]) call?.send({ create_request: { key } });
+    await expect(known?.next().then(() => known.next())).rejects.toThrow("14 The cluster has no leader");
+    await expect(unknown?.next()).rejects.toThrow("14 The cluster has no leader");
+    await expect(client.call("KV/Range", { key }, { token: "unknown" })).rejects.toThrow("14 etcdserver: no leader");
     client.close();
   });
 });

@@ -175,6 +175,28 @@ test("a watch needs its whole range, and ends when the permission goes", () =>
     expect(await allowed.next()).toMatchObject(ended);
   }));
 
+test("an open stream at a follower accepts a watch right after the grant, and responds in order", () =>
+  withMembers(3, async (cluster) => {
+    const { name } = await cluster.leader();
+    const leader = connect(cluster.node(name).etcd);
+    await protect(leader);
+    const [root, alice] = [await logIn(leader, "root"), await logIn(leader, "alice")];
+    const followers = cluster.list().filter((node) => node.name !== name);
+    const streams = followers.map(({ etcd }) => connect(etcd).open("Watch/Watch", alice));
+    for (let round = 1; round <= 20; round++) {
+      const key = Buffer.from(`granted/${round}`);
+      await leader.call("Auth/RoleGrantPermission", { name: "alice", perm: { key } }, root);
+      for (const stream of streams) {
+        stream.send({ create_request: { key, watch_id: round } });
+        stream.send({ cancel_request: { watch_id: round } });
+      }
+      for (const stream of streams) {
+        expect(await stream.next()).toEqual({ header: expect.anything(), watch_id: round, created: true });
+        expect(await stream.next()).toEqual({ header: expect.anything(), watch_id: round, canceled: true });
+      }
+    }
+  }));
+
 test("a token works in the JSON gateway, opens no root call, and ends with its password", () =>
   withMembers(1, async (_, [url]) => {
     const client = connect(url);

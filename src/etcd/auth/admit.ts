@@ -32,7 +32,7 @@ const LOCAL_METHODS = /^\/etcdserverpb\.Maintenance\/(Snapshot|HashKV|Hash|Defra
 
 /**
  * Restricts a method to its audience. A follower may not have applied a login or grant that the client already knows
- * about, so it catches up before it rejects a call. It also catches up before it lets anyone act as root.
+ * about, so it rejects a call only after it has caught up. It also catches up before it lets anyone act as root.
  */
 export function restricted(method: Method): Method {
   const audience = AUDIENCES.find(([prefix]) => method.path.startsWith(prefix))?.[1] ?? "root";
@@ -46,10 +46,10 @@ export function restricted(method: Method): Method {
   const serve = (store: Store): CallListener => {
     const { member, identity } = store;
     if (isLocal) return new WaitingCall(store, serveNow, member.catchUpIfPossible());
-    if (audience === "root") return new WaitingCall(store, serveNow, member.catchUp());
+    if (audience === "root" || check(store, audience) !== null)
+      return new WaitingCall(store, serveNow, member.catchUp());
     // A watch does no read that would bring permissions up to date, so catch up when its stream opens.
-    const inDoubt =
-      identity.hasInvalidToken || (member.auth.users.enabled && (method.streams || check(store, audience) !== null));
+    const inDoubt = identity.hasInvalidToken || (member.auth.users.enabled && method.streams);
     // A watch also waits for the member's start, or for an election. It must not fail here with "no leader", because
     // the Go client would give it up.
     if (isWatch && (inDoubt || !member.hasCaughtUp || !member.hasLeader))

@@ -1,6 +1,7 @@
 import Long from "long";
 import type { SynodError } from "../../errors/synod-error.ts";
 import { Code } from "../../grpc/call.ts";
+import { AuthError } from "../auth/auth-error.ts";
 import { EtcdError, hasCode, toEtcdError } from "../errors.ts";
 import { duplexStream, fail, type Method, type Stream } from "../method.ts";
 import { encode } from "../proto/schema.ts";
@@ -24,22 +25,25 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
   readonly #stalled = new Set<EtcdWatch>();
   #nextId = 0n;
   #progressTimer: NodeJS.Timeout | undefined;
+  /** The requests behind one that waits for the member to catch up. The call is paused, so there are only a few. */
+  #queued: WatchStreamRequest[] | null = null;
 
   constructor(store: Store) {
     this.#store = store;
   }
 
   request(request: WatchStreamRequest): void {
-    if (request.create_request !== null) this.#create(request.create_request);
+    if (this.#queued !== null) this.#queued.push(request);
+    else if (request.create_request !== null) this.#create(request.create_request, false);
     else if (request.cancel_request !== null) this.#cancel(request.cancel_request.watch_id);
     else if (request.progress_request !== null) this.#reportProgress();
-    if (this.#store.call.congested) this.#store.call.pause();
+    if (this.#mustPause) this.#store.call.pause();
   }
 
   drained(): void {
     for (const watch of this.#stalled) watch.source.resume();
     this.#stalled.clear();
-    this.#store.call.resume();
+    if (this.#queued === null) this.#store.call.resume();
   }
 
   closed(): void {
@@ -57,7 +61,31 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
     else this.#refuse({ watch_id: watch.id }, error);
   }
 
-  #create(request: WatchCreateRequest): void {
+  get #mustPause(): boolean {
+    return this.#queued !== null || this.#store.call.congested;
+  }
+
+  /** Runs one of the functions after the member has tried to catch up. Later requests wait, so they stay in order. */
+  #afterCatchUp(caughtUp: () => void, failed: (error: unknown) => void): void {
+    const store = this.#store;
+    const queued: WatchStreamRequest[] = [];
+    this.#queued = queued;
+    const proceed = (first: () => void): void => {
+      this.#queued = null;
+      if (!store.signal.aborted) first();
+      for (const request of queued) if (!store.signal.aborted) this.request(request);
+      if (!this.#mustPause) store.call.resume();
+    };
+    store.member
+      .catchUp()
+      .then(
+        () => proceed(caughtUp),
+        (error: unknown) => proceed(() => failed(error)),
+      )
+      .catch((error: unknown) => fail(store, error));
+  }
+
+  #create(request: WatchCreateRequest, hasCaughtUp: boolean): void {
     const { member } = this.#store;
     while (this.#watches.has(this.#nextId)) this.#nextId += 1n;
     const id = request.watch_id.isZero() ? Long.fromBigInt(this.#nextId) : request.watch_id;
@@ -67,7 +95,11 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
         throw new EtcdError(Code.unknown, "mvcc: duplicate watch ID provided on the WatchStream");
       this.#watches.set(id.toBigInt(), new EtcdWatch(this.#store, this, id, request));
     } catch (error) {
-      if (!hasCode(error, "SYNOD_ERR_COMPACTED")) return this.#refuse({ watch_id: NO_WATCH, created: true }, error);
+      const refuse = (reason: unknown): void => this.#refuse({ watch_id: NO_WATCH, created: true }, reason);
+      // Clients give up a watch that is denied, but this member may not have applied the login or the grant yet.
+      if (error instanceof AuthError && !hasCaughtUp)
+        return this.#afterCatchUp(() => this.#create(request, true), refuse);
+      if (!hasCode(error, "SYNOD_ERR_COMPACTED")) return refuse(error);
       compacted = error;
     }
     if (request.watch_id.isZero()) this.#nextId += 1n;
@@ -85,18 +117,14 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
 
   /** As in etcd, there is no response while a watch lags. The client asks again. */
   #reportProgress(): void {
-    const { member, call } = this.#store;
+    const { member } = this.#store;
     const report = (): void => {
       const revision = member.host.revision();
       for (const watch of this.#watches.values()) if (!watch.isAt(revision)) return;
       if (this.#watches.size > 0) this.#send({ header: member.header(revision), watch_id: NO_WATCH });
     };
-    if (!member.lagsOwnResponses) return report();
-    call.pause();
-    member
-      .catchUp()
-      .then(report, report)
-      .finally(() => call.resume());
+    if (member.lagsOwnResponses) this.#afterCatchUp(report, report);
+    else report();
   }
 
   #notifyIdle(): void {
