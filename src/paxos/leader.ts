@@ -156,7 +156,7 @@ export class Leader {
       this.#peers.set(id, progress);
     }
     if (done) for (const peer of this.#peers.keys()) if (!isMember(configuration, peer)) this.#peers.delete(peer);
-    this.#thrift.track(this.#peers.values());
+    this.#thrift.track([...this.#peers.values()]);
   }
 
   get #view(): LeaderView {
@@ -460,7 +460,7 @@ export class Leader {
 
   /** Sends everything that was proposed so far to all members. */
   release(): void {
-    this.#thrift.releasedThrough = (this.#nextSlot - 1) as Slot;
+    this.#thrift.release((this.#nextSlot - 1) as Slot);
   }
 
   #pumpPeer(progress: Progress, made: Map<Slot, Accept>, isNeeded: boolean): void {
@@ -557,6 +557,8 @@ export class Leader {
     if (due) this.#reconfiguration.askAgain();
     if (due) this.heartbeat();
     else if (this.#owesAnnouncement) this.#announce();
+    // A write that finds the leader idle has nothing to share a message with, so let the fastest quorum decide it.
+    if (this.#unchosenSizes.length === 0) this.#thrift.release(this.#nextSlot);
     for (const progress of this.#peers.values()) {
       if (nowMs >= this.#resendAtMs(progress)) progress.rewind(this.#resendFrom((progress.through + 1) as Slot), nowMs);
     }

@@ -9,19 +9,27 @@ import type { Progress } from "./progress.ts";
  * the network may delay any message (docs/decisions/0014-a-thrifty-leader.md).
  */
 export class Thrift {
-  /** Slots up to this one go to every member. */
-  releasedThrough: Slot = 0 as Slot;
-  readonly #context: Context;
+  readonly #context: Pick<Context, "configuration" | "log">;
+  #releasedThrough: Slot = 0 as Slot;
   /** The fastest member comes first. */
   #ranking: Progress[] = [];
 
-  constructor(context: Context) {
+  constructor(context: Pick<Context, "configuration" | "log">) {
     this.#context = context;
   }
 
-  /** Call this when the members change. */
-  track(peers: Iterable<Progress>): void {
-    this.#ranking = [...peers];
+  /** Slots up to this one go to every member. It may not be proposed yet. */
+  get releasedThrough(): Slot {
+    return this.#releasedThrough;
+  }
+
+  release(through: Slot): void {
+    if (through > this.#releasedThrough) this.#releasedThrough = through;
+  }
+
+  /** Call this when the members change. Those that stay keep their rank. */
+  track(peers: readonly Progress[]): void {
+    this.#ranking = [...new Set([...this.#ranking.filter((known) => peers.includes(known)), ...peers])];
   }
 
   /**
