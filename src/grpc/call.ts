@@ -38,8 +38,8 @@ export interface Call {
   /** Ends the call once all queued messages have been sent. */
   end(code: Code, message?: string): void;
   /**
-   * Delivers no more messages until `resume`, except for one that is already being inflated. Flow control then slows
-   * the client down.
+   * Delivers no messages and no `halfClosed` until `resume`. Flow control then slows the client down. A message that is
+   * being inflated still arrives, but there is none while the handler or `message` runs.
    */
   pause(): void;
   resume(): void;

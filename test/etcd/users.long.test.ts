@@ -197,6 +197,27 @@ test("an open stream at a follower accepts a watch right after the grant, and re
     }
   }));
 
+test("thousands of denied watches in one write are all answered, and need little memory", () =>
+  withMembers(1, async (cluster, [url]) => {
+    const client = connect(url);
+    await protect(client);
+    const count = 5_000;
+    const call = client.open("Watch/Watch");
+    for (let sent = 0; sent < count; sent++) call.send({ create_request: {} });
+    for (let answered = 0; answered < count; answered++) expect((await call.next()).canceled).toBe(true);
+
+    const body = '{"create_request":{}}'.repeat(count);
+    const response = await fetch(`${url}/v3/watch`, { method: "POST", body });
+    let lines = 0;
+    for await (const chunk of response.body ?? []) {
+      lines += Buffer.from(chunk).toString().split("\n").length - 1;
+      if (lines === count) break;
+    }
+    expect(lines).toBe(count);
+    const metrics = await (await fetch(`${cluster.node("n1").url}/metrics`)).text();
+    expect(Number(/^nodejs_heap_size_total_bytes\S* (\d+)/m.exec(metrics)?.[1])).toBeLessThan(150 * 1024 * 1024);
+  }));
+
 test("a token works in the JSON gateway, opens no root call, and ends with its password", () =>
   withMembers(1, async (_, [url]) => {
     const client = connect(url);

@@ -66,10 +66,8 @@ function check({ identity }: Store, audience: Audience): Reason | null {
   return audience === "root" && !rights.root ? "permissionDenied" : null;
 }
 
-/** Pauses a call until the member has caught up. */
+/** Pauses a call until the member has caught up. Its requests wait in the transport, where they count toward a limit. */
 class WaitingCall implements CallListener {
-  /** Events that arrived before the method started. The call is paused, so this list stays bounded. */
-  readonly #early: ((listener: CallListener) => void)[] = [];
   #listener: CallListener | null = null;
   #closed = false;
 
@@ -79,23 +77,17 @@ class WaitingCall implements CallListener {
   }
 
   #start(store: Store, serve: (store: Store) => CallListener): void {
-    store.call.resume();
     if (this.#closed) return;
     this.#listener = serve(store);
-    for (const event of this.#early.splice(0)) this.#pass(event);
-  }
-
-  #pass(event: (listener: CallListener) => void): void {
-    if (this.#listener === null) this.#early.push(event);
-    else if (!this.#closed) event(this.#listener);
+    store.call.resume();
   }
 
   message(bytes: Buffer): void {
-    this.#pass((listener) => listener.message(bytes));
+    this.#listener?.message(bytes);
   }
 
   halfClosed(): void {
-    this.#pass((listener) => listener.halfClosed());
+    this.#listener?.halfClosed();
   }
 
   drained(): void {

@@ -21,7 +21,10 @@ export class GatewayCall implements Call {
   readonly #response: ServerResponse;
   readonly #splitter = new JsonSplitter();
   readonly #grew: () => void;
+  #listener: CallListener | undefined;
+  #body: "open" | "ended" | "delivered" = "open";
   #hasRequest = false;
+  #paused = false;
   #over = false;
 
   /** `grew` is called when `bufferedBytes` may have grown. */
@@ -37,17 +40,17 @@ export class GatewayCall implements Call {
   start(handler: CallHandler): void {
     this.#response.setHeader("content-type", "application/json");
     const listener = handler(this);
+    this.#listener = listener;
     this.#response.on("drain", () => listener.drained());
     this.#response.once("close", () => {
       this.#over = true;
       listener.closed();
     });
     this.#request.setEncoding("utf8");
-    this.#request.on("data", (text: string) => this.#read(text, listener));
+    this.#request.on("data", (text: string) => this.#read(text));
     this.#request.once("end", () => {
-      const rest = this.#splitter.rest.trim();
-      if (rest !== "" || !this.#hasRequest) this.#deliver(rest || "{}", listener);
-      if (!this.#over) listener.halfClosed();
+      this.#body = "ended";
+      this.#deliverAll();
     });
   }
 
@@ -56,7 +59,7 @@ export class GatewayCall implements Call {
   }
 
   get bufferedBytes(): number {
-    return this.#splitter.rest.length + this.#response.writableLength;
+    return this.#splitter.length + this.#response.writableLength;
   }
 
   metadata(name: string): string | undefined {
@@ -85,33 +88,60 @@ export class GatewayCall implements Call {
   }
 
   pause(): void {
+    this.#paused = true;
     if (!this.#over) this.#request.pause();
   }
 
   resume(): void {
+    if (!this.#paused) return;
+    this.#paused = false;
     this.#request.resume();
+    // Deferred, because the listener may be in the middle of a message.
+    queueMicrotask(() => this.#deliverAll());
   }
 
   #finish(text: string): void {
     this.#over = true;
-    this.#splitter.rest = "";
+    this.#splitter.rest();
     this.#response.end(text);
     this.#request.resume();
   }
 
-  #read(text: string, listener: CallListener): void {
+  #read(text: string): void {
     if (this.#over) return;
-    for (const json of this.#splitter.push(text)) this.#deliver(json, listener);
-    if (this.#splitter.rest.length > MAX_JSON_LENGTH) this.#fail(etcdError("request is too large"));
+    this.#splitter.push(text);
+    this.#deliverAll();
+    if (this.#splitter.length > MAX_JSON_LENGTH) this.#fail(etcdError("request is too large"));
     this.#grew();
   }
 
-  #deliver(json: string, listener: CallListener): void {
+  /** Delivers requests, and then the end of the body, until the call is paused. */
+  #deliverAll(): void {
+    while (!this.#paused && !this.#over) {
+      const json = this.#splitter.next() ?? this.#lastRequest();
+      if (json !== null) this.#deliver(json);
+      else if (this.#body === "ended") return this.#halfClose();
+      else return;
+    }
+  }
+
+  /** At the end of the body, text that is no object counts as a request too, and so does an empty body. */
+  #lastRequest(): string | null {
+    if (this.#body !== "ended") return null;
+    return this.#splitter.rest().trim() || (this.#hasRequest ? null : "{}");
+  }
+
+  #halfClose(): void {
+    this.#body = "delivered";
+    this.#listener?.halfClosed();
+  }
+
+  #deliver(json: string): void {
     // Ignore trailing text. An error would wrongly imply that the first request was not executed.
-    if (this.#over || (this.#hasRequest && !this.#method.streams)) return;
+    if (this.#hasRequest && !this.#method.streams) return;
     this.#hasRequest = true;
     try {
-      listener.message(fromJson(this.#method.request, json));
+      this.#listener?.message(fromJson(this.#method.request, json));
     } catch (error) {
       this.#fail(error as EtcdError);
     }

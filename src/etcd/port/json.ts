@@ -68,29 +68,50 @@ function invalid({ name, type, repeated }: Field): Error {
 
 /** Splits a text stream into consecutive JSON objects. */
 export class JsonSplitter {
-  /** The beginning of the next object. */
-  rest = "";
+  /** The beginning of the next object. It was scanned already. */
+  #begun = "";
+  #unscanned = "";
   #depth = 0;
   #inString = false;
   #escaped = false;
 
-  /** Returns the objects that `text` completes. They can still be malformed. */
-  push(text: string): string[] {
-    const objects: string[] = [];
-    let start = 0;
+  /** The number of characters that were pushed and not yet taken. */
+  get length(): number {
+    return this.#begun.length + this.#unscanned.length;
+  }
+
+  push(text: string): void {
+    this.#unscanned += text;
+  }
+
+  /** Takes the next complete object, if there is one. It can still be malformed. */
+  next(): string | null {
+    const text = this.#unscanned;
     for (let at = 0; at < text.length; at++) {
-      const character = text[at];
-      if (this.#escaped) this.#escaped = false;
-      else if (character === '"') this.#inString = !this.#inString;
-      else if (this.#inString) this.#escaped = character === "\\";
-      else if (character === "{") this.#depth += 1;
-      else if (character === "}" && --this.#depth <= 0) {
-        objects.push(this.rest + text.slice(start, at + 1));
-        this.rest = "";
-        start = at + 1;
-      }
+      if (!this.#endsObject(text[at])) continue;
+      const object = this.#begun + text.slice(0, at + 1);
+      this.#begun = "";
+      this.#unscanned = text.slice(at + 1);
+      return object;
     }
-    this.rest += text.slice(start);
-    return objects;
+    this.#begun += text;
+    this.#unscanned = "";
+    return null;
+  }
+
+  /** Takes everything that is left. */
+  rest(): string {
+    const rest = this.#begun + this.#unscanned;
+    this.#begun = this.#unscanned = "";
+    return rest;
+  }
+
+  #endsObject(character: string | undefined): boolean {
+    if (this.#escaped) this.#escaped = false;
+    else if (character === '"') this.#inString = !this.#inString;
+    else if (this.#inString) this.#escaped = character === "\\";
+    else if (character === "{") this.#depth += 1;
+    else if (character === "}") return --this.#depth <= 0;
+    return false;
   }
 }

@@ -25,25 +25,24 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
   readonly #stalled = new Set<EtcdWatch>();
   #nextId = 0n;
   #progressTimer: NodeJS.Timeout | undefined;
-  /** The requests behind one that waits for the member to catch up. The call is paused, so there are only a few. */
-  #queued: WatchStreamRequest[] | null = null;
+  /** Whether a request waits for the member to catch up. The call is paused meanwhile, so requests stay in order. */
+  #waits = false;
 
   constructor(store: Store) {
     this.#store = store;
   }
 
   request(request: WatchStreamRequest): void {
-    if (this.#queued !== null) this.#queued.push(request);
-    else if (request.create_request !== null) this.#create(request.create_request, false);
+    if (request.create_request !== null) this.#create(request.create_request, false);
     else if (request.cancel_request !== null) this.#cancel(request.cancel_request.watch_id);
     else if (request.progress_request !== null) this.#reportProgress();
-    if (this.#mustPause) this.#store.call.pause();
+    this.#regulate();
   }
 
   drained(): void {
     for (const watch of this.#stalled) watch.source.resume();
     this.#stalled.clear();
-    if (this.#queued === null) this.#store.call.resume();
+    this.#regulate();
   }
 
   closed(): void {
@@ -61,21 +60,22 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
     else this.#refuse({ watch_id: watch.id }, error);
   }
 
-  get #mustPause(): boolean {
-    return this.#queued !== null || this.#store.call.congested;
+  #regulate(): void {
+    const { call } = this.#store;
+    if (this.#waits || call.congested) call.pause();
+    else call.resume();
   }
 
-  /** Runs one of the functions after the member has tried to catch up. Later requests wait, so they stay in order. */
+  /** Runs one of the functions after the member has tried to catch up, unless the call is over by then. */
   #afterCatchUp(caughtUp: () => void, failed: (error: unknown) => void): void {
     const store = this.#store;
-    const queued: WatchStreamRequest[] = [];
-    this.#queued = queued;
-    const proceed = (first: () => void): void => {
-      this.#queued = null;
-      if (!store.signal.aborted) first();
-      for (const request of queued) if (!store.signal.aborted) this.request(request);
-      if (!this.#mustPause) store.call.resume();
+    const proceed = (step: () => void): void => {
+      if (store.signal.aborted) return;
+      this.#waits = false;
+      step();
+      this.#regulate();
     };
+    this.#waits = true;
     store.member
       .catchUp()
       .then(
