@@ -45,7 +45,13 @@ export class EtcdConnection {
 
   /** Gets a token for later requests, if there is a user. */
   async logIn(): Promise<void> {
-    if (this.#user !== null) this.#token = { token: (await this.call("Auth/Authenticate", this.#user)).token };
+    if (this.#user === null) return;
+    try {
+      this.#token = { token: (await this.call("Auth/Authenticate", this.#user)).token };
+    } catch (error) {
+      // etcdctl goes on in this case too.
+      if ((error as Error).message !== "etcdserver: authentication is not enabled") throw error;
+    }
   }
 
   async call<M extends Method>(method: M, request: object): Promise<Responses[M]> {

@@ -94,7 +94,8 @@ describe.skipIf(!HAS_TOOLS)("a migration (needs etcd, etcdctl and etcdutl)", () 
       const old = await savedEtcd(members.folder, PAST);
       await send(old, [run(put("before the start"))]);
       const proxy = await startProxy(old);
-      const program = startImport(members.folder, "--follow", proxy.url);
+      // This etcd has no users, so the password goes unused.
+      const program = startImport(members.folder, "--follow", proxy.url, "--user", "root:secret");
       await program.says(/Following etcd at revision 8\./);
       await send(old, [grant(9n), run(put("new", "1", 9n)), revoke(LEASE)]);
       await program.says(/At revision 10\./);

@@ -197,25 +197,26 @@ test("an open stream at a follower accepts a watch right after the grant, and re
     }
   }));
 
-test("thousands of denied watches in one write are all answered, and need little memory", () =>
+test("a flood of denied watches is answered in full, and does not pile up in the member's heap", () =>
   withMembers(1, async (cluster, [url]) => {
     const client = connect(url);
     await protect(client);
-    const count = 5_000;
+    const [denied, empty] = [1_000, 20_000];
     const call = client.open("Watch/Watch");
-    for (let sent = 0; sent < count; sent++) call.send({ create_request: {} });
-    for (let answered = 0; answered < count; answered++) expect((await call.next()).canceled).toBe(true);
+    for (let sent = 0; sent < denied + empty; sent++) call.send(sent < denied ? { create_request: {} } : {});
+    for (let answered = 0; answered < denied; answered++) expect((await call.next()).canceled).toBe(true);
 
-    const body = '{"create_request":{}}'.repeat(count);
+    const body = '{"create_request":{}}'.repeat(denied) + "{}".repeat(empty);
     const response = await fetch(`${url}/v3/watch`, { method: "POST", body });
-    let lines = 0;
+    let [answered, heapBytes] = [0, NaN];
     for await (const chunk of response.body ?? []) {
-      lines += Buffer.from(chunk).toString().split("\n").length - 1;
-      if (lines === count) break;
+      answered += Buffer.from(chunk).toString().split("\n").length - 1;
+      if (answered < denied) continue;
+      const metrics = await (await fetch(`${cluster.node("n1").url}/metrics`)).text();
+      heapBytes = Number(/^nodejs_heap_size_total_bytes\S* (\d+)/m.exec(metrics)?.[1]);
+      break;
     }
-    expect(lines).toBe(count);
-    const metrics = await (await fetch(`${cluster.node("n1").url}/metrics`)).text();
-    expect(Number(/^nodejs_heap_size_total_bytes\S* (\d+)/m.exec(metrics)?.[1])).toBeLessThan(150 * 1024 * 1024);
+    expect(heapBytes).toBeLessThan(150 * 1024 * 1024);
   }));
 
 test("a token works in the JSON gateway, opens no root call, and ends with its password", () =>
