@@ -66,7 +66,7 @@ function check({ identity }: Store, audience: Audience): Reason | null {
   return audience === "root" && !rights.root ? "permissionDenied" : null;
 }
 
-/** Pauses a call until the member has caught up. Its requests wait in the transport, where they count toward a limit. */
+/** Pauses a call until the member has caught up. Its requests wait in the transport, which limits them. */
 class WaitingCall implements CallListener {
   #listener: CallListener | null = null;
   #closed = false;
