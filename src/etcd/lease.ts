@@ -107,7 +107,6 @@ class KeepAliveStream implements Stream<LeaseRequest> {
   readonly #store: Store;
   #renewals = 0;
   #halfClosed = false;
-  #paused = false;
 
   constructor(store: Store) {
     this.#store = store;
@@ -142,10 +141,7 @@ class KeepAliveStream implements Stream<LeaseRequest> {
   #regulate(): void {
     const { call } = this.#store;
     if (this.#halfClosed && this.#renewals === 0) return call.end(Code.ok);
-    const full = call.congested || this.#renewals >= MAX_RENEWALS;
-    if (full === this.#paused) return;
-    this.#paused = full;
-    if (full) call.pause();
+    if (call.congested || this.#renewals >= MAX_RENEWALS) call.pause();
     else call.resume();
   }
 }
