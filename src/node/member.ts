@@ -23,6 +23,7 @@ import { LinkedPeers } from "./peers/linked-peers.ts";
 import { LeaderTimers } from "./leader-timers.ts";
 import type { MemberParts } from "./member-parts.ts";
 import { type MemberAnswer, type MemberRequest, MemberRequests, type MembersView } from "./members/member-requests.ts";
+import { LogServer } from "./peers/log-server.ts";
 import { PEER_CODEC } from "./peers/peer-codec.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import { type ReadAnswer, ReadRouter } from "./reads/read-router.ts";
@@ -75,6 +76,7 @@ export class Member {
   readonly #logClock = new LogClock();
   readonly #agreement: StateAgreement;
   readonly #snapshots: MemberSnapshots;
+  readonly #logServer: LogServer;
   readonly #linked: LinkedPeers;
   readonly #space: SpaceGuard;
   readonly #raise: StateRaise;
@@ -155,6 +157,10 @@ export class Member {
     });
     this.#memberRequests = new MemberRequests(this.#memberRequestPort(), nonceSeed);
     this.#snapshots = new MemberSnapshots({ ...parts, maxLogBytes: memory.logBytes }, this.#snapshotsPort());
+    this.#logServer = new LogServer(storage, {
+      answer: (read, values) => this.#step({ type: "logRead", read, values }),
+      failed: (error) => this.#logUnreadable(error),
+    });
     this.#leaderTimers = new LeaderTimers(this.#core, clock, {
       state: () => this.state,
       tick: () => this.#timerFired(this.#tickAt(clock.nowMs())),
@@ -301,8 +307,7 @@ export class Member {
 
   /** Hands leadership to `target`, or to the most up-to-date voter if null. Does nothing unless this member leads. */
   transferLeadership(target: MemberId | null): void {
-    this.#core.step({ type: "transferLeadership", target });
-    this.#schedule();
+    this.#step({ type: "transferLeadership", target });
   }
 
   /**
@@ -461,14 +466,26 @@ export class Member {
     this.#schedule();
   }
 
-  /** A durable snapshot cannot be read back correctly, so the data folder is damaged (rule 14, corrupt disk). */
-  #snapshotUnreadable(error: unknown): void {
-    this.#parts.observer.warning("a snapshot could not be sent", error);
+  /** If durable data cannot be read back correctly, the data folder is damaged (rule 14, corrupt disk). */
+  #unreadable(message: string, error: unknown): void {
+    this.#parts.observer.warning(message, error);
     const fence = fenceOf(error);
     if (fence !== null) this.fence(fence);
   }
 
+  /** The next read may fail as well, so this member takes a snapshot that the peer can fetch instead. */
+  #logUnreadable(error: unknown): void {
+    this.#unreadable("log entries could not be read for a peer", error);
+    if (this.#fence === null) this.#snapshots.request();
+  }
+
   // One turn of the event loop.
+
+  /** Passes an input to the core. The next turn carries out its effects. */
+  #step(input: Input): void {
+    this.#core.step(input);
+    this.#schedule();
+  }
 
   #schedule(): void {
     if (this.#scheduled || this.#stopped) return;
@@ -520,6 +537,7 @@ export class Member {
       effects.events.some(({ type }) => type === "configurationProposed" || type === "configurationChanged")
     )
       this.#followConfiguration();
+    for (const read of effects.logReads) this.#logServer.serve(read);
     if (effects.fetchSnapshot !== null) this.#snapshots.fetch(effects.fetchSnapshot.from, effects.fetchSnapshot.slot);
     if (effects.events.some(({ type }) => type === "leaderChanged")) this.#probeFormerLeaders();
     this.#publish(effects.events);
@@ -653,8 +671,7 @@ export class Member {
         throw error;
       }
     }
-    this.#core.step({ type: "snapshotTaken", handle });
-    this.#schedule();
+    this.#step({ type: "snapshotTaken", handle });
   }
 
   /** Replaces the state, the core's log and the queue of chosen entries in one turn (rule 6, same slot, same state). */
@@ -669,18 +686,16 @@ export class Member {
   #snapshotsPort(): MemberSnapshotsPort {
     return {
       freeze: () => this.#freeze(),
-      taken: (handle) => {
-        this.#core.step({ type: "snapshotTaken", handle });
-        this.#schedule();
-      },
+      taken: (handle) => this.#step({ type: "snapshotTaken", handle }),
       send: (to, message) => this.#linked.send(to, message),
       needs: (slot) => slot > this.#applier.slot || this.#applier.paused,
       install: (handle) => this.#replaceState(handle),
       wanted: (above) => this.#core.step({ type: "snapshotWanted", above }),
+      hasEvicted: () => this.#core.hasEvicted,
       busy: () => this.#writes.sizes.held > 0,
       collectGarbage: () => this.#parts.collectGarbage?.(),
       warning: (message, error) => this.#parts.observer.warning(message, error),
-      unreadable: (error) => this.#snapshotUnreadable(error),
+      unreadable: (error) => this.#unreadable("a snapshot could not be sent", error),
     };
   }
 
@@ -805,8 +820,8 @@ export class Member {
   }
 
   /**
-   * Whether the log has grown so much since the last snapshot that writes must wait for the next one. All entries since
-   * the last snapshot are kept in memory.
+   * Whether the log has grown so much since the last snapshot that writes must wait for the next one. After a
+   * restart, all entries since the last snapshot are in memory.
    */
   get #logIsFull(): boolean {
     return this.#parts.storage.stats().bytesSinceSnapshot >= 1.5 * this.#plan.logBytes;
@@ -858,10 +873,7 @@ export class Member {
       left: () => this.#left,
       linkedLeader: () => this.#linkedLeader(),
       ask: (leader, id, request) => this.#linked.send(leader, { type: "memberRequest", id, request }),
-      change: (request) => {
-        this.#core.step({ type: "changeConfiguration", request });
-        this.#schedule();
-      },
+      change: (request) => this.#step({ type: "changeConfiguration", request }),
       transfer: (target) => this.#beginTransfer(target),
       view: () => this.membersView(),
     };
@@ -905,6 +917,7 @@ export class Member {
     this.#memberRequests.stop();
     this.#reads.stop(new SynodError("SYNOD_ERR_STOPPING"));
     this.#watches.endAll(new SynodError("SYNOD_ERR_STOPPING"));
+    this.#logServer.stop();
     await this.#snapshots.stop();
   }
 }

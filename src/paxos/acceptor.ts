@@ -74,9 +74,12 @@ export class Acceptor {
    * Phase 1b: promises, and reports everything accepted from `fromSlot` on. A long report takes several messages (rule
    * 3, adopt per slot; rule 4, phase 1 below a snapshot).
    */
-  answerPrepare(from: MemberId, { ballot, fromSlot }: Prepare): void {
+  answerPrepare(from: MemberId, request: Prepare): void {
     const { outbox, log, limits } = this.#context;
+    const { ballot, fromSlot } = request;
     if (!this.promise(ballot)) return this.reject(from, ballot);
+    if (log.isOnlyOnDisk(fromSlot))
+      return outbox.readLog({ peer: from, request, throughSlot: log.cutThrough, maxBytes: limits.maxMessageBytes });
     if (fromSlot <= log.cutThrough) {
       return outbox.sendWhenDurable(from, { type: "promiseNeedsSnapshot", ballot, snapshotSlot: log.snapshotSlot });
     }
@@ -87,6 +90,20 @@ export class Acceptor {
       chosen,
       value,
     }));
+    this.#report(from, request, entries);
+  }
+
+  /** Continues `answerPrepare` with chosen values from the disk. A higher ballot may have been promised meanwhile. */
+  reportFromDisk(to: MemberId, request: Prepare, values: readonly ValueBytes[]): void {
+    if (!this.promise(request.ballot)) return this.reject(to, request.ballot);
+    const entries = values.map((value, index) => {
+      return { slot: (request.fromSlot + index) as Slot, ballot: ZERO_BALLOT, chosen: true, value };
+    });
+    this.#report(to, request, entries);
+  }
+
+  #report(from: MemberId, { ballot, fromSlot }: Prepare, entries: readonly ReportedEntry[]): void {
+    const { outbox, log } = this.#context;
     const lastSlot = entries.at(-1)?.slot ?? log.last;
     const nextSlot = lastSlot < log.last ? ((lastSlot + 1) as Slot) : null;
     // The reported entries may still be on their way to the disk, so the reply waits for all of them and not only for
@@ -104,14 +121,15 @@ export class Acceptor {
   /**
    * Phase 2b: accepts the slots of one message (rule 3a, when chosen).
    *
-   * The acknowledged range may only start where the leader says that everything below is chosen, or at the end of the
-   * snapshot. Otherwise there is a gap, and the response tells the leader which slot to resend from.
+   * The acknowledged range may only start where the leader says that everything below is chosen, or right after the
+   * entries that have left memory. Otherwise there is a gap, and the response tells the leader which slot to resend from.
    */
   answerAccept(from: MemberId, message: Accept): void {
     const { outbox, log } = this.#context;
     const { ballot, firstSlot, values, chosenThrough } = message;
     if (!this.promise(ballot)) return this.reject(from, ballot);
-    if (firstSlot <= log.cutThrough) outbox.send(from, { type: "needsSnapshot", snapshotSlot: log.snapshotSlot });
+    if (firstSlot <= log.cutThrough && !log.isOnlyOnDisk(firstSlot))
+      outbox.send(from, { type: "needsSnapshot", snapshotSlot: log.snapshotSlot });
     const start = Math.max(firstSlot, log.cutThrough + 1) as Slot;
     const end = firstSlot + values.length - 1;
     if (start > end) return;

@@ -21,6 +21,7 @@ import {
   type Effects,
   type Input,
   type Limits,
+  type LogRead,
   type PaxosEvent,
   type Role,
   type Timings,
@@ -37,6 +38,7 @@ import type {
   PreVote,
   PromiseReply,
   TransferLeadership,
+  ValueBytes,
 } from "./messages.ts";
 import { Outbox } from "./outbox.ts";
 import { PhaseOne } from "./phase-one.ts";
@@ -251,6 +253,11 @@ export class PaxosCore {
     return this.#leader?.roomBytes ?? 0;
   }
 
+  /** Whether some entries above the newest snapshot are only on disk. */
+  get hasEvicted(): boolean {
+    return this.#context.log.cutThrough > this.#context.log.snapshotSlot;
+  }
+
   /** The configuration in force. */
   get configuration(): Configuration {
     return this.#context.configuration;
@@ -319,6 +326,8 @@ export class PaxosCore {
         return;
       case "peerDisk":
         return this.#election.setPeerDiskFull(input.peer, input.full);
+      case "logRead":
+        return this.#answerFromDisk(input.read, input.values);
       case "snapshotTaken":
         return this.#cut(input.handle.slot);
       case "snapshotWanted":
@@ -735,6 +744,17 @@ export class PaxosCore {
     this.#leader?.ownDurable(record);
     this.#phaseOne?.ownDurable(record);
     this.#maybeWin();
+    // A peer that is receiving a snapshot may need entries that a newer snapshot has already deleted from the disk.
+    if (this.#snapshotWantedAbove === null)
+      this.#context.log.evict(this.#learner.durableThrough, this.#context.limits.maxChosenBytes);
+  }
+
+  #answerFromDisk({ peer, request }: LogRead, values: readonly ValueBytes[]): void {
+    // An empty promise would claim that nothing was accepted (rule 4, phase 1 below a snapshot).
+    assert(values.length > 0, "a read of the log returns at least one value");
+    if (this.#fenced) return;
+    if (request.type === "prepare") this.#acceptor.reportFromDisk(peer, request, values);
+    else this.#learner.sendChosen(peer, request, values, this.#acceptor.promised);
   }
 
   #linkChanged(peer: MemberId, up: boolean): void {

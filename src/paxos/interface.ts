@@ -2,7 +2,7 @@ import type { Ballot } from "./ballot.ts";
 import type { Configuration } from "./configuration.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { ChangeRefusal, ConfigurationChange } from "./configuration-change.ts";
-import type { Message, OutgoingMessage, ValueBytes } from "./messages.ts";
+import type { CatchUp, Message, OutgoingMessage, Prepare, ValueBytes } from "./messages.ts";
 import type { LogRecord, SnapshotHandle } from "./records.ts";
 
 /** Everything that the core can learn about the world. Nothing else changes its state (rule 27, pure core). */
@@ -43,6 +43,8 @@ export type Input =
   | { readonly type: "diskFree" }
   /** Whether a peer's disk is full. Valid until the link to that peer closes. */
   | { readonly type: "peerDisk"; readonly peer: MemberId; readonly full: boolean }
+  /** The result of a `LogRead`: at least one value, for consecutive slots from the first one that was requested. */
+  | { readonly type: "logRead"; readonly read: LogRead; readonly values: readonly ValueBytes[] }
   /** A snapshot at `handle.slot` is durable and verified. The log may be truncated. */
   | { readonly type: "snapshotTaken"; readonly handle: SnapshotHandle }
   /**
@@ -69,6 +71,19 @@ export interface ChosenEntry {
   readonly slot: Slot;
   readonly value: ValueBytes;
   readonly proposalId: number | null;
+}
+
+/**
+ * A peer's request needs chosen entries that are only on disk. The caller reads some of them, from `request.fromSlot`
+ * on, and sends the input `logRead`. It may also drop the read, because the peer asks again.
+ */
+export interface LogRead {
+  readonly peer: MemberId;
+  readonly request: CatchUp | Prepare;
+  /** The last slot to read. For later ones, the disk may hold values that are not chosen. */
+  readonly throughSlot: Slot;
+  /** Limit on the total size of the values. A single value may exceed it. */
+  readonly maxBytes: number;
 }
 
 /**
@@ -190,6 +205,7 @@ export interface Effects {
   readonly failedProposals: readonly { readonly proposalId: number; readonly failure: ProposalFailure }[];
   readonly reads: readonly ReadOutcome[];
   readonly changes: readonly ChangeOutcome[];
+  readonly logReads: readonly LogRead[];
   /** Fetch a snapshot at or above `slot` from member `from` and install it. Then send the input `snapshotInstalled`. */
   readonly fetchSnapshot: { readonly from: MemberId; readonly slot: Slot } | null;
   readonly events: readonly PaxosEvent[];
@@ -227,6 +243,8 @@ export interface Limits {
   readonly maxInflightBytes: number;
   /** Limit on the total size of the values in one message. A single value may exceed it. */
   readonly maxMessageBytes: number;
+  /** Limit on the bytes of chosen entries in memory. A peer that needs older ones gets them from the disk. */
+  readonly maxChosenBytes: number;
   /** Bytes of entries to keep in memory although a snapshot covers them, for peers that are a little behind. */
   readonly retainedLogBytes: number;
   /**
@@ -240,6 +258,7 @@ export const DEFAULT_LIMITS: Limits = Object.freeze({
   maxUnchosenBytes: 16 * 1024 * 1024,
   maxInflightBytes: 4 * 1024 * 1024,
   maxMessageBytes: 256 * 1024,
+  maxChosenBytes: 16 * 1024 * 1024,
   retainedLogBytes: 8 * 1024 * 1024,
   wantedLogBytes: 128 * 1024 * 1024,
 });

@@ -198,15 +198,23 @@ export class Learner {
   }
 
   /** Responds with chosen entries, or says that a snapshot is needed. */
-  answerCatchUp(from: MemberId, { fromSlot }: CatchUp, promised: Ballot): void {
+  answerCatchUp(from: MemberId, request: CatchUp, promised: Ballot): void {
     const { log, outbox, limits } = this.#context;
+    const { fromSlot } = request;
+    if (log.isOnlyOnDisk(fromSlot))
+      return outbox.readLog({ peer: from, request, throughSlot: log.cutThrough, maxBytes: limits.maxMessageBytes });
     if (fromSlot <= log.cutThrough) {
       outbox.send(from, { type: "needsSnapshot", snapshotSlot: log.snapshotSlot });
       return;
     }
-    const entries = log.slice(fromSlot, log.chosenThrough, limits.maxMessageBytes);
-    const values = entries.map((entry) => entry.value);
-    outbox.send(from, { type: "chosenEntries", promised, fromSlot, values, chosenThrough: log.chosenThrough });
+    const values = log.slice(fromSlot, log.chosenThrough, limits.maxMessageBytes).map((entry) => entry.value);
+    this.sendChosen(from, request, values, promised);
+  }
+
+  /** Responds to a catch-up request with chosen values, from memory or from the disk. */
+  sendChosen(to: MemberId, { fromSlot }: CatchUp, values: readonly ValueBytes[], promised: Ballot): void {
+    const { log, outbox } = this.#context;
+    outbox.send(to, { type: "chosenEntries", promised, fromSlot, values, chosenThrough: log.chosenThrough });
   }
 
   /** Handles entries that a peer knows to be chosen (rule 3a, when chosen: case b). */

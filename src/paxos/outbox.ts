@@ -1,5 +1,5 @@
 import type { MemberId, Slot } from "./ids.ts";
-import type { ChangeOutcome, ChosenEntry, Effects, PaxosEvent, ProposalFailure, ReadOutcome } from "./interface.ts";
+import type { ChangeOutcome, ChosenEntry, Effects, LogRead, PaxosEvent, ProposalFailure, ReadOutcome } from "./interface.ts";
 import type { Message, OutgoingMessage } from "./messages.ts";
 import type { LogRecord } from "./records.ts";
 
@@ -12,6 +12,7 @@ export class Outbox {
   #failedProposals: { proposalId: number; failure: ProposalFailure }[] = [];
   #reads: ReadOutcome[] = [];
   #changes: ChangeOutcome[] = [];
+  #logReads: LogRead[] = [];
   #fetchSnapshot: Effects["fetchSnapshot"] = null;
   #events: PaxosEvent[] = [];
   #noEffects = noEffects(1);
@@ -58,6 +59,10 @@ export class Outbox {
     this.#changes.push(outcome);
   }
 
+  readLog(read: LogRead): void {
+    this.#logReads.push(read);
+  }
+
   fetchSnapshot(from: MemberId, slot: Slot): void {
     this.#fetchSnapshot = { from, slot };
   }
@@ -80,6 +85,7 @@ export class Outbox {
       failedProposals: this.#failedProposals,
       reads: this.#reads,
       changes: this.#changes,
+      logReads: this.#logReads,
       fetchSnapshot: this.#fetchSnapshot,
       events: this.#events,
     };
@@ -89,6 +95,7 @@ export class Outbox {
     this.#failedProposals = [];
     this.#reads = [];
     this.#changes = [];
+    this.#logReads = [];
     this.#fetchSnapshot = null;
     this.#events = [];
     return effects;
@@ -96,9 +103,8 @@ export class Outbox {
 
   #isEmpty(): boolean {
     const told = this.#failedProposals.length + this.#reads.length + this.#changes.length + this.#events.length;
-    return (
-      told + this.#records.length + this.#messages.length + this.#chosen.length === 0 && this.#fetchSnapshot === null
-    );
+    const work = this.#records.length + this.#messages.length + this.#chosen.length + this.#logReads.length;
+    return told + work === 0 && this.#fetchSnapshot === null;
   }
 }
 
@@ -119,6 +125,7 @@ function noEffects(firstRecord: number): Effects {
     failedProposals: NONE,
     reads: NONE,
     changes: NONE,
+    logReads: NONE,
     fetchSnapshot: null,
     events: NONE,
   };

@@ -30,7 +30,9 @@ export interface Retained {
  * The log of one member, in memory. It can have gaps, because a member may accept a slot before it has received the
  * ones below.
  *
- * `cutThrough <= snapshotSlot <= chosenThrough <= last`
+ * Old entries leave memory in two ways: a snapshot covers them (`cut`), or they stay only in the log on disk (`evict`).
+ *
+ * `cutThrough <= chosenThrough <= last` and `snapshotSlot <= chosenThrough`
  */
 export class ReplicaLog {
   readonly #entries = new Map<number, LogEntry>();
@@ -38,6 +40,8 @@ export class ReplicaLog {
   #snapshotSlot: Slot;
   #last: Slot;
   #chosenThrough: Slot;
+  /** The size of the values above `#cutThrough`, up to `#chosenThrough`. */
+  #chosenBytes = 0;
 
   constructor(recovered: RecoveredState) {
     this.#snapshotSlot = recovered.snapshot?.slot ?? (0 as Slot);
@@ -54,11 +58,16 @@ export class ReplicaLog {
   }
 
   /**
-   * Entries up to this slot were deleted. A member that needs them must fetch the snapshot (rule 4, phase 1 below a
-   * snapshot).
+   * Entries up to this slot are not in memory. A member that needs them must fetch the snapshot, unless `isOnlyOnDisk`
+   * (rule 4, phase 1 below a snapshot).
    */
   get cutThrough(): Slot {
     return this.#cutThrough;
+  }
+
+  /** Whether the entry in `slot` was evicted from memory, and no snapshot covers it yet. */
+  isOnlyOnDisk(slot: Slot): boolean {
+    return this.#snapshotSlot < slot && slot <= this.#cutThrough;
   }
 
   /** The slot of the newest snapshot. */
@@ -71,7 +80,7 @@ export class ReplicaLog {
     return this.#last;
   }
 
-  /** Every slot up to this one is chosen, and its value is here or in the snapshot. Exactly these slots are applied. */
+  /** Every slot up to this one is chosen, and its value is here, on disk or in the snapshot. These slots are applied. */
   get chosenThrough(): Slot {
     return this.#chosenThrough;
   }
@@ -151,6 +160,16 @@ export class ReplicaLog {
   }
 
   /**
+   * Removes the oldest entries from memory, until the chosen ones take at most `maxBytes`. The disk must hold the
+   * chosen value of every slot up to `durableThrough`. Later entries stay.
+   */
+  evict(durableThrough: Slot, maxBytes: number): void {
+    assert(durableThrough <= this.#chosenThrough, "only chosen entries are evicted");
+    while (this.#chosenBytes > maxBytes && this.#cutThrough < durableThrough)
+      this.#dropThrough((this.#cutThrough + 1) as Slot);
+  }
+
+  /**
    * Installs a snapshot that is ahead of `chosenThrough`. Keeps accepted entries above it (rule 21, promise outlives
    * the log).
    */
@@ -164,8 +183,11 @@ export class ReplicaLog {
   }
 
   #dropThrough(slot: Slot): void {
-    for (let gone = this.#cutThrough + 1; gone <= slot; gone++) this.#entries.delete(gone);
-    this.#cutThrough = slot;
+    for (let gone = this.#cutThrough + 1; gone <= slot; gone++) {
+      if (gone <= this.#chosenThrough) this.#chosenBytes -= (this.#entries.get(gone) as LogEntry).value.length;
+      this.#entries.delete(gone);
+    }
+    if (slot > this.#cutThrough) this.#cutThrough = slot;
   }
 
   #put(entry: LogEntry): void {
@@ -174,8 +196,12 @@ export class ReplicaLog {
   }
 
   #advance(): void {
-    while (this.#entries.get(this.#chosenThrough + 1)?.chosen === true)
-      this.#chosenThrough = (this.#chosenThrough + 1) as Slot;
+    for (;;) {
+      const next = this.#entries.get(this.#chosenThrough + 1);
+      if (next?.chosen !== true) return;
+      this.#chosenThrough = next.slot;
+      this.#chosenBytes += next.value.length;
+    }
   }
 }
 

@@ -307,6 +307,7 @@ export class SimulatedCluster {
       else this.#send(member, message);
     }
     this.#apply(member, effects);
+    assert(effects.logReads.length === 0, "the whole log of a scenario fits in memory");
     if (effects.fetchSnapshot !== null) this.#fetchSnapshot(number, effects.fetchSnapshot);
   }
 

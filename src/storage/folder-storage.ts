@@ -1,7 +1,8 @@
 import { assert } from "../codec/assert.ts";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "../paxos/records.ts";
-import { firstStateVersion } from "../paxos/ids.ts";
+import { firstStateVersion, type Slot } from "../paxos/ids.ts";
 import { saveBootstrap } from "./folder/bootstrap-file.ts";
+import { join, LOG_FOLDER } from "./folder/folder-layout.ts";
 import { type FolderOwner, writeIdentity } from "./folder/identity-file.ts";
 import {
   type BootstrapRecord,
@@ -13,6 +14,7 @@ import {
   type StorageStats,
 } from "./interface.ts";
 import type { LogWriter } from "./log/log-writer.ts";
+import { readRun } from "./log/read-run.ts";
 import type { SegmentList } from "./log/segment-list.ts";
 import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
 
@@ -88,6 +90,21 @@ export class FolderStorage implements Storage {
 
   append(records: readonly LogRecord[], firstRecord: number): void {
     this.#parts.log.append(records, firstRecord);
+  }
+
+  async readValues(fromSlot: Slot, throughSlot: Slot, maxBytes: number): Promise<Uint8Array[]> {
+    const { fileSystem, folder, segments, snapshots } = this.#parts;
+    const isCovered = (): boolean => fromSlot <= (snapshots.newest?.slot ?? 0);
+    if (isCovered()) return [];
+    const run = segments.find(fromSlot, throughSlot);
+    assert(run !== null, () => `slot ${fromSlot} is in the log when it is read`);
+    try {
+      return await readRun({ fileSystem, folder: join(folder, LOG_FOLDER), memberId: this.identity.id }, run, maxBytes);
+    } catch (error) {
+      // A new snapshot may have deleted the segment in the meantime.
+      if (isCovered() && (error as NodeJS.ErrnoException).code === "ENOENT") return [];
+      throw error;
+    }
   }
 
   writeSnapshot(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void> {

@@ -70,6 +70,13 @@ export interface Storage extends MemberFolder {
   append(records: readonly LogRecord[], firstRecord: number): void;
 
   /**
+   * Reads durable values from the log, for consecutive slots from `fromSlot` on. For each slot it returns the value
+   * that was written last. It may stop before `throughSlot`, and stops before `maxBytes` is exceeded, but returns at
+   * least one value. Returns none if a snapshot covers `fromSlot` by now. Throws `SYNOD_ERR_CORRUPT`.
+   */
+  readValues(fromSlot: Slot, throughSlot: Slot, maxBytes: number): Promise<Uint8Array[]>;
+
+  /**
    * Writes a snapshot, syncs it and reads it back. Only then does it delete older snapshots and the log segments that
    * the new one covers (rule 20, verified snapshot). Each chunk is copied before the next one is requested.
    */

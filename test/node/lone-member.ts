@@ -94,6 +94,7 @@ export class LoneMember {
       stateVersion: 1,
       admitState: async () => {},
       append: (more) => void this.records.push(...more),
+      readValues: async () => [],
       writeSnapshot: async () => {},
       openSnapshot: async () => null,
       stats: () => this.stats,

@@ -39,7 +39,7 @@ export interface MemoryPlan {
   /** The oldest history is compacted once the total history reaches this size. */
   readonly historyBytes: number;
   /**
-   * A snapshot is taken once the log has grown by this much, because the log since the last one is in memory. Writes
+   * A snapshot is taken once the log has grown by this much, because a restart loads it into memory. Writes
    * wait once it reaches 1.5 times this size.
    */
   readonly logBytes: number;

@@ -26,6 +26,8 @@ export interface MemberSnapshotsPort extends Pick<SnapshotTakerPort, "freeze" | 
   needs(slot: Slot): boolean;
   /** Peers are reading a snapshot at this slot, so later log entries must be kept. Null if no peer is reading one. */
   wanted(above: Slot | null): void;
+  /** Whether some entries above the newest snapshot are only on disk. */
+  hasEvicted(): boolean;
   /** Whether clients are waiting for this member. */
   busy(): boolean;
   /** Frees the memory of objects that are no longer in use. */
@@ -116,10 +118,17 @@ export class MemberSnapshots {
 
   /** Takes a snapshot if one is due, and retries or ends a fetch. */
   tick(): void {
-    // A new snapshot would truncate log entries that the peer needs once it has read the current snapshot.
-    if (!this.#server.isYoung || this.#taker.isRequested) this.#taker.tick();
+    if (!this.#peerNeedsLog || this.#taker.isRequested) this.#taker.tick();
     this.#fetch?.tick();
     if (this.#fetch?.ended === true) this.#fetch = null;
+  }
+
+  /**
+   * Whether a new snapshot should wait. It would delete log entries that a peer needs once it has read the current
+   * snapshot. The core can keep such entries only if they are still in memory.
+   */
+  get #peerNeedsLog(): boolean {
+    return this.#server.isYoung || (this.#server.serves && this.#port.hasEvicted() && !this.#taker.isOverdue);
   }
 
   /** Closes snapshots that peers have stopped reading. */

@@ -21,7 +21,7 @@ export interface SnapshotTakerPort {
 export interface SnapshotPace {
   /** The minimum growth. */
   readonly everyBytes: number;
-  /** The maximum growth, because the log since the last snapshot is kept in memory (rule 15a, full memory). */
+  /** The maximum growth, because a restart loads the log since the last snapshot into memory (rule 15a, full memory). */
   readonly maxLogBytes: number;
 }
 
@@ -50,6 +50,11 @@ export class SnapshotTaker {
     return this.#requested;
   }
 
+  /** Whether the log has reached its maximum size. */
+  get isOverdue(): boolean {
+    return this.#port.bytesSinceSnapshot() >= this.#pace.maxLogBytes;
+  }
+
   get running(): Promise<void> | null {
     return this.#running;
   }
@@ -58,7 +63,7 @@ export class SnapshotTaker {
   get busy(): boolean {
     if (this.#running !== null || this.#requested) return true;
     const { everyBytes, maxLogBytes } = this.#pace;
-    // The log since the last snapshot is in memory, and a restart replays it, which takes longer than reading a
+    // A restart replays the log since the last snapshot, which takes longer than reading a
     // snapshot. On the other hand, snapshots should not write more than twice as much as the log does. With little
     // memory, the member cannot wait until the log reaches half the size of a snapshot.
     const worthwhile = Math.max(everyBytes, this.#port.snapshotBytes() / 2);

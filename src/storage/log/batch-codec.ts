@@ -95,36 +95,37 @@ export function encodeBatch(batch: Batch, place: BatchPlace, buffer = new Sector
   return packSectors(writer.view(), batch.payload, tagOf(batch.sequence), buffer);
 }
 
-/** Reads the batch at `place.offset` of a segment. Never throws, whatever the bytes are. */
-export function readBatch(segment: Uint8Array, place: BatchPlace): BatchRead {
-  const { offset } = place;
+/**
+ * Reads the batch at `place.offset` of a segment. Never throws, whatever the bytes are. If `segment` is only a part of
+ * the file, `offset` says where the batch is in that part. The `end` of the result refers to that part, too.
+ */
+export function readBatch(segment: Uint8Array, place: BatchPlace, offset = place.offset): BatchRead {
   if (offset + SECTOR_BYTES > segment.length) return { kind: "bad", why: "the segment ends inside a sector" };
   if (isZero(segment, offset, offset + SECTOR_BYTES)) return { kind: "unwritten" };
   try {
-    return readWrittenBatch(segment, place);
+    return readWrittenBatch(segment, offset, placeChecksum(place));
   } catch (error) {
     if (error instanceof DecodeError) return { kind: "bad", why: error.message };
     throw error;
   }
 }
 
-function readWrittenBatch(segment: Uint8Array, place: BatchPlace): BatchRead {
-  const seed = placeChecksum(place);
-  const headerBytes = segment.subarray(place.offset, place.offset + HEADER_BYTES);
+function readWrittenBatch(segment: Uint8Array, offset: number, seed: number): BatchRead {
+  const headerBytes = segment.subarray(offset, offset + HEADER_BYTES);
   const { header, payloadBytes, payloadChecksum } = readHeader(headerBytes, seed);
   const count = sectorsFor(HEADER_BYTES + payloadBytes);
-  const end = place.offset + count * SECTOR_BYTES;
+  const end = offset + count * SECTOR_BYTES;
   if (end > segment.length) return { kind: "bad", why: "the batch is longer than its segment" };
   const tag = tagOf(header.sequence);
   let torn = false;
-  for (let at = place.offset; at < end; at += SECTOR_BYTES) {
+  for (let at = offset; at < end; at += SECTOR_BYTES) {
     if (sectorTag(segment, at) === tag) continue;
     if (!isZero(segment, at, at + SECTOR_BYTES))
       return { kind: "bad", why: `the sector at ${at} belongs to another batch` };
     torn = true;
   }
   if (torn) return { kind: "torn", sequence: header.sequence, end };
-  const bytes = unpackSectors(segment, place.offset, count);
+  const bytes = unpackSectors(segment, offset, count);
   const payload = bytes.subarray(HEADER_BYTES, HEADER_BYTES + payloadBytes);
   if (crc32(payload, seed) !== payloadChecksum) return { kind: "bad", why: "the payload does not match its checksum" };
   if (!isZero(bytes, HEADER_BYTES + payloadBytes, count * SECTOR_PAYLOAD_BYTES))

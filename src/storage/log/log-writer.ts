@@ -11,6 +11,7 @@ import { type EncodedRecords, encodeRecords, RecordQueue } from "./record-queue.
 import { SEGMENT_HEADER_BYTES, writeSegmentHeader } from "./segment-header.ts";
 import { isNoSpace } from "../errors.ts";
 import { SectorBuffer } from "./sector.ts";
+import { SegmentIndex } from "./segment-index.ts";
 import type { SegmentList } from "./segment-list.ts";
 import { type BlankSegment, SegmentAllocator } from "./segment-allocator.ts";
 
@@ -45,6 +46,7 @@ interface CurrentSegment {
   readonly segment: number;
   readonly file: FileHandle;
   readonly sizeBytes: number;
+  readonly index: SegmentIndex;
   /** The position of the next batch. */
   end: number;
 }
@@ -208,9 +210,10 @@ export class LogWriter {
     if (current === null || current.end + batchBytes(records.bytes.length) > current.sizeBytes) {
       return void this.#openSegment(records).then(() => onDone(null), retry);
     }
+    const offset = current.end;
     this.#put(current, this.#batch(records, records.bytes, false), (error) => {
       if (error !== null) return void retry(error);
-      this.#options.segments.noteSlot(records.highestSlot);
+      current.index.add({ records: records.records, offset, end: current.end });
       onDone(null);
     });
   }
@@ -250,7 +253,8 @@ export class LogWriter {
     const segment = this.#nextSegment;
     this.#nextSegment += 1;
     const blank = await this.#allocator.take(segment, batchBytes(SEGMENT_HEADER_BYTES + records.bytes.length));
-    const next: CurrentSegment = { segment, file: blank.file, sizeBytes: blank.sizeBytes, end: 0 };
+    const index = new SegmentIndex(segment);
+    const next: CurrentSegment = { segment, file: blank.file, sizeBytes: blank.sizeBytes, index, end: 0 };
     const last = this.#synced.segment;
     try {
       const batch = this.#batch(records, this.#headerPayload(blank, records.bytes), true);
@@ -263,7 +267,8 @@ export class LogWriter {
     }
     const previous = this.#current;
     this.#current = next;
-    segments.add({ segment, sizeBytes: blank.sizeBytes, highestSlot: records.highestSlot });
+    index.add({ records: records.records, offset: 0, end: next.end });
+    segments.add({ segment, sizeBytes: blank.sizeBytes, index });
     this.#allocator.prepare(segment + 1);
     await previous?.file.close().catch(() => {});
     if (previous !== null) await this.#removeUnsynced(last, segment);

@@ -23,7 +23,7 @@ export function recordBytesBound(record: LogRecord): number {
 }
 
 /** Size of the smallest record. */
-export const MIN_RECORD_BYTES = 1;
+const MIN_RECORD_BYTES = 1;
 
 export function writeRecord(writer: ByteWriter, record: LogRecord): void {
   switch (record.type) {
@@ -69,6 +69,15 @@ export function readRecord(reader: ByteReader): LogRecord {
     default:
       throw new DecodeError(`unknown record type ${type}`);
   }
+}
+
+/** Reads the `count` records that fill the rest of a batch. Throws `DecodeError`. */
+export function readRecords(reader: ByteReader, count: number): LogRecord[] {
+  if (count * MIN_RECORD_BYTES > reader.remaining) throw new DecodeError(`${count} records do not fit into the batch`);
+  const records: LogRecord[] = [];
+  for (let index = 0; index < count; index++) records.push(readRecord(reader));
+  reader.end();
+  return records;
 }
 
 function readEntrySlot(reader: ByteReader): Slot {

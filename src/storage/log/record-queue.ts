@@ -1,24 +1,18 @@
 import { ByteWriter } from "../../codec/byte-writer.ts";
 import type { LogRecord } from "../../paxos/records.ts";
-import { entrySlot } from "./log-summary.ts";
 import { recordBytesBound, writeRecord } from "./record-codec.ts";
 
 /** The encoded records of one batch. */
 export interface EncodedRecords {
   readonly records: readonly LogRecord[];
   readonly bytes: Uint8Array;
-  readonly highestSlot: number;
 }
 
 /** Encodes `records` with `writer`. The bytes stay in its buffer and are valid until its next use. */
 export function encodeRecords(records: readonly LogRecord[], writer: ByteWriter): EncodedRecords {
   writer.reset();
-  let highestSlot = 0;
-  for (const record of records) {
-    writeRecord(writer, record);
-    highestSlot = Math.max(highestSlot, entrySlot(record));
-  }
-  return { records, bytes: writer.view(), highestSlot };
+  for (const record of records) writeRecord(writer, record);
+  return { records, bytes: writer.view() };
 }
 
 /** Records waiting for the current sync to finish. */

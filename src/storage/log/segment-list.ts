@@ -1,12 +1,12 @@
 import { join, segmentName } from "../folder/folder-layout.ts";
 import type { FileSystem } from "../interface.ts";
+import type { SegmentIndex, SlotRun } from "./segment-index.ts";
 
-/** What `SegmentList` needs to know about a segment to delete it at the right time. */
+/** What `SegmentList` needs to know about a segment to find its entries, and to delete it at the right time. */
 export interface SegmentEntry {
   readonly segment: number;
   readonly sizeBytes: number;
-  /** The highest slot of an `accepted` or `learned` record in it; 0 if there is none. */
-  highestSlot: number;
+  readonly index: SegmentIndex;
 }
 
 /** The segments of the log, oldest first. */
@@ -35,9 +35,20 @@ export class SegmentList {
     this.#segments.push(segment);
   }
 
-  noteSlot(slot: number): void {
-    const last = this.#segments.at(-1);
-    if (last !== undefined) last.highestSlot = Math.max(last.highestSlot, slot);
+  /**
+   * Finds the newest record of `fromSlot`; null if there is none. The run starts at that slot. It ends at `throughSlot`
+   * or earlier, and always before the first slot that was written again later.
+   */
+  find(fromSlot: number, throughSlot: number): SlotRun | null {
+    let lastSlot = throughSlot;
+    for (const { index } of this.#segments.toReversed()) {
+      for (const run of index.runs.toReversed()) {
+        if (run.firstSlot > fromSlot) lastSlot = Math.min(lastSlot, run.firstSlot - 1);
+        else if (run.lastSlot >= fromSlot)
+          return { ...run, firstSlot: fromSlot, lastSlot: Math.min(lastSlot, run.lastSlot) };
+      }
+    }
+    return null;
   }
 
   /**
@@ -54,7 +65,7 @@ export class SegmentList {
   async #cut(slot: number, before: number): Promise<void> {
     for (;;) {
       const oldest = this.#segments[0];
-      if (oldest === undefined || oldest.segment >= before || oldest.highestSlot > slot) return;
+      if (oldest === undefined || oldest.segment >= before || oldest.index.highestSlot > slot) return;
       await this.#fileSystem.remove(join(this.#folder, segmentName(oldest.segment)));
       await this.#fileSystem.syncFolder(this.#folder);
       this.#segments.shift();

@@ -4,7 +4,8 @@ import type { LogPosition } from "../log/batch-codec.ts";
 import { corrupt } from "../errors.ts";
 import { join, segmentName, segmentNumbers } from "../folder/folder-layout.ts";
 import type { FileSystem } from "../interface.ts";
-import { entrySlot, type LogSummary } from "../log/log-summary.ts";
+import type { LogSummary } from "../log/log-summary.ts";
+import { SegmentIndex } from "../log/segment-index.ts";
 import { RecoveredStateBuilder } from "./recovered-state.ts";
 import type { SegmentEntry } from "../log/segment-list.ts";
 import {
@@ -154,14 +155,20 @@ function readSegments(chain: readonly OpenedSegment[], memberId: MemberId, build
     const batches = [opened.batch, ...readFollowingBatches(opened.source, memberId, opened.batch, end)];
     builder.noteHeader(opened.header);
     for (const batch of batches) for (const record of batch.records) builder.note(record);
-    const highestSlot = batches.reduce(
-      (highest, batch) => batch.records.reduce((h, r) => Math.max(h, entrySlot(r)), highest),
-      0,
-    );
-    segments.push({ segment: opened.source.segment, sizeBytes: opened.source.bytes.length, highestSlot });
+    segments.push(segmentEntry(opened.source, batches, end === null));
     tail = batches.at(-1) ?? opened.batch;
   }
   return { segments, tail: tail as ScannedBatch };
+}
+
+function segmentEntry({ segment, bytes }: SegmentBytes, batches: ScannedBatch[], hasTail: boolean): SegmentEntry {
+  const index = new SegmentIndex(segment);
+  for (const batch of batches) {
+    // The tail may not be durable, so no read of earlier entries may include it. The next segment repeats it.
+    if (hasTail && batch === batches.at(-1)) index.endRun();
+    index.add(batch);
+  }
+  return { segment, sizeBytes: bytes.length, index };
 }
 
 /** Checks that a segment continues where the previous one ended. */

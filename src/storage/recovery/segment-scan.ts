@@ -3,7 +3,7 @@ import type { MemberId } from "../../paxos/ids.ts";
 import type { LogRecord } from "../../paxos/records.ts";
 import { type Batch, type LogPosition, readBatch } from "../log/batch-codec.ts";
 import { corrupt, decodeOrCorrupt } from "../errors.ts";
-import { MIN_RECORD_BYTES, readRecord } from "../log/record-codec.ts";
+import { readRecords } from "../log/record-codec.ts";
 import { isZero, SECTOR_BYTES, sectorTag, tagOf } from "../log/sector.ts";
 import { readSegmentHeader, type SegmentHeader } from "../log/segment-header.ts";
 
@@ -137,12 +137,4 @@ function readFollowing(batch: Batch, last: ScannedBatch, place: LogPosition, end
 function scanned(batch: Batch, offset: number, end: number, records: LogRecord[]): ScannedBatch {
   const { sequence, firstRecord, synced, payload } = batch;
   return { offset, end, sequence, firstRecord, synced, records, payloadBytes: payload.length };
-}
-
-function readRecords(reader: ByteReader, count: number): LogRecord[] {
-  if (count * MIN_RECORD_BYTES > reader.remaining) throw new DecodeError(`${count} records do not fit into the batch`);
-  const records: LogRecord[] = [];
-  for (let index = 0; index < count; index++) records.push(readRecord(reader));
-  reader.end();
-  return records;
 }

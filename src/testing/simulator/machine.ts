@@ -317,6 +317,11 @@ export class Machine {
         if (!this.#disk.wasRestored) checker.recorded(this.number, records);
         storage.append(records, firstRecord);
       },
+      readValues: (fromSlot, throughSlot, maxBytes) => {
+        world.expectPromises();
+        checker.countEffect("logRead");
+        return storage.readValues(fromSlot, throughSlot, maxBytes);
+      },
       writeSnapshot: async (handle, chunks) => {
         world.expectPromises();
         await storage.writeSnapshot(handle, chunks);

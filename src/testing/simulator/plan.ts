@@ -1,5 +1,5 @@
 import { SNAPSHOT_PART_BYTES } from "../../node/snapshots/snapshot-server.ts";
-import type { Limits } from "../../paxos/interface.ts";
+import { DEFAULT_LIMITS, type Limits } from "../../paxos/interface.ts";
 import { MAX_SCENARIO_MEMBERS } from "../../scenario/names.ts";
 import { SeededRandom } from "../../scenario/seeded-random.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../state/limits.ts";
@@ -73,7 +73,7 @@ export interface Plan {
   readonly syncMs: number;
   /** The rate of each machine's clock, relative to simulated time. */
   readonly clockRates: readonly number[];
-  readonly limits: Pick<Limits, "retainedLogBytes" | "maxMessageBytes" | "maxUnchosenBytes">;
+  readonly limits: Pick<Limits, "retainedLogBytes" | "maxMessageBytes" | "maxUnchosenBytes" | "maxChosenBytes">;
   readonly thrifty: boolean;
   /**
    * Limits on sessions and their results. Idempotency keys keep the production limits, because an expired key may
@@ -101,6 +101,9 @@ export interface PlanOverrides extends Partial<
 
 /** From this seed on, half of the runs have thrifty leaders. Lower seeds that tests name must lead to the same run. */
 export const FIRST_THRIFTY_SEED = 798_000_000;
+
+/** From this seed on, most runs evict entries from memory, so that peers get them from the disk. */
+export const FIRST_EVICTING_SEED = 798_100_000;
 
 export const NO_NETWORK_FAULTS: NetworkFaults = {
   latencyMs: 0.2,
@@ -149,6 +152,7 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
       retainedLogBytes: random.pick([0, 0, 2_000, 1_000_000]),
       maxMessageBytes: random.pick([500, 100_000]),
       maxUnchosenBytes: random.pick([4_000, 16_000_000]),
+      maxChosenBytes: drawMaxChosenBytes(seed),
     },
     thrifty: seed >= FIRST_THRIFTY_SEED && seed % 2 === 0,
     stateLimits: drawStateLimits(seed),
@@ -202,6 +206,11 @@ function drawFaults(random: SeededRandom): Plan["faults"] {
     restoredDisk: 0,
     lull: 0,
   };
+}
+
+function drawMaxChosenBytes(seed: number): number {
+  const never = DEFAULT_LIMITS.maxChosenBytes;
+  return seed < FIRST_EVICTING_SEED ? never : new SeededRandom(seed ^ 0x9b05688c).pick([0, 0, 2_000, never]);
 }
 
 function drawCoordinators(seed: number): number {

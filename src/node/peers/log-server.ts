@@ -1,0 +1,43 @@
+import type { LogRead } from "../../paxos/interface.ts";
+import type { ValueBytes } from "../../paxos/messages.ts";
+import type { Storage } from "../../storage/interface.ts";
+
+export interface LogServerPort {
+  /** The read has returned at least one value. */
+  answer(read: LogRead, values: readonly ValueBytes[]): void;
+  failed(error: unknown): void;
+}
+
+/** Reads entries from the log on disk, for peers that are further behind than the log in memory reaches. */
+export class LogServer {
+  readonly #storage: Pick<Storage, "readValues">;
+  readonly #port: LogServerPort;
+  readonly #running = new Set<string>();
+  #stopped = false;
+
+  constructor(storage: Pick<Storage, "readValues">, port: LogServerPort) {
+    this.#storage = storage;
+    this.#port = port;
+  }
+
+  /**
+   * Starts a read, unless one is running for the same peer and the same type of request (rule 26, bounded work). A peer
+   * that gets no response asks again.
+   */
+  serve(read: LogRead): void {
+    const { peer, request, throughSlot, maxBytes } = read;
+    const key = `${peer} ${request.type}`;
+    if (this.#running.has(key)) return;
+    this.#running.add(key);
+    const end = (): boolean => this.#running.delete(key) && !this.#stopped;
+    void this.#storage.readValues(request.fromSlot, throughSlot, maxBytes).then(
+      (values) => end() && values.length > 0 && this.#port.answer(read, values),
+      (error: unknown) => end() && this.#port.failed(error),
+    );
+  }
+
+  /** Discards the results of running reads. */
+  stop(): void {
+    this.#stopped = true;
+  }
+}

@@ -1,0 +1,60 @@
+import type { LogRecord } from "../../paxos/records.ts";
+import { entrySlot } from "./log-summary.ts";
+
+/** A run stops growing at this size, because it is always read as a whole. A single batch can be larger. */
+const RUN_BYTES = 256 * 1024;
+
+/** Entries that were written one after the other, for consecutive slots. */
+export interface SlotRun {
+  readonly segment: number;
+  readonly firstSlot: number;
+  lastSlot: number;
+  /** The batches with these entries are between the two positions. They can hold other records as well. */
+  readonly offset: number;
+  end: number;
+}
+
+/** Says where the entries of one segment are. It needs about one run for each 256 KiB, unless slots are out of order. */
+export class SegmentIndex {
+  readonly #segment: number;
+  readonly #runs: SlotRun[] = [];
+  /** The run that the next entry may continue. */
+  #open: SlotRun | null = null;
+  #highestSlot = 0;
+
+  constructor(segment: number) {
+    this.#segment = segment;
+  }
+
+  /** In the order in which they were written. */
+  get runs(): readonly Readonly<SlotRun>[] {
+    return this.#runs;
+  }
+
+  /** The highest slot of an `accepted` or `learned` record; 0 if there is none. */
+  get highestSlot(): number {
+    return this.#highestSlot;
+  }
+
+  /** Adds the next batch of the segment. */
+  add({ records, offset, end }: { records: readonly LogRecord[]; offset: number; end: number }): void {
+    for (const record of records) {
+      const slot = entrySlot(record);
+      if (slot === 0) continue;
+      this.#highestSlot = Math.max(this.#highestSlot, slot);
+      const run = this.#open;
+      if (run?.lastSlot === slot - 1 && (run.end === end || end - run.offset <= RUN_BYTES)) {
+        run.lastSlot = slot;
+        run.end = end;
+      } else {
+        this.#open = { segment: this.#segment, firstSlot: slot, lastSlot: slot, offset, end };
+        this.#runs.push(this.#open);
+      }
+    }
+  }
+
+  /** Makes the next entry start a new run. */
+  endRun(): void {
+    this.#open = null;
+  }
+}
