@@ -136,13 +136,14 @@ const WITHOUT_NODE: ImportPattern = {
   message: "src/page may import only preact and reveal.js.",
 };
 
-function importsOf(folder: Folder): ImportPattern {
+/** `depth` is the least number of steps from the importing files up to `src`. */
+function importsOf(folder: Folder, depth = 1): ImportPattern {
   const allowed: readonly string[] = MAY_IMPORT[folder];
   const others = Object.keys(MAY_IMPORT).filter((other) => other !== folder && !allowed.includes(other));
   // From one folder of `testing`, the other one is only one step up.
   const paths = others.map((other) => other.replace("testing/", "(?:testing/)?"));
   return {
-    regex: `^(?:\\.\\./)+(${paths.join("|")})/`,
+    regex: `^(?:\\.\\./){${depth},}(${paths.join("|")})/`,
     message: `src/${folder} may import only: ${allowed.join(", ") || "nothing"}. See oxlint.config.ts.`,
   };
 }
@@ -207,6 +208,8 @@ export default defineConfig({
   ignorePatterns: ["dist", "node_modules", ".synod"],
   overrides: [
     ...folders,
+    // From here, "../auth" is src/etcd/auth and not src/auth.
+    restrict(["src/etcd/*/*.ts"], [importsOf("etcd", 2)], [], ""),
     restrict(
       ["src/controller/plan/**/*.ts", "src/controller/manifests/**/*.ts", "src/controller/resource/**/*.ts"],
       [

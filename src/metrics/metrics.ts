@@ -75,6 +75,7 @@ export class MemberMetrics {
   readonly #syncFailures: TallySeries;
   readonly #writtenRecords: TallySeries;
   readonly #writtenBytes: TallySeries;
+  readonly #readBytes: TallySeries;
   readonly #commands: Readonly<Record<Result["type"], TallySeries>>;
   readonly #proposals: Readonly<Record<ProposalOutcome, TallySeries>>;
   readonly #reads: Readonly<Record<ReadConsistency, Readonly<Record<ReadEnd, TallySeries>>>>;
@@ -118,6 +119,7 @@ export class MemberMetrics {
     );
     this.#writtenRecords = this.#counter("synod_log_records_total", "Records written to the log.");
     this.#writtenBytes = this.#counter("synod_log_written_bytes_total", "Bytes written to the log.");
+    this.#readBytes = this.#counter("synod_log_read_bytes_total", "Bytes of entries read from the disk for peers.");
     this.#commands = this.#commandSeries();
     this.#proposals = this.#proposalSeries();
     this.#reads = this.#readSeries();
@@ -186,6 +188,10 @@ export class MemberMetrics {
     this.#fdatasyncSeconds.observe(seconds);
     this.#writtenRecords.add(records);
     this.#writtenBytes.add(bytes);
+  }
+
+  logRead(bytes: number): void {
+    this.#readBytes.add(bytes);
   }
 
   syncFailed(): void {

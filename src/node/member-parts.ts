@@ -39,6 +39,8 @@ export interface MemberObserver {
   turnEnded(seconds: number): void;
   /** The member ended a watch with this error code. */
   watchEnded?(code: string): void;
+  /** Entries of this total size were read from the disk for a peer. */
+  logRead?(bytes: number): void;
   dropped(reason: string): void;
   /** A peer sent a message that violates the protocol. It was ignored, and the link closed. */
   brokeRules(peer: MemberId, fault: string): void;

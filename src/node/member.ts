@@ -23,7 +23,7 @@ import { LinkedPeers } from "./peers/linked-peers.ts";
 import { LeaderTimers } from "./leader-timers.ts";
 import type { MemberParts } from "./member-parts.ts";
 import { type MemberAnswer, type MemberRequest, MemberRequests, type MembersView } from "./members/member-requests.ts";
-import { LogServer } from "./peers/log-server.ts";
+import { LogServer, type LogServerPort } from "./peers/log-server.ts";
 import { PEER_CODEC } from "./peers/peer-codec.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import { type ReadAnswer, ReadRouter } from "./reads/read-router.ts";
@@ -157,10 +157,7 @@ export class Member {
     });
     this.#memberRequests = new MemberRequests(this.#memberRequestPort(), nonceSeed);
     this.#snapshots = new MemberSnapshots({ ...parts, maxLogBytes: memory.logBytes }, this.#snapshotsPort());
-    this.#logServer = new LogServer(storage, {
-      answer: (read, values) => this.#step({ type: "logRead", read, values }),
-      failed: (error) => this.#logUnreadable(error),
-    });
+    this.#logServer = new LogServer(storage, this.#logPort());
     this.#leaderTimers = new LeaderTimers(this.#core, clock, {
       state: () => this.state,
       tick: () => this.#timerFired(this.#tickAt(clock.nowMs())),
@@ -473,12 +470,6 @@ export class Member {
     if (fence !== null) this.fence(fence);
   }
 
-  /** The next read may fail as well, so this member takes a snapshot that the peer can fetch instead. */
-  #logUnreadable(error: unknown): void {
-    this.#unreadable("log entries could not be read for a peer", error);
-    if (this.#fence === null) this.#snapshots.request();
-  }
-
   // One turn of the event loop.
 
   /** Passes an input to the core. The next turn carries out its effects. */
@@ -721,6 +712,20 @@ export class Member {
     };
   }
 
+  #logPort(): LogServerPort {
+    return {
+      answer: (read, values) => {
+        this.#parts.observer.logRead?.(values.reduce((sum, value) => sum + value.length, 0));
+        this.#step({ type: "logRead", read, values });
+      },
+      failed: (error) => {
+        this.#unreadable("log entries could not be read for a peer", error);
+        // The next read may fail as well. The peer can fetch a new snapshot instead.
+        if (this.#fence === null) this.#snapshots.request();
+      },
+    };
+  }
+
   #agreementPort(): ConstructorParameters<typeof StateAgreement>[1] {
     return {
       configuration: () => this.#core.configuration,
@@ -820,8 +825,8 @@ export class Member {
   }
 
   /**
-   * Whether the log has grown so much since the last snapshot that writes must wait for the next one. After a
-   * restart, all entries since the last snapshot are in memory.
+   * Whether the log has grown so much since the last snapshot that writes must wait for the next one. After a restart,
+   * all entries since the last snapshot are in memory.
    */
   get #logIsFull(): boolean {
     return this.#parts.storage.stats().bytesSinceSnapshot >= 1.5 * this.#plan.logBytes;

@@ -122,7 +122,8 @@ export class Acceptor {
    * Phase 2b: accepts the slots of one message (rule 3a, when chosen).
    *
    * The acknowledged range may only start where the leader says that everything below is chosen, or right after the
-   * entries that have left memory. Otherwise there is a gap, and the response tells the leader which slot to resend from.
+   * entries that have left memory. Otherwise there is a gap, and the response tells the leader which slot to resend
+   * from.
    */
   answerAccept(from: MemberId, message: Accept): void {
     const { outbox, log } = this.#context;

@@ -258,7 +258,7 @@ export const DEFAULT_LIMITS: Limits = Object.freeze({
   maxUnchosenBytes: 16 * 1024 * 1024,
   maxInflightBytes: 4 * 1024 * 1024,
   maxMessageBytes: 256 * 1024,
-  maxChosenBytes: 16 * 1024 * 1024,
+  maxChosenBytes: 8 * 1024 * 1024,
   retainedLogBytes: 8 * 1024 * 1024,
   wantedLogBytes: 128 * 1024 * 1024,
 });

@@ -1,5 +1,13 @@
 import type { MemberId, Slot } from "./ids.ts";
-import type { ChangeOutcome, ChosenEntry, Effects, LogRead, PaxosEvent, ProposalFailure, ReadOutcome } from "./interface.ts";
+import type {
+  ChangeOutcome,
+  ChosenEntry,
+  Effects,
+  LogRead,
+  PaxosEvent,
+  ProposalFailure,
+  ReadOutcome,
+} from "./interface.ts";
 import type { Message, OutgoingMessage } from "./messages.ts";
 import type { LogRecord } from "./records.ts";
 

@@ -9,7 +9,7 @@ import { MAX_QUEUED_PASSWORDS, Passwords } from "../../src/etcd/auth/passwords.t
 import { ACCESS, ca, FILES, SecureCluster } from "../access/secure-cluster.ts";
 import { unpackPreviousRelease } from "../e2e/support/previous-release.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../process/cluster.ts";
-import { call as http, get, put } from "../process/http.ts";
+import { get, metric, put } from "../process/http.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
 import { GrpcClient, type OpenCall, type Reply } from "./grpc-client.ts";
 
@@ -131,8 +131,8 @@ test("users and tokens reach a new member in a snapshot, and survive a restart o
     const { applied } = await cluster.status("n1");
     await until("a snapshot has replaced the log with the users", async () => {
       await put(cluster.node("n1").url, "filler", "x".repeat(50_000));
-      const slot = /^synod_snapshot_slot\S* (\d+)/m.exec((await http(`${url}/metrics`)).body)?.[1];
-      return Number(slot) > applied + 2 ? null : `snapshot at slot ${slot}`;
+      const slot = await metric(url ?? "", "synod_snapshot_slot");
+      return slot > applied + 2 ? null : `snapshot at slot ${slot}`;
     });
     await cluster.add();
     for (const name of cluster.names) await cluster.kill(name);
@@ -212,8 +212,7 @@ test("a flood of denied watches is answered in full, and does not pile up in the
     for await (const chunk of response.body ?? []) {
       answered += Buffer.from(chunk).toString().split("\n").length - 1;
       if (answered < denied) continue;
-      const metrics = await (await fetch(`${cluster.node("n1").url}/metrics`)).text();
-      heapBytes = Number(/^nodejs_heap_size_total_bytes\S* (\d+)/m.exec(metrics)?.[1]);
+      heapBytes = await metric(cluster.node("n1").url, "nodejs_heap_size_total_bytes");
       break;
     }
     expect(heapBytes).toBeLessThan(150 * 1024 * 1024);

@@ -2,6 +2,8 @@ import { describe, expect, it } from "vitest";
 import { SynodError } from "../../src/errors/synod-error.ts";
 import { slot } from "../../src/paxos/ids.ts";
 import { corrupt } from "../../src/storage/errors.ts";
+import type { Storage } from "../../src/storage/interface.ts";
+import { encodeValue } from "../../src/paxos/value.ts";
 import { del } from "../state/helpers.ts";
 import { LEADER, LoneMember } from "./lone-member.ts";
 
@@ -43,5 +45,36 @@ describe("a running member", () => {
     await lone.receive(REQUEST);
     expect(lone.fences).toEqual([]);
     expect(await prepareIsAnswered(lone)).toBe(true);
+  });
+});
+
+describe("a member that cannot read its log for a peer", () => {
+  async function failsToRead(reason: Error): Promise<{ lone: LoneMember; snapshots: number[] }> {
+    const snapshots: number[] = [];
+    const storage: Partial<Storage> = {
+      readValues: () => Promise.reject(reason),
+      writeSnapshot: async (handle) => void snapshots.push(handle.slot),
+    };
+    const lone = new LoneMember(storage, { limits: { maxChosenBytes: 0 } });
+    const ballot = { round: 1, memberId: LEADER };
+    const values = [encodeValue({ kind: "barrier", ballot })];
+    await lone.receive({
+      type: "paxos",
+      message: { type: "accept", ballot, firstSlot: slot(1), values, chosenThrough: slot(1) },
+    });
+    lone.member.durable(lone.records.length);
+    await lone.receive({ type: "paxos", message: { type: "catchUp", fromSlot: slot(1) } });
+    await lone.passes(50);
+    return { lone, snapshots };
+  }
+
+  it("is fenced if the log is damaged", async () => {
+    const { lone, snapshots } = await failsToRead(corrupt("3.log", 512, "wrong"));
+    expect([lone.fences, snapshots]).toEqual([[{ kind: "corrupt", reason: expect.stringContaining("3.log") }], []]);
+  });
+
+  it("takes a snapshot for that peer after any other error", async () => {
+    const { lone, snapshots } = await failsToRead(new Error("EIO"));
+    expect([lone.fences, snapshots]).toEqual([[], [1]]);
   });
 });

@@ -35,7 +35,7 @@ async function startLeader(thrifty = false, disk = { hangs: false }): Promise<Lo
   const append: Storage["append"] = (records, firstRecord) => {
     if (!disk.hangs) setImmediate(() => lone.member.durable(firstRecord + records.length - 1));
   };
-  const lone: LoneMember = new LoneMember({ append }, thrifty);
+  const lone: LoneMember = new LoneMember({ append }, { thrifty });
   for (let tries = 0; !lone.member.leads; tries++) {
     if (tries > 100) throw new Error("the member does not become the leader");
     await lone.passes(100);

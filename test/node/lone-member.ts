@@ -1,5 +1,6 @@
 import { expect, onTestFinished } from "vitest";
 import { Member } from "../../src/node/member.ts";
+import type { MemberParts } from "../../src/node/member-parts.ts";
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from "../../src/node/peers/peer-messages.ts";
 import { ZERO_BALLOT } from "../../src/paxos/ballot.ts";
 import { slot } from "../../src/paxos/ids.ts";
@@ -46,9 +47,9 @@ export class LoneMember {
   readonly #timers: (() => void)[] = [];
   readonly #soon: (() => void)[] = [];
 
-  constructor(storage: Partial<Storage> = {}, thrifty = false) {
+  constructor(storage: Partial<Storage> = {}, options: Pick<MemberParts, "thrifty" | "limits"> = {}) {
     this.member = new Member({
-      thrifty,
+      ...options,
       storage: this.#storage(storage),
       bootstrap: BOOTSTRAP,
       state: new StateMachine(),

@@ -68,6 +68,7 @@ export class LoneCore {
   readonly changes: Effects["changes"][number][] = [];
   readonly events: Effects["events"][number][] = [];
   readonly snapshots: NonNullable<Effects["fetchSnapshot"]>[] = [];
+  readonly logReads: Effects["logReads"][number][] = [];
   fastDisk = true;
   #nowMs = 0;
   #changes = 0;
@@ -185,6 +186,7 @@ export class LoneCore {
       this.reads.push(...effects.reads);
       this.changes.push(...effects.changes);
       this.events.push(...effects.events);
+      this.logReads.push(...effects.logReads);
       if (effects.fetchSnapshot !== null) this.snapshots.push(effects.fetchSnapshot);
       if (this.fastDisk && this.records.length > before)
         this.core.step({ type: "durable", record: this.records.length });

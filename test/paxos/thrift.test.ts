@@ -55,7 +55,8 @@ describe("a thrifty leader", () => {
   });
 
   it("sends everything with an announcement, and before a read is confirmed", () => {
-    expect(receivers(leader([2]).propose(1, "a").acknowledge(3).pass(10))).toEqual([2, 3]);
+    // A tick also releases entries if none is open, so keep one open.
+    expect(receivers(leader([2]).propose(1, "a").propose(2, "b").acknowledge(3).pass(10))).toEqual([2, 3]);
     expect(receivers(leader([2]).propose(1, "a").input({ type: "read", readId: 1 }))).toEqual([2, 3]);
   });
 

@@ -1,8 +1,8 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { type Disk, type TestCluster, withCluster } from "./cluster.ts";
-import { get, put } from "./http.ts";
+import { type Disk, type TestCluster, until, withCluster } from "./cluster.ts";
+import { get, metric, put } from "./http.ts";
 
 const WRITES = 120;
 const VALUE_BYTES = 4_096;
@@ -68,3 +68,36 @@ describe.each<Disk>(["real", "volatile"])(
     );
   },
 );
+
+describe("members that have not taken a snapshot yet", () => {
+  const MIB = 1024 * 1024;
+  const LARGE = { nodes: 3, disk: "real", segmentBytes: 8 * MIB, snapshotBytes: 256 * MIB, memoryMib: 4_096 } as const;
+  const fill = (round: number): string => `round ${round} `.padEnd(MIB / 4, "x");
+
+  /** Writes a quarter of a MiB in each round. */
+  async function overwrite(url: string, from: number, to: number): Promise<void> {
+    for (let round = from; round < to; round++) expect((await put(url, `k${round % 4}`, fill(round))).status).toBe(200);
+  }
+
+  it("send a member what it missed from their disks, even after they restarted", () =>
+    withCluster(LARGE, async (cluster) => {
+      const { name: leader, url } = await cluster.leader();
+      const [behind = "", other = ""] = cluster.names.filter((name) => name !== leader);
+      await cluster.kill(behind);
+      await overwrite(url, 0, 80);
+      await cluster.kill(other);
+      await cluster.start(other);
+      await cluster.untilServing(other);
+      await overwrite((await cluster.leader()).url, 80, 120);
+      await until("the member has applied everything", async () =>
+        (await get(cluster.node(other).url, "k3")).body === fill(119) ? null : "not yet",
+      );
+      await cluster.kill(leader);
+
+      await cluster.start(behind);
+      await cluster.untilServing(behind);
+      expect((await get(cluster.node(behind).url, "k3")).body === fill(119)).toBe(true);
+      expect(await metric(cluster.node(other).url, "synod_log_read_bytes_total")).toBeGreaterThan(20 * MIB);
+      for (const name of cluster.names) expect(await newestSnapshot(cluster, name)).toBe(0);
+    }));
+});

@@ -26,6 +26,8 @@ export interface ClusterOptions {
   readonly snapshotBytes?: number;
   /** Bytes of log entries below the snapshot that a member retains for others that lag. */
   readonly retainedBytes?: number;
+  /** Bytes of chosen entries that a member keeps in memory. It reads older ones from its disk. */
+  readonly chosenBytes?: number;
   /** The memory that each process may use, in MiB. */
   readonly memoryMib?: number;
   /** A long timeout keeps a leader in office without a quorum for as long as the test needs. */
@@ -85,6 +87,7 @@ export class TestCluster extends LocalCluster {
         String(snapshotBytes),
         "--retained-bytes",
         String(retainedBytes),
+        ...(sizes.chosenBytes === undefined ? [] : ["--chosen-bytes", String(sizes.chosenBytes)]),
         ...(electionTimeoutMs === undefined ? [] : ["--election-timeout-ms", String(electionTimeoutMs)]),
         ...(memoryMib === undefined ? [] : ["--memory-mib", String(memoryMib)]),
         ...(disk === "volatile" ? ["--volatile"] : []),

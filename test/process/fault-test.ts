@@ -2,6 +2,9 @@ import { it } from "vitest";
 import { type Disk, type TestCluster, withCluster } from "./cluster.ts";
 import { type LoadRun, type LoadRunOptions, underLoad } from "./load-run.ts";
 
+/** So little that a member that was down gets the entries it missed from the disk of a peer. */
+const CHOSEN_BYTES = 4 * 1024;
+
 type Faults = (cluster: TestCluster, load: LoadRun) => Promise<void>;
 
 /** A test in which `body` injects faults into a cluster under load. Afterwards the history must be linearizable. */
@@ -14,7 +17,7 @@ export function faultTest(
 ): void {
   const name = `${title} (${nodes} members, ${disk} disk)`;
   it(title, () =>
-    withCluster({ nodes, disk }, async (cluster) => {
+    withCluster({ nodes, disk, chosenBytes: CHOSEN_BYTES }, async (cluster) => {
       await underLoad(cluster, { name, seed: nodes, ...more }, (load) => body(cluster, load));
     }),
   );

@@ -61,3 +61,9 @@ export const put = (
 
 /** A linearizable read from one member. */
 export const get = (url: string, key: string): Promise<Answer> => call(`${url}/v1/kv/${key}`);
+
+/** The value of a member's metric that has no labels; NaN if there is none. */
+export async function metric(url: string, name: string): Promise<number> {
+  const { body } = await call(`${url}/metrics`);
+  return Number(new RegExp(`^${name} (\\S+)$`, "m").exec(body)?.[1]);
+}

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { beforeAll, expect, it } from "vitest";
 import { type TestCluster, until, withCluster } from "./cluster.ts";
-import { type Answer, call, get, put } from "./http.ts";
+import { type Answer, call, get, metric, put } from "./http.ts";
 
 const MIB = 1024 * 1024;
 const MEMORY_MIB = 208;
@@ -12,11 +12,6 @@ const LOAD_WRITERS = 1;
 const LOAD_WRITES = 100;
 
 const del = (url: string, key: string): Promise<Answer> => call(`${url}/v1/kv/${key}`, { method: "DELETE" });
-
-async function metric(url: string, name: string): Promise<number> {
-  const { body } = await call(`${url}/metrics`);
-  return Number(new RegExp(`^${name} (\\S+)$`, "m").exec(body)?.[1]);
-}
 
 /**
  * Samples the memory of all processes until `stop`. Counts only memory that the kernel cannot reclaim, so it excludes

@@ -27,6 +27,7 @@ const { values } = parseArgs({
     "snapshot-bytes": { type: "string", default: String(32 * 1024 * 1024) },
     "election-timeout-ms": { type: "string", default: String(DEFAULT_TIMINGS.electionTimeoutMs) },
     "memory-mib": { type: "string" },
+    "chosen-bytes": { type: "string", default: String(DEFAULT_LIMITS.maxChosenBytes) },
     "retained-bytes": { type: "string", default: String(DEFAULT_LIMITS.retainedLogBytes) },
   },
 });
@@ -54,7 +55,7 @@ const start = () =>
     storage: { segmentBytes: Number(values["segment-bytes"]) },
     snapshotBytes: Number(values["snapshot-bytes"]),
     timings: { electionTimeoutMs: Number(values["election-timeout-ms"]) },
-    limits: { retainedLogBytes: Number(values["retained-bytes"]) },
+    limits: { retainedLogBytes: Number(values["retained-bytes"]), maxChosenBytes: Number(values["chosen-bytes"]) },
     ...(values["key-folder"] === undefined ? {} : { keyFolder: values["key-folder"] }),
     ...(values["etcd-listen"] === undefined ? {} : { etcdListen: values["etcd-listen"], etcdProgressMs: 200 }),
     ...(values["memory-mib"] === undefined ? {} : { memoryMib: Number(values["memory-mib"]) }),

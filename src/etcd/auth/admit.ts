@@ -46,10 +46,11 @@ export function restricted(method: Method): Method {
   const serve = (store: Store): CallListener => {
     const { member, identity } = store;
     if (isLocal) return new WaitingCall(store, serveNow, member.catchUpIfPossible());
-    if (audience === "root" || check(store, audience) !== null)
+    const { enabled } = member.auth.users;
+    if (audience === "root" || (enabled && check(store, audience) !== null))
       return new WaitingCall(store, serveNow, member.catchUp());
     // A watch does no read that would bring permissions up to date, so catch up when its stream opens.
-    const inDoubt = identity.hasInvalidToken || (member.auth.users.enabled && method.streams);
+    const inDoubt = identity.hasInvalidToken || (enabled && method.streams);
     // A watch also waits for the member's start, or for an election. It must not fail here with "no leader", because
     // the Go client would give it up.
     if (isWatch && (inDoubt || !member.hasCaughtUp || !member.hasLeader))

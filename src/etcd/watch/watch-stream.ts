@@ -1,7 +1,6 @@
 import Long from "long";
 import type { SynodError } from "../../errors/synod-error.ts";
 import { Code } from "../../grpc/call.ts";
-// oxlint-disable-next-line no-restricted-imports -- The rule mistakes src/etcd/auth for src/auth.
 import { AuthError } from "../auth/auth-error.ts";
 import { EtcdError, hasCode, toEtcdError } from "../errors.ts";
 import { duplexStream, fail, type Method, type Stream } from "../method.ts";

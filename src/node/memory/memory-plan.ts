@@ -39,8 +39,8 @@ export interface MemoryPlan {
   /** The oldest history is compacted once the total history reaches this size. */
   readonly historyBytes: number;
   /**
-   * A snapshot is taken once the log has grown by this much, because a restart loads it into memory. Writes
-   * wait once it reaches 1.5 times this size.
+   * A snapshot is taken once the log has grown by this much, because a restart loads it into memory. Writes wait once
+   * it reaches 1.5 times this size.
    */
   readonly logBytes: number;
   /** The budget for log entries that are retained while a peer downloads the snapshot that precedes them. */

@@ -22,6 +22,7 @@ export function memberObserver(service: NodeService, log: Logger): Omit<MemberOb
       metrics.messagesDropped("fault");
       log.warn({ peer, fault }, "a peer violated the protocol; the link to it is closed");
     },
+    logRead: (bytes) => metrics.logRead(bytes),
     watchEnded: (code) => metrics.watchEnded(code),
     diskSpace: (full) => {
       if (full)

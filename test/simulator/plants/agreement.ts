@@ -59,7 +59,7 @@ export const AGREEMENT: readonly Plant[] = [
       {
         file: "paxos/acceptor.ts",
         replace: "    const lastSlot = entries.at(-1)?.slot ?? log.last;\n",
-        by: "    entries.splice(1);\n    const lastSlot = log.last;\n",
+        by: "    entries = entries.slice(0, 1);\n    const lastSlot = log.last;\n",
       },
     ],
   },

@@ -1,0 +1,100 @@
+import { describe, expect, it } from "vitest";
+import { ZERO_BALLOT } from "../../src/paxos/ballot.ts";
+import { slot } from "../../src/paxos/ids.ts";
+import type { LogRead } from "../../src/paxos/interface.ts";
+import { memberIdOf } from "../../src/scenario/names.ts";
+import { ballot, commands, LoneCore, snapshotHandle } from "./lone-core.ts";
+
+const VALUE_BYTES = commands("1").length;
+const LEADER = ballot(5, 2);
+
+const values = (...slots: number[]): Uint8Array[] => slots.map((at) => commands(String(at)));
+
+/** A follower that keeps two chosen entries in memory. */
+function follower(): LoneCore {
+  return new LoneCore({ limits: { maxChosenBytes: 2 * VALUE_BYTES, retainedLogBytes: 0, maxMessageBytes: 1_000 } });
+}
+
+/** The leader sends these slots, and says that they are chosen. */
+function choose(core: LoneCore, ...slots: number[]): LoneCore {
+  const [firstSlot, chosenThrough] = [slot(slots[0] ?? 0), slot(slots.at(-1) ?? 0)];
+  return core.receive(2, { type: "accept", ballot: LEADER, firstSlot, values: values(...slots), chosenThrough });
+}
+
+function catchUp(core: LoneCore, from: number): LoneCore {
+  return core.receive(3, { type: "catchUp", fromSlot: slot(from) });
+}
+
+function finishRead(core: LoneCore, ...slots: number[]): LoneCore {
+  return core.input({ type: "logRead", read: core.logReads.at(-1) as LogRead, values: values(...slots) });
+}
+
+describe("a member with more chosen entries than it keeps in memory", () => {
+  it("sends the newest from memory, and reads older ones from its disk", () => {
+    const core = catchUp(choose(follower(), 1, 2, 3, 4, 5), 4);
+    expect([core.last("chosenEntries").values, core.logReads]).toEqual([values(4, 5), []]);
+    catchUp(core, 2);
+    expect(core.logReads).toEqual([
+      { peer: memberIdOf(3), request: { type: "catchUp", fromSlot: 2 }, throughSlot: 3, maxBytes: 1_000 },
+    ]);
+    expect(finishRead(core, 2, 3).last("chosenEntries", 3)).toEqual({
+      type: "chosenEntries",
+      promised: LEADER,
+      fromSlot: 2,
+      values: values(2, 3),
+      chosenThrough: 5,
+    });
+  });
+
+  it("keeps entries in memory until its disk has them", () => {
+    const core = follower();
+    core.fastDisk = false;
+    choose(core, 1, 2, 3, 4, 5).input({ type: "durable", record: 1 });
+    expect(catchUp(core, 1).logReads).toEqual([]);
+    expect(catchUp(core.sync(), 1).logReads).toHaveLength(1);
+  });
+
+  it("reports evicted entries to a candidate as chosen, and says that its report is incomplete", () => {
+    const core = choose(follower(), 1, 2, 3, 4, 5);
+    core.receive(3, { type: "prepare", ballot: ballot(6, 3), fromSlot: slot(2) });
+    expect([core.all("promise"), core.all("promiseNeedsSnapshot")]).toEqual([[], []]);
+    expect(finishRead(core, 2).last("promise", 3)).toMatchObject({
+      ballot: ballot(6, 3),
+      fromSlot: 2,
+      entries: [{ slot: 2, ballot: ZERO_BALLOT, chosen: true, value: commands("2") }],
+      nextSlot: 3,
+    });
+  });
+
+  it("rejects a candidate if it has promised a higher ballot during the read", () => {
+    const core = choose(follower(), 1, 2, 3, 4, 5);
+    core.receive(3, { type: "prepare", ballot: ballot(6, 3), fromSlot: slot(2) });
+    core.receive(2, { type: "prepare", ballot: ballot(7, 2), fromSlot: slot(6) });
+    expect(finishRead(core, 2).all("promise", 3)).toEqual([]);
+    expect(core.last("reject", 3).promised).toEqual(ballot(7, 2));
+  });
+
+  it("sends nothing if it was fenced during the read", () => {
+    const core = catchUp(choose(follower(), 1, 2, 3, 4, 5), 1).input({ type: "syncFailed" });
+    expect(finishRead(core, 1).all("chosenEntries")).toEqual([]);
+  });
+
+  it("offers its snapshot only for the slots that the snapshot covers", () => {
+    const core = choose(follower(), 1, 2, 3, 4, 5).input({ type: "snapshotTaken", handle: snapshotHandle(2) });
+    expect(catchUp(core, 3).logReads).toHaveLength(1);
+    expect(choose(core, 3).all("needsSnapshot")).toEqual([]);
+    expect(catchUp(core, 2).all("needsSnapshot")).toEqual([{ type: "needsSnapshot", snapshotSlot: 2 }]);
+  });
+
+  it("evicts nothing while a peer receives a snapshot", () => {
+    const core = choose(follower().input({ type: "snapshotWanted", above: slot(0) }), 1, 2, 3, 4, 5);
+    expect(core.core.hasEvicted).toBe(false);
+    expect(choose(core.input({ type: "snapshotWanted", above: null }), 6).core.hasEvicted).toBe(true);
+  });
+
+  it("keeps two entries again after it has installed a snapshot", () => {
+    const core = choose(follower(), 1, 2).input({ type: "snapshotInstalled", handle: snapshotHandle(6) });
+    expect(choose(core, 7, 8).core.hasEvicted).toBe(false);
+    expect(catchUp(choose(core, 9), 7).logReads).toMatchObject([{ throughSlot: 7 }]);
+  });
+});
