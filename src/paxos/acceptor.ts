@@ -96,8 +96,11 @@ export class Acceptor {
   /** Continues `answerPrepare` with chosen values from the disk. A higher ballot may have been promised meanwhile. */
   reportFromDisk(to: MemberId, request: Prepare, values: readonly ValueBytes[]): void {
     if (!this.promise(request.ballot)) return this.reject(to, request.ballot);
+    const { ballot, fromSlot } = request;
+    if (values.length === 0)
+      return this.#context.outbox.sendWhenDurable(to, { type: "promiseNeedsSnapshot", ballot, snapshotSlot: fromSlot });
     const entries = values.map((value, index) => {
-      return { slot: (request.fromSlot + index) as Slot, ballot: ZERO_BALLOT, chosen: true, value };
+      return { slot: (fromSlot + index) as Slot, ballot: ZERO_BALLOT, chosen: true, value };
     });
     this.#report(to, request, entries);
   }

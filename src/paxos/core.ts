@@ -667,6 +667,8 @@ export class PaxosCore {
     if (refuted) this.#stepDown("higherBallot", "later");
     if (values.length > 0) this.#adoptPromise(message.promised);
     this.#learner.handleChosenEntries(from, message);
+    // A voter does not acknowledge slots that it has evicted. Its votes for later slots count from now on.
+    this.#leader?.countVotes();
   }
 
   /**
@@ -744,17 +746,22 @@ export class PaxosCore {
     this.#leader?.ownDurable(record);
     this.#phaseOne?.ownDurable(record);
     this.#maybeWin();
+    this.#evict();
+  }
+
+  #evict(): void {
+    const { log, limits } = this.#context;
     // A peer that is receiving a snapshot may need entries that a newer snapshot has already deleted from the disk.
-    if (this.#snapshotWantedAbove === null)
-      this.#context.log.evict(this.#learner.durableThrough, this.#context.limits.maxChosenBytes);
+    if (this.#snapshotWantedAbove !== null) return;
+    const through = Math.min(this.#learner.durableThrough, this.#leader?.unneededThrough ?? Infinity);
+    log.evict(through as Slot, limits.maxChosenBytes);
   }
 
   #answerFromDisk({ peer, request }: LogRead, values: readonly ValueBytes[]): void {
-    // An empty promise would claim that nothing was accepted (rule 4, phase 1 below a snapshot).
-    assert(values.length > 0, "a read of the log returns at least one value");
     if (this.#fenced) return;
     if (request.type === "prepare") this.#acceptor.reportFromDisk(peer, request, values);
-    else this.#learner.sendChosen(peer, request, values, this.#acceptor.promised);
+    else if (values.length > 0) this.#learner.sendChosen(peer, request, values, this.#acceptor.promised);
+    else this.#outbox.send(peer, { type: "needsSnapshot", snapshotSlot: request.fromSlot });
   }
 
   #linkChanged(peer: MemberId, up: boolean): void {

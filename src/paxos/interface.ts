@@ -43,7 +43,10 @@ export type Input =
   | { readonly type: "diskFree" }
   /** Whether a peer's disk is full. Valid until the link to that peer closes. */
   | { readonly type: "peerDisk"; readonly peer: MemberId; readonly full: boolean }
-  /** The result of a `LogRead`: at least one value, for consecutive slots from the first one that was requested. */
+  /**
+   * The result of a `LogRead`: the values of consecutive slots, from the first one that was requested. There are none
+   * if a snapshot covers that slot by now.
+   */
   | { readonly type: "logRead"; readonly read: LogRead; readonly values: readonly ValueBytes[] }
   /** A snapshot at `handle.slot` is durable and verified. The log may be truncated. */
   | { readonly type: "snapshotTaken"; readonly handle: SnapshotHandle }
@@ -75,7 +78,7 @@ export interface ChosenEntry {
 
 /**
  * A peer's request needs chosen entries that are only on disk. The caller reads some of them, from `request.fromSlot`
- * on, and sends the input `logRead`. It may also drop the read, because the peer asks again.
+ * on, and sends the input `logRead`. It may also drop the read, as the network may drop the response.
  */
 export interface LogRead {
   readonly peer: MemberId;
@@ -243,7 +246,10 @@ export interface Limits {
   readonly maxInflightBytes: number;
   /** Limit on the total size of the values in one message. A single value may exceed it. */
   readonly maxMessageBytes: number;
-  /** Limit on the bytes of chosen entries in memory. A peer that needs older ones gets them from the disk. */
+  /**
+   * Bytes of chosen entries to keep in memory. A peer that asks for older ones gets them from the disk. A leader also
+   * keeps the entries that it still has to send.
+   */
   readonly maxChosenBytes: number;
   /** Bytes of entries to keep in memory although a snapshot covers them, for peers that are a little behind. */
   readonly retainedLogBytes: number;

@@ -245,6 +245,17 @@ export class Leader {
     return this.#unchosenBytes;
   }
 
+  /**
+   * This leader will not send the entries up to this slot again. It keeps later ones in memory for a member that lags
+   * or is down, because a stream of accepts is much faster than catch-up requests.
+   */
+  get unneededThrough(): number {
+    let slot = Infinity;
+    for (const { through } of this.#peers.values())
+      if (through >= this.#context.log.cutThrough) slot = Math.min(slot, through);
+    return slot;
+  }
+
   /** The first chosen slot that no message has announced yet; null if there is none. */
   get unannounced(): Slot | null {
     return this.#toldThrough < this.#context.log.chosenThrough ? ((this.#toldThrough + 1) as Slot) : null;
@@ -331,7 +342,7 @@ export class Leader {
     }
     if (done === 0) return;
     this.#ownAccepts.splice(0, done);
-    this.#countVotes();
+    this.countVotes();
   }
 
   handleAccepted(from: MemberId, message: Accepted): void {
@@ -340,7 +351,7 @@ export class Leader {
     assert(message.through < this.#nextSlot, "a slot is accepted at a ballot only after its leader proposed it");
     progress.acknowledge(message, this.#context.nowMs);
     this.#thrift.rank();
-    this.#countVotes();
+    this.countVotes();
   }
 
   handleAcceptGap(from: MemberId, message: AcceptGap): void {
@@ -369,7 +380,7 @@ export class Leader {
   }
 
   /** A slot is chosen when a quorum of the voters has accepted it at this ballot (rule 3a, when chosen: case a). */
-  #countVotes(): void {
+  countVotes(): void {
     const { configuration, self, log } = this.#context;
     const next = log.chosenThrough + 1;
     const needed = quorumSize(configuration);

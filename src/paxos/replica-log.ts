@@ -161,11 +161,11 @@ export class ReplicaLog {
 
   /**
    * Removes the oldest entries from memory, until the chosen ones take at most `maxBytes`. The disk must hold the
-   * chosen value of every slot up to `durableThrough`. Later entries stay.
+   * chosen value of every slot up to `through`. Later entries stay.
    */
-  evict(durableThrough: Slot, maxBytes: number): void {
-    assert(durableThrough <= this.#chosenThrough, "only chosen entries are evicted");
-    while (this.#chosenBytes > maxBytes && this.#cutThrough < durableThrough)
+  evict(through: Slot, maxBytes: number): void {
+    assert(through <= this.#chosenThrough, "only chosen entries are evicted");
+    while (this.#chosenBytes > maxBytes && this.#cutThrough < through)
       this.#dropThrough((this.#cutThrough + 1) as Slot);
   }
 

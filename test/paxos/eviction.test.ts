@@ -86,6 +86,14 @@ describe("a member with more chosen entries than it keeps in memory", () => {
     expect(catchUp(core, 2).all("needsSnapshot")).toEqual([{ type: "needsSnapshot", snapshotSlot: 2 }]);
   });
 
+  it("offers a snapshot if one has replaced the entries on disk during the read", () => {
+    const core = catchUp(choose(follower(), 1, 2, 3, 4, 5), 2);
+    expect(finishRead(core).last("needsSnapshot", 3).snapshotSlot).toBe(2);
+    core.receive(3, { type: "prepare", ballot: ballot(6, 3), fromSlot: slot(2) });
+    expect(finishRead(core).last("promiseNeedsSnapshot", 3).snapshotSlot).toBe(2);
+    expect([core.all("chosenEntries"), core.all("promise")]).toEqual([[], []]);
+  });
+
   it("evicts nothing while a peer receives a snapshot", () => {
     const core = choose(follower().input({ type: "snapshotWanted", above: slot(0) }), 1, 2, 3, 4, 5);
     expect(core.core.hasEvicted).toBe(false);
@@ -96,5 +104,37 @@ describe("a member with more chosen entries than it keeps in memory", () => {
     const core = choose(follower(), 1, 2).input({ type: "snapshotInstalled", handle: snapshotHandle(6) });
     expect(choose(core, 7, 8).core.hasEvicted).toBe(false);
     expect(catchUp(choose(core, 9), 7).logReads).toMatchObject([{ throughSlot: 7 }]);
+  });
+});
+
+describe("a leader that keeps no chosen entries for itself", () => {
+  const limits = { maxChosenBytes: 0, retainedLogBytes: 0 };
+
+  /** Slots 1 to 3 are chosen, and member 3 has acknowledged only the first. */
+  function leader(): LoneCore {
+    const core = new LoneCore({ limits }).serve([2]).acknowledge(1, [3]);
+    return core.propose(1, "a").acknowledge(2, [2]).propose(2, "b").acknowledge(3, [2]).propose(3, "c");
+  }
+
+  it("keeps those that a member lacks, and sends them in order when it is back", () => {
+    const core = leader().input({ type: "linkDown", peer: memberIdOf(3) });
+    core.sent.length = 0;
+    expect(core.input({ type: "linkUp", peer: memberIdOf(3) }).proposed(3)).toEqual(["2=a", "3=b", "4=c"]);
+    expect(catchUp(core.acknowledge(4, [3]).propose(4, "d"), 3).logReads).toHaveLength(1);
+  });
+
+  it("keeps nothing for a member that needs a snapshot anyway", () => {
+    const core = leader().input({ type: "snapshotTaken", handle: snapshotHandle(2) });
+    expect(core.acknowledge(4, [2]).propose(4, "d").core.hasEvicted).toBe(true);
+  });
+
+  it("becomes ready when it learns a slot that a voter had evicted and so did not acknowledge", () => {
+    const reported = { slot: slot(1), ballot: ballot(0, 2), chosen: false, value: commands("1") };
+    const core = new LoneCore({ limits }).campaign().promises([2], [reported]);
+    const own = core.core.ballot;
+    core.receive(3, { type: "accepted", ballot: own, from: slot(2), through: slot(2) });
+    expect(core.core.status().ready).toBe(false);
+    const chosen = { promised: own, fromSlot: slot(1), values: values(1), chosenThrough: slot(1) };
+    expect(core.receive(3, { type: "chosenEntries", ...chosen }).core.status().ready).toBe(true);
   });
 });

@@ -3,7 +3,6 @@ import type { ValueBytes } from "../../paxos/messages.ts";
 import type { Storage } from "../../storage/interface.ts";
 
 export interface LogServerPort {
-  /** The read has returned at least one value. */
   answer(read: LogRead, values: readonly ValueBytes[]): void;
   failed(error: unknown): void;
 }
@@ -22,7 +21,7 @@ export class LogServer {
 
   /**
    * Starts a read, unless one is running for the same peer and the same type of request (rule 26, bounded work). A peer
-   * that gets no response asks again.
+   * that gets no response tries again after a timeout.
    */
   serve(read: LogRead): void {
     const { peer, request, throughSlot, maxBytes } = read;
@@ -31,7 +30,7 @@ export class LogServer {
     this.#running.add(key);
     const end = (): boolean => this.#running.delete(key) && !this.#stopped;
     void this.#storage.readValues(request.fromSlot, throughSlot, maxBytes).then(
-      (values) => end() && values.length > 0 && this.#port.answer(read, values),
+      (values) => end() && this.#port.answer(read, values),
       (error: unknown) => end() && this.#port.failed(error),
     );
   }

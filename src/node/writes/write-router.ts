@@ -142,7 +142,7 @@ export interface WritePort {
   full(): boolean;
   /** Whether commands that grow the state are refused: a member has no memory for them (rule 15a, full memory). */
   memoryFull(): boolean;
-  /** Whether commands that grow the state must wait until a snapshot has freed the log's memory. */
+  /** Whether commands that grow the state must wait until a snapshot has shortened the log. */
   logFull(): boolean;
   propose(proposalId: number, commands: readonly Uint8Array[], grows: boolean): void;
   /** Returns false if the batch was not sent. */

@@ -36,7 +36,7 @@ it("runs one read for each peer and type of request, and the next one after any 
   reads[1]?.resolve([]);
   reads[2]?.reject("broken");
   await settled();
-  expect(ends).toEqual([CATCH_UP, "broken"]);
+  expect(ends).toEqual([CATCH_UP, PREPARE, "broken"]);
   for (const read of all) server.serve(read);
   expect(reads).toHaveLength(6);
 });

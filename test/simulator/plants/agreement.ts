@@ -207,7 +207,7 @@ export const AGREEMENT: readonly Plant[] = [
         file: "paxos/leader.ts",
         replace:
           "through <= progress.through || through > this.#context.log.chosenThrough) return;\n    progress.acknowledge({ from: (through + 1) as Slot, through }, this.#context.nowMs);",
-        by: "through <= progress.through) return;\n    progress.acknowledge({ from: (this.#context.log.chosenThrough + 1) as Slot, through: Math.min(through, this.#nextSlot - 1) as Slot }, this.#context.nowMs);\n    this.#countVotes();",
+        by: "through <= progress.through) return;\n    progress.acknowledge({ from: (this.#context.log.chosenThrough + 1) as Slot, through: Math.min(through, this.#nextSlot - 1) as Slot }, this.#context.nowMs);\n    this.countVotes();",
       },
       NO_PROMISE_CHECK,
     ],
