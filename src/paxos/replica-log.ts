@@ -80,7 +80,7 @@ export class ReplicaLog {
     return this.#last;
   }
 
-  /** Every slot up to this one is chosen, and its value is here, on disk or in the snapshot. These slots are applied. */
+  /** Every slot up to this one is chosen and applied. Its value is here, on disk or in the snapshot. */
   get chosenThrough(): Slot {
     return this.#chosenThrough;
   }

@@ -28,10 +28,13 @@ export class LogServer {
     const key = `${peer} ${request.type}`;
     if (this.#running.has(key)) return;
     this.#running.add(key);
-    const end = (): boolean => this.#running.delete(key) && !this.#stopped;
+    const end = (report: () => void): void => {
+      this.#running.delete(key);
+      if (!this.#stopped) report();
+    };
     void this.#storage.readValues(request.fromSlot, throughSlot, maxBytes).then(
-      (values) => end() && this.#port.answer(read, values),
-      (error: unknown) => end() && this.#port.failed(error),
+      (values) => end(() => this.#port.answer(read, values)),
+      (error: unknown) => end(() => this.#port.failed(error)),
     );
   }
 

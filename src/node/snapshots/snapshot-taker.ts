@@ -21,7 +21,7 @@ export interface SnapshotTakerPort {
 export interface SnapshotPace {
   /** The minimum growth. */
   readonly everyBytes: number;
-  /** The maximum growth, because a restart loads the log since the last snapshot into memory (rule 15a, full memory). */
+  /** The maximum growth, because a restart loads this part of the log into memory (rule 15a, full memory). */
   readonly maxLogBytes: number;
 }
 
@@ -63,9 +63,9 @@ export class SnapshotTaker {
   get busy(): boolean {
     if (this.#running !== null || this.#requested) return true;
     const { everyBytes, maxLogBytes } = this.#pace;
-    // A restart replays the log since the last snapshot, which takes longer than reading a
-    // snapshot. On the other hand, snapshots should not write more than twice as much as the log does. With little
-    // memory, the member cannot wait until the log reaches half the size of a snapshot.
+    // A restart replays the log since the last snapshot, which takes longer than reading a snapshot. On the other
+    // hand, snapshots should not write more than twice as much as the log does. With little memory, the member
+    // cannot wait until the log reaches half the size of a snapshot.
     const worthwhile = Math.max(everyBytes, this.#port.snapshotBytes() / 2);
     return this.#port.bytesSinceSnapshot() >= Math.min(worthwhile, maxLogBytes);
   }

@@ -14,7 +14,7 @@ export interface SlotRun {
   end: number;
 }
 
-/** Says where the entries of one segment are. It needs about one run for each 256 KiB, unless slots are out of order. */
+/** Says where the entries of one segment are. If slots are in order, it needs one run for each 256 KiB. */
 export class SegmentIndex {
   readonly #segment: number;
   readonly #runs: SlotRun[] = [];
