@@ -11,7 +11,6 @@ import {
   writeUnwatchedReply,
   writeWatchingReply,
 } from "../client/replies.ts";
-import type { OldForm } from "../client/version-1-reads.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { isClientCommand } from "../state/command-table.ts";
 import { validateCommand } from "../state/commands.ts";
@@ -167,7 +166,7 @@ export class ClientLink {
     } else if (request.op === "read") {
       checkQuery(request.query);
       this.#outstanding += 1;
-      service.read(request.query, request.consistency, (outcome) => this.#readEnded(id, outcome, request.oldForm));
+      service.read(request.query, request.consistency, (outcome) => this.#readEnded(id, outcome));
     } else if (request.op === "watch") {
       checkRange(request.watch);
       this.#watches.open(id, request.watch);
@@ -206,7 +205,7 @@ export class ClientLink {
     this.#schedule();
   }
 
-  #readEnded(id: number, outcome: QueryResult | SynodError, oldForm?: OldForm): void {
+  #readEnded(id: number, outcome: QueryResult | SynodError): void {
     this.#outstanding -= 1;
     if (outcome instanceof SynodError) return this.#replyError(id, outcome);
     if (this.#unsentBytes() > MAX_UNSENT_BYTES || !this.#holding.admits(answerBytes(outcome))) {
@@ -215,7 +214,7 @@ export class ClientLink {
         new SynodError("SYNOD_ERR_BUSY", "The client does not read its replies fast enough."),
       );
     }
-    writeReadReply(this.#batch, id, outcome, oldForm);
+    writeReadReply(this.#batch, id, outcome);
     this.#schedule();
   }
 

@@ -4,7 +4,6 @@ import type { Query } from "../state/queries.ts";
 import { readQuery, writeQuery } from "./query-codec.ts";
 import type { Consistency } from "./types.ts";
 import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-messages.ts";
-import { type OldForm, readOldGet, readOldRange } from "./version-1-reads.ts";
 
 /*
  * The client protocol, version 1: binary WebSocket messages in both directions, at CLIENT_PATH. A message is a sequence
@@ -15,7 +14,6 @@ import { type OldForm, readOldGet, readOldRange } from "./version-1-reads.ts";
  *       write   command bytes, as src/state/commands.ts encodes them
  *       read    local u8, query as in query-codec.ts
  *       status  nothing
- *       get, range   reads of older clients, see version-1-reads.ts
  *
  * watch-messages.ts describes watches, and replies.ts the replies. An error with id 0 concerns the whole connection,
  * which then closes:
@@ -48,20 +46,12 @@ export const DEFAULT_RANGE_LIMIT = 100;
 
 export type Request =
   | { readonly op: "write"; readonly id: number; readonly command: Uint8Array }
-  | {
-      readonly op: "read";
-      readonly id: number;
-      readonly consistency: Consistency;
-      readonly query: Query;
-      /** The response must have this form, for an older client. */ readonly oldForm?: OldForm;
-    }
+  | { readonly op: "read"; readonly id: number; readonly consistency: Consistency; readonly query: Query }
   | { readonly op: "status"; readonly id: number }
   | { readonly op: "watch"; readonly id: number; readonly watch: WatchOptions }
   | { readonly op: "unwatch"; readonly id: number };
 
 const WRITE = 1;
-const GET = 2;
-const RANGE = 3;
 const STATUS = 4;
 const READ = 5;
 const WATCH = 6;
@@ -104,10 +94,6 @@ export function readRequest(reader: ByteReader): Request {
       return { op: "write", id, command: reader.bytes() };
     case READ:
       return { op: "read", id, consistency: readConsistency(reader), query: readQuery(reader) };
-    case GET:
-      return { op: "read", id, consistency: readConsistency(reader), query: readOldGet(reader), oldForm: "get" };
-    case RANGE:
-      return { op: "read", id, consistency: readConsistency(reader), query: readOldRange(reader), oldForm: "range" };
     case STATUS:
       return { op: "status", id };
     case WATCH:

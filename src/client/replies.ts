@@ -8,7 +8,6 @@ import { readQueryResult, writeQueryResult } from "./query-codec.ts";
 import type { Status } from "./types.ts";
 import { readChanges, readPosition, writePosition } from "./watch-messages.ts";
 import type { ChangeBatch, HistoryPosition } from "./watch-types.ts";
-import { type OldForm, writeOldReply } from "./version-1-reads.ts";
 
 /*
  *     reply     kind u8, id u32, then by kind:
@@ -16,7 +15,6 @@ import { type OldForm, writeOldReply } from "./version-1-reads.ts";
  *       read    as query-codec.ts encodes it
  *       status  JSON text
  *       error   code text, message text, retryable u8, outcomeUnknown u8, details JSON text (empty: none)
- *       get, range   responses to older clients, see version-1-reads.ts
  *
  * watch-messages.ts describes the replies to watches.
  */
@@ -32,8 +30,6 @@ export type Reply =
   | { readonly type: "error"; readonly id: number; readonly error: SynodError };
 
 const RESULT = 1;
-const GET = 2;
-const RANGE = 3;
 const STATUS = 4;
 const ERROR = 5;
 const READ = 6;
@@ -45,9 +41,8 @@ export function writeResultReply(writer: ByteWriter, id: number, result: Result)
   writeResult(writer.u8(RESULT).u32(id), result);
 }
 
-export function writeReadReply(writer: ByteWriter, id: number, result: QueryResult, oldForm?: OldForm): void {
-  if (oldForm === undefined || result.type !== "range") writeQueryResult(writer.u8(READ).u32(id), result);
-  else writeOldReply(writer.u8(oldForm === "get" ? GET : RANGE).u32(id), oldForm, result);
+export function writeReadReply(writer: ByteWriter, id: number, result: QueryResult): void {
+  writeQueryResult(writer.u8(READ).u32(id), result);
 }
 
 export function writeStatusReply(writer: ByteWriter, id: number, status: Status): void {
