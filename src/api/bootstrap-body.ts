@@ -9,7 +9,7 @@ export function readBootstrapBody(body: unknown): { bootstrap: BootstrapRecord; 
   const { memberId, bootstrap } = fields(body, "The body");
   const { cluster, configuration, configurationSlot } = fields(bootstrap, "bootstrap");
   if (typeof cluster !== "string" || !isClusterId(cluster)) {
-    throw badRequest('bootstrap.cluster must be 32 lowercase hex digits, optionally with a version such as "-v2".');
+    throw badRequest("bootstrap.cluster must be 32 lowercase hex digits.");
   }
   const { voters, learners, removed } = fields(configuration, "bootstrap.configuration");
   const read = {

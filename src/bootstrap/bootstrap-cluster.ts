@@ -4,10 +4,10 @@ import { MemberClient } from "../client/member-client.ts";
 import type { MemberIdentity } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { MAX_MEMBERS } from "../paxos/configuration.ts";
-import { firstStateVersion, type MemberId, NEW_CLUSTER_STATE_VERSION, slot } from "../paxos/ids.ts";
+import { type MemberId, slot } from "../paxos/ids.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { addressOf } from "./address-of.ts";
-import { askIdentity, attempt, requireStateVersion } from "./attempt.ts";
+import { askIdentity, attempt } from "./attempt.ts";
 import { introduce, requireReach } from "./reach.ts";
 import { readRecord, type RecordFiles, writeRecord } from "./record-file.ts";
 
@@ -20,8 +20,8 @@ export interface BootstrapOptions {
   readonly files: RecordFiles;
   /** The cluster's keys. Absent or null if it has none. */
   readonly keys?: KeyRing | null;
-  /** Returns a random cluster id. The cluster's state starts at `stateVersion`. */
-  readonly drawClusterId: (stateVersion: number) => string;
+  /** Returns a random cluster id. */
+  readonly drawClusterId: () => string;
   /** Monotonic milliseconds. */
   readonly now: () => number;
   readonly pause: (ms: number) => Promise<void>;
@@ -44,8 +44,6 @@ const CALL_MS = 5_000;
  *
  * - `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if a reachable member belongs to another cluster;
  * - `SYNOD_ERR_WRONG_MEMBER_ID` if a member is not the recorded one, because its data folder was lost or replaced;
- * - `SYNOD_ERR_VERSION` if a member runs an older release than when the record was made, and does not support the state
- *   version;
  * - `SYNOD_ERR_BAD_REQUEST` if the members cannot reach each other at these addresses;
  * - `SYNOD_ERR_UNREACHABLE` if members still do not respond after `timeoutMs`.
  */
@@ -94,9 +92,7 @@ async function drawBootstrapRecord(options: BootstrapOptions, deadline: number):
   // The addresses are recorded permanently, so check them now.
   await requireReach(voters, () => forEveryMember(options, deadline, (url) => introduce(url, voters, options)));
   const bootstrap = {
-    cluster: options.drawClusterId(
-      Math.min(NEW_CLUSTER_STATE_VERSION, ...found.map(({ newestStateVersion }) => newestStateVersion)),
-    ),
+    cluster: options.drawClusterId(),
     configuration: { voters, learners: [], removed: [] },
     configurationSlot: slot(0),
   };
@@ -125,7 +121,6 @@ async function confirm(options: BootstrapOptions, url: string, bootstrap: Bootst
       `${identity.name} at ${url} is not in the bootstrap record ${options.record}: its data folder was lost or replaced.`,
     );
   }
-  requireStateVersion(url, identity, firstStateVersion(bootstrap.cluster));
   const member = new MemberClient(url, { fetch: options.fetch, timeoutMs: CALL_MS, keys: options.keys });
   const sent = await attempt(url, () => member.bootstrap(identity.id, bootstrap));
   return "result" in sent ? identity.id : null;

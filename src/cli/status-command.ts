@@ -1,5 +1,4 @@
 import { Command } from "commander";
-import { NEW_CLUSTER_STATE_VERSION } from "../paxos/ids.ts";
 import type { PeerStatus, Status } from "../api/service.ts";
 import { ballotName } from "../dev-cluster/dev-view.ts";
 import { explainLostVoters } from "../node/health/lost-voters.ts";
@@ -60,10 +59,8 @@ export function updateNote(
   { stateVersion, newestStateVersion }: Status,
   others: readonly { readonly peer: PeerStatus; readonly found: Partial<Status> | null }[],
 ): string {
-  // The cluster moves to later versions only on demand, so an update does not wait for them.
-  const wanted = Math.min(newestStateVersion, NEW_CLUSTER_STATE_VERSION);
-  if (stateVersion >= wanted) return "";
-  const awaited = others.filter(({ found }) => (found?.newestStateVersion ?? 1) < wanted);
+  if (stateVersion >= newestStateVersion) return "";
+  const awaited = others.filter(({ found }) => (found?.newestStateVersion ?? 0) < newestStateVersion);
   if (awaited.length === 0) return "";
   const names = awaited.map(({ peer }) => peer.name).join(", ");
   return `\nThe update is not complete: new kinds of requests are refused until ${names} ${awaited.length === 1 ? "runs" : "run"} the new release.\n`;

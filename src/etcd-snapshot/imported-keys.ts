@@ -1,6 +1,5 @@
 import { DecodeError } from "../codec/byte-reader.ts";
 import { SynodError } from "../errors/synod-error.ts";
-import { DEFAULT_STATE_VERSION } from "../state/command-table.ts";
 import { MIN_TTL_MS } from "../state/commands.ts";
 import { ALL_KEYS } from "../state/key-range.ts";
 import { DEFAULT_STATE_LIMITS, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../state/limits.ts";
@@ -54,7 +53,7 @@ export class ImportedKeys {
       if (!tables.leases.has(lease)) tables.leases.grant(lease, MIN_TTL_MS, 0, 0);
       tables.leasedKeys.add(lease, key);
     }
-    return new StateMachine(DEFAULT_STATE_LIMITS, emptyState(DEFAULT_STATE_VERSION), tables);
+    return new StateMachine(DEFAULT_STATE_LIMITS, emptyState(), tables);
   }
 
   #follows({ key, revision, record }: KeyVersion): boolean {

@@ -1,4 +1,5 @@
 import { assert } from "../codec/assert.ts";
+import { STATE_VERSIONS } from "../codec/formats.ts";
 import type { Watch, WatchReader, WatchRequest } from "../api/service.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { ballotsEqual } from "../paxos/ballot.ts";
@@ -8,7 +9,6 @@ import type { MemberId, Slot } from "../paxos/ids.ts";
 import { DEFAULT_TIMINGS, type Effects, type Input } from "../paxos/interface.ts";
 import { hasNoEffects } from "../paxos/outbox.ts";
 import type { SnapshotHandle } from "../paxos/records.ts";
-import { NEWEST_STATE_VERSION, USERS_STATE_VERSION } from "../state/command-table.ts";
 import { encodeCommand } from "../state/commands.ts";
 import type { Result } from "../state/results.ts";
 import type { StateMachine } from "../state/state-machine.ts";
@@ -49,8 +49,6 @@ const DRAIN_POLL_MS = 5;
  * one timeout, so that is three timeouts in total without hearing from a leader.
  */
 const LONELY_TIMEOUTS = 2;
-/** The first version of the message format in which members report their memory. */
-const MEMORY_FORMAT = 2;
 /** How often a member sends its peers its state checksums and disk status. */
 const REPORT_MS = 1_000;
 
@@ -112,7 +110,7 @@ export class Member {
     this.#clock = clock;
     const codec = parts.codec ?? PEER_CODEC;
     this.#linked = new LinkedPeers(parts.links, codec, (reason) => parts.observer.dropped(reason));
-    this.#raise = new StateRaise(Math.min(codec.newest, NEWEST_STATE_VERSION), this.#raisePort());
+    this.#raise = new StateRaise(Math.min(codec.newest, STATE_VERSIONS.newest), this.#raisePort());
     const { configuration, configurationSlot } = bootstrap;
     const timings = { ...DEFAULT_TIMINGS, ...parts.timings };
     const { recovered } = storage;
@@ -217,8 +215,7 @@ export class Member {
     if (refusal !== null) return refusal;
     if (this.#core.status().inContact) this.#contactMs = this.#awake.awakeMs;
     if (this.#awake.awakeMs - this.#contactMs > this.#maxLonelyMs) return new SynodError("SYNOD_ERR_NO_LEADER");
-    // In version 1, the state has no history.
-    return this.#applier.state.version === 1 ? new SynodError("SYNOD_ERR_UPDATING") : null;
+    return null;
   }
 
   /** The number of watches, and how many revisions the slowest is behind. */
@@ -397,7 +394,7 @@ export class Member {
   linkUp(peer: MemberId, version: number): void {
     this.#linked.up(peer, version);
     this.#space.report([peer]);
-    if (version >= MEMORY_FORMAT) this.#memory.report([peer]);
+    this.#memory.report([peer]);
     this.#core.step({ type: "linkUp", peer });
     this.#raise.advance();
     this.#schedule();
@@ -786,7 +783,7 @@ export class Member {
       configuration: () => this.#core.configuration,
       leads: () => this.#core.leads,
       stateBytes: () => this.state.bytes,
-      peers: () => [...this.#linked.all()].filter((peer) => (this.#linked.versionOf(peer) ?? 1) >= MEMORY_FORMAT),
+      peers: () => this.#linked.all(),
       send: (to, message) => this.#linked.send(to, message),
       changed: (full) => this.#parts.observer.memorySpace?.(full),
     };
@@ -796,7 +793,7 @@ export class Member {
     return {
       nowMs: () => this.#clock.nowMs(),
       history: () => this.state,
-      mayCompact: () => this.#leads && this.state.version > 1,
+      mayCompact: () => this.#leads,
       isFreeing: () => this.#applier.freeing,
       isTight: () => this.#memory.tight,
       compact: (revision, done) => {
@@ -806,17 +803,6 @@ export class Member {
         this.#schedule();
       },
     };
-  }
-
-  /**
-   * Whether the log may contain users that this member has not applied yet. That is ruled out if its data folder does
-   * not allow the state version with users, because every folder allows a version before the log uses it. It is also
-   * ruled out once the leader's barrier is applied, because the barrier follows all earlier entries.
-   */
-  get #mayMissUsers(): boolean {
-    if (this.#parts.storage.stateVersion < USERS_STATE_VERSION || this.state.version >= USERS_STATE_VERSION)
-      return false;
-    return !ballotsEqual(this.#applier.leaderBallot, this.#core.status().ballot);
   }
 
   /** Whether this member is the leader and its state is loaded. */
@@ -842,12 +828,8 @@ export class Member {
       roomBytes: () => this.#core.roomBytes,
       campaigns: () => this.#core.isCampaigning,
       stateVersion: () => this.state.version,
-      mayMissUsers: () => this.#mayMissUsers,
-      understoodBy: (peer) => this.#linked.versionOf(peer) ?? 1,
-      tooNew: (version) => {
-        this.#raise.demand(version);
-        return this.#raise.refusal();
-      },
+      understoodBy: (peer) => this.#linked.versionOf(peer) ?? STATE_VERSIONS.first,
+      tooNew: () => this.#raise.refusal(),
       linkedLeader: () => this.#linkedLeader(),
       linkedCandidate: () => this.#linkedCandidate(),
       full: () => this.#space.refusesGrowth,

@@ -27,7 +27,7 @@ import { MemberMetrics, type MemberSample } from "../metrics/metrics.ts";
 import { shareScrapes } from "../metrics/shared-scrapes.ts";
 import { ZERO_BALLOT } from "../paxos/ballot.ts";
 import { allMembers, type Configuration, type MemberInfo } from "../paxos/configuration.ts";
-import { firstStateVersion, type MemberId } from "../paxos/ids.ts";
+import type { MemberId } from "../paxos/ids.ts";
 import type { PaxosEvent } from "../paxos/interface.ts";
 import { type Fence, fenceError } from "../storage/folder/fence-file.ts";
 import type { BootstrapRecord, MemberFolder } from "../storage/interface.ts";
@@ -286,8 +286,6 @@ export class NodeService implements Service {
     if (this.#fence !== null) throw fenceError(this.#fence);
     if (memberId !== own) throw new SynodError("SYNOD_ERR_WRONG_MEMBER_ID");
     checkNamed(bootstrap, this.#storage.identity);
-    if (firstStateVersion(bootstrap.cluster) > this.#options.newestStateVersion)
-      throw new SynodError("SYNOD_ERR_VERSION");
     await this.#storage.saveBootstrap(bootstrap).catch((error: unknown) => {
       throw isNoSpace(error)
         ? new SynodError(

@@ -11,8 +11,6 @@ export type MemberId = string & { readonly __brand: "MemberId" };
 export type Slot = number & { readonly __brand: "Slot" };
 
 const ID_PATTERN = /^[0-9a-f]{32}$/;
-/** The number after "-v" is at least 2 and has at most three digits. */
-const CLUSTER_PATTERN = /^[0-9a-f]{32}(?:-v([2-9]|[1-9]\d{1,2}))?$/;
 const NAME_PATTERN = /^[A-Za-z0-9]([A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$/;
 
 /** Owns `ZERO_BALLOT`. No member ever has this id. */
@@ -23,31 +21,9 @@ export function isMemberId(text: string): text is MemberId {
   return ID_PATTERN.test(text);
 }
 
-/**
- * Whether `text` has the form of a cluster id: 32 lowercase hex digits, followed by "-v" and the initial state version
- * unless that version is 1.
- *
- * The id carries the version because every member, bootstrap record and controller has the id. Releases that know only
- * version 1 reject an id with a version as malformed, so none of them can become a member of such a cluster (rule 25a,
- * rolling updates).
- */
+/** Whether `text` has the form of a cluster id: 32 lowercase hex digits. */
 export function isClusterId(text: string): boolean {
-  return CLUSTER_PATTERN.test(text);
-}
-
-/** A new cluster starts with at most this state version. It equals `DEFAULT_STATE_VERSION` in src/state. */
-export const NEW_CLUSTER_STATE_VERSION = 2;
-
-/** The id of a cluster whose state starts at `stateVersion`. `digits` are 32 random lowercase hex digits. */
-export function clusterId(digits: string, stateVersion: number): string {
-  const text = stateVersion === 1 ? digits : `${digits}-v${stateVersion}`;
-  assert(isClusterId(text), `"${text}" is no cluster id`);
-  return text;
-}
-
-/** The cluster's initial state version, before any slot was applied. */
-export function firstStateVersion(cluster: string): number {
-  return Number(CLUSTER_PATTERN.exec(cluster)?.[1] ?? 1);
+  return ID_PATTERN.test(text);
 }
 
 /** Whether `text` can be the name of a member. */

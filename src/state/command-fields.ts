@@ -2,7 +2,7 @@ import { DecodeError } from "../codec/byte-reader.ts";
 import type { ErrorCode } from "../errors/table.ts";
 import { type CommandCode, COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
 import { keyToText } from "./key.ts";
-import { MAX_IDEMPOTENCY_KEY_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES, MAX_VALUE_BYTES_OF_VERSION_1 } from "./limits.ts";
+import { MAX_IDEMPOTENCY_KEY_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "./limits.ts";
 import { type LeaseId, NO_LEASE } from "./records.ts";
 
 /** The size of a lease's id. */
@@ -21,7 +21,7 @@ export const UNCONDITIONAL = -1;
  *     retry fields       none; or length u32 and UTF-8; or session u53, sequence u53, acknowledged u53
  *     body               conditional u8, prevRevision u53 if conditional, key length u32, key, value
  *     closeSession       type u8, session u53
- *     advanceTime        type u8, time u53, ballot in 23 bytes; no ballot in version 1
+ *     advanceTime        type u8, time u53, ballot in 23 bytes
  *     grantLease         type u8, retry u8, retry fields, id i64, ttl u53, nonce u53
  *     renewLease         type u8, id i64
  *     renewLeases        type u8, id i64 for each lease
@@ -75,7 +75,7 @@ export class CommandFields {
       case COMMANDS.advanceTime.code:
         this.timeMs = u53(bytes, 1);
         this.ballotStart = 9;
-        return bytes.length === 9 ? undefined : end(bytes, 9 + BALLOT_BYTES);
+        return end(bytes, 9 + BALLOT_BYTES);
       case COMMANDS.transaction.code:
         this.bodyStart = this.#parseRetry(bytes);
         return;
@@ -152,15 +152,14 @@ export class CommandFields {
   }
 
   /**
-   * Checks the key, value and idempotency key of a parsed command of `size` bytes against the limits of this state
-   * version. Returns the error code, or null.
+   * Checks the key, value and idempotency key of a parsed command of `size` bytes against their limits. Returns the
+   * error code, or null.
    */
-  violation(size: number, version: number): ErrorCode | null {
+  violation(size: number): ErrorCode | null {
     if (this.code === COMMANDS.put.code || this.code === COMMANDS.delete.code) {
       const keyBytes = this.keyEnd - this.keyStart;
       if (keyBytes < 1 || keyBytes > MAX_KEY_BYTES) return "SYNOD_ERR_KEY_LENGTH";
-      const maxValueBytes = version === 1 ? MAX_VALUE_BYTES_OF_VERSION_1 : MAX_VALUE_BYTES;
-      if (size - this.keyEnd > maxValueBytes) return "SYNOD_ERR_VALUE_TOO_LARGE";
+      if (size - this.keyEnd > MAX_VALUE_BYTES) return "SYNOD_ERR_VALUE_TOO_LARGE";
     } else if (this.code !== COMMANDS.transaction.code && this.code !== COMMANDS.grantLease.code) {
       return null;
     }

@@ -1,3 +1,4 @@
+import { STATE_VERSIONS } from "../codec/formats.ts";
 import type { Result } from "./results.ts";
 import { CALLER_CODE, commandStart } from "./users/caller.ts";
 
@@ -72,7 +73,7 @@ export const COMMANDS = {
   },
   transaction: {
     code: 6,
-    since: 2,
+    since: 1,
     result: "transaction",
     growsState: true,
     repeatable: "withToken",
@@ -81,7 +82,7 @@ export const COMMANDS = {
   },
   grantLease: {
     code: 7,
-    since: 2,
+    since: 1,
     result: "leaseGranted",
     growsState: true,
     repeatable: "withToken",
@@ -90,7 +91,7 @@ export const COMMANDS = {
   },
   renewLease: {
     code: 8,
-    since: 2,
+    since: 1,
     result: "leaseRenewed",
     growsState: false,
     repeatable: "always",
@@ -99,7 +100,7 @@ export const COMMANDS = {
   },
   revokeLease: {
     code: 9,
-    since: 2,
+    since: 1,
     result: "leaseRevoked",
     growsState: false,
     repeatable: "always",
@@ -108,7 +109,7 @@ export const COMMANDS = {
   },
   compact: {
     code: 10,
-    since: 2,
+    since: 1,
     result: "compacted",
     growsState: false,
     repeatable: "always",
@@ -126,7 +127,7 @@ export const COMMANDS = {
   },
   renewLeases: {
     code: 12,
-    since: 2,
+    since: 1,
     result: "leasesRenewed",
     growsState: false,
     repeatable: "always",
@@ -135,7 +136,7 @@ export const COMMANDS = {
   },
   changeUsers: {
     code: 13,
-    since: 3,
+    since: 1,
     result: "usersChanged",
     growsState: true,
     repeatable: "never",
@@ -148,26 +149,12 @@ export const COMMANDS = {
 export type CommandType = keyof typeof COMMANDS;
 export type CommandCode = (typeof COMMANDS)[CommandType]["code"];
 
-/**
- * The newest version of the state. Version 1 has only the commands with codes up to `LAST_CODE_OF_VERSION_1`. The state
- * changes to a later version through a log entry, once all members understand it (rule 25a, rolling updates).
- */
-export const NEWEST_STATE_VERSION = 3;
-/** The version that adds callers and etcd's users. */
-export const USERS_STATE_VERSION = 3;
-/**
- * The version that a cluster upgrades to automatically. It moves to a later one only when a command requires it, so a
- * cluster without etcd users can still roll back.
- */
-export const DEFAULT_STATE_VERSION = 2;
-export const LAST_CODE_OF_VERSION_1 = 5;
-
 export const RETRY_NONE = 0;
 export const RETRY_KEY = 1;
 export const RETRY_SESSION = 2;
 
 /** The traits indexed by command code, so that a lookup is a single array access. */
-const BY_CODE: (CommandTraits | undefined)[] = [];
+export const BY_CODE: (CommandTraits | undefined)[] = [];
 for (const traits of Object.values(COMMANDS)) BY_CODE[traits.code] = traits;
 
 /** The traits of an encoded command; undefined if there is no such command. */
@@ -175,11 +162,9 @@ export function traitsOf(command: Uint8Array): CommandTraits | undefined {
   return BY_CODE[command[commandStart(command)] as number];
 }
 
-/** The lowest state version that supports this encoded command. All versions support `raiseStateVersion`. */
+/** The first state version that knows this encoded command. */
 export function stateVersionOf(command: Uint8Array): number {
-  const code = command[0] as number;
-  if (code === CALLER_CODE) return USERS_STATE_VERSION;
-  return BY_CODE[code]?.since ?? (code <= LAST_CODE_OF_VERSION_1 ? 1 : DEFAULT_STATE_VERSION);
+  return traitsOf(command)?.since ?? STATE_VERSIONS.first;
 }
 
 /** Whether this encoded command may be sent again when its outcome is unknown (rule 22, exactly once). */

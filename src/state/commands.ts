@@ -3,7 +3,7 @@ import { ByteWriter } from "../codec/byte-writer.ts";
 import { pooledCopy } from "../codec/pooled-copy.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
-import { COMMANDS, NEWEST_STATE_VERSION, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
+import { COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
 import { keyFromText, keyToText } from "./key.ts";
 import { type LeaseId, NO_LEASE } from "./records.ts";
 import { checkTransaction } from "./transactions/check.ts";
@@ -44,10 +44,10 @@ export type Command =
   | { readonly type: "openSession" }
   | { readonly type: "closeSession"; readonly session: number }
   /**
-   * Moves log time to `timeMs`, unless it is already later. `ballot` identifies the leader that read its clock, in
-   * bytes that sort like the ballots. Version 1 has no ballot here.
+   * Moves log time to `timeMs`, unless it is already later. `ballot` identifies the leader that read its clock, in 23
+   * bytes that sort like the ballots.
    */
-  | { readonly type: "advanceTime"; readonly timeMs: number; readonly ballot?: Uint8Array }
+  | { readonly type: "advanceTime"; readonly timeMs: number; readonly ballot: Uint8Array }
   | { readonly type: "transaction"; readonly transaction: Transaction; readonly retry: RetryToken }
   /**
    * Creates a lease with an unused id. `nonce` is a random number from 0 to 2^53 - 1. It lets a retry recognize the
@@ -68,7 +68,7 @@ export type Command =
   /** Deletes the history before `revision`. */
   | { readonly type: "compact"; readonly revision: number }
   | { readonly type: "changeUsers"; readonly change: UserChange }
-  /** See `NEWEST_STATE_VERSION`. Does nothing if the state has this version or a later one. */
+  /** See `STATE_VERSIONS`. Does nothing if the state has this version or a later one. */
   | { readonly type: "raiseStateVersion"; readonly version: number };
 
 const NO_RETRY: RetryToken = Object.freeze({ kind: "none" });
@@ -118,10 +118,7 @@ function writeCommand(writer: ByteWriter, command: Command): ByteWriter {
     case "closeSession":
       return writer.u8(COMMANDS.closeSession.code).u53(command.session);
     case "advanceTime":
-      return writer
-        .u8(COMMANDS.advanceTime.code)
-        .u53(command.timeMs)
-        .raw(command.ballot ?? new Uint8Array());
+      return writer.u8(COMMANDS.advanceTime.code).u53(command.timeMs).raw(command.ballot);
     case "transaction":
       writeTransaction(writeRetry(writer.u8(COMMANDS.transaction.code), command.retry), command.transaction);
       return writer;
@@ -185,7 +182,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
     case COMMANDS.closeSession.code:
       return { type: "closeSession", session: fields.session };
     case COMMANDS.advanceTime.code:
-      return { type: "advanceTime", timeMs: fields.timeMs, ...ballotOf(fields, bytes) };
+      return { type: "advanceTime", timeMs: fields.timeMs, ballot: bytes.slice(fields.ballotStart) };
     case COMMANDS.transaction.code:
       return { type: "transaction", transaction: transactionOf(fields, bytes), retry: retryOf(fields, bytes) };
     case COMMANDS.grantLease.code:
@@ -243,10 +240,6 @@ function prevRevisionOf(fields: CommandFields): number | null {
   return fields.prevRevision === UNCONDITIONAL ? null : fields.prevRevision;
 }
 
-function ballotOf(fields: CommandFields, bytes: Uint8Array): { readonly ballot?: Uint8Array } {
-  return fields.ballotStart === bytes.length ? {} : { ballot: bytes.slice(fields.ballotStart) };
-}
-
 function retryOf(fields: CommandFields, bytes: Uint8Array): RetryToken {
   const { session, sequence, acknowledged } = fields;
   if (fields.retry === RETRY_NONE) return NO_RETRY;
@@ -275,7 +268,7 @@ export function validateCommand(bytes: Uint8Array): void {
 }
 
 function checkFields(fields: CommandFields, bytes: Uint8Array): void {
-  const code = fields.violation(bytes.length, NEWEST_STATE_VERSION);
+  const code = fields.violation(bytes.length);
   if (code === "SYNOD_ERR_BAD_REQUEST") throw new SynodError(code, "An idempotency key must have 1 to 256 bytes.");
   if (code !== null) throw new SynodError(code);
   if (fields.code === COMMANDS.transaction.code) checkTransaction(transactionOf(fields, bytes));

@@ -4,9 +4,6 @@ export const MAX_KEY_BYTES = 1024;
 /** The largest value, in bytes. */
 export const MAX_VALUE_BYTES = 1536 * 1024;
 
-/** The largest value in version 1 of the state. */
-export const MAX_VALUE_BYTES_OF_VERSION_1 = 1024 * 1024;
-
 /** The maximum length of an idempotency key, in UTF-8 bytes. The minimum is 1. */
 export const MAX_IDEMPOTENCY_KEY_BYTES = 256;
 

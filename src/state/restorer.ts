@@ -54,12 +54,12 @@ export class StateRestorer {
     reader.end();
   }
 
-  /** Reads the header and creates the tables, whose format depends on the version. */
+  /** Reads the header and creates the tables. */
   #begin(reader: ByteReader): void {
     const position = readPosition(reader);
     this.#position = position;
     this.#tables = createTables(this.#limits, position.revision);
-    this.#list = listTables(this.#tables, position.version);
+    this.#list = listTables(this.#tables);
     for (const table of this.#list) table.readCounters?.(reader);
   }
 }

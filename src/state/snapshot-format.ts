@@ -1,6 +1,6 @@
 import { DecodeError, type ByteReader } from "../codec/byte-reader.ts";
 import type { ByteWriter } from "../codec/byte-writer.ts";
-import { NEWEST_STATE_VERSION } from "./command-table.ts";
+import { STATE_VERSIONS } from "../codec/formats.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "./limits.ts";
 import type { FrozenTable, StateTable } from "./state-table.ts";
 
@@ -9,8 +9,8 @@ import type { FrozenTable, StateTable } from "./state-table.ts";
  * The stream has one header, the records of each table in the order of `state-tables.ts`, and one end record. Chunk
  * boundaries can fall anywhere.
  *
- *     header   kind u8, magic u32, version u32, slot u53, revision u53, log time u53, checksum u32, from version 2 on
- *              the ballot of log time, then the counters of the tables
+ *     header   kind u8, magic u32, version u32, slot u53, revision u53, log time u53, checksum u32, the ballot
+ *              of log time, then the counters of the tables
  *     end      kind u8, the number of records of each table u53
  */
 export const HEADER = 1;
@@ -28,11 +28,11 @@ export const MAX_RECORD_BYTES = 64 * 1024 + MAX_KEY_BYTES + MAX_VALUE_BYTES + 12
 /** The last applied slot, and the state's metadata at that slot. */
 export interface StatePosition {
   readonly slot: number;
-  /** The version of the state, which also decides the format of its snapshots. */
+  /** The version of the state. See `STATE_VERSIONS`. */
   readonly version: number;
   readonly revision: number;
   readonly logTimeMs: number;
-  /** The ballot of the leader that last set log time; empty if no leader has yet, and in version 1. */
+  /** The ballot of the leader that last set log time; empty if no leader has yet. */
   readonly timeBallot: Uint8Array;
   readonly checksum: number;
 }
@@ -45,7 +45,7 @@ export function writeHeader(
   tables: readonly FrozenTable[],
 ): void {
   scratch.reset().u8(HEADER).u32(MAGIC).u32(version).u53(slot).u53(revision).u53(logTimeMs).u32(checksum);
-  if (version > 1) scratch.bytes(timeBallot);
+  scratch.bytes(timeBallot);
   for (const table of tables) table.writeCounters?.(scratch);
   writer.bytes(scratch.view());
 }
@@ -54,10 +54,10 @@ export function writeHeader(
 export function readPosition(reader: ByteReader): StatePosition {
   if (reader.u32() !== MAGIC) throw new DecodeError("not a snapshot of synod's state");
   const version = reader.u32();
-  if (version < 1 || version > NEWEST_STATE_VERSION)
-    throw new DecodeError(`snapshot format ${version}; this release reads formats 1 to ${NEWEST_STATE_VERSION}`);
+  if (version < STATE_VERSIONS.first || version > STATE_VERSIONS.newest)
+    throw new DecodeError(`the state has version ${version}, which this release does not know`);
   const numbers = { slot: reader.u53(), revision: reader.u53(), logTimeMs: reader.u53(), checksum: reader.u32() };
-  return { version, ...numbers, timeBallot: version > 1 ? reader.bytes().slice() : new Uint8Array() };
+  return { version, ...numbers, timeBallot: reader.bytes().slice() };
 }
 
 export function writeEnd(writer: ByteWriter, tables: readonly FrozenTable[]): void {

@@ -1,14 +1,9 @@
 import { assert } from "../codec/assert.ts";
 import { DecodeError } from "../codec/byte-reader.ts";
+import { STATE_VERSIONS } from "../codec/formats.ts";
 import type { ErrorCode } from "../errors/table.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
-import {
-  COMMANDS,
-  DEFAULT_STATE_VERSION,
-  NEWEST_STATE_VERSION,
-  stateVersionOf,
-  USERS_STATE_VERSION,
-} from "./command-table.ts";
+import { COMMANDS, stateVersionOf } from "./command-table.ts";
 import { leasesOf, transactionOf } from "./commands.ts";
 import { Digest, mix, mixInteger } from "./digest.ts";
 import { compareKeys } from "./key-range.ts";
@@ -72,7 +67,7 @@ export class StateMachine {
   /** Resumes from the state given by `position` and `tables`. Takes ownership of the tables. */
   constructor(
     limits: StateLimits = DEFAULT_STATE_LIMITS,
-    position: StatePosition = emptyState(DEFAULT_STATE_VERSION),
+    position: StatePosition = emptyState(),
     tables: StateTables = createTables(limits, position.revision),
   ) {
     this.limits = limits;
@@ -92,12 +87,12 @@ export class StateMachine {
     return this.#slot;
   }
 
-  /** See `NEWEST_STATE_VERSION`. */
+  /** See `STATE_VERSIONS`. */
   get version(): number {
     return this.#version;
   }
 
-  /** The revision of the newest change. An empty store has revision 1; in version 1 it had 0. */
+  /** The revision of the newest change. An empty store has revision 1. */
   get revision(): number {
     return this.#store.revision;
   }
@@ -172,8 +167,7 @@ export class StateMachine {
     assert(slot >= this.#slot, () => `slots are applied in order: ${slot} after ${this.#slot}`);
     assert(this.#unfinished === null, "a command is applied to its end before the next one begins");
     this.#slot = slot;
-    const hasCaller = command[0] === CALLER_CODE && this.#version >= USERS_STATE_VERSION;
-    const result = hasCaller ? this.#applyForCaller(command) : this.#applyPlain(command);
+    const result = command[0] === CALLER_CODE ? this.#applyForCaller(command) : this.#applyPlain(command);
     if ("type" in result) return this.#finish(result);
     this.#unfinished = result;
     this.#tables.leasedKeys.begin();
@@ -198,8 +192,6 @@ export class StateMachine {
   #finish(result: Result): Result {
     for (const table of this.#expiring) table.expire(this.#logTimeMs);
     this.#extendChecksum(result);
-    // Version 1 has no history.
-    if (this.#version === 1) this.#store.compact(this.#store.revision);
     return result;
   }
 
@@ -243,7 +235,7 @@ export class StateMachine {
   /** A frozen copy of the current state, in O(1). */
   snapshot(): StateSnapshot {
     assert(this.#unfinished === null, "a snapshot is taken between two commands");
-    const tables = listTables(this.#tables, this.#version).map((table) => table.freeze());
+    const tables = listTables(this.#tables).map((table) => table.freeze());
     return new StateSnapshot(this.position, tables);
   }
 
@@ -287,7 +279,7 @@ export class StateMachine {
       if (error instanceof DecodeError) return false;
       throw error;
     }
-    // Refuse commands that are newer than the state version, as members on the previous release did.
+    // Refuse commands that are newer than the state version, as members of an older release do.
     return stateVersionOf(command) <= this.#version;
   }
 
@@ -309,7 +301,7 @@ export class StateMachine {
   #applyParsed(command: Uint8Array): Result | Steps<Result> {
     const fields = this.#fields;
     this.#digest(command, fields.bodyStart);
-    const violation = fields.violation(command.length, this.#version);
+    const violation = fields.violation(command.length);
     if (violation !== null) return refused(violation);
     switch (fields.code) {
       case COMMANDS.put.code:
@@ -463,11 +455,8 @@ export class StateMachine {
   }
 
   #raiseVersion(version: number): Result {
-    assert(version <= NEWEST_STATE_VERSION, "the state version is raised once all members understand it");
-    if (version > this.#version) {
-      if (this.#version === 1) this.#store.restartAt(Math.max(1, this.#store.revision));
-      this.#version = version;
-    }
+    assert(version <= STATE_VERSIONS.newest, "the state version is raised once all members understand it");
+    this.#version = Math.max(this.#version, version);
     return { type: "stateVersionRaised", version: this.#version };
   }
 
@@ -495,16 +484,14 @@ export class StateMachine {
     sum = mix(mix(mix(mix(sum, this.#head.low), this.#head.high), this.#body.low), this.#body.high);
     sum = mixInteger(mixInteger(sum, this.#store.revision), this.#logTimeMs);
     for (const table of this.#expiring) sum = mix(sum, table.size);
-    if (this.#version > 1) sum = mix(sum, this.#tables.leases.size);
-    if (this.#version >= USERS_STATE_VERSION) {
-      const { users, tokens } = this.#tables;
-      sum = mix(mix(mix(mixInteger(sum, users.revision), users.enabled ? 1 : 0), users.bytes), tokens.size);
-    }
+    const { leases, users, tokens } = this.#tables;
+    sum = mixInteger(mix(sum, leases.size), users.revision);
+    sum = mix(mix(mix(sum, users.enabled ? 1 : 0), users.bytes), tokens.size);
     this.#checksum = mixResult(sum, result);
   }
 }
 
 /** The position of a state to which nothing has been applied. */
-export function emptyState(version: number): StatePosition {
-  return { slot: 0, version, revision: version === 1 ? 0 : 1, logTimeMs: 0, timeBallot: new Uint8Array(), checksum: 0 };
+export function emptyState(version = STATE_VERSIONS.first): StatePosition {
+  return { slot: 0, version, revision: 1, logTimeMs: 0, timeBallot: new Uint8Array(), checksum: 0 };
 }

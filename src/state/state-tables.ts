@@ -1,4 +1,3 @@
-import { USERS_STATE_VERSION } from "./command-table.ts";
 import { LeasedKeys } from "./leases/leased-keys.ts";
 import { LeaseTable } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
@@ -8,7 +7,6 @@ import type { ExpiringTable, StateTable } from "./state-table.ts";
 import { KeyStore } from "./store/key-store.ts";
 import { TokenTable } from "./users/token-table.ts";
 import { UserTable } from "./users/user-table.ts";
-import { KeyRecordsOfVersion1 } from "./version-1/key-records.ts";
 
 /**
  * Creates all tables of the replicated state, empty. Add new tables at the end, because snapshots use this order.
@@ -54,11 +52,9 @@ export function measureTables(tables: StateTables): StateBytes {
   };
 }
 
-/** The tables in a snapshot of this state version, in order. */
-export function listTables(tables: StateTables, version: number): readonly StateTable[] {
-  if (version >= USERS_STATE_VERSION) return Object.values(tables);
-  if (version === 2) return [tables.keys, tables.idempotencyKeys, tables.sessions, tables.leases, tables.leasedKeys];
-  return [new KeyRecordsOfVersion1(tables.keys), tables.idempotencyKeys, tables.sessions];
+/** The tables in the order of a snapshot. */
+export function listTables(tables: StateTables): readonly StateTable[] {
+  return Object.values(tables);
 }
 
 export function expiringTables({ idempotencyKeys, sessions }: StateTables): readonly ExpiringTable[] {

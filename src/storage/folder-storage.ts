@@ -1,6 +1,7 @@
 import { assert } from "../codec/assert.ts";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "../paxos/records.ts";
-import { firstStateVersion, type Slot } from "../paxos/ids.ts";
+import { STATE_VERSIONS } from "../codec/formats.ts";
+import type { Slot } from "../paxos/ids.ts";
 import { saveBootstrap } from "./folder/bootstrap-file.ts";
 import { join, LOG_FOLDER } from "./folder/folder-layout.ts";
 import { type FolderOwner, writeIdentity } from "./folder/identity-file.ts";
@@ -8,7 +9,6 @@ import {
   type BootstrapRecord,
   type FileSystem,
   type Identity,
-  NEWEST_FOLDER_VERSION,
   type SnapshotReader,
   type Storage,
   type StorageStats,
@@ -67,7 +67,6 @@ export class FolderStorage implements Storage {
 
   saveBootstrap(bootstrap: BootstrapRecord): Promise<void> {
     return this.#inTurn(async () => {
-      if (this.#bootstrap === null) await this.#admitState(firstStateVersion(bootstrap.cluster));
       await saveBootstrap(this.#parts.fileSystem, this.#parts.folder, this.#bootstrap, bootstrap);
       this.#bootstrap ??= bootstrap;
     });
@@ -82,7 +81,7 @@ export class FolderStorage implements Storage {
   }
 
   async #admitState(version: number): Promise<void> {
-    assert(version <= NEWEST_FOLDER_VERSION, `this release does not know version ${version} of the state`);
+    assert(version <= STATE_VERSIONS.newest, `this release does not know version ${version} of the state`);
     if (version <= this.#stateVersion) return;
     await writeIdentity(this.#parts.fileSystem, this.#parts.folder, { identity: this.identity, stateVersion: version });
     this.#stateVersion = version;

@@ -8,9 +8,6 @@ export interface Identity {
   readonly id: MemberId;
 }
 
-/** The newest state version that this release can read from a folder. See `MemberFolder.admitState`. */
-export const NEWEST_FOLDER_VERSION = 3;
-
 /**
  * The document that makes a member part of a cluster (rule 13, lost disk, new member). `synod bootstrap` creates it
  * once and gives the same record to all initial members. A member that joins later gets the configuration that added

@@ -16,6 +16,7 @@ import { encodeCommand } from "../../src/state/commands.ts";
 import { connectionCount, eventually, startApi } from "./fixture.ts";
 import { keysWithPrefix } from "../../src/state/key-range.ts";
 import { getQuery } from "../../src/state/queries.ts";
+import { TIME_BALLOT } from "../state/helpers.ts";
 
 const text = new TextEncoder();
 
@@ -99,7 +100,11 @@ describe("a client connection", () => {
     ["a command that is none", Uint8Array.of(99), "SYNOD_ERR_BAD_REQUEST"],
     ["a key that is too large", put("x".repeat(1025)), "SYNOD_ERR_KEY_LENGTH"],
     ["a value that is too large", put("a", new Uint8Array(1536 * 1024 + 1)), "SYNOD_ERR_VALUE_TOO_LARGE"],
-    ["the leader's own command", encodeCommand({ type: "advanceTime", timeMs: 1 }), "SYNOD_ERR_BAD_REQUEST"],
+    [
+      "the leader's own command",
+      encodeCommand({ type: "advanceTime", timeMs: 1, ballot: TIME_BALLOT }),
+      "SYNOD_ERR_BAD_REQUEST",
+    ],
   ])("refuses %s, and stays open", async (_what, command, code) => {
     const { endpoint, service } = await startApi();
     const client = await RawClient.open(endpoint);

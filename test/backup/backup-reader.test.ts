@@ -2,7 +2,6 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type BackupFacts, backupBytes, MAX_HEAD_BYTES } from "../../src/backup/backup-format.ts";
 import { BackupReader, type ReadBackup } from "../../src/backup/backup-reader.ts";
-import { NEWEST_STATE_VERSION } from "../../src/state/command-table.ts";
 import { emptyState, StateMachine } from "../../src/state/state-machine.ts";
 import { contents, del, Machine, put } from "../state/helpers.ts";
 
@@ -71,8 +70,8 @@ describe("a backup", () => {
 
   it("is refused with the reason if a newer release wrote it (check 39)", () => {
     expect(() => read(Buffer.from("synod backup 2\n"))).toThrow("a newer release of synod wrote it");
-    const newer = new StateMachine(undefined, emptyState(NEWEST_STATE_VERSION + 1));
+    const newer = new StateMachine(undefined, emptyState(2));
     const parts = Array.from(backupBytes(FACTS, newer.snapshot().chunks()), (part) => Buffer.from(part));
-    expect(() => read(Buffer.concat(parts))).toThrow(`formats 1 to ${NEWEST_STATE_VERSION}`);
+    expect(() => read(Buffer.concat(parts))).toThrow("the state has version 2, which this release does not know");
   });
 });

@@ -1,4 +1,4 @@
-import { clusterId, firstStateVersion, slot } from "../../src/paxos/ids.ts";
+import { slot } from "../../src/paxos/ids.ts";
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../src/errors/synod-error.ts";
 import { bootstrapCluster } from "../../src/bootstrap/bootstrap-cluster.ts";
@@ -163,7 +163,7 @@ function runBootstrap({
     urls: urls ?? all.map((_, index) => `http://127.0.0.1:${7001 + index}`),
     fetch: fakeFetch(all, steps),
     files: disk.files(steps),
-    drawClusterId: (stateVersion) => clusterId((++drawn).toString(16).padStart(32, "0"), stateVersion),
+    drawClusterId: () => (++drawn).toString(16).padStart(32, "0"),
     now: () => nowMs,
     pause: async (ms) => {
       nowMs += ms;
@@ -181,30 +181,6 @@ describe("the bootstrap command", () => {
       all.map(({ name, id }, index) => ({ id, name, address: `127.0.0.1:${7001 + index}` })),
     );
     for (const member of all) expect(member.bootstrap).toEqual(record);
-  });
-
-  it("lets the state start with the newest version that all members understand", async () => {
-    for (const [versions, first] of [
-      [[2, 2, 2], 2],
-      [[2, undefined, 2], 1],
-      [[3, 2, 4], 2],
-    ] as const) {
-      const all = members(3).map((member, index) => ({ ...member, newestStateVersion: versions[index] }));
-      expect(firstStateVersion((await runBootstrap({ all })).cluster)).toBe(first);
-    }
-  });
-
-  it("does not send the record to a member that rolled back to a release that does not understand it", async () => {
-    const all = members(2);
-    const disk = new FakeDisk();
-    const [one, other] = all as [FakeMember, FakeMember];
-    await runBootstrap({ all, disk });
-    Object.assign(other, { bootstrap: null, newestStateVersion: undefined });
-    await expect(runBootstrap({ all, disk })).rejects.toMatchObject({
-      code: "SYNOD_ERR_VERSION",
-      message: expect.stringContaining(other.name) as string,
-    });
-    expect([one.bootstrap === null, other.bootstrap]).toEqual([false, null]);
   });
 
   it("makes the record durable before it sends it", async () => {

@@ -20,6 +20,6 @@ const { service, url } = await startNode({
 });
 const { id, name } = service.identity();
 const configuration = { voters: [{ id, name, address: new URL(url).host }], learners: [], removed: [] };
-await service.bootstrap({ cluster: drawClusterId(2), configuration, configurationSlot: slot(0) }, id);
+await service.bootstrap({ cluster: drawClusterId(), configuration, configurationSlot: slot(0) }, id);
 await new Promise((served) => service.read(getQuery(Buffer.from("any")), "linearizable", served));
 console.log(SUITE_CLIENT_URL);

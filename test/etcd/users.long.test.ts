@@ -1,13 +1,11 @@
 import { execFile } from "node:child_process";
-import { mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import type { SecureClientSessionOptions } from "node:http2";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { issueClientCertificate } from "../../src/certificates/issue.ts";
 import { MAX_QUEUED_PASSWORDS, Passwords } from "../../src/etcd/auth/passwords.ts";
 import { ACCESS, ca, FILES, SecureCluster } from "../access/secure-cluster.ts";
-import { unpackPreviousRelease } from "../e2e/support/previous-release.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../process/cluster.ts";
 import { get, metric, put } from "../process/http.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
@@ -83,46 +81,21 @@ test.skipIf(findEtcd() === null)("etcdctl prints the same as against etcd, which
   }),
 );
 
-test("the first user raises the state version while writes continue, and a failed change does not", () =>
+test("no write without a user gets in after authentication is enabled", () =>
   withMembers(3, async (cluster, urls) => {
     const client = connect(urls[0]);
     await expect(client.call("Auth/AuthEnable")).rejects.toThrow("root user does not exist");
-    expect((await cluster.status("n1")).stateVersion).toBe(2);
     let acknowledged = 0;
     const writeUntilDenied = async (writer: GrpcClient): Promise<never> => {
       for (; ; acknowledged++) await writer.call("KV/Put", FOREIGN);
     };
     const writers = urls.map((url) => writeUntilDenied(connect(url)).catch((error: Error) => error.message));
     await protect(client);
-    const { stateVersion, revision } = await cluster.status("n1");
+    const { revision } = await cluster.status("n1");
     expect(await Promise.all(writers)).toEqual([NO_USER, NO_USER, NO_USER]);
-    expect([stateVersion, revision]).toEqual([3, 1 + acknowledged]);
+    expect(revision).toBe(1 + acknowledged);
     expect((await get(cluster.node("n1").url, "b")).status).toBe(200);
   }));
-
-test("writes work next to a release with state version 2, and users wait for the end of the update", async () => {
-  const previous = await mkdtemp(join(tmpdir(), "synod-previous-"));
-  onTestFinished(() => rm(previous, { recursive: true }));
-  await unpackPreviousRelease(previous, 2);
-  await symlink(join(import.meta.dirname, "../../node_modules"), join(previous, "node_modules"));
-  const program = join(import.meta.dirname, "../process/either-release.ts");
-  await withCluster({ ...MEMBERS, nodes: 2, program, env: { SYNOD_PREVIOUS_RELEASE: previous } }, async (cluster) => {
-    const restart = async (release: "previous" | "this"): Promise<void> => {
-      await cluster.stop("n2");
-      await (release === "previous" ? writeFile(join(previous, "old-n2"), "") : rm(join(previous, "old-n2")));
-      await cluster.start("n2");
-      for (const name of cluster.names) await cluster.untilServing(name);
-    };
-    const client = connect(cluster.node("n1").etcd);
-    await restart("previous");
-    await client.call("KV/Put", { ...FOREIGN, value: Buffer.from("1") });
-    expect((await get(cluster.node("n2").url, "b")).body).toBe("1");
-    await expect(client.call("Auth/RoleAdd", { name: "early" })).rejects.toThrow("Waiting for n2");
-    await restart("this");
-    await protect(client);
-    await expect(restart("previous")).rejects.toThrow(/SYNOD_ERR_VERSION.*format 3/s);
-  });
-});
 
 test("users and tokens reach a new member in a snapshot, and survive a restart of all members", () =>
   withMembers(1, async (cluster, [url]) => {

@@ -118,7 +118,6 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ type: type("delete"), ...write }),
   fc.constant({ type: "openSession" } as const),
   fc.record({ type: type("closeSession"), session: integer }),
-  fc.record({ type: type("advanceTime"), timeMs: integer }),
   fc.record({ type: type("advanceTime"), timeMs: integer, ballot: fc.uint8Array({ minLength: 23, maxLength: 23 }) }),
   fc.record({ type: type("transaction"), transaction, retry: retryToken }),
   fc.record({ type: type("grantLease"), id: lease, ttlMs: integer, nonce: integer, retry: retryToken }),

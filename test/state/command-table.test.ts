@@ -5,7 +5,7 @@ import { encodeCommand } from "../../src/state/commands.ts";
 import { DEFAULT_STATE_LIMITS } from "../../src/state/limits.ts";
 import { END, HEADER } from "../../src/state/snapshot-format.ts";
 import { createTables, listTables } from "../../src/state/state-tables.ts";
-import { del, inSession, put, withKey } from "./helpers.ts";
+import { del, inSession, put, withKey, TIME_BALLOT } from "./helpers.ts";
 
 describe("the table of commands", () => {
   test("has unique codes and results", () => {
@@ -20,7 +20,11 @@ describe("the table of commands", () => {
     ["a delete in a session", del("a", inSession(1, 1)), { grows: false, retry: true, client: true }],
     ["openSession", encodeCommand({ type: "openSession" }), { grows: true, retry: false, client: true }],
     ["closeSession", encodeCommand({ type: "closeSession", session: 1 }), { grows: false, retry: false, client: true }],
-    ["advanceTime", encodeCommand({ type: "advanceTime", timeMs: 1 }), { grows: false, retry: false, client: false }],
+    [
+      "advanceTime",
+      encodeCommand({ type: "advanceTime", timeMs: 1, ballot: TIME_BALLOT }),
+      { grows: false, retry: false, client: false },
+    ],
     ["an unknown command", Uint8Array.of(99, 1), { grows: false, retry: false, client: false }],
     ["an empty command", new Uint8Array(0), { grows: false, retry: false, client: false }],
   ])("knows the traits of %s", (_name, command, { grows, retry, client }) => {
@@ -32,6 +36,6 @@ describe("the table of commands", () => {
 
 test("each table has its own kind of record in a snapshot", () => {
   const tables = createTables(DEFAULT_STATE_LIMITS, 1);
-  const kinds = [HEADER, END, ...listTables(tables, 3).map(({ recordKind }) => recordKind)];
+  const kinds = [HEADER, END, ...listTables(tables).map(({ recordKind }) => recordKind)];
   expect(new Set(kinds).size).toBe(kinds.length);
 });

@@ -9,6 +9,9 @@ import type { Result } from "../../src/state/results.ts";
 import type { StateSnapshot } from "../../src/state/snapshot.ts";
 import { StateMachine } from "../../src/state/state-machine.ts";
 
+/** A ballot for `advanceTime` commands. No leader has a lower one. */
+export const TIME_BALLOT = new Uint8Array(23);
+
 const NONE: RetryToken = { kind: "none" };
 
 export interface WriteOptions {
@@ -81,7 +84,7 @@ export class Machine {
   }
 
   advanceTo(timeMs: number): Result {
-    return this.apply(encodeCommand({ type: "advanceTime", timeMs }));
+    return this.apply(encodeCommand({ type: "advanceTime", timeMs, ballot: TIME_BALLOT }));
   }
 
   /** The value of a key as text, or null. */

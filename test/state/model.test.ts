@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { encodeCommand, type Command, type RetryToken } from "../../src/state/commands.ts";
 import type { StateLimits } from "../../src/state/limits.ts";
 import type { Result } from "../../src/state/results.ts";
-import { bytesOfSnapshot, contents, Machine, restore } from "./helpers.ts";
+import { bytesOfSnapshot, contents, Machine, restore, TIME_BALLOT } from "./helpers.ts";
 import { readRange, ReferenceState } from "./reference-state.ts";
 import { rangeQuery, smallCommand } from "./small-commands.ts";
 
@@ -38,7 +38,10 @@ function commands(retry: fc.Arbitrary<RetryToken>): fc.Arbitrary<Command> {
     { weight: 2, arbitrary: fc.record({ type: fc.constant("delete" as const), ...write }) },
     { weight: 1, arbitrary: fc.constant({ type: "openSession" } as const) },
     { weight: 1, arbitrary: small(1, 8).map((id) => ({ type: "closeSession" as const, session: id })) },
-    { weight: 1, arbitrary: small(0, 400).map((timeMs) => ({ type: "advanceTime" as const, timeMs })) },
+    {
+      weight: 1,
+      arbitrary: small(0, 400).map((timeMs) => ({ type: "advanceTime" as const, timeMs, ballot: TIME_BALLOT })),
+    },
   );
 }
 

@@ -63,7 +63,7 @@ export class ReferenceState {
         return { type: "leaseRevoked", revision: this.revision, deleted };
       }
       case "advanceTime":
-        this.#advanceTo(command.timeMs, command.ballot?.[0] ?? 0);
+        this.#advanceTo(command.timeMs, command.ballot[0] ?? 0);
         return { type: "timeAdvanced" };
       case "compact": {
         const { revision } = command;

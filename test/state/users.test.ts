@@ -15,7 +15,6 @@ import type { Permission, UserChange } from "../../src/state/users/user-change.t
 import { bytesOfSnapshot, put, restore, withKey } from "./helpers.ts";
 
 const retry = { kind: "none" } as const;
-const RAISE = encodeCommand({ type: "raiseStateVersion", version: 3 });
 const range = (start: string, end = ""): KeyRange => ({ start: bytesOf(start), end: bytesOf(end) });
 const change = (made: UserChange): Uint8Array => encodeCommand({ type: "changeUsers", change: made });
 const logIn = (tokenHash: string): Uint8Array => change({ kind: "logIn", tokenHash, expiresAtMs: 1 });
@@ -44,7 +43,7 @@ function run(state: StateMachine, user: string, command: Uint8Array, revision = 
 function protectedState(): StateMachine {
   const state = new StateMachine();
   const leased = txn([write("a1", 1n), write("w", 1n), write("a2", 2n), write("c", 2n)]);
-  state.applySlot(1, [RAISE, grantLease(1n), grantLease(2n), leased]);
+  state.applySlot(1, [grantLease(1n), grantLease(2n), leased]);
   for (const command of [
     ...["root", "alice"].map((user) => change({ kind: "addUser", user, passwordHash: "hash" })),
     change({ kind: "addRole", role: "app" }),
@@ -118,15 +117,6 @@ test("merged permissions cover exactly the keys that one of them covers", () => 
       expect(new KeySpans(permissions).covers(range(asked))).toBe(covered);
     }),
   );
-});
-
-test("version 2 refuses callers, and the raise keeps the history", () => {
-  const state = new StateMachine();
-  state.applySlot(1, [put("a", "1"), put("a", "2")]);
-  expect(run(state, "", put("a", "3"))).toBe("refused");
-  const { compactRevision } = state;
-  state.apply(9, RAISE);
-  expect([run(state, "", put("a", "3")), state.compactRevision]).toEqual(["written", compactRevision]);
 });
 
 test("a snapshot keeps users, roles and tokens as they were, and both copies evict the same token", () => {

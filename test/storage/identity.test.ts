@@ -1,9 +1,7 @@
-import { describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { FOLDER, BOOTSTRAP, Boot, Recorder } from "./fixtures.ts";
-import { clusterId } from "../../src/paxos/ids.ts";
-import { NEWEST_STATE_VERSION } from "../../src/state/command-table.ts";
+import { addNextVersion } from "../next-release/next-version.ts";
 import { writeIdentity } from "../../src/storage/folder/identity-file.ts";
-import { NEWEST_FOLDER_VERSION } from "../../src/storage/interface.ts";
 import { openStorage } from "../../src/storage/open.ts";
 import { SimulatedDisk } from "../../src/testing/simulator/simulated-disk.ts";
 
@@ -62,6 +60,7 @@ it("accepts one of two different bootstrap records that arrive at the same time"
 });
 
 describe("the state version of a folder", () => {
+  beforeAll(() => addNextVersion());
   const identityOf = (disk: SimulatedDisk) => disk.fileSystem().readFile(`${FOLDER}/identity.json`);
   const format = async (disk: SimulatedDisk): Promise<unknown> =>
     (JSON.parse(new TextDecoder().decode((await identityOf(disk)) ?? undefined)) as { readonly format: unknown })
@@ -78,35 +77,14 @@ describe("the state version of a folder", () => {
     expect([again.stateVersion, again.identity, await format(disk)]).toEqual([2, storage.identity, 2]);
   });
 
-  it("is there before the bootstrap record of a cluster that starts with it", async () => {
-    const bootstrap = { ...BOOTSTRAP, cluster: clusterId("c".repeat(32), 2) };
-    const disk = new SimulatedDisk();
-    const { storage } = await Boot.start(disk, {}, { bootstrapped: false });
-    await storage.saveBootstrap(bootstrap);
-    expect(await format(disk)).toBe(2);
-    disk.losePower(0);
-    expect((await Boot.start(disk, {}, { bootstrapped: false })).storage.bootstrap).toEqual(bootstrap);
-  });
-
-  it("does not change when the bootstrap record of another cluster is refused", async () => {
-    const { storage } = await Boot.start(new SimulatedDisk());
-    const other = { ...BOOTSTRAP, cluster: clusterId("d".repeat(32), 2) };
-    await expect(storage.saveBootstrap(other)).rejects.toMatchObject({ code: "SYNOD_ERR_ALREADY_BOOTSTRAPPED" });
-    expect(storage.stateVersion).toBe(1);
-  });
-
   it("that is too new for the release is refused, and the folder is not fenced", async () => {
     const disk = new SimulatedDisk();
     const { storage } = await Boot.start(disk);
     await storage.close();
-    const later = { identity: storage.identity, stateVersion: NEWEST_FOLDER_VERSION + 1 };
+    const later = { identity: storage.identity, stateVersion: 3 };
     await writeIdentity(disk.fileSystem(), FOLDER, later);
     await expect(Boot.start(disk)).rejects.toMatchObject({ code: "SYNOD_ERR_VERSION" });
-    await writeIdentity(disk.fileSystem(), FOLDER, { ...later, stateVersion: NEWEST_FOLDER_VERSION });
+    await writeIdentity(disk.fileSystem(), FOLDER, { ...later, stateVersion: 2 });
     await Boot.start(disk);
-  });
-
-  it("can be as new as the state of this release", () => {
-    expect(NEWEST_FOLDER_VERSION).toBe(NEWEST_STATE_VERSION);
   });
 });

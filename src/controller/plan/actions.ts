@@ -40,11 +40,11 @@ export type Action =
   | { readonly type: "announceKey"; readonly pod: string; readonly key: string }
   /**
    * Creates the immutable bootstrap record. If there is one already, the next pass reads it. `cluster` is the id of an
-   * existing cluster, or the initial state version of a new one.
+   * existing cluster, or null for a new one.
    */
   | {
       readonly type: "createBootstrap";
-      readonly cluster: string | { readonly stateVersion: number };
+      readonly cluster: string | null;
       readonly members: readonly { readonly id: string; readonly name: string; readonly address: string }[];
     }
   /** Deletes the record of a cluster that is gone. Must be refused if a fresh list shows a claim or a StatefulSet. */

@@ -1,5 +1,4 @@
 import { MAX_MEMBERS } from "../../paxos/configuration.ts";
-import { firstStateVersion, NEW_CLUSTER_STATE_VERSION } from "../../paxos/ids.ts";
 import { memberAddress, podName } from "../resource/names.ts";
 import type { Action } from "./actions.ts";
 import { votersOf } from "./configured-members.ts";
@@ -43,12 +42,8 @@ export function planBootstrap(situation: Situation): Step | null {
   const initialMembers = answered
     .slice(0, desired)
     .map(({ id, name, ordinal }) => ({ id, name, address: memberAddress(cluster, ordinal) }));
-  const stateVersion = Math.min(
-    NEW_CLUSTER_STATE_VERSION,
-    ...answered.map(({ newestStateVersion }) => newestStateVersion),
-  );
   return act(
-    [{ type: "createBootstrap", cluster: { stateVersion }, members: initialMembers }],
+    [{ type: "createBootstrap", cluster: null, members: initialMembers }],
     "Bootstrapping",
     `Bootstrapping a cluster of ${desired}: ${initialMembers.map(({ name }) => name).join(", ")}.`,
   );
@@ -67,20 +62,11 @@ export function confirmBootstrap(situation: Situation): Step | null {
   if (bootstrap === null) return null;
   const missing = [...members.values()].filter((member) => isBlank(member) && isInitialMember(situation, member.id));
   if (missing.length === 0) return null;
-  const names = (members: readonly ObservedMember[]): string => members.map(({ name }) => name).join(", ");
-  // Skip members that were rolled back to an older release after the record was created (rule 25a, rolling updates).
-  const able = missing.filter(({ newestStateVersion }) => newestStateVersion >= firstStateVersion(bootstrap.cluster));
-  if (able.length === 0) {
-    return wait(
-      "Bootstrapping",
-      `${names(missing)} cannot join cluster ${bootstrap.cluster}, because the release is too old for it. ` +
-        "Set the image of the newer release again.",
-    );
-  }
+  const names = missing.map(({ name }) => name).join(", ");
   return act(
-    able.map(({ ordinal, id }) => ({ type: "bootstrap", ordinal, memberId: id })),
+    missing.map(({ ordinal, id }) => ({ type: "bootstrap", ordinal, memberId: id })),
     "Bootstrapping",
-    `Sending the bootstrap record of cluster ${bootstrap.cluster} to ${names(able)}.`,
+    `Sending the bootstrap record of cluster ${bootstrap.cluster} to ${names}.`,
   );
 }
 

@@ -72,8 +72,6 @@ export interface ObservedMember {
   readonly keys: readonly string[];
   /** The fraction of the last minute's scheduling periods in which the CPU limit throttled the member, from 0 to 1. */
   readonly cpuThrottled: number;
-  /** The newest state version that the member understands. */
-  readonly newestStateVersion: number;
   /** Null for a release without TLS for clients. */
   readonly security: SecurityStatus | null;
 }

@@ -196,7 +196,7 @@ export class Actor {
   }
 
   async #createBootstrap({ cluster, members }: Of<"createBootstrap">): Promise<void> {
-    const clusterId = typeof cluster === "string" ? cluster : drawClusterId(cluster.stateVersion);
+    const clusterId = cluster ?? drawClusterId();
     await ignoreExisting(this.#options.client.create(makeBootstrap(this.#observed.cluster, clusterId, members)));
   }
 

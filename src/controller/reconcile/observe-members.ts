@@ -7,10 +7,6 @@ import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 /** The URL of the member in a pod that has an IP address. */
 export type UrlOf = (pod: PodAddress) => string;
 
-/** A status as an earlier release may report it. */
-type Reported = Omit<Status, Later> & Partial<Pick<Status, Later>>;
-type Later = "newestStateVersion" | "cpuThrottled";
-
 interface Answer {
   readonly pod: ObservedPod;
   readonly url: string;
@@ -48,8 +44,7 @@ async function ask(calls: MemberCalls, urlOf: UrlOf, pod: ObservedPod): Promise<
 }
 
 function describeMember({ pod, status }: Answer): ObservedMember {
-  // Releases that only support state version 1 do not report `newestStateVersion`.
-  const { name, id, cluster, role, fence, keys, newestStateVersion = 1, cpuThrottled = 0 }: Reported = status;
+  const { name, id, cluster, role, fence, keys, cpuThrottled } = status;
   const { ordinal, uid: podUid } = pod;
   return {
     ordinal,
@@ -60,7 +55,6 @@ function describeMember({ pod, status }: Answer): ObservedMember {
     role,
     fence,
     keys,
-    newestStateVersion,
     cpuThrottled,
     security: status.security ?? null,
   };

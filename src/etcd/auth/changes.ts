@@ -1,12 +1,8 @@
-import { setTimeout as pause } from "node:timers/promises";
 import { Code } from "../../grpc/call.ts";
 import { byteStringOf } from "../../state/key.ts";
-import { ANONYMOUS, MAX_NAME_BYTES } from "../../state/users/caller.ts";
-import { changeUsers } from "../../state/users/change-users.ts";
-import { TokenTable } from "../../state/users/token-table.ts";
+import { MAX_NAME_BYTES } from "../../state/users/caller.ts";
 import { ACCESS_TYPES, type Permission, type UserChange } from "../../state/users/user-change.ts";
-import { UserTable } from "../../state/users/user-table.ts";
-import { EtcdError, hasCode } from "../errors.ts";
+import { EtcdError } from "../errors.ts";
 import type {
   GrantPermissionRequest,
   PasswordRequest,
@@ -17,44 +13,15 @@ import type {
 import type { Store } from "../store.ts";
 import { AuthError } from "./auth-error.ts";
 
-/** How long a change waits for the state version to be raised, in milliseconds. etcdctl gives up after 5 seconds. */
-const RAISE_WAIT_MS = 4_000;
-const RAISE_POLL_MS = 50;
-
 /** Applies a change to users or roles, and returns the response. The member must have caught up. */
 export async function applyChange(store: Store, change: UserChange): Promise<object> {
   const { member } = store;
   if ("user" in change) checkName(change.user);
   if ("role" in change) checkName(change.role);
-  if (member.auth.users.isUsed || changesEmptyTable(change)) await writeChange(store, change);
+  await store.write({ type: "changeUsers", change });
   // The client's next request to this member must see the change, even a serializable read.
   await member.catchUp().catch(() => {});
   return { header: member.header() };
-}
-
-/** A dry run. Raising the state version prevents a rollback, so a failed or no-op change must not trigger it. */
-function changesEmptyTable(change: UserChange): boolean {
-  const table = new UserTable();
-  const reason = changeUsers(table, new TokenTable(), ANONYMOUS, change);
-  if (reason !== null) throw new AuthError(reason);
-  return table.isUsed;
-}
-
-/** The first change makes the leader raise the state version. The leader rejects the change until that is done. */
-async function writeChange(store: Store, change: UserChange): Promise<unknown> {
-  const deadlineMs = performance.now() + RAISE_WAIT_MS;
-  for (;;) {
-    try {
-      return await store.write({ type: "changeUsers", change });
-    } catch (error) {
-      if (!hasCode(error, "SYNOD_ERR_UPDATING")) throw error;
-      // etcd's "not capable" error would not say which members the cluster is waiting for.
-      if (performance.now() > deadlineMs)
-        throw new EtcdError(Code.failedPrecondition, `${error.code}: ${error.message}`);
-    }
-    await pause(RAISE_POLL_MS);
-    store.signal.throwIfAborted();
-  }
 }
 
 export function checkName(name: string): void {

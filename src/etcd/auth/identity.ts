@@ -85,7 +85,7 @@ export class Identity {
 
   #fromCertificate(): UserCaller | null {
     const { isUsed, revision } = this.#member.auth.users;
-    // Until the first user is added, the state version may not support named callers.
+    // Without users a name has no effect, and would only make each log entry longer.
     const user = isUsed ? commonNameOf(this.#call.socket) : null;
     return user === null || Buffer.byteLength(user) > MAX_NAME_BYTES ? null : { user, revision };
   }

@@ -1,8 +1,7 @@
 import { DecodeError } from "../../codec/byte-reader.ts";
-import { firstStateVersion } from "../../paxos/ids.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../state/limits.ts";
 import { StateRestorer } from "../../state/restorer.ts";
-import { emptyState, StateMachine } from "../../state/state-machine.ts";
+import { StateMachine } from "../../state/state-machine.ts";
 import { decodeOrCorrupt } from "../../storage/errors.ts";
 import type { SnapshotReader, Storage } from "../../storage/interface.ts";
 
@@ -18,10 +17,7 @@ export async function restoreState(
   limits: StateLimits = DEFAULT_STATE_LIMITS,
 ): Promise<StateMachine> {
   const reader = await storage.openSnapshot();
-  if (reader === null) {
-    const cluster = storage.bootstrap?.cluster ?? "";
-    return new StateMachine(limits, emptyState(firstStateVersion(cluster)));
-  }
+  if (reader === null) return new StateMachine(limits);
   try {
     return await restore(reader, limits);
   } finally {

@@ -1,7 +1,7 @@
+import { STATE_VERSIONS } from "../../codec/formats.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
-import { DEFAULT_STATE_VERSION, NEWEST_STATE_VERSION } from "../../state/command-table.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 
 /** The parts of the member that `StateRaise` uses. */
@@ -31,8 +31,6 @@ export interface StateRaisePort {
  * 2. It asks each member to lock older releases out of its data folder. From here on, no member can roll back.
  * 3. When all have done so, it proposes the raise. The state changes at that entry of the log, on every member.
  *
- * The leader goes beyond `DEFAULT_STATE_VERSION` only on demand.
- *
  * A member that joins later is asked to do the same.
  */
 export class StateRaise {
@@ -40,7 +38,6 @@ export class StateRaise {
   readonly #port: StateRaisePort;
   /** The state version that each linked peer has confirmed its data folder allows. */
   readonly #admitted = new Map<MemberId, number>();
-  #target = DEFAULT_STATE_VERSION;
   #admitting = false;
   #proposing = false;
 
@@ -53,24 +50,10 @@ export class StateRaise {
   /** Moves the version upgrade forward if possible. Called about once a second, and when a link has come up. */
   advance(): void {
     if (!this.#port.leads()) return;
-    const version = this.#wanted();
+    const version = this.#understood();
     for (const { id } of this.#undecided(version)) this.#port.send(id, { type: "admitState", version });
     if (this.#port.folderVersion() < version) void this.#admit(version, () => this.#proposeIfReady());
     else this.#proposeIfReady();
-  }
-
-  /**
-   * Called when a command needs `version`. Starts the upgrade if every member understands it now. Otherwise the request
-   * is forgotten: a failed request must not rule out a rollback days later.
-   */
-  demand(version: number): void {
-    if (version <= this.#target || !this.#port.leads() || this.#understood() < version) return;
-    this.#target = version;
-    this.advance();
-  }
-
-  #wanted(): number {
-    return Math.max(this.#port.stateVersion(), Math.min(this.#target, this.#understood()));
   }
 
   /** The newest version that all members understand, or the current version while any member is disconnected. */
@@ -83,12 +66,15 @@ export class StateRaise {
   #undecided(version: number): readonly MemberInfo[] {
     return this.#port
       .peers()
-      .filter(({ id }) => (this.#port.understoodBy(id) ?? 0) >= version && (this.#admitted.get(id) ?? 1) < version);
+      .filter(
+        ({ id }) =>
+          (this.#port.understoodBy(id) ?? 0) >= version && (this.#admitted.get(id) ?? STATE_VERSIONS.first) < version,
+      );
   }
 
   #proposeIfReady(): void {
     if (this.#proposing || !this.#port.leads()) return;
-    const version = this.#wanted();
+    const version = this.#understood();
     if (version === this.#port.stateVersion() || this.#port.folderVersion() < version) return;
     if (this.#undecided(version).length > 0) return;
     this.#proposing = true;
@@ -130,7 +116,7 @@ export class StateRaise {
 
   /** The error for a command that the state version does not support yet. It names the members to wait for. */
   refusal(): SynodError {
-    if (this.#newest === this.#port.stateVersion() && this.#newest < NEWEST_STATE_VERSION)
+    if (this.#newest === this.#port.stateVersion() && this.#newest < STATE_VERSIONS.newest)
       return new SynodError(
         "SYNOD_ERR_UPDATING",
         "The setting holdStateVersion keeps the cluster's state at an earlier version, which does not support this request. Nothing was changed. Remove that setting first.",

@@ -1,3 +1,4 @@
+import { STATE_VERSIONS } from "../../codec/formats.ts";
 import { decodePeerMessage, encodePeerMessage, type PeerMessage } from "./peer-messages.ts";
 
 /**
@@ -22,13 +23,13 @@ export interface PeerCodec {
  * the version that the data folder already allows. If `held` is undefined, there is no cap.
  */
 export function codecUpTo(held: number | undefined, current: number): PeerCodec {
-  const newest = Math.min(PEER_CODEC.newest, Math.max(held ?? Infinity, current));
+  const newest = Math.min(STATE_VERSIONS.newest, Math.max(held ?? Infinity, current));
   return { ...PEER_CODEC, newest };
 }
 
 export const PEER_CODEC: PeerCodec = Object.freeze({
-  oldest: 1,
-  newest: 3,
+  oldest: STATE_VERSIONS.first,
+  newest: STATE_VERSIONS.newest,
   encode: encodePeerMessage,
   decode: decodePeerMessage,
 });

@@ -62,7 +62,6 @@ export const CHECKSUM = 6;
 const MEMBER_REQUEST = 7;
 const MEMBER_ANSWER = 8;
 export const DISK = 9;
-// Only in version 2 of the format.
 const ADMIT_STATE = 10;
 const STATE_ADMITTED = 11;
 const MEMORY = 12;

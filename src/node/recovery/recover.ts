@@ -37,8 +37,8 @@ export interface RecoverOptions {
   readonly folder: string;
   /** The address of the member in the new cluster, as host:port. Default: the one in the old configuration. */
   readonly address?: string;
-  /** Returns a random cluster id. The cluster's state starts at `stateVersion`. */
-  readonly drawClusterId: (stateVersion: number) => string;
+  /** Returns a random cluster id. */
+  readonly drawClusterId: () => string;
   /** Called before anything is changed. */
   readonly confirm: (plan: RecoveryPlan) => Promise<boolean>;
   readonly storage?: StorageOptions | undefined;

@@ -18,8 +18,8 @@ export interface RestoreOptions {
   readonly name: string;
   /** The address of the member, as host:port. */
   readonly address: string;
-  /** Returns a random cluster id. The cluster's state starts at `stateVersion`. */
-  readonly drawClusterId: (stateVersion: number) => string;
+  /** Returns a random cluster id. */
+  readonly drawClusterId: () => string;
   readonly storage?: StorageOptions | undefined;
 }
 

@@ -26,8 +26,8 @@ export interface SoleMember {
   readonly start: Pick<SnapshotHandle, "slot" | "leaderBallot">;
   /** The member's ballots start above this round. */
   readonly round: number;
-  /** Returns a random cluster id. The cluster's state starts at `stateVersion`. */
-  readonly drawClusterId: (stateVersion: number) => string;
+  /** Returns a random cluster id. */
+  readonly drawClusterId: () => string;
   readonly storage?: StorageOptions | undefined;
 }
 
@@ -60,7 +60,8 @@ export async function writeSoleMember(
   try {
     const { id: memberId } = storage.identity;
     const configuration: Configuration = { voters: [{ id: memberId, name, address }], learners: [], removed: [] };
-    const cluster = options.drawClusterId(state.version);
+    const cluster = options.drawClusterId();
+    await storage.admitState(state.version);
     await storage.saveBootstrap({ cluster, configuration, configurationSlot: BOOTSTRAPPED });
     const promised = { round, memberId };
     storage.append([{ type: "promised", ballot: promised }], 1);

@@ -3,13 +3,12 @@ import { type Ballot, ballotsEqual, sortableBytes } from "../../paxos/ballot.ts"
 /** A leader's reading of log time. */
 export interface LogTime {
   readonly timeMs: number;
-  /** The leader's ballot, encoded as in the `advanceTime` command. Version 1 of the state does not keep it. */
-  readonly ballot?: Uint8Array;
+  /** The leader's ballot, encoded as in the `advanceTime` command. */
+  readonly ballot: Uint8Array;
 }
 
 /** The part of the state that determines log time. */
 export interface LogTimeState {
-  readonly version: number;
   readonly logTimeMs: number;
   readonly hasLeases: boolean;
 }
@@ -66,6 +65,6 @@ export class LogClock {
     if (aheadMs < 0) this.#offsetMs -= aheadMs;
     if (applied.hasLeases && aheadMs > MAX_AHEAD_MS) this.#offsetMs -= aheadMs - MAX_AHEAD_MS;
     const timeMs = Math.floor(this.#offsetMs + this.#awakeMs);
-    return applied.version === 1 ? { timeMs } : { timeMs, ballot: this.#ballotBytes };
+    return { timeMs, ballot: this.#ballotBytes };
   }
 }

@@ -1,19 +1,13 @@
 import { assert } from "../../codec/assert.ts";
+import { STATE_VERSIONS } from "../../codec/formats.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import type { ErrorCode } from "../../errors/table.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { ProposalFailure } from "../../paxos/interface.ts";
-import {
-  isSafeToRetry,
-  needsLogTime,
-  NEWEST_STATE_VERSION,
-  stateVersionOf,
-  USERS_STATE_VERSION,
-} from "../../state/command-table.ts";
+import { isSafeToRetry, needsLogTime, stateVersionOf } from "../../state/command-table.ts";
 import { encodeCommand } from "../../state/commands.ts";
 import { growsState } from "../../state/growth.ts";
 import type { Result } from "../../state/results.ts";
-import { hasAnonymousCaller, withoutCaller } from "../../state/users/caller.ts";
 import { joinRenewals, separateResults } from "./joined-renewals.ts";
 import type { LogTime } from "./log-clock.ts";
 
@@ -84,10 +78,7 @@ const NO_MEMORY =
 interface Write {
   /** The order of arrival. Writes that are sent together stay in this order. */
   readonly order: number;
-  /** The command as it was submitted. */
-  readonly submitted: Uint8Array;
-  /** The command as it is sent; see `fitCaller`. */
-  command: Uint8Array;
+  readonly command: Uint8Array;
   readonly done: WriteDone;
   readonly deadlineMs: number;
   /** A peer forwarded this write: propose it here or refuse it, but never forward it again. */
@@ -122,15 +113,10 @@ export interface WritePort {
   campaigns(): boolean;
   /** The version of this member's state. */
   stateVersion(): number;
-  /**
-   * Whether the log may have users that this new leader has not applied yet. If so, it must not strip the caller from
-   * any command.
-   */
-  mayMissUsers(): boolean;
   /** The newest state version that a linked peer understands. */
   understoodBy(peer: MemberId): number;
-  /** The error for a command that needs this later version of the state (rule 25a, rolling updates). */
-  tooNew(version: number): SynodError;
+  /** The error for a command that needs a later version of the state (rule 25a, rolling updates). */
+  tooNew(): SynodError;
   /** The leader, if it is known and linked. */
   linkedLeader(): MemberId | null;
   /** A linked member that may soon win an election. */
@@ -213,7 +199,6 @@ export class WriteRouter {
     const deadlineMs = this.#port.nowMs() + timeoutMs;
     this.#waiting.push({
       order: this.#nextOrder,
-      submitted: command,
       command,
       done,
       deadlineMs,
@@ -264,17 +249,15 @@ export class WriteRouter {
    * understand them: older members would refuse them, and their states would differ (rule 25a, rolling updates).
    */
   #refuseAbove(version: number): void {
-    for (const write of this.#waiting) fitCaller(write, version);
-    if (version >= NEWEST_STATE_VERSION) return;
+    if (version >= STATE_VERSIONS.newest) return;
     const isTooNew = ({ command }: Write): boolean => stateVersionOf(command) > version;
     const refused = this.#waiting.filter(isTooNew);
     if (refused.length === 0) return;
     this.#waiting = this.#waiting.filter((write) => !isTooNew(write));
-    for (const write of refused) this.#answer(write, this.#port.tooNew(stateVersionOf(write.command)));
+    for (const write of refused) this.#answer(write, this.#port.tooNew());
   }
 
   #propose(): boolean {
-    if (this.#port.mayMissUsers()) return false;
     this.#refuseAbove(this.#port.stateVersion());
     if (this.#port.memoryFull()) this.#refuseGrowth();
     const held = this.#port.logFull() ? this.#takeGrowing() : [];
@@ -422,7 +405,7 @@ export class WriteRouter {
     if (write.answered) return;
     write.answered = true;
     this.#held -= 1;
-    this.#heldBytes -= write.submitted.length;
+    this.#heldBytes -= write.command.length;
     const isUncertain = outcome instanceof SynodError && write.maybeExecuted;
     // The caller may have lost its rights after the first attempt was executed.
     const isDeniedRetry = write.maybeExecuted && "type" in outcome && outcome.type === "denied";
@@ -541,16 +524,6 @@ export class WriteRouter {
     for (const write of this.#waiting.splice(0)) this.#answer(write, new SynodError("SYNOD_ERR_STOPPING"));
     for (const id of [...this.#batches.keys()]) this.#fail(id, "SYNOD_ERR_OUTCOME_UNKNOWN");
   }
-}
-
-/**
- * Strips an anonymous caller from the command while the state version does not support callers, and so has no users
- * either. The leader decides this on each attempt. If the member that received the request decided it, a delayed write
- * could slip in after `auth enable`.
- */
-function fitCaller(write: Write, version: number): void {
-  if (version >= USERS_STATE_VERSION) write.command = write.submitted;
-  else if (hasAnonymousCaller(write.command)) write.command = withoutCaller(write.command);
 }
 
 /** The earliest deadline of the unanswered writes; Infinity if all are answered. */

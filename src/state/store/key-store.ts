@@ -27,7 +27,7 @@ const FIRST_REVISION = 1;
 
 /** The store's initial revision and the sizes of its internal structures. Tests use small sizes. */
 export interface StoreOptions extends TreeOptions, VersionsOptions {
-  /** The revision of the empty store: 1, or 0 in version 1 of the state. */
+  /** The revision of the empty store. */
   readonly revision: number;
 }
 

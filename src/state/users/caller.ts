@@ -49,13 +49,9 @@ export function withoutCaller(bytes: Uint8Array): Uint8Array {
   return bytes[0] === CALLER_CODE ? bytes.subarray(commandStart(bytes)) : bytes;
 }
 
-export function hasAnonymousCaller(bytes: Uint8Array): boolean {
-  return bytes[0] === CALLER_CODE && bytes[1] === 0;
-}
-
 /** The caller of a command that has one. Throws `DecodeError`. */
 export function callerOf(bytes: Uint8Array): UserCaller {
-  if (hasAnonymousCaller(bytes)) return ANONYMOUS;
+  if (bytes[1] === 0) return ANONYMOUS;
   const reader = new ByteReader(bytes.subarray(1));
   return { user: decodeName(reader.raw(reader.u8())), revision: reader.u53() };
 }

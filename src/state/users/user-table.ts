@@ -83,7 +83,7 @@ export class UserTable implements StateTable {
     return this.#revision;
   }
 
-  /** Whether the table was ever changed. If so, the state has version 3 or later. */
+  /** Whether the table was ever changed. */
   get isUsed(): boolean {
     return this.#revision > 1;
   }

@@ -1,7 +1,7 @@
 import { InvariantError } from "../../codec/assert.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import { assertConfiguration, type Configuration, type MemberInfo } from "../../paxos/configuration.ts";
-import { firstStateVersion, isClusterId, isMemberId, type MemberId, slot } from "../../paxos/ids.ts";
+import { isClusterId, isMemberId, type MemberId, slot } from "../../paxos/ids.ts";
 import { corrupt } from "../errors.ts";
 import { BOOTSTRAP_FILE, join } from "./folder-layout.ts";
 import type { FileSystem, BootstrapRecord } from "../interface.ts";
@@ -12,7 +12,8 @@ export async function loadBootstrap(fileSystem: FileSystem, folder: string): Pro
   const path = join(folder, BOOTSTRAP_FILE);
   const document = await readSealed(fileSystem, path);
   if (document === null) return null;
-  const { configuration, configurationSlot } = document;
+  const { cluster, configuration, configurationSlot } = document;
+  if (typeof cluster !== "string" || !isClusterId(cluster)) throw corrupt(path, 0, "the cluster id is missing");
   if (!Number.isSafeInteger(configurationSlot) || (configurationSlot as number) < 0)
     throw corrupt(path, 0, "the slot of the configuration is missing");
   const { voters, learners, removed } = readObject(path, configuration);
@@ -22,22 +23,7 @@ export async function loadBootstrap(fileSystem: FileSystem, folder: string): Pro
     removed: readRemoved(path, removed),
   };
   checkConfiguration(path, members);
-  return {
-    cluster: readCluster(path, document),
-    configuration: members,
-    configurationSlot: slot(configurationSlot as number),
-  };
-}
-
-/**
- * The file stores the digits of the cluster id and its version separately. Releases that know only version 1 would
- * mistake an id with a version for corruption, and fence the member before they see that the folder is too new for
- * them.
- */
-function readCluster(path: string, { cluster, stateVersion }: Readonly<Record<string, unknown>>): string {
-  const text = stateVersion === undefined ? cluster : `${String(cluster)}-v${String(stateVersion)}`;
-  if (typeof text !== "string" || !isClusterId(text)) throw corrupt(path, 0, "the cluster id is missing");
-  return text;
+  return { cluster, configuration: members, configurationSlot: slot(configurationSlot as number) };
 }
 
 /**
@@ -71,13 +57,7 @@ function plain(bootstrap: BootstrapRecord): Readonly<Record<string, unknown>> {
   const { voters, learners, removed } = bootstrap.configuration;
   const configuration = { voters: members(voters), learners: members(learners), removed };
   const { cluster, configurationSlot } = bootstrap;
-  const stateVersion = firstStateVersion(cluster);
-  return {
-    cluster: cluster.split("-", 1)[0],
-    ...(stateVersion === 1 ? {} : { stateVersion }),
-    configuration,
-    configurationSlot,
-  };
+  return { cluster, configuration, configurationSlot };
 }
 
 function readRemoved(path: string, list: unknown): MemberId[] {

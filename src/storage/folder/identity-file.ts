@@ -1,9 +1,10 @@
 import { randomBytes } from "node:crypto";
+import { STATE_VERSIONS } from "../../codec/formats.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import { type MemberId, memberId, isMemberId, NO_MEMBER_ID } from "../../paxos/ids.ts";
 import { corrupt } from "../errors.ts";
 import { IDENTITY_FILE, join } from "./folder-layout.ts";
-import { type FileSystem, type Identity, NEWEST_FOLDER_VERSION } from "../interface.ts";
+import type { FileSystem, Identity } from "../interface.ts";
 import { readSealed, writeSealed } from "./sealed-document.ts";
 
 /**
@@ -64,10 +65,10 @@ export async function readIdentity(fileSystem: FileSystem, folder: string): Prom
   const document = await readSealed(fileSystem, path);
   if (document === null) return null;
   const { format, name, id } = document;
-  if (typeof format !== "number" || !Number.isSafeInteger(format) || format < 1 || format > NEWEST_FOLDER_VERSION)
+  if (typeof format !== "number" || !Number.isSafeInteger(format) || format < 1 || format > STATE_VERSIONS.newest)
     throw new SynodError(
       "SYNOD_ERR_VERSION",
-      `${path} has format ${String(format)}, and this release of synod reads formats up to ${NEWEST_FOLDER_VERSION}. Nothing was changed. Start the newer release again.`,
+      `${path} has format ${String(format)}, and this release of synod reads formats up to ${STATE_VERSIONS.newest}. Nothing was changed. Start the newer release again.`,
     );
   if (typeof name !== "string") throw corrupt(path, 0, "the member name is missing");
   if (typeof id !== "string" || !isMemberId(id) || id === NO_MEMBER_ID)

@@ -1,14 +1,14 @@
 import { checkHistory } from "../linearizability/checker.ts";
 import { MAX_STEP_MS } from "../../node/writes/log-clock.ts";
+import { STATE_VERSIONS } from "../../codec/formats.ts";
 import { PEER_CODEC, type PeerCodec } from "../../node/peers/peer-codec.ts";
 import { ballotsEqual, ZERO_BALLOT } from "../../paxos/ballot.ts";
 import { allMembers } from "../../paxos/configuration.ts";
-import { clusterId, firstStateVersion, slot } from "../../paxos/ids.ts";
+import { slot } from "../../paxos/ids.ts";
 import { memberNumber, scenarioConfiguration } from "../../scenario/names.ts";
 import { SeededRandom } from "../../scenario/seeded-random.ts";
 import { Violation } from "../../scenario/violation.ts";
-import { DEFAULT_STATE_VERSION } from "../../state/command-table.ts";
-import { emptyState, StateMachine } from "../../state/state-machine.ts";
+import { StateMachine } from "../../state/state-machine.ts";
 import { Administrator } from "./administrator.ts";
 import { clientTrace } from "./client-trace.ts";
 import { Clients } from "./clients.ts";
@@ -105,7 +105,7 @@ class Simulation {
     const plan = (this.#plan = drawPlan(options.seed, options.overrides));
     const log = (line: string): void => this.#log(line);
     const configuration = scenarioConfiguration(plan.size);
-    const bootstrap = { cluster: clusterOf(options), configuration, configurationSlot: slot(0) };
+    const bootstrap = { cluster: "c".repeat(32), configuration, configurationSlot: slot(0) };
     this.#checker = new SafetyChecker(configuration, plan.limits, log);
     const { limits, stateLimits, segmentBytes, snapshotBytes, snapshotPartBytes } = plan;
     // Faults added later draw from their own stream, so that older seeds still lead to the same run.
@@ -227,11 +227,10 @@ class Simulation {
     this.#checkHistory();
     const drift = Math.max(...this.#plan.clockRates) - Math.min(...this.#plan.clockRates);
     const jumpMs = MAX_STEP_MS * (this.#faults.counts["clockStep"] ?? 0);
-    const first = emptyState(firstStateVersion(clusterOf(this.#options)));
-    const state = new StateMachine(this.#plan.stateLimits, first);
+    const state = new StateMachine(this.#plan.stateLimits);
     checkJournal(this.#clients.journal, this.#checker, state, { drift, jumpMs });
     const restoreRandom = new SeededRandom(this.#options.seed ^ 0x2748774c);
-    checkRestores(this.#checker, new StateMachine(this.#plan.stateLimits, first), restoreRandom);
+    checkRestores(this.#checker, new StateMachine(this.#plan.stateLimits), restoreRandom);
     return this.#report();
   }
 
@@ -345,7 +344,7 @@ class Simulation {
   #hasRaisedState(): boolean {
     const members = this.#members;
     if (members.some(({ member }) => member === null)) return true;
-    const understood = Math.min(DEFAULT_STATE_VERSION, ...members.map(({ version }) => version));
+    const understood = Math.min(STATE_VERSIONS.newest, ...members.map(({ version }) => version));
     return members.every(({ member }) => member?.state.version === understood);
   }
 
@@ -409,12 +408,4 @@ function hashText(text: string, seed: number): number {
   let hash = seed ^ 0x811c9dc5;
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
   return hash >>> 0;
-}
-
-/**
- * Three quarters of the clusters start at the newest state version. The rest raise it later, like clusters that are
- * updated from the previous release.
- */
-function clusterOf({ seed, update }: SimulationOptions): string {
-  return clusterId("c".repeat(32), update !== undefined || seed % 4 === 0 ? 1 : DEFAULT_STATE_VERSION);
 }

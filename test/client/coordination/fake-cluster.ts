@@ -14,6 +14,7 @@ import type { Result } from "../../../src/state/results.ts";
 import { StateMachine } from "../../../src/state/state-machine.ts";
 import type { Transaction } from "../../../src/state/transactions/transaction.ts";
 import type { ManualClock } from "../../support/manual-clock.ts";
+import { TIME_BALLOT } from "../../state/helpers.ts";
 
 interface Watcher {
   readonly range: KeyRange;
@@ -129,7 +130,7 @@ export class FakeCluster {
   }
 
   #advanceTime(): void {
-    this.#apply({ type: "advanceTime", timeMs: Math.floor(this.clock.wallMs()) });
+    this.#apply({ type: "advanceTime", timeMs: Math.floor(this.clock.wallMs()), ballot: TIME_BALLOT });
   }
 
   #apply(command: Command): Result {

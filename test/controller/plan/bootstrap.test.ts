@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { clusterId } from "../../../src/paxos/ids.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
 import {
@@ -42,28 +41,13 @@ describe("bootstrap", () => {
     const [action] = plan(observe({}, notBootstrapped())).actions;
     expect(action).toEqual({
       type: "createBootstrap",
-      cluster: { stateVersion: 2 },
+      cluster: null,
       members: [0, 1, 2].map((ordinal) => ({
         id: `new${ordinal}`,
         name: `demo-${ordinal}`,
         address: `demo-${ordinal}.demo-members.prod.svc.cluster.local:7400`,
       })),
     });
-  });
-
-  it("lets the state start with the newest version that all members understand", () => {
-    const members = [blank(0), blank(1, { newestStateVersion: 1 }), blank(2)];
-    expect(plan(observe({}, notBootstrapped({ members }))).actions).toMatchObject([{ cluster: { stateVersion: 1 } }]);
-  });
-
-  it("sends the record only to members whose release understands it", () => {
-    const voters = [0, 1, 2].map((ordinal) => ({ id: `new${ordinal}`, name: `demo-${ordinal}`, address: "" }));
-    const bootstrap = { uid: "b", cluster: clusterId("c".repeat(32), 2), voters };
-    const older = { newestStateVersion: 1 };
-    const mixed = notBootstrapped({ bootstrap, members: [blank(0), blank(1, older), blank(2)] });
-    expect(planned(observe({}, mixed))).toEqual(["bootstrap 0 new0", "bootstrap 2 new2"]);
-    const members = [0, 1, 2].map((ordinal) => blank(ordinal, older));
-    expect(planned(observe({}, notBootstrapped({ bootstrap, members })))).toEqual([]);
   });
 
   it.each<[string, Partial<Observed>]>([

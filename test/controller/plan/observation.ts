@@ -80,7 +80,6 @@ export function member(ordinal: number, changes: Partial<ObservedMember> = {}): 
     role: ordinal === 0 ? "leader" : "follower",
     fence: null,
     keys: ["k1"],
-    newestStateVersion: 2,
     cpuThrottled: 0,
     security: SECURITY,
     ...changes,

@@ -422,7 +422,6 @@ export class World {
       role,
       fence,
       keys: pod.keys,
-      newestStateVersion: 2,
       security: SECURITY,
       cpuThrottled: 0,
     };

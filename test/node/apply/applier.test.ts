@@ -12,7 +12,7 @@ import { encodeCommand } from "../../../src/state/commands.ts";
 import type { Result } from "../../../src/state/results.ts";
 import { StateMachine } from "../../../src/state/state-machine.ts";
 import type { BootstrapRecord } from "../../../src/storage/interface.ts";
-import { bytesOfSnapshot, put, restore, transaction } from "../../state/helpers.ts";
+import { bytesOfSnapshot, put, restore, transaction, TIME_BALLOT } from "../../state/helpers.ts";
 
 /** More runs than any test here needs, even if each stops after one entry. */
 const MAX_STRETCHES = 100;
@@ -236,7 +236,7 @@ describe("one run of the applier", () => {
     world.push(1, [{ kind: "commands", origin: ballot(1), commands }]);
     world.runToEnd();
     world.lookMs = 1_000;
-    const later = encodeCommand({ type: "advanceTime", timeMs: 10_001 });
+    const later = encodeCommand({ type: "advanceTime", timeMs: 10_001, ballot: TIME_BALLOT });
     world.push(2, [{ kind: "commands", origin: ballot(1), commands: [later] }]);
     expect(world.applier.run()).toBe(true);
     expect(world.applier.state.counts.keys).toBeGreaterThan(1_000);

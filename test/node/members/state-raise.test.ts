@@ -24,7 +24,7 @@ class Leader {
   readonly warnings: unknown[] = [];
   diskError: Error | null = null;
   endProposal: () => void = () => {};
-  readonly raise = new StateRaise(3, {
+  readonly raise = new StateRaise(2, {
     leads: () => this.leads,
     peers: () => this.peers.map((id, index) => ({ id, name: `m${index + 2}`, address: "" })),
     understoodBy: (peer) => this.understood.get(peer) ?? null,
@@ -118,19 +118,6 @@ describe("the leader", () => {
     expect(leader.proposed).toEqual([2]);
   });
 
-  it("raises the state to version 3 only on a demand that all members can meet", async () => {
-    const leader = new Leader();
-    leader.stateVersion = leader.folderVersion = 2;
-    leader.raise.demand(3);
-    for (const peer of [B, C]) leader.understood.set(peer, 3);
-    await leader.advance();
-    expect(leader.folderVersion).toBe(2);
-    leader.raise.demand(3);
-    await leader.advance();
-    for (const peer of [B, C]) leader.raise.answered(peer, 3);
-    expect([leader.folderVersion, leader.proposed]).toEqual([3, [3]]);
-  });
-
   it("names the members to wait for", () => {
     const leader = new Leader();
     leader.understood.set(B, 1);
@@ -154,7 +141,7 @@ describe("a member that is asked to lock out older releases", () => {
 
   it("does nothing for a version that it does not know", async () => {
     const member = new Leader();
-    member.raise.asked(A, 4);
+    member.raise.asked(A, 3);
     await new Promise((resolve) => setImmediate(resolve));
     expect([member.folderVersion, member.sent]).toEqual([1, []]);
   });

@@ -13,7 +13,7 @@ import { FlippedFiles } from "../../support/flipped-files.ts";
 import { ending } from "./ending.ts";
 
 const FOLDER = "/data";
-const CLUSTER = `${"d".repeat(32)}-v2`;
+const CLUSTER = "d".repeat(32);
 const SMALL = { segmentBytes: 8_192 };
 
 function backupOf({ state }: Machine): ReadBackup {
@@ -31,7 +31,7 @@ function restore(fileSystem: FileSystem, machine: Machine): Promise<unknown> {
     folder: FOLDER,
     name: "a",
     address: "a:1",
-    drawClusterId: (version) => CLUSTER.replace("-v2", `-v${version}`),
+    drawClusterId: () => CLUSTER,
     storage: SMALL,
   });
 }
@@ -88,7 +88,6 @@ it("gives new revisions even to a cluster that was never written to", async () =
 
 it("restores etcd's users, but not their tokens", async () => {
   const machine = new Machine();
-  machine.apply(encodeCommand({ type: "raiseStateVersion", version: 3 }));
   for (const change of [
     { kind: "addUser", user: "root", passwordHash: "hash" },
     { kind: "grantRole", user: "root", role: "root" },
@@ -103,6 +102,6 @@ it("restores etcd's users, but not their tokens", async () => {
   const storage = await open(files.fileSystem());
   const { users, tokens } = await restoreState(storage);
   await storage.close();
-  expect([storage.stateVersion, users.enabled, tokens.get("token")]).toEqual([3, true, undefined]);
+  expect([users.enabled, tokens.get("token")]).toEqual([true, undefined]);
   expect(users.allUsers()).toEqual(machine.state.users.allUsers());
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { decodeCommand, encodeCommand } from "../../../src/state/commands.ts";
-import { put } from "../../state/helpers.ts";
+import { put, TIME_BALLOT } from "../../state/helpers.ts";
 import { WriteWorld } from "./write-world.ts";
 
 const GRANT = encodeCommand({ type: "grantLease", id: 7n, ttlMs: 1_000, nonce: 1, retry: { kind: "none" } });
@@ -34,7 +34,11 @@ describe("a proposal that grants or renews a lease", () => {
       ["advanceTime", "put"],
       ["advanceTime", type],
     ]);
-    expect(decodeCommand(world.sent[1]?.commands[0] as Uint8Array)).toEqual({ type: "advanceTime", timeMs: 100_001 });
+    expect(decodeCommand(world.sent[1]?.commands[0] as Uint8Array)).toEqual({
+      type: "advanceTime",
+      timeMs: 100_001,
+      ballot: TIME_BALLOT,
+    });
   });
 });
 

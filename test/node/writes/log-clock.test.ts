@@ -5,7 +5,7 @@ import { memberIdOf } from "../../../src/scenario/names.ts";
 
 const ballot = (round: number): Ballot => ({ round, memberId: memberIdOf(1) });
 
-const at = (logTimeMs: number, hasLeases = false): LogTimeState => ({ version: 2, logTimeMs, hasLeases });
+const at = (logTimeMs: number, hasLeases = false): LogTimeState => ({ logTimeMs, hasLeases });
 
 /** Lets the clock tick every 100 ms. */
 function tick(clock: LogClock, fromMs: number, toMs: number): void {

@@ -1,11 +1,11 @@
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/errors/synod-error.ts";
 import type { WriteLimits } from "../../../src/node/writes/write-router.ts";
 import { memberIdOf } from "../../../src/scenario/names.ts";
 import { decodeCommand, encodeCommand } from "../../../src/state/commands.ts";
-import { ANONYMOUS, withCaller } from "../../../src/state/users/caller.ts";
-import { del, put } from "../../state/helpers.ts";
+import { del, put, TIME_BALLOT } from "../../state/helpers.ts";
+import { addNextVersion, asNextPut } from "../../next-release/next-version.ts";
 import { writesIn, WriteWorld } from "./write-world.ts";
 
 const SIZE = put("a", "").length;
@@ -150,9 +150,9 @@ describe("a leader's writes", () => {
       commands.map(decodeCommand).filter(({ type }) => type === "advanceTime"),
     );
     expect(logTimes).toEqual([
-      [{ type: "advanceTime", timeMs: 70_000 }],
+      [{ type: "advanceTime", timeMs: 70_000, ballot: TIME_BALLOT }],
       [],
-      [{ type: "advanceTime", timeMs: 71_000 }],
+      [{ type: "advanceTime", timeMs: 71_000, ballot: TIME_BALLOT }],
     ]);
     expect(world.sent.map(({ commands }) => decodeCommand(commands.at(-1) as Uint8Array).type)).toEqual([
       "put",
@@ -331,40 +331,14 @@ function bytesOf(commands: readonly Uint8Array[]): number {
   return commands.reduce((sum, command) => sum + command.length, 0);
 }
 
-describe("a write from the etcd port without a user", () => {
-  const plain = put("a", "");
-  const anonymous = withCaller(ANONYMOUS, plain);
-
-  it.each([
-    ["loses its caller at a leader with version 2", { leads: true, stateVersion: 2 }, plain],
-    ["loses its caller on the way to an old leader", { understood: 2 }, plain],
-    ["keeps its caller at a follower, which may lag", { stateVersion: 2 }, anonymous],
-    ["waits at a new leader that may lag", { leads: true, stateVersion: 2, mayMissUsers: true }, undefined],
-  ])("%s", (_, member, sent) => {
-    const world = Object.assign(new WriteWorld(), member);
-    const answers = world.submit(anonymous);
-    world.router.route();
-    expect([answers, world.sent[0]?.commands.at(-1)]).toEqual([[], sent]);
-  });
-
-  it("gets its caller back if it is proposed again after the raise", () => {
-    const world = Object.assign(new WriteWorld(), { leads: true, stateVersion: 2 });
-    world.submit(anonymous);
-    world.router.route();
-    world.router.failed(1, "superseded");
-    world.stateVersion = 3;
-    world.router.route();
-    expect(world.sent.map(({ commands }) => commands.at(-1))).toEqual([plain, anonymous]);
-  });
-});
-
 describe("a command that is too new for the state", () => {
-  const renewal = encodeCommand({ type: "renewLease", id: 7n });
+  beforeAll(() => addNextVersion());
+  const tooNew = asNextPut(put("b", ""));
 
   it("is refused by the leader, and the others are proposed", () => {
     const world = new WriteWorld();
     Object.assign(world, { leads: true, stateVersion: 1 });
-    const answers = [renewal, put("a", ""), renewal].map((command, index) => world.submit(command, index === 2));
+    const answers = [tooNew, put("a", ""), tooNew].map((command, index) => world.submit(command, index === 2));
     world.router.route();
     expect(answers).toEqual([["SYNOD_ERR_UPDATING"], [], ["SYNOD_ERR_UPDATING"]]);
     expect(world.sentKeys).toEqual([["a"]]);
@@ -373,7 +347,7 @@ describe("a command that is too new for the state", () => {
   it("is not forwarded to a leader that does not understand it", () => {
     const world = new WriteWorld();
     world.understood = 1;
-    const answers = [renewal, put("a", "")].map((command) => world.submit(command));
+    const answers = [tooNew, put("a", "")].map((command) => world.submit(command));
     world.router.route();
     expect([answers, world.sentKeys]).toEqual([[["SYNOD_ERR_UPDATING"], []], [["a"]]]);
   });

@@ -8,11 +8,11 @@ import {
 } from "../../../src/node/writes/write-router.ts";
 import type { MemberId } from "../../../src/paxos/ids.ts";
 import { memberIdOf } from "../../../src/scenario/names.ts";
-import { NEWEST_STATE_VERSION } from "../../../src/state/command-table.ts";
 import { decodeCommand } from "../../../src/state/commands.ts";
 import { keyToText } from "../../../src/state/key.ts";
 import type { Result } from "../../../src/state/results.ts";
 import { plain } from "../outcome.ts";
+import { TIME_BALLOT } from "../../state/helpers.ts";
 
 /** A batch that the router sent. `to` is null if it was proposed here. */
 export interface SentBatch {
@@ -35,12 +35,11 @@ export class WriteWorld {
   full = false;
   memoryFull = false;
   logFull = false;
-  mayMissUsers = false;
   candidate: MemberId | null = null;
   leader: MemberId | null = memberIdOf(1);
   linkTakesMore = true;
-  stateVersion = NEWEST_STATE_VERSION;
-  understood = NEWEST_STATE_VERSION;
+  stateVersion = 1;
+  understood = 1;
   readonly sent: SentBatch[] = [];
   readonly ended: {
     readonly outcome: WriteEnd;
@@ -52,7 +51,7 @@ export class WriteWorld {
     this.router = new WriteRouter(
       {
         nowMs: () => this.nowMs,
-        logTime: () => ({ timeMs: this.logTimeMs }),
+        logTime: () => ({ timeMs: this.logTimeMs, ballot: TIME_BALLOT }),
         hasLeases: () => this.hasLeases,
         leads: () => this.leads,
         roomBytes: () => this.roomBytes,
@@ -60,7 +59,6 @@ export class WriteWorld {
         full: () => this.full,
         stateVersion: () => this.stateVersion,
         understoodBy: () => this.understood,
-        mayMissUsers: () => this.mayMissUsers,
         tooNew: () => new SynodError("SYNOD_ERR_UPDATING"),
         memoryFull: () => this.memoryFull,
         logFull: () => this.logFull,

@@ -43,7 +43,7 @@ export function checkJournal(journal: Journal, log: DecidedLog, state: StateMach
   for (const { command, result } of journal.acknowledged) replay.expectResult(command, result);
   for (const { query, result } of journal.answered) {
     if (query.type !== "range" || result.type !== "range") continue;
-    // State version 1 has no history to compare with.
+    // The history of that revision may be compacted.
     if (result.revision < replay.state.compactRevision) continue;
     expectEqual(replay.state.answer({ ...query, revision: result.revision }), result);
   }

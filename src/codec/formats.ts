@@ -1,0 +1,7 @@
+/**
+ * The versions of the replicated state that this release understands. A new cluster starts with `first`. A log entry
+ * raises its state once all members understand a later version (rule 25a, rolling updates).
+ *
+ * The object is not frozen, because test/next-release adds a version to it.
+ */
+export const STATE_VERSIONS: { readonly first: number; readonly newest: number } = { first: 1, newest: 1 };
