@@ -29,3 +29,8 @@ export function numberMap<V>(): OrderedMap<number, V> {
 export function bigintMap<V>(): OrderedMap<bigint, V> {
   return new Tree<bigint, V>(undefined, (left, right) => (left < right ? -1 : left > right ? 1 : 0));
 }
+
+/** A map ordered by `order`. Keys that compare as equal are the same key. */
+export function orderedMap<K, V>(order: (left: K, right: K) => number): OrderedMap<K, V> {
+  return new Tree<K, V>(undefined, order);
+}

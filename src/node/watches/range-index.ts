@@ -3,6 +3,8 @@ import { compareKeys, isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../.
 interface Node<T> {
   readonly value: T;
   readonly start: Uint8Array;
+  /** Orders the ranges of one start, so that a search finds each of them directly. */
+  readonly serial: number;
   /** The first key after the range; null if the range has no end. */
   readonly end: Uint8Array | null;
   /** The highest `end` of this node and all nodes below it. */
@@ -19,7 +21,9 @@ interface Node<T> {
  */
 export class RangeIndex<T extends KeyRange> {
   readonly #random: () => number;
+  readonly #nodes = new Map<T, Node<T>>();
   #root: Node<T> | null = null;
+  #added = 0;
 
   /** `random` returns numbers in [0, 1). */
   constructor(random: () => number) {
@@ -28,14 +32,19 @@ export class RangeIndex<T extends KeyRange> {
 
   add(range: T): void {
     const end = isToTheEnd(range) ? null : isOneKey(range) ? keyAfter(range.start) : range.end;
-    const node = { value: range, start: range.start, end, lastEnd: end, priority: this.#random() };
-    const [before, after] = split(this.#root, range.start);
-    this.#root = join(join(before, { ...node, left: null, right: null }), after);
+    const { start } = range;
+    const [serial, priority] = [this.#added++, this.#random()];
+    const node = { value: range, start, serial, end, lastEnd: end, priority, left: null, right: null };
+    this.#nodes.set(range, node);
+    const [before, after] = split(this.#root, start);
+    this.#root = join(join(before, node), after);
   }
 
   /** Removes the range by object identity. */
   delete(range: T): void {
-    this.#root = without(this.#root, range);
+    const node = this.#nodes.get(range);
+    this.#nodes.delete(range);
+    if (node !== undefined) this.#root = without(this.#root, node);
   }
 
   /** All ranges that contain `key`. */
@@ -49,19 +58,19 @@ export class RangeIndex<T extends KeyRange> {
 function collect<T>(node: Node<T> | null, key: Uint8Array, found: T[]): void {
   if (node === null || !endsBehind(node.lastEnd, key)) return;
   collect(node.left, key, found);
-  if (compareKeys(key, node.start) < 0) return;
+  if (compare(key, node.start) < 0) return;
   if (endsBehind(node.end, key)) found.push(node.value);
   collect(node.right, key, found);
 }
 
 function endsBehind(end: Uint8Array | null, key: Uint8Array): boolean {
-  return end === null || compareKeys(key, end) < 0;
+  return end === null || compare(key, end) < 0;
 }
 
 /** Splits a tree into the ranges that start before `start`, and the others. */
 function split<T>(node: Node<T> | null, start: Uint8Array): [Node<T> | null, Node<T> | null] {
   if (node === null) return [null, null];
-  if (compareKeys(node.start, start) < 0) {
+  if (compare(node.start, start) < 0) {
     const [before, after] = split(node.right, start);
     node.right = before;
     return [updated(node), after];
@@ -83,21 +92,26 @@ function join<T>(left: Node<T> | null, right: Node<T> | null): Node<T> | null {
   return updated(right);
 }
 
-function without<T extends KeyRange>(node: Node<T> | null, range: T): Node<T> | null {
+function without<T>(node: Node<T> | null, gone: Node<T>): Node<T> | null {
   if (node === null) return null;
-  if (node.value === range) return join(node.left, node.right);
-  const order = compareKeys(range.start, node.start);
-  if (order <= 0) node.left = without(node.left, range);
-  // Ranges with the same start can be on both sides.
-  if (order >= 0) node.right = without(node.right, range);
+  if (node === gone) return join(node.left, node.right);
+  // `add` puts a range before the others of its start.
+  if ((compare(gone.start, node.start) || node.serial - gone.serial) < 0) node.left = without(node.left, gone);
+  else node.right = without(node.right, gone);
   return updated(node);
 }
 
 function updated<T>(node: Node<T>): Node<T> {
-  node.lastEnd = node.end;
-  for (const below of [node.left, node.right]) {
-    if (below === null || node.lastEnd === null) continue;
-    if (below.lastEnd === null || compareKeys(below.lastEnd, node.lastEnd) > 0) node.lastEnd = below.lastEnd;
-  }
+  node.lastEnd = laterEnd(laterEnd(node.end, node.left), node.right);
   return node;
+}
+
+function laterEnd<T>(end: Uint8Array | null, below: Node<T> | null): Uint8Array | null {
+  if (below === null || end === null) return end;
+  return below.lastEnd === null || compare(below.lastEnd, end) > 0 ? below.lastEnd : end;
+}
+
+/** Node compares long keys much faster than a loop does, but calling it costs more than a short loop. */
+function compare(left: Uint8Array, right: Uint8Array): number {
+  return Math.min(left.length, right.length) > 64 ? Buffer.compare(left, right) : compareKeys(left, right);
 }

@@ -1,10 +1,11 @@
-import { assert } from "../../codec/assert.ts";
 import type { WatchReader } from "../../api/service.ts";
-import { type HistoryPosition, isBefore, type WatchQuery } from "../../client/watch-types.ts";
+import { type ChangeBatch, type HistoryPosition, isBefore, type WatchQuery } from "../../client/watch-types.ts";
 import { byteStringOf } from "../../state/key.ts";
 import type { KeyRange } from "../../state/key-range.ts";
 import type { Change } from "../../state/records.ts";
 import { RangeIndex } from "./range-index.ts";
+import type { TimeLimit } from "./time-limit.ts";
+import type { WaitingWatchers } from "./waiting-watchers.ts";
 
 /** The history of the store, as `StateMachine` keeps it. */
 export interface ChangeSource {
@@ -22,8 +23,8 @@ export class Watcher {
   position: HistoryPosition;
   /** The last position that the reader was sent. */
   told: HistoryPosition;
+  /** Both are null while the watcher is paused, or waits for a scan to reach its position. */
   scan: Scan | null = null;
-  /** Null while the watcher waits for a scan to reach its position. */
   group: Group | null = null;
 
   constructor(query: WatchQuery, reader: WatchReader) {
@@ -33,9 +34,11 @@ export class Watcher {
     this.told = query.from;
   }
 
-  /** The next change that will be read for this watcher. */
+  /** The first change that the reader has not taken. */
   get next(): HistoryPosition {
-    return this.group === null || this.scan === null ? this.position : this.scan.position;
+    if (this.group === null || this.scan === null) return this.position;
+    const { position } = this.scan;
+    return this.group.changes.length > 0 && isBefore(this.told, position) ? this.group.from : position;
   }
 }
 
@@ -54,30 +57,40 @@ interface Group extends KeyRange {
 const FULL_BYTES = 256 * 1024;
 /** A batch of this size is sent even if more changes of its revision follow. */
 const SPLIT_BYTES = 1024 * 1024;
-/** How many changes of one revision are read before the time is checked. */
-const CHANGES_PER_TIME_CHECK = 1024;
-const REVISIONS_PER_TIME_CHECK = 32;
+/** A revision is interrupted only after this many changes and matches, so that most revisions arrive in one piece. */
+const WORK_PER_REVISION = 2048;
+/** Encoding this many bytes is one unit of work, and adding a watcher to a scan is this many units. */
+const BYTES_PER_WORK = 64;
+export const MOVE_WORK = 4;
 /** The overhead of a change in a message, in bytes, without its key and values. */
 const CHANGE_BYTES = 64;
 
 /**
  * Reads the history once for many watchers. Watchers that are further along wait until the scan reaches them. Each call
- * of `run` has a time limit, and sends everything that it has read before it returns.
+ * of `run` has a time limit. The scan reads on only after it has sent what is due, which can take several calls.
  */
 export class Scan {
+  /** Whether the scan has completed a round of sending, so that its watchers have advanced. */
+  hasSent = false;
   readonly #groups = new Map<string, Group>();
   readonly #index: RangeIndex<Group>;
+  readonly #waiting: WaitingWatchers<Watcher>;
+  readonly #start: HistoryPosition;
   readonly #unsent = new Set<Group>();
-  readonly #waiting = new Set<Watcher>();
-  /** No waiting watcher has a position before this one. */
-  #firstWaiting: HistoryPosition | null = null;
+  /** Sends one batch in each step, and yields the work that this took. */
+  #sending: Iterator<number> | null = null;
+  /** No change lies between this position and `position`, so waiting watchers in between have missed nothing. */
+  #reached: HistoryPosition;
   #revision: number;
   #skip: number;
 
-  /** `random` returns numbers in [0, 1). */
-  constructor(start: HistoryPosition, random: () => number) {
+  /** The scan takes watchers out of `waiting` when it reaches them. `random` returns numbers in [0, 1). */
+  constructor(start: HistoryPosition, waiting: WaitingWatchers<Watcher>, random: () => number) {
+    this.#start = start;
+    this.#reached = start;
     this.#revision = start.revision;
     this.#skip = start.skip;
+    this.#waiting = waiting;
     this.#index = new RangeIndex(random);
   }
 
@@ -86,26 +99,13 @@ export class Scan {
     return { revision: this.#revision, skip: this.#skip };
   }
 
-  get isEmpty(): boolean {
-    return this.#groups.size === 0 && this.#waiting.size === 0;
-  }
-
-  /** Adds a watcher whose position the scan has not passed. */
-  add(watcher: Watcher): void {
-    assert(!isBefore(watcher.position, this.position), "a scan never goes back");
-    watcher.scan = this;
-    this.#waiting.add(watcher);
-    if (this.#firstWaiting === null || isBefore(watcher.position, this.#firstWaiting))
-      this.#firstWaiting = watcher.position;
-  }
-
   /** Removes a watcher, and sets its position. */
   remove(watcher: Watcher): void {
     const { group } = watcher;
+    if (group === null) return;
+    watcher.position = watcher.next;
     watcher.scan = null;
     watcher.group = null;
-    if (group === null) return void this.#waiting.delete(watcher);
-    watcher.position = group.changes.length > 0 ? group.from : this.position;
     group.watchers.delete(watcher);
     if (group.watchers.size > 0) return;
     this.#groups.delete(group.name);
@@ -113,86 +113,104 @@ export class Scan {
     this.#unsent.delete(group);
   }
 
-  /** Removes all watchers and returns them. */
-  takeAll(): Watcher[] {
-    const watchers = [...this.#waiting, ...[...this.#groups.values()].flatMap((group) => [...group.watchers])];
-    for (const watcher of watchers) this.remove(watcher);
-    return watchers;
-  }
-
-  /** Reads up to `until`, or until time is up. Returns whether it got there. */
-  run(source: ChangeSource, until: HistoryPosition, isTimeUp: () => boolean): boolean {
-    let inTime = true;
-    for (;;) {
-      this.#admit();
-      if (!inTime || !isBefore(this.position, until)) break;
-      const first = this.#firstWaiting;
-      inTime = this.#read(source, first !== null && isBefore(first, until) ? first : until, isTimeUp);
-    }
-    for (const group of this.#unsent) this.#send(group);
-    return inTime;
-  }
-
-  /** Sends progress to watchers that have had no changes for a while. */
-  tellProgress(): void {
-    const batch = { next: this.position, changes: [] };
+  /** Removes the watchers one by one. The scan must not run afterward. */
+  *release(): Generator<Watcher, void, undefined> {
     for (const group of this.#groups.values()) {
       for (const watcher of group.watchers) {
-        if (isBefore(watcher.told, batch.next) && watcher.reader.take(batch)) watcher.told = batch.next;
+        this.remove(watcher);
+        yield watcher;
       }
     }
   }
 
-  /** Starts to serve the watchers whose position is reached. */
-  #admit(): void {
-    if (this.#firstWaiting === null || isBefore(this.position, this.#firstWaiting)) return;
-    this.#firstWaiting = null;
-    for (const watcher of this.#waiting) {
-      if (!isBefore(this.position, watcher.position)) {
-        this.#waiting.delete(watcher);
-        this.#join(watcher);
-      } else if (this.#firstWaiting === null || isBefore(watcher.position, this.#firstWaiting)) {
-        this.#firstWaiting = watcher.position;
+  /** Reads up to `until`, or until time is up. Returns whether it got there and has sent everything. */
+  run(source: ChangeSource, until: HistoryPosition, limit: TimeLimit): boolean {
+    while (this.#sendDue(limit)) {
+      const waiting = this.#waiting.first(this.#reached);
+      if (waiting !== undefined && !isBefore(this.position, waiting.position)) {
+        this.#admit(waiting);
+      } else if (isBefore(this.position, until)) {
+        const stop = waiting !== undefined && isBefore(waiting.position, until) ? waiting.position : until;
+        this.#reached = this.#read(source, stop, limit) ? stop : this.position;
+      } else if (this.#unsent.size > 0) {
+        this.#sending = this.#send(this.#unsent);
+        continue;
+      } else return true;
+      if (limit.isUpAfter(MOVE_WORK)) {
+        // Otherwise the watchers of quiet ranges would get nothing for as long as the scan is behind.
+        this.#sending = this.#send(this.#unsent);
+        break;
       }
     }
+    return false;
   }
 
-  #join(watcher: Watcher): void {
+  /** Makes the next `run` send progress to watchers that have had no changes for a while. */
+  tellProgress(): void {
+    if (this.#unsent.size === 0) this.#sending ??= this.#sendProgress({ next: this.position, changes: [] });
+  }
+
+  /** Returns false if time ran out first. */
+  #sendDue(limit: TimeLimit): boolean {
+    while (this.#sending !== null) {
+      const step = this.#sending.next();
+      if (step.done !== true) {
+        if (limit.isUpAfter(step.value)) return false;
+        continue;
+      }
+      this.#sending = null;
+      this.hasSent ||= isBefore(this.#start, this.position);
+    }
+    return true;
+  }
+
+  /** Starts to serve a watcher whose position is reached, unless its group must be sent its changes first. */
+  #admit(watcher: Watcher): void {
     const { start, end, only } = watcher.query;
     const name = `${only ?? ""}/${start.length}/${byteStringOf(start)}${byteStringOf(end)}`;
-    const existing = this.#groups.get(name);
-    // The new watcher has already received these changes.
-    if (existing !== undefined && existing.changes.length > 0) this.#send(existing);
     const group = this.#groups.get(name) ?? this.#addGroup({ name, start, end, only });
+    // The new watcher has already received these changes.
+    if (group.changes.length > 0) return void (this.#sending = this.#send([group]));
+    this.#waiting.delete(watcher);
     group.watchers.add(watcher);
+    watcher.scan = this;
     watcher.group = group;
   }
 
-  #addGroup(range: Pick<Group, "name" | "start" | "end" | "only">): Group {
-    const group = { ...range, watchers: new Set<Watcher>(), changes: [], bytes: 0, from: this.position };
-    this.#groups.set(group.name, group);
+  #addGroup({ name, start, end, only }: Pick<Group, "name" | "start" | "end" | "only">): Group {
+    const group = { name, start, end, only, watchers: new Set<Watcher>(), changes: [], bytes: 0, from: this.position };
+    this.#groups.set(name, group);
     this.#index.add(group);
     return group;
   }
 
-  /** Returns false if time ran out before `stop`. */
-  #read(source: ChangeSource, stop: HistoryPosition, isTimeUp: () => boolean): boolean {
+  /** Returns false if it ended before `stop`, because time ran out or a full batch is due. */
+  #read(source: ChangeSource, stop: HistoryPosition, limit: TimeLimit): boolean {
     if (this.#groups.size === 0) {
       this.#revision = stop.revision;
       this.#skip = stop.skip;
       return true;
     }
-    let revisions = 0;
+    let work = 0;
     for (const change of source.changes(this.#revision, this.#skip)) {
-      if (change.revision !== this.#revision) {
+      const beginsRevision = change.revision !== this.#revision;
+      if (beginsRevision) {
         this.#revision = change.revision;
         this.#skip = 0;
-        if (++revisions % REVISIONS_PER_TIME_CHECK === 0 && isTimeUp()) return false;
       }
       if (this.#revision > stop.revision || (this.#revision === stop.revision && this.#skip >= stop.skip)) return true;
-      for (const group of this.#index.containing(change.key)) this.#collect(group, change);
+      if (beginsRevision || work >= WORK_PER_REVISION) {
+        if (limit.isUpAfter(work)) return false;
+        work = 0;
+      }
+      const groups = this.#index.containing(change.key);
+      if (groups.some((group) => isFull(group, change))) {
+        this.#sending = this.#send(groups.filter((group) => isFull(group, change)));
+        return false;
+      }
+      for (const group of groups) this.#collect(group, change);
       this.#skip += 1;
-      if (this.#skip % CHANGES_PER_TIME_CHECK === 0 && isTimeUp()) return false;
+      work += 1 + groups.length;
     }
     this.#revision = source.revision + 1;
     this.#skip = 0;
@@ -200,13 +218,8 @@ export class Scan {
   }
 
   #collect(group: Group, change: Change): void {
-    const { key, record, previous, revision } = change;
-    if (group.only !== undefined && (group.only === "puts") !== (record !== null)) return;
-    const last = group.changes.at(-1);
-    if (last !== undefined && group.bytes >= (last.revision === revision ? SPLIT_BYTES : FULL_BYTES)) {
-      this.#send(group);
-      if (group.watchers.size === 0) return;
-    }
+    const { key, record, previous } = change;
+    if (!wants(group, change)) return;
     if (group.changes.length === 0) {
       group.from = this.position;
       this.#unsent.add(group);
@@ -215,20 +228,37 @@ export class Scan {
     group.bytes += CHANGE_BYTES + key.length + (record?.value.length ?? 0) + (previous?.value.length ?? 0);
   }
 
-  /** Sends the changes collected for a group, up to but not including the scan's current position. */
-  #send(group: Group): void {
-    const batch = { next: this.position, changes: group.changes };
-    const { from } = group;
-    group.changes = [];
-    group.bytes = 0;
-    this.#unsent.delete(group);
-    for (const watcher of group.watchers) {
-      if (watcher.reader.take(batch)) {
-        watcher.told = batch.next;
-        continue;
+  /** Sends the changes collected for the groups, up to but not including the scan's current position. */
+  *#send(groups: Iterable<Group>): Generator<number, void, undefined> {
+    for (const group of groups) {
+      const batch = { next: this.position, changes: group.changes };
+      for (const watcher of group.watchers) {
+        if (watcher.reader.take(batch)) watcher.told = batch.next;
+        else this.remove(watcher);
+        yield group.bytes / BYTES_PER_WORK;
       }
-      this.remove(watcher);
-      watcher.position = from;
+      group.changes = [];
+      group.bytes = 0;
+      this.#unsent.delete(group);
     }
   }
+
+  *#sendProgress(batch: ChangeBatch): Generator<number, void, undefined> {
+    for (const group of this.#groups.values()) {
+      for (const watcher of group.watchers) {
+        if (isBefore(watcher.told, batch.next) && watcher.reader.take(batch)) watcher.told = batch.next;
+        yield 1;
+      }
+    }
+  }
+}
+
+function wants({ only }: Group, { record }: Change): boolean {
+  return only === undefined || (only === "puts") === (record !== null);
+}
+
+/** Whether the group's batch must be sent before this change is added. */
+function isFull(group: Group, change: Change): boolean {
+  if (group.bytes < FULL_BYTES || !wants(group, change)) return false;
+  return group.bytes >= SPLIT_BYTES || group.changes.at(-1)?.revision !== change.revision;
 }

@@ -2,7 +2,9 @@ import { type HistoryPosition, isBefore } from "../../client/watch-types.ts";
 import type { Watch, WatchReader, WatchRequest } from "../../api/service.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import { RevisionAges } from "./revision-ages.ts";
-import { type ChangeSource, Scan, Watcher } from "./scan.ts";
+import { type ChangeSource, MOVE_WORK, Scan, Watcher } from "./scan.ts";
+import { TimeLimit } from "./time-limit.ts";
+import { WaitingWatchers } from "./waiting-watchers.ts";
 
 export interface WatchHubPort {
   nowMs(): number;
@@ -22,6 +24,8 @@ const LIVE_BUDGET_MS = 3;
 const HISTORY_BUDGET_MS = 1;
 /** How long one scan of the history may run while watchers further behind are waiting. */
 const SCAN_SHARE_MS = 50;
+/** If more watchers than this wait, a scan begins early enough for all of them, instead of one scan for each. */
+const CROWD = 16;
 /**
  * How often idle watchers get a progress notification. Each needs its own message, which costs far more than the change
  * itself, so about 100 are notified per second. Each watcher is still notified at least once a second, as long as that
@@ -41,19 +45,24 @@ const MIN_PROGRESS_MS_PER_WATCHER = 0.05;
  */
 export class WatchHub {
   readonly #port: WatchHubPort;
-  readonly #watchers = new Set<Watcher>();
+  #watchers = new Set<Watcher>();
   #live: Scan;
   #history: Scan | null = null;
   #historyUntilMs = 0;
-  /** Watchers that are waiting for the next scan of the history. The first one has waited longest. */
-  readonly #behind = new Set<Watcher>();
+  /** Whether the last scan of the history had to make way for others. */
+  #wasCutShort = false;
+  /** The watchers that wait for the live scan, and those that wait for a scan of the history. */
+  #ahead = new WaitingWatchers<Watcher>();
+  #behind = new WaitingWatchers<Watcher>();
+  /** Unfinished work on many watchers, one watcher in each step. Both scans wait for it. */
+  readonly #chores: Iterator<void>[] = [];
   readonly #ages = new RevisionAges();
   #scheduled = false;
   #progressAtMs = 0;
 
   constructor(port: WatchHubPort) {
     this.#port = port;
-    this.#live = this.#startScan(this.#head());
+    this.#live = this.#startScan(this.#head(), this.#ahead);
   }
 
   get size(): number {
@@ -80,13 +89,13 @@ export class WatchHub {
     const from = query.from ?? this.#head();
     if (from.revision < this.#port.source().compactRevision) throw this.#compacted();
     const watcher = new Watcher({ ...query, from }, reader);
-    this.#watchers.add(watcher);
+    const watchers = this.#watchers.add(watcher);
     this.#place(watcher);
     return {
       from,
       position: () => watcher.next,
       resume: () => this.#resume(watcher),
-      close: () => this.#remove(watcher),
+      close: () => this.#remove(watcher, watchers),
     };
   }
 
@@ -95,8 +104,8 @@ export class WatchHub {
     const source = this.#port.source();
     const head = this.#head();
     if (this.#live.position.revision < source.compactRevision) this.#restart(head);
-    const untilMs = this.#port.nowMs() + LIVE_BUDGET_MS;
-    if (!this.#live.run(source, head, () => this.#port.nowMs() >= untilMs)) this.#schedule();
+    const limit = new TimeLimit(this.#port, LIVE_BUDGET_MS);
+    if (!this.#doChores(limit) || !this.#live.run(source, head, limit)) this.#schedule();
   }
 
   /** Sends progress notifications to idle watchers. Call it about every 50 ms. */
@@ -109,11 +118,32 @@ export class WatchHub {
     if (this.#live.position.skip > 0) return;
     this.#progressAtMs = nowMs + progressIntervalMs(this.#watchers.size);
     this.#live.tellProgress();
+    this.changed();
   }
 
-  /** Ends all watches. Their readers can continue on another member. */
+  /** Ends all watches. Their readers can continue on another member. If there are many, some learn of it later. */
   endAll(error: SynodError): void {
-    for (const watcher of [...this.#watchers]) this.#end(watcher, error);
+    if (this.#watchers.size === 0) return;
+    this.#chores.push(this.#endEach(this.#watchers, error));
+    this.#watchers = new Set();
+    this.#ahead = new WaitingWatchers();
+    this.#behind = new WaitingWatchers();
+    this.#live = this.#startScan(this.#live.position, this.#ahead);
+    this.#history = null;
+    if (!this.#doChores(new TimeLimit(this.#port, LIVE_BUDGET_MS))) this.#schedule();
+  }
+
+  *#endEach(watchers: Set<Watcher>, error: SynodError): Generator<void, void, undefined> {
+    for (const watcher of watchers) yield this.#end(watcher, error, watchers);
+  }
+
+  /** Returns false if time ran out first. */
+  #doChores(limit: TimeLimit): boolean {
+    for (let chore = this.#chores[0]; chore !== undefined; chore = this.#chores[0]) {
+      if (chore.next().done === true) this.#chores.shift();
+      else if (limit.isUpAfter(MOVE_WORK)) return false;
+    }
+    return true;
   }
 
   #head(): HistoryPosition {
@@ -127,43 +157,55 @@ export class WatchHub {
     return slowest;
   }
 
-  #startScan(position: HistoryPosition): Scan {
-    return new Scan(position, () => this.#port.random());
+  #startScan(position: HistoryPosition, waiting: WaitingWatchers<Watcher>): Scan {
+    return new Scan(position, waiting, () => this.#port.random());
   }
 
   /** Resumes a watcher that left its scan because of backpressure from its reader. */
   #resume(watcher: Watcher): void {
-    const isPaused = watcher.scan === null && !this.#behind.has(watcher) && this.#watchers.has(watcher);
-    if (isPaused) this.#place(watcher);
+    if (watcher.scan === null && !this.#behind.has(watcher) && !this.#ahead.has(watcher)) this.#place(watcher);
   }
 
-  /** Adds a watcher to the scan that will reach its position next. */
+  /** Lets a watcher wait for the scan that will reach its position next. */
   #place(watcher: Watcher): void {
     const { position } = watcher;
+    if (!this.#watchers.has(watcher)) return;
     if (position.revision < this.#port.source().compactRevision) return this.#end(watcher, this.#compacted());
-    if (!isBefore(position, this.#live.position)) this.#live.add(watcher);
-    else if (this.#history !== null && !isBefore(position, this.#history.position)) this.#history.add(watcher);
-    else this.#behind.add(watcher);
+    (isBefore(position, this.#live.position) ? this.#behind : this.#ahead).add(watcher);
     this.#schedule();
   }
 
-  #remove(watcher: Watcher): void {
-    this.#watchers.delete(watcher);
+  *#placeEach(scan: Scan): Generator<void, void, undefined> {
+    for (const watcher of scan.release()) yield this.#place(watcher);
+  }
+
+  /** `watchers` differs from `#watchers` if the watcher began before a call of `endAll`. */
+  #remove(watcher: Watcher, watchers: Set<Watcher>): void {
+    watchers.delete(watcher);
+    this.#ahead.delete(watcher);
     this.#behind.delete(watcher);
     watcher.scan?.remove(watcher);
   }
 
-  #end(watcher: Watcher, error: SynodError): void {
-    this.#remove(watcher);
+  #end(watcher: Watcher, error: SynodError, watchers = this.#watchers): void {
+    this.#remove(watcher, watchers);
     this.#port.ended(error);
     watcher.reader.ended(error);
   }
 
   /** History was compacted before the live scan read it. Watchers that have missed nothing continue. */
   #restart(head: HistoryPosition): void {
-    const watchers = this.#live.takeAll();
-    this.#live = this.#startScan(head);
-    for (const watcher of watchers) this.#place(watcher);
+    this.#chores.push(this.#placePassed(), this.#placeEach(this.#live));
+    this.#live = this.#startScan(head, this.#ahead);
+  }
+
+  /** Moves the watchers that wait for a position which the live scan has skipped. */
+  *#placePassed(): Generator<void, void, undefined> {
+    for (let first = this.#ahead.first(); first !== undefined; first = this.#ahead.first()) {
+      if (!isBefore(first.position, this.#live.position)) return;
+      this.#ahead.delete(first);
+      yield this.#place(first);
+    }
   }
 
   #schedule(): void {
@@ -178,33 +220,39 @@ export class WatchHub {
 
   /** Reads the history for about a millisecond. */
   #readHistory(): void {
+    if (this.#chores.length > 0 || (this.#history === null && this.#behind.size === 0)) return;
     const source = this.#port.source();
-    const scan = this.#history ?? this.#startHistory();
-    if (scan === null) return;
-    const startedMs = this.#port.nowMs();
-    const metLive =
-      scan.position.revision < source.compactRevision ||
-      scan.run(source, this.#live.position, () => this.#port.nowMs() >= startedMs + HISTORY_BUDGET_MS);
-    const isOver = metLive || scan.isEmpty || (this.#behind.size > 0 && startedMs >= this.#historyUntilMs);
-    if (isOver) {
-      this.#history = null;
-      for (const watcher of scan.takeAll()) this.#place(watcher);
+    const limit = new TimeLimit(this.#port, HISTORY_BUDGET_MS);
+    const scan = this.#history ?? this.#startHistory(limit);
+    if (scan !== null) {
+      const isDone = scan.position.revision < source.compactRevision || scan.run(source, this.#live.position, limit);
+      this.#wasCutShort = !isDone && this.#behind.size > 0 && this.#isPastShare(scan);
+      if (isDone || this.#wasCutShort) {
+        this.#history = null;
+        this.#chores.push(this.#placeEach(scan));
+        this.#doChores(limit);
+      }
     }
-    if (this.#history !== null || this.#behind.size > 0) this.#schedule();
+    if (this.#history !== null || this.#behind.size > 0 || this.#chores.length > 0) this.#schedule();
   }
 
-  #startHistory(): Scan | null {
-    const [first] = this.#behind;
-    if (first === undefined) return null;
-    const scan = this.#startScan(first.position);
-    for (const watcher of this.#behind) {
-      if (isBefore(watcher.position, first.position)) continue;
-      this.#behind.delete(watcher);
-      scan.add(watcher);
+  /** A scan goes on until it has sent what it read first. Otherwise it could end before it has achieved anything. */
+  #isPastShare(scan: Scan): boolean {
+    return scan.hasSent && this.#port.nowMs() >= this.#historyUntilMs;
+  }
+
+  /** Returns null if nobody is left to serve, or if ending the watchers whose history is gone took all the time. */
+  #startHistory(limit: TimeLimit): Scan | null {
+    for (;;) {
+      const first = this.#behind.size > CROWD && !this.#wasCutShort ? this.#behind.first() : this.#behind.oldest;
+      if (first === undefined) return null;
+      if (first.position.revision >= this.#port.source().compactRevision) {
+        this.#historyUntilMs = this.#port.nowMs() + SCAN_SHARE_MS;
+        return (this.#history = this.#startScan(first.position, this.#behind));
+      }
+      this.#end(first, this.#compacted());
+      if (limit.isUpAfter(MOVE_WORK)) return null;
     }
-    this.#history = scan;
-    this.#historyUntilMs = this.#port.nowMs() + SCAN_SHARE_MS;
-    return scan;
   }
 
   #compacted(): SynodError {

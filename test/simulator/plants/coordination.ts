@@ -21,8 +21,8 @@ export const COORDINATION: readonly Plant[] = [
     patches: [
       {
         file: "node/watches/scan.ts",
-        replace: "watcher.position = from;\n    }",
-        by: "watcher.position = batch.next;\n    }",
+        replace: "else this.remove(watcher);",
+        by: "else {\n          this.remove(watcher);\n          watcher.position = batch.next;\n        }",
       },
     ],
   },
@@ -33,8 +33,8 @@ export const COORDINATION: readonly Plant[] = [
     patches: [
       {
         file: "node/watches/scan.ts",
-        replace: "if (!isBefore(this.position, watcher.position)) {",
-        by: "if (watcher.position.revision > 0) {",
+        replace: "if (waiting !== undefined && !isBefore(this.position, waiting.position)) {",
+        by: "if (waiting !== undefined) {",
       },
     ],
   },
