@@ -1,4 +1,4 @@
-import { readFile, stat } from "node:fs/promises";
+import { lstat, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fileFingerprint } from "./access-file.ts";
 
@@ -9,6 +9,8 @@ export class LastGoodFile<T> {
   fingerprint: string | null = null;
   /** Why the file on disk is not in use. A file that never existed is not a problem. */
   problem: string | null = null;
+  /** Whether anything ever had the file's name, even something damaged or a dangling link. */
+  existed = false;
   readonly #name: string;
   readonly #maxBytes: number;
   readonly #parse: (text: string) => T;
@@ -21,23 +23,33 @@ export class LastGoodFile<T> {
     this.#parse = parse;
   }
 
-  /** Resolves with true if `value` changed. Never rejects. */
+  /** The file exists or existed, but never had good content. Whatever it should protect must stay closed. */
+  get isUnusable(): boolean {
+    return this.existed && this.value === null;
+  }
+
+  /** Resolves with true if `value` or `isUnusable` changed. Never rejects. */
   async refresh(folder: string): Promise<boolean> {
+    const path = join(folder, this.#name);
     try {
-      const text = await this.#read(join(folder, this.#name));
+      const text = await this.#read(path);
       const isNew = text !== this.#text;
       if (isNew) {
         this.value = this.#parse(text);
         this.fingerprint = fileFingerprint(text);
         this.#text = text;
       }
+      this.existed = true;
       this.problem = null;
       return isNew;
     } catch (error) {
       const { code, syscall, message } = error as NodeJS.ErrnoException;
-      if (code === "ENOENT") this.problem = this.value === null ? null : `${this.#name} is missing.`;
+      const isNew = !this.existed;
+      if (isNew && code === "ENOENT" && !(await isLink(path))) return false;
+      this.existed = true;
+      if (code === "ENOENT") this.problem = `${this.#name} is missing.`;
       else this.problem = syscall === undefined ? message : `Cannot read ${this.#name} (${code}).`;
-      return false;
+      return isNew;
     }
   }
 
@@ -47,4 +59,8 @@ export class LastGoodFile<T> {
       throw new Error(`${this.#name} must be a file of at most ${this.#maxBytes / 1024} KiB.`);
     return readFile(path, "utf8");
   }
+}
+
+async function isLink(path: string): Promise<boolean> {
+  return (await lstat(path).catch(() => null))?.isSymbolicLink() === true;
 }

@@ -1,6 +1,6 @@
 import { type KeyObject, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
-import { certificatesIn, type CertifiedKey, splitPem } from "../certificates/pem.ts";
+import { type CertifiedKey, isIntactBundle, splitPem } from "../certificates/pem.ts";
 import type { SecurityStatus } from "../client/types.ts";
 import { ACCESS_FILE, type AccessFile, CA_FILE, parseAccessFile, TLS_FILE } from "./access-file.ts";
 import { LastGoodFile } from "./last-good-file.ts";
@@ -24,30 +24,30 @@ const CURVES: readonly unknown[] = ["prime256v1", "secp384r1", "secp521r1"];
 /** The files in a key folder that secure client access: `access.json`, `tls.pem` and `ca.crt`. */
 export class SecurityFiles {
   readonly #folder: string | undefined;
+  readonly #secure: boolean;
   readonly #access = new LastGoodFile(ACCESS_FILE, MAX_BYTES, parseAccessFile);
   readonly #tls: LastGoodFile<Certificate> = new LastGoodFile(TLS_FILE, MAX_TLS_BYTES, (text) => this.#parseTls(text));
   readonly #ca = new LastGoodFile(CA_FILE, MAX_BYTES, parseCa);
   readonly #listeners = new Set<() => void>();
-  #failsClosed = false;
   #refreshing: Promise<void> | null = null;
 
-  private constructor(folder: string | undefined) {
+  private constructor(folder: string | undefined, secure: boolean) {
     this.#folder = folder;
+    this.#secure = secure;
   }
 
   /**
    * If `access.json` is broken, or is missing although `secure` is set, only callers with the cluster key are admitted.
    */
   static async read(folder: string | undefined, secure = false): Promise<SecurityFiles> {
-    const files = new SecurityFiles(folder);
+    const files = new SecurityFiles(folder, secure);
     await files.refresh();
-    files.#failsClosed = secure || files.#access.problem !== null;
     return files;
   }
 
   /** Null if the member does not require clients to authenticate. */
   get access(): AccessFile | null {
-    return this.#access.value ?? (this.#failsClosed ? CLOSED : null);
+    return this.#access.value ?? (this.#secure || this.#access.isUnusable ? CLOSED : null);
   }
 
   get tls(): CertifiedKey | null {
@@ -62,7 +62,12 @@ export class SecurityFiles {
     return this.#ca.value;
   }
 
-  /** Calls `listener` whenever a new version of a file is in use. Returns a function that unsubscribes. */
+  /** Whether the folder asks for TLS or for client certificates, but has no good file to provide that. */
+  get lacksTls(): boolean {
+    return this.#tls.isUnusable || this.#ca.isUnusable || (this.#ca.existed && this.tls === null);
+  }
+
+  /** Calls `listener` whenever the files in use change. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
@@ -95,7 +100,7 @@ export class SecurityFiles {
 
   #tlsProblem(): string | null {
     if (this.validity !== null) return validityProblem(this.validity);
-    return this.access === null ? null : `${TLS_FILE} is missing.`;
+    return this.access === null && !this.#ca.existed ? null : `${TLS_FILE} is missing.`;
   }
 
   /** An expired certificate is better than none, because clients can then report what is wrong. */
@@ -110,6 +115,7 @@ export class SecurityFiles {
 function parseCertificate(text: string): Certificate {
   const pair = splitPem(text);
   if (pair === null) throw new Error(`${TLS_FILE} must contain a private key and the certificate for that key.`);
+  if (!isIntactBundle(text)) throw new Error(`${TLS_FILE} contains a damaged certificate.`);
   const { publicKey, validFromDate, validToDate } = new X509Certificate(pair.cert);
   if (!worksWithTls13(publicKey))
     throw new Error(`The key in ${TLS_FILE} must be RSA with 2,048 bits or more, P-256, P-384, P-521 or Ed25519.`);
@@ -134,6 +140,6 @@ function validityProblem({ startMs, expiresMs }: Validity): string | null {
 }
 
 function parseCa(text: string): string {
-  if (certificatesIn(text).length === 0) throw new Error(`${CA_FILE} contains no certificate.`);
+  if (!isIntactBundle(text)) throw new Error(`${CA_FILE} contains no certificate, or a damaged one.`);
   return text;
 }

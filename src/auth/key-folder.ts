@@ -1,4 +1,4 @@
-import { readFile } from "node:fs/promises";
+import { lstat, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { SynodError } from "../errors/synod-error.ts";
 import { type Key, parseKey } from "./key.ts";
@@ -44,7 +44,8 @@ async function readKey(path: string): Promise<Key | null> {
     text = await readFile(path, "utf8");
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
-    if (code === "ENOENT") return null;
+    // A dangling link is a damaged key, not a missing one.
+    if (code === "ENOENT" && (await lstat(path).catch(() => null)) === null) return null;
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read the key: ${message}`);
   }
   return parseKey(text, path);

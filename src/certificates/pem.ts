@@ -26,6 +26,12 @@ export function splitPem(pem: string): CertifiedKey | null {
   }
 }
 
+/** Whether a PEM text has a certificate, and every certificate that begins in it is complete and valid. */
+export function isIntactBundle(pem: string): boolean {
+  const { length } = certificatesIn(pem);
+  return length > 0 && length === pem.split("-----BEGIN CERTIFICATE").length - 1;
+}
+
 /** The certificates in a PEM text, in order. Skips damaged ones. */
 export function certificatesIn(pem: string): X509Certificate[] {
   return (pem.match(CERTIFICATE) ?? []).flatMap((block) => {

@@ -40,13 +40,10 @@ export async function callKeys(flags: KeyFlags, endpoint: string | undefined): P
   return givenKeys({ keyFolder });
 }
 
-/**
- * The keys specified by the flags or SYNOD_KEY_FOLDER, or null. The variable may name a missing folder, because members
- * and clients share an image.
- */
+/** The keys specified by the flags or SYNOD_KEY_FOLDER, or null. */
 export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
   const variable = flags.keyFile === undefined ? process.env["SYNOD_KEY_FOLDER"] : undefined;
-  const keyFolder = flags.keyFolder ?? (variable !== undefined && existsSync(variable) ? variable : undefined);
+  const keyFolder = flags.keyFolder ?? (variable || undefined);
   if (keyFolder === undefined) return readCallKeys(flags);
   const keys = await readCallKeys({ ...flags, keyFolder });
   if (keys !== null) keys.requiresTls = (await SecurityFiles.read(keyFolder)).access?.clients === "Require";

@@ -93,6 +93,26 @@ it("a broken access.json at the start admits no client, and a broken tls.pem rep
   }
 });
 
+it("a security file that is damaged when it first appears closes what it protects, until it is good", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "synod-rules-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const files = await SecurityFiles.read(folder);
+  const after = async (change: Promise<void>): Promise<unknown> => {
+    await change;
+    await files.refresh();
+    return [files.access?.clients, files.lacksTls];
+  };
+  const { cert } = selfSigned();
+  expect(await after(Promise.resolve())).toEqual([undefined, false]);
+  expect(await after(writeFile(join(folder, "access.json"), "{"))).toEqual(["Require", false]);
+  expect(await after(rm(join(folder, "access.json")))).toEqual(["Require", false]);
+  // A CA asks for client certificates, and those need TLS.
+  expect(await after(writeFile(join(folder, "ca.crt"), cert))).toEqual(["Require", true]);
+  expect(await after(writeFile(join(folder, "tls.pem"), joinPem(selfSigned())))).toEqual(["Require", false]);
+  const good = JSON.stringify({ clients: "Accept", rules: [] });
+  expect(await after(writeFile(join(folder, "access.json"), good))).toEqual(["Accept", false]);
+});
+
 it("a client refuses an empty CA instead of trusting the public ones", async () => {
   await expect(loadCredentials({ ca: "", token: "secret" })).rejects.toThrow("the CA is empty");
 });

@@ -23,8 +23,8 @@ const IDLE_HTTP_MS = 10 * 60_000;
 const TCP_KEEPALIVE_MS = 30_000;
 
 export interface EtcdPortOptions extends GatewayOptions {
-  /** The settings for the next connection. Null means plain TCP. */
-  tls(): PortTls | null;
+  /** The settings for the next connection. Null means plain TCP. `closed` means that the port serves nobody. */
+  tls(): PortTls | "closed" | null;
   /**
    * The member's `Service`, restricted to the rights of this connection's client. Throws if the client has no access.
    */
@@ -105,6 +105,7 @@ export class EtcdPort {
     this.#connections.add(socket);
     if (socket.destroyed) return;
     const settings = this.#options.tls();
+    if (settings === "closed") return void socket.destroy();
     if (settings === null) return this.#route(socket);
     const name = otherEnd(socket);
     this.#encrypted.set(name, socket);

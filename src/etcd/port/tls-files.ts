@@ -1,6 +1,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { createSecureContext } from "node:tls";
+import { isIntactBundle } from "../../certificates/pem.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 
 const POLL_MS = 1_000;
@@ -48,7 +49,7 @@ async function read(paths: PortTls, known: PortTls | null): Promise<PortTls> {
     const tls = { cert: await readFile(paths.cert, "utf8"), key: await readFile(paths.key, "utf8"), ca };
     if (isSameTls(tls, known)) return tls;
     // Node takes an empty `ca` as a request to trust all public CAs.
-    if (ca !== undefined) new X509Certificate(ca);
+    if (ca !== undefined && !isIntactBundle(ca)) throw new Error(`${paths.ca} has no certificate, or a damaged one`);
     if (!new X509Certificate(tls.cert).checkPrivateKey(createPrivateKey(tls.key)))
       throw new Error("the key does not belong to the certificate");
     createSecureContext(tls);

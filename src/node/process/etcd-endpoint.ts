@@ -102,9 +102,10 @@ export class EtcdEndpoint {
     return this.#port.close();
   }
 
-  #tls(): PortTls | null {
+  #tls(): PortTls | "closed" | null {
     if (this.#files !== null) return this.#files.current();
-    const { tls, ca } = this.#parts.gate.files;
+    const { tls, ca, lacksTls } = this.#parts.gate.files;
+    if (lacksTls) return "closed";
     return tls === null ? null : { ...tls, ca: ca ?? undefined };
   }
 
