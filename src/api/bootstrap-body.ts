@@ -1,8 +1,9 @@
+import { MAX_ADDRESS_LENGTH } from "../client/host-port.ts";
 import { isClusterId, isMemberId, isMemberName, type MemberId, slot, type Slot } from "../paxos/ids.ts";
 import { MAX_MEMBERS, MAX_REMOVED, type MemberInfo } from "../paxos/configuration.ts";
 import type { PeerAddress } from "./service.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
-import { badRequest, MAX_ADDRESS_LENGTH, readAddress } from "./request-fields.ts";
+import { badRequest, readAddress } from "./request-fields.ts";
 
 /** Reads the body of `POST /v1/bootstrap`: `{memberId, bootstrap}`. Throws `SYNOD_ERR_BAD_REQUEST` with the reason. */
 export function readBootstrapBody(body: unknown): { bootstrap: BootstrapRecord; memberId: MemberId } {

@@ -1,5 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import type { IncomingHttpHeaders } from "node:http";
+import { MAX_ADDRESS_LENGTH } from "../client/host-port.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Consistency } from "./service.ts";
 
@@ -7,8 +8,6 @@ const encoder = new TextEncoder();
 const BASE64URL = /^[A-Za-z0-9_-]+$/;
 const DECIMAL = /^(0|[1-9][0-9]{0,15})$/;
 
-/** Enough for the longest host name, 253 characters, with a port. */
-export const MAX_ADDRESS_LENGTH = 262;
 const ADDRESS_PATTERN = /^(?:\[[0-9A-Fa-f:.%]+\]|[^\s:/?#@[\]]+):(\d{1,5})$/;
 const MAX_PORT = 65_535;
 

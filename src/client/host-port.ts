@@ -6,6 +6,9 @@ export interface HostPort {
   readonly port: number;
 }
 
+/** Enough for the longest host name, 253 characters, with a port. */
+export const MAX_ADDRESS_LENGTH = 262;
+
 /** Reads `host:port`, `1.2.3.4:port` or `[IPv6 address]:port`, with a port from 0 to 65,535; null for anything else. */
 export function parseHostPort(text: string): HostPort | null {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:\s]+)):(\d{1,5})$/.exec(text);

@@ -18,8 +18,9 @@ import { LeaderConfigMap } from "./reconcile/leader-config-map.ts";
 import { LeaderPublisher, type WatchedPod } from "./reconcile/leader-publisher.ts";
 import { OtherControllers } from "./reconcile/other-controllers.ts";
 import type { UrlOf } from "./reconcile/observe-members.ts";
-import { keyOf, Reconciler, splitKey } from "./reconcile/reconciler.ts";
+import { keyOf, Reconciler, regardingOf, splitKey } from "./reconcile/reconciler.ts";
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "./resource/names.ts";
+import type { PaxosCluster } from "./resource/paxos-cluster.ts";
 import { Informers } from "./informers.ts";
 
 export interface ControllerOptions {
@@ -82,7 +83,9 @@ export class Controller {
       onError: this.#failed("lease"),
     });
     const assertHeld = (): void => this.#assertHeld();
-    const leaderConfigMap = new LeaderConfigMap(client, assertHeld);
+    const leaderConfigMap = new LeaderConfigMap(client, assertHeld, (cluster, { leader, ballot }) =>
+      this.#reportElection(cluster, `${leader} was elected leader with the ballot ${ballot}.`),
+    );
     const others = new OtherControllers({ client, clock, own: lease });
     this.#reconciler = new Reconciler({
       client,
@@ -125,7 +128,7 @@ export class Controller {
       mayWrite: (key) => this.#lease.held && !this.#reconciler.leavesAlone(key),
       clusterOf: (key) => this.#informers.cluster(key),
       podsOf: (key) => this.#informers.pods(key),
-      onChange: (key) => this.#leaderChanged(key),
+      onChange: (key) => this.#queue.add(key),
       onError: this.#failed("leader"),
     });
   }
@@ -208,9 +211,9 @@ export class Controller {
     else this.#streams.follow(pod);
   }
 
-  #leaderChanged(key: string): void {
+  #reportElection(cluster: PaxosCluster, message: string): void {
     this.#metrics.leaderChanged();
-    this.#queue.add(key);
+    this.#recorder.record(regardingOf(cluster), { type: "Normal", reason: "LeaderElected", action: "Elect", message });
   }
 
   #failed(where: ErrorSource): (error: unknown) => void {

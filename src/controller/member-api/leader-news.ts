@@ -1,4 +1,5 @@
-import { isMemberId } from "../../paxos/ids.ts";
+import { MAX_ADDRESS_LENGTH } from "../../client/host-port.ts";
+import { isClusterId, isMemberId, isMemberName } from "../../paxos/ids.ts";
 
 /** The leader of a Paxos cluster, as reported by one of its members. */
 export interface LeaderNews {
@@ -11,20 +12,15 @@ export interface LeaderNews {
   readonly round: number;
 }
 
-/** The longest names and addresses that a member accepts in its configuration. */
-const MAX_NAME_CHARS = 64;
-const MAX_ADDRESS_CHARS = 262;
-
 /**
  * Parses the data of a `leader` or `leaderChanged` event. Returns null if the member knows of no leader, or the leader
- * is not in its configuration. Malformed data is ignored: it comes over the network, from a process that the controller
- * does not authenticate.
+ * is not in its configuration. It checks each field by the same rule as the members do, and ignores malformed data.
  */
 export function parseLeaderNews(data: string): LeaderNews | null {
   const { cluster, leader, leaderId, address, ballot } = parseFields(data);
   const { round, memberId } = fieldsOf(ballot);
-  if (!isId(cluster) || !isId(leaderId) || leaderId !== memberId) return null;
-  if (!isText(leader, MAX_NAME_CHARS) || !isText(address, MAX_ADDRESS_CHARS)) return null;
+  if (!isText(cluster, isClusterId) || !isText(leaderId, isMemberId) || leaderId !== memberId) return null;
+  if (!isText(leader, isMemberName) || !isText(address, ({ length }) => length <= MAX_ADDRESS_LENGTH)) return null;
   if (typeof round !== "number" || !Number.isSafeInteger(round) || round < 0) return null;
   return { cluster, leader, memberId: leaderId, address, round };
 }
@@ -41,10 +37,6 @@ function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null ? (value as Readonly<Record<string, unknown>>) : {};
 }
 
-function isId(value: unknown): value is string {
-  return typeof value === "string" && isMemberId(value);
-}
-
-function isText(value: unknown, maxChars: number): value is string {
-  return typeof value === "string" && value !== "" && value.length <= maxChars;
+function isText(value: unknown, isValid: (text: string) => boolean): value is string {
+  return typeof value === "string" && value !== "" && isValid(value);
 }

@@ -1,5 +1,6 @@
 import type { V1Secret } from "@kubernetes/client-node";
 import { randomBytes } from "node:crypto";
+import { isKey } from "../../auth/key.ts";
 import type { KeyRing } from "../../auth/key-ring.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import { type Files, secretDataOf } from "../credentials/files.ts";
@@ -12,7 +13,6 @@ import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 
 const MADE_AT = "synod.dev/key-made-at";
 const ROTATED_AT = "synod.dev/key-rotated-at";
-const KEY_PATTERN = /^[0-9a-f]{64}$/;
 
 /** When the current key was created (in milliseconds since 1970), and for which value of `security.keyRotatedAt`. */
 export interface KeyOrigin {
@@ -124,7 +124,7 @@ function decode(data: string | undefined): string | null {
     .toString("utf8")
     .trim()
     .toLowerCase();
-  return KEY_PATTERN.test(key) ? key : null;
+  return isKey(key) ? key : null;
 }
 
 function annotationsOf({ madeMs, rotatedAt }: KeyOrigin): Record<string, string> {

@@ -91,8 +91,9 @@ export class Reconciler {
     const planned = plan(observed);
     this.#report(cluster, planned.notices);
     const failures = await runAll([
-      () => this.#writeStatus(cluster, planned.status),
+      // The leader comes first, because a ballot that the status already shows does not count as an election.
       () => this.#publishLeader(observed),
+      () => this.#writeStatus(cluster, planned.status),
       () =>
         this.#carryOut(
           planned.actions,
@@ -217,9 +218,8 @@ export class Reconciler {
     });
   }
 
-  #record({ apiVersion, kind, metadata: { namespace, name, uid } }: PaxosCluster, text: EventText): void {
-    const regarding: Regarding = { apiVersion, kind, namespace, name, uid };
-    this.#options.recorder.record(regarding, text);
+  #record(cluster: PaxosCluster, text: EventText): void {
+    this.#options.recorder.record(regardingOf(cluster), text);
   }
 
   #forget(key: ClusterKey): null {
@@ -244,6 +244,11 @@ async function runAll(steps: readonly (() => Promise<void>)[]): Promise<unknown[
   const failures: unknown[] = [];
   for (const step of steps) await step().catch((error: unknown) => failures.push(error));
   return failures;
+}
+
+/** Names a cluster as the subject of an Event. */
+export function regardingOf({ apiVersion, kind, metadata: { namespace, name, uid } }: PaxosCluster): Regarding {
+  return { apiVersion, kind, namespace, name, uid };
 }
 
 export function keyOf({ namespace, name }: { readonly namespace: string; readonly name: string }): ClusterKey {

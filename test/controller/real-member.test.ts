@@ -1,0 +1,79 @@
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pino } from "pino";
+import { expect, it, onTestFinished } from "vitest";
+import { systemClock } from "../../src/clock/clock.ts";
+import { Controller } from "../../src/controller/controller.ts";
+import { EventStreams } from "../../src/controller/member-api/event-streams.ts";
+import type { LeaderNews } from "../../src/controller/member-api/leader-news.ts";
+import { plan } from "../../src/controller/plan/plan.ts";
+import { fetchKeyRing } from "../../src/controller/reconcile/key-secret.ts";
+import { type RunningNode, startNode } from "../../src/node/process/start.ts";
+import type { StoredObject } from "../support/fake-api-server.ts";
+import { CORE, Fixture } from "./reconcile/fixture.ts";
+
+/** Starts the member x-0 with the files of the cluster's Secret, as a kubelet does. */
+async function startMember({ server }: Fixture): Promise<RunningNode> {
+  const folder = await mkdtemp(join(tmpdir(), "synod-real-member-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const keyFolder = join(folder, "key");
+  await mkdir(keyFolder);
+  const files = server.get(`${CORE}/secrets`, "x-key")?.["data"] as Record<string, string>;
+  for (const [name, data] of Object.entries(files)) await writeFile(join(keyFolder, name), Buffer.from(data, "base64"));
+  const options = { name: "x-0", data: join(folder, "data"), listen: "127.0.0.1:0", logLevel: "silent" };
+  const node = await startNode({ ...options, keyFolder, secure: true });
+  onTestFinished(() => node.stop());
+  return node;
+}
+
+/** Opens a member's event stream as the controller does. Resolves once it is open, with the first leader to come. */
+function follow({ client }: Fixture, url: string): Promise<{ readonly news: Promise<LeaderNews> }> {
+  const news = Promise.withResolvers<LeaderNews>();
+  return new Promise((resolve) => {
+    const streams = new EventStreams({
+      clock: systemClock,
+      urlOf: () => url,
+      keysOf: () => fetchKeyRing(client, { namespace: "n", name: "x" }),
+      onChange: () => resolve({ news: news.promise }),
+      onLeader: (_, leader) => news.resolve(leader),
+    });
+    onTestFinished(() => streams.stop());
+    streams.follow({ key: "n/x", name: "x-0", uid: "u", ip: "127.0.0.1" });
+  });
+}
+
+it("the controller understands the leader events of a real member, and reports the election once", async () => {
+  const fixture = await Fixture.start(1);
+  onTestFinished(() => fixture.close());
+  const { server } = fixture;
+  await fixture.reconciler().pass("n/x");
+  const node = await startMember(fixture);
+  const early = await follow(fixture, node.url);
+  const controller = new Controller({
+    config: server.config,
+    namespace: "n",
+    lease: { namespace: "n", name: "synod" },
+    identity: "a",
+    listen: { host: "127.0.0.1", port: 0 },
+    log: pino({ level: "silent" }),
+    plan,
+    urlOf: () => node.url,
+  });
+  onTestFinished(() => controller.stop());
+  fixture.runPods();
+  await controller.start();
+
+  const changed = await early.news;
+  const { cluster, id, ballot, configuration } = node.service.status();
+  const address = configuration.voters[0]?.address;
+  expect(changed).toEqual({ cluster, leader: "x-0", memberId: id, address, round: ballot.round });
+  expect(await (await follow(fixture, node.url)).news).toEqual(changed);
+
+  const elections = (): readonly StoredObject[] =>
+    [...server.objects.values()].filter((object) => object["reason"] === "LeaderElected");
+  await server.until(() => elections().length > 0 && fixture.cluster.status?.leader === "x-0");
+  expect(elections()).toMatchObject([{ note: `x-0 was elected leader with the ballot ${ballot.round}.x-0.` }]);
+  const metrics = await (await fetch(new URL("/metrics", controller.url))).text();
+  expect(metrics).toContain("synod_controller_leader_changes_total 1\n");
+});
