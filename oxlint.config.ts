@@ -25,7 +25,7 @@ const MAY_IMPORT = {
   backup: ["codec", "errors", "state", "storage"],
   access: ["certificates", "codec", "errors", "paxos", "state", "storage", "client", "auth", "api"],
   api: ["codec", "errors", "paxos", "state", "storage", "client", "auth", "backup"],
-  etcd: ["codec", "errors", "state", "client", "api", "grpc", "etcd-snapshot"],
+  etcd: ["certificates", "codec", "errors", "state", "client", "api", "grpc", "etcd-snapshot"],
   "etcd-snapshot": ["codec", "errors", "state"],
   "etcd-import": ["codec", "errors", "state", "grpc", "etcd", "etcd-snapshot"],
   node: [
