@@ -44,9 +44,14 @@ class Bench {
   /** Runs everything that the hub has planned, and then lets quiet watches hear of progress. */
   settle(): void {
     this.hub.changed();
-    for (let steps = 0; this.step(); steps++) if (steps > 10_000) throw new Error("the hub does not come to rest");
+    this.#rest();
     this.nowMs += 10_000;
     this.hub.tick();
+    this.#rest();
+  }
+
+  #rest(): void {
+    for (let steps = 0; this.step(); steps++) if (steps > 10_000) throw new Error("the hub does not come to rest");
   }
 }
 
