@@ -34,7 +34,7 @@ export const COORDINATION: readonly Plant[] = [
       {
         file: "node/watches/scan.ts",
         replace: "if (waiting !== undefined && !isBefore(this.position, waiting.position)) {",
-        by: "if (waiting !== undefined) {",
+        by: "if (waiting !== undefined && waiting.position.revision > 0) {",
       },
     ],
   },
