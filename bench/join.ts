@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import type { Members } from "../src/client/types.ts";
 import { ChildNode } from "../src/dev-cluster/child-node.ts";
-import { MEMBER_NODE_FLAGS } from "../src/dev-cluster/node-flags.ts";
 import type { LoadResult } from "./load/job.ts";
 import type { LoadProcess } from "./load/process.ts";
 import type { SynodSystem } from "./systems/synod.ts";
@@ -38,18 +37,7 @@ export async function runJoin(system: SynodSystem, load: LoadProcess, folder: st
 function command(folder: string): readonly string[] {
   const main = join(import.meta.dirname, "..", "src", "cli", "main.ts");
   const data = join(folder, "newcomer-data");
-  return [
-    process.execPath,
-    ...MEMBER_NODE_FLAGS,
-    main,
-    "node",
-    "--name",
-    "newcomer",
-    "--data",
-    data,
-    "--listen",
-    "127.0.0.1:0",
-  ];
+  return [process.execPath, main, "node", "--name", "newcomer", "--data", data, "--listen", "127.0.0.1:0"];
 }
 
 /** Adds the new member as a learner, and returns its id. */

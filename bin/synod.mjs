@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Starts the command line with a Node.js that is new enough. This file itself must run on old versions, from 12 up: it
 // has no build step, no dependencies and no new syntax.
-import { spawn, spawnSync } from "child_process";
+import { ChildProcess, spawnSync } from "child_process";
 import { existsSync } from "fs";
 import module, { createRequire } from "module";
 import { dirname, join, sep } from "path";
@@ -22,14 +22,12 @@ function majorOf(version) {
 }
 
 /**
- * In a clone, Node.js strips the types of 300 files at each start. It keeps the result in this folder, for the members
- * of `synod dev` too. A folder that other users of the machine can write to would let them run code here.
+ * In a clone, Node.js strips the types of 300 files at each start. It keeps the result in this folder, unless
+ * NODE_COMPILE_CACHE names another. A folder that other users of the machine can write to would let them run code
+ * here.
  */
 function keepStrippedTypes() {
-  const folder = process.env.NODE_COMPILE_CACHE || join(root, "node_modules", ".cache", "synod");
-  process.env.NODE_COMPILE_CACHE = folder;
-  // The variable is for child processes: this one has started without it.
-  if (module.enableCompileCache) module.enableCompileCache(folder);
+  module.enableCompileCache(join(root, "node_modules", ".cache", "synod"));
 }
 
 /** The binaries of the npm packages `node` and `node-<platform>-<cpu>`, if this package can resolve them. */
@@ -59,15 +57,15 @@ function findNode() {
 }
 
 /**
- * Runs the command in a child process with the same terminal, signals and exit code. The child stops when this process
- * dies.
+ * Runs this file again in a child process with the same terminal, environment, signals and exit code. The child stops
+ * when this process dies: see src/cli/launcher.ts.
  */
-function runWith(node, main) {
-  const child = spawn(node, [main].concat(process.argv.slice(2)), {
-    stdio: ["inherit", "inherit", "inherit", "ipc"],
-    env: Object.assign({}, process.env, { SYNOD_ENDS_WITH_LAUNCHER: "1" }),
-  });
-  const signals = ["SIGINT", "SIGTERM", "SIGHUP"];
+function runWith(node) {
+  process.env.SYNOD_LAUNCHER_PID = String(process.pid);
+  // The function `spawn` would damage variables that are not UTF-8.
+  const child = new ChildProcess();
+  child.spawn({ file: node, args: [node].concat(process.argv.slice(1)), stdio: "inherit" });
+  const signals = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"];
   const forward = (signal) => child.kill(signal);
   for (const signal of signals) process.on(signal, forward);
   child.on("error", (error) => fail("cannot start " + node + ": " + error.message));
@@ -83,13 +81,15 @@ function fail(message) {
   process.exit(1);
 }
 
-const main = findMain();
-if (main.endsWith(".ts")) keepStrippedTypes();
+// Without a listener, SIGUSR1 opens a debugger.
+process.on("SIGUSR1", () => {});
 if (majorOf(process.version) >= OLDEST_MAJOR) {
+  const main = findMain();
+  if (main.endsWith(".ts")) keepStrippedTypes();
   import(pathToFileURL(main).href);
 } else {
   const node = findNode();
-  if (node) runWith(node, main);
+  if (node) runWith(node);
   else
     fail(
       "synod needs Node.js " +

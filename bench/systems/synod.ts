@@ -2,7 +2,6 @@ import { join } from "node:path";
 import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
 import { fetchWith } from "../../src/client/fetch-with.ts";
 import type { Status } from "../../src/client/types.ts";
-import { MEMBER_NODE_FLAGS } from "../../src/dev-cluster/node-flags.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import type { LoadProcess } from "../load/process.ts";
 import type { Workload } from "../workloads.ts";
@@ -58,7 +57,7 @@ export class SynodSystem implements System {
       keyless: !encrypted,
       secure,
       folder,
-      entry: [process.execPath, ...MEMBER_NODE_FLAGS, ...nodeFlags, ...profile, main, "node"],
+      entry: [process.execPath, ...nodeFlags, ...profile, main, "node"],
       nodeOptions: ["--memory-mib", String(memoryMib)],
       etcd: options.etcdPort === true,
     });

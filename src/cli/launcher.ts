@@ -1,10 +1,16 @@
+const CHECK_MS = 100;
+
 /**
  * Stops this process when its launcher dies. If Node was too old, the launcher (bin/synod.mjs) started this process
- * with a newer one and keeps an IPC channel to it, which closes even if the launcher is killed.
+ * with a newer one. A channel to it would not survive `sizeHeap`, so this checks whether the parent has changed.
  */
 export function stopWithLauncher(): void {
-  if (process.env["SYNOD_ENDS_WITH_LAUNCHER"] === undefined || process.channel === undefined) return;
-  delete process.env["SYNOD_ENDS_WITH_LAUNCHER"];
-  process.once("disconnect", () => process.kill(process.pid, "SIGTERM"));
-  process.channel?.unref();
+  const launcher = process.env["SYNOD_LAUNCHER_PID"];
+  if (launcher === undefined) return;
+  delete process.env["SYNOD_LAUNCHER_PID"];
+  const timer = setInterval(() => {
+    if (process.ppid === Number(launcher)) return;
+    clearInterval(timer);
+    process.kill(process.pid, "SIGTERM");
+  }, CHECK_MS).unref();
 }

@@ -1,23 +1,10 @@
-import { buildProgram } from "./program.ts";
-import { reportFailure } from "./failure.ts";
-import { stopWithLauncher } from "./launcher.ts";
-import { endWhenOutputFails } from "./output.ts";
-import { forgetEmptyVariables, requireReadableArguments } from "./process-input.ts";
-import { avoidProxy } from "./proxy.ts";
-import { endOnSignalsAsProcess1 } from "./run/stop-signals.ts";
+// A member starts Node.js a second time, so this file imports only what it needs to decide that.
+import { sizeHeap } from "../node/memory/size-heap.ts";
+import { hasReadableArguments } from "./process-input.ts";
+import { endOnSignalsAsProcess1, ignoreUserSignals } from "./run/signals.ts";
 
-endWhenOutputFails();
+ignoreUserSignals();
+// A restart would hide that an argument is not UTF-8.
+if (process.argv[2] === "node" && hasReadableArguments(process.argv)) sizeHeap();
 endOnSignalsAsProcess1();
-stopWithLauncher();
-avoidProxy();
-forgetEmptyVariables();
-/** Closes the tunnels of --kubernetes, which would keep the process alive. */
-const finished = new AbortController();
-try {
-  requireReadableArguments(process.argv);
-  await buildProgram(finished.signal).parseAsync(process.argv);
-} catch (error) {
-  process.exitCode = reportFailure(error);
-} finally {
-  finished.abort();
-}
+await import("./run-program.ts");

@@ -1,6 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { SynodError } from "../errors/synod-error.ts";
+import { changeOwnVariable } from "./run/environment.ts";
 
 /** Node.js substitutes this character for bytes that are not UTF-8. */
 const REPLACEMENT = "\uFFFD";
@@ -11,7 +12,7 @@ const REPLACEMENT = "\uFFFD";
  */
 export function forgetEmptyVariables(): void {
   for (const [name, value] of Object.entries(process.env))
-    if (name.startsWith("SYNOD_") && value === "") delete process.env[name];
+    if (name.startsWith("SYNOD_") && value === "") changeOwnVariable(name, undefined);
 }
 
 /**
@@ -19,11 +20,15 @@ export function forgetEmptyVariables(): void {
  * wrong key or value would be written.
  */
 export function requireReadableArguments(argv: readonly string[]): void {
-  if (!argv.some((argument) => argument.includes(REPLACEMENT)) || isUtf8(givenBytes())) return;
+  if (hasReadableArguments(argv)) return;
   throw new SynodError(
     "SYNOD_ERR_BAD_REQUEST",
     "An argument is not valid UTF-8. Nothing was changed. Pass a binary value on standard input: synod kv put KEY < FILE",
   );
+}
+
+export function hasReadableArguments(argv: readonly string[]): boolean {
+  return !argv.some((argument) => argument.includes(REPLACEMENT)) || isUtf8(givenBytes());
 }
 
 /** The raw arguments, if the system exposes them. If not, returns invalid UTF-8, so the caller assumes the worst. */

@@ -1,4 +1,5 @@
 import http from "node:http";
+import { changeOwnVariable } from "./run/environment.ts";
 
 const PROXY_VARIABLES = ["http_proxy", "HTTP_PROXY", "https_proxy", "HTTPS_PROXY"];
 
@@ -13,5 +14,5 @@ export function avoidProxy(): void {
   // Early releases of Node.js 24 lack this function, but read the variable for each request.
   if (typeof http.setGlobalProxyFromEnv === "function")
     http.setGlobalProxyFromEnv({ http_proxy: proxy, no_proxy: "*" });
-  else process.env["no_proxy"] = "*";
+  else changeOwnVariable("no_proxy", "*");
 }

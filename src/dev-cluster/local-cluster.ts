@@ -1,6 +1,5 @@
 import { EventEmitter } from "node:events";
-import { tmpdir } from "node:os";
-import { extname, join } from "node:path";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { readKeyFolder } from "../auth/key-folder.ts";
 import { KeyRing } from "../auth/key-ring.ts";
@@ -17,7 +16,6 @@ import type { Leader, LocalNode } from "./local-node.ts";
 import { awaitLeader } from "./await-leader.ts";
 import { endLeftovers } from "./leftovers.ts";
 import { joinCluster, leaveCluster } from "./membership.ts";
-import { MEMBER_NODE_FLAGS } from "./node-flags.ts";
 import { findPorts } from "./ports.ts";
 import { writeJson } from "./write-json.ts";
 
@@ -52,8 +50,6 @@ const STOP_MS = 10_000;
 const SHUTDOWN_MS = 1_500;
 const BOOTSTRAP_MS = 30_000;
 const READY_MS = 30_000;
-/** A shared compile cache halves the time and CPU that a node takes to start. */
-const COMPILE_CACHE = { NODE_COMPILE_CACHE: join(tmpdir(), "synod-compile-cache") };
 
 /**
  * A cluster of node processes on this machine. Starts, stops, kills, pauses and resumes them, bootstraps the cluster,
@@ -159,7 +155,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
     const { env, readyTimeoutMs = READY_MS } = this.#options;
     await node.start({
       command: this.#commandOf(name),
-      env: { ...COMPILE_CACHE, ...process.env, ...env },
+      env: { ...process.env, ...env },
       readyTimeoutMs,
     });
     return this.#rowOf(name);
@@ -506,12 +502,5 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
   }
 }
 
-/**
- * Runs `synod node` with the current Node.js, from source or from the compiled files, matching how this file is run.
- */
-const DEFAULT_ENTRY = [
-  process.execPath,
-  ...MEMBER_NODE_FLAGS,
-  join(import.meta.dirname, "..", "cli", `main${extname(import.meta.filename)}`),
-  "node",
-];
+/** Runs `synod node` with the current Node.js. */
+const DEFAULT_ENTRY = [process.execPath, join(import.meta.dirname, "..", "..", "bin", "synod.mjs"), "node"];

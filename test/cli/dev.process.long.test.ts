@@ -1,20 +1,10 @@
-import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { clusterFile, isAlive, isListening, Program, Scratch } from "../dev-cluster/harness.ts";
+import { clusterFile, findOldNode, isAlive, isListening, Program, Scratch } from "../dev-cluster/harness.ts";
 
 const launcher = join(import.meta.dirname, "..", "..", "bin", "synod.mjs");
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
-
-/** A Node.js on PATH that is too old for synod, or null. */
-function findOldNode(): string | null {
-  const candidates = (process.env["PATH"] ?? "").split(delimiter).map((folder) => join(folder, "node"));
-  const isOld = (path: string): boolean =>
-    Number(/^v(\d+)/.exec(spawnSync(path, ["--version"], { encoding: "utf8" }).stdout)?.[1]) < 24;
-  return candidates.find((path) => existsSync(path) && isOld(path)) ?? null;
-}
 
 const oldNode = findOldNode();
 

@@ -1,10 +1,18 @@
-import { type ChildProcess, spawn } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { delimiter, join } from "node:path";
 
 export const fakeEntry = [process.execPath, join(import.meta.dirname, "fake-node.ts")];
+
+/** A Node.js on PATH that is too old for synod, or null. */
+export function findOldNode(): string | null {
+  const candidates = (process.env["PATH"] ?? "").split(delimiter).map((folder) => join(folder, "node"));
+  const isOld = (path: string): boolean =>
+    Number(/^v(\d+)/.exec(spawnSync(path, ["--version"], { encoding: "utf8" }).stdout)?.[1]) < 24;
+  return candidates.find((path) => existsSync(path) && isOld(path)) ?? null;
+}
 
 /** Temporary folders and cleanup tasks of a test. */
 export class Scratch {

@@ -5,6 +5,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
 import type { LocalNode } from "../../src/dev-cluster/local-node.ts";
 import { fetchStatus } from "../../src/client/member-client.ts";
+import { heapFlags } from "../../src/node/memory/size-heap.ts";
 import { HISTORY_FOLDER } from "../linearizability/history-file.ts";
 import { get } from "./http.ts";
 import type { Sync } from "./syncs.ts";
@@ -46,11 +47,6 @@ export interface ClusterOptions {
 
 let clusters = 0;
 
-/** In a container, Node.js derives these from the memory limit. Here it would use what the whole machine has. */
-function heapFlags(memoryMib: number | undefined): string[] {
-  return memoryMib === undefined ? [] : [`--max-old-space-size=${memoryMib / 2}`, "--max-semi-space-size=2"];
-}
-
 /** A bootstrapped cluster of real processes, in its own folder. */
 export class TestCluster extends LocalCluster {
   constructor(options: ClusterOptions) {
@@ -74,7 +70,12 @@ export class TestCluster extends LocalCluster {
       keyless: !keyed,
       etcd: options.etcd === true,
       readyTimeoutMs: STEP_TIMEOUT_MS,
-      entry: [...wrapper, process.execPath, ...heapFlags(memoryMib), program],
+      entry: [
+        ...wrapper,
+        process.execPath,
+        ...(memoryMib === undefined ? [] : heapFlags(memoryMib * 2 ** 20, "")),
+        program,
+      ],
       env: {
         SYNOD_TEST_FOLDER: folder,
         NODE_COMPILE_CACHE: join(HISTORY_FOLDER, "compile-cache"),

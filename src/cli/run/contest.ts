@@ -2,7 +2,8 @@ import { SynodClient } from "../../client/client.ts";
 import type { SynodError } from "../../errors/synod-error.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import { reportFailure } from "../failure.ts";
-import { exitCodeOf, onStopSignal, type StopSignal } from "./stop-signals.ts";
+import { addVariable } from "./environment.ts";
+import { exitCodeOf, onStopSignal, type StopSignal } from "./signals.ts";
 
 /** Exit codes of `synod lock` and `synod elect` themselves. Shells and common tools do not use the first three. */
 export const EXIT = {
@@ -50,7 +51,7 @@ export async function runContest(
   const forget = onStopSignal((signal) => stop.abort(signal));
   let client: SynodClient | null = null;
   // If the child command calls synod, it should reach the same cluster.
-  if (endpoint !== undefined) process.env["SYNOD_ENDPOINT"] = endpoint;
+  if (endpoint !== undefined) addVariable("SYNOD_ENDPOINT", endpoint);
   try {
     client = new SynodClient({ endpoints: clientEndpoints(endpoint) });
     process.exitCode = await work({ client, stop: stop.signal, onRetry: reportOnce() });

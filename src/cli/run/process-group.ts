@@ -1,8 +1,8 @@
-import { type ChildProcess, spawn, type StdioOptions } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
-import type { Writable } from "node:stream";
+import type { ChildProcess } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
-import { exitCodeOf } from "./stop-signals.ts";
+import { spawnInGivenEnvironment } from "./environment.ts";
+import { exitCodeOf, onStopSignal, onUserSignal } from "./signals.ts";
 
 const POLL_MS = 50;
 
@@ -10,48 +10,44 @@ const POLL_MS = 50;
 const NOT_EXECUTABLE = 126;
 const NOT_FOUND = 127;
 
-const SHELL = "/bin/sh";
-/** Execs the command once it reads a line from file descriptor 3. Exits if synod dies first. */
-const GATE = 'read -r go <&3 && exec 3<&- && exec "$@"';
-
 /**
  * A command in its own process group, so that everything it starts can be terminated with it. A process that leaves the
  * group, such as a daemon, escapes this.
  */
 export class ProcessGroup {
-  readonly #child: ChildProcess;
+  #child: ChildProcess | undefined;
   /** The exit code of the command, as a shell would report it. Other processes in the group may still be running. */
   readonly exitCode: Promise<number>;
 
-  /** Starts the command. With `waits`, it is held until `go` is called, provided that the machine has a shell. */
-  constructor(
-    command: readonly string[],
-    env: NodeJS.ProcessEnv,
-    { waits = false }: { readonly waits?: boolean } = {},
-  ) {
-    const gated = waits && existsSync(SHELL);
-    const [program = "", ...args] = gated ? [SHELL, "-c", GATE, SHELL, ...command] : command;
-    const files: StdioOptions = ["inherit", "inherit", "inherit"];
-    this.#child = spawn(program, args, { env, detached: true, stdio: gated ? [...files, "pipe"] : files });
-    this.exitCode = new Promise((resolve) => {
+  /** Starts the command, with `additions` to its environment. No shell is involved, because shells drop variables. */
+  constructor(command: readonly string[], additions: Readonly<Record<string, string>> = {}) {
+    this.exitCode = new Promise<number>((resolve, reject) => {
+      this.#child = spawnInGivenEnvironment(command, additions);
       this.#child.once("exit", (code, signal) => resolve(code ?? exitCodeOf(signal ?? "SIGKILL")));
-      this.#child.once("error", (error: NodeJS.ErrnoException) => {
-        process.stderr.write(`synod: cannot run ${program}: ${error.message}\n`);
-        resolve(error.code === "ENOENT" ? NOT_FOUND : NOT_EXECUTABLE);
-      });
+      this.#child.once("error", reject);
+    }).catch((error: NodeJS.ErrnoException) => {
+      process.stderr.write(`synod: cannot run ${command[0]}: ${error.message}\n`);
+      return error.code === "ENOENT" ? NOT_FOUND : NOT_EXECUTABLE;
     });
   }
 
-  /** Lets a waiting command begin. */
-  go(): void {
-    const gate = this.#child.stdio[3] as Writable | null | undefined;
-    gate?.on("error", () => {});
-    gate?.end("go\n");
+  /**
+   * Passes on the signals that synod gets, until the returned function is called. Stop signals go to the whole group.
+   * SIGUSR1 and SIGUSR2 go to the command alone, because they would end children that do not expect them.
+   */
+  forwardSignals(): () => void {
+    const listeners = [
+      onStopSignal((signal) => this.signal(signal)),
+      onUserSignal((signal) => this.#child?.kill(signal)),
+    ];
+    return () => {
+      for (const forget of listeners) forget();
+    };
   }
 
   /** The process group id, which is also the command's pid. Undefined if the command could not be started. */
   get id(): number | undefined {
-    return this.#child.pid;
+    return this.#child?.pid;
   }
 
   /** Sends a signal to all processes in the group. */

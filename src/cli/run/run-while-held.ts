@@ -2,7 +2,7 @@ import type { Lock } from "../../client/coordination/lock.ts";
 import { untilAborted } from "../../client/coordination/until-success.ts";
 import { ProcessGroup } from "./process-group.ts";
 import { LEFT_BEHIND_MS } from "./run-command.ts";
-import { onStopSignal } from "./stop-signals.ts";
+import { exitCodeOf, onStopSignal, type StopSignal } from "./signals.ts";
 import { Watchdog } from "./watchdog.ts";
 
 /**
@@ -21,20 +21,25 @@ export type Outcome = number | null;
  * Runs a command while the lock is held. Resolves once all its processes have exited; the caller must still release the
  * lock.
  *
- * If the lock is lost, the processes get SIGTERM, and SIGKILL before anybody else can take the lock. Termination
- * signals are forwarded to the command.
+ * If the lock is lost, the processes get SIGTERM, and SIGKILL before anybody else can take the lock. Signals are
+ * forwarded to the command.
  */
 export async function runWhileHeld(lock: HeldLock, command: readonly string[]): Promise<Outcome> {
-  const environment = { SYNOD_LOCK_KEY: lock.key, SYNOD_FENCING_TOKEN: String(lock.token) };
-  const group = new ProcessGroup(command, { ...process.env, ...environment }, { waits: true });
-  if (group.id === undefined) return group.exitCode;
-  const watchdog = new Watchdog(group.id);
+  const watchdog = new Watchdog(lock.key);
   const extend = (): void => watchdog.extend(KILL_AFTER * lock.graceMs);
-  extend();
-  // Without its watchdog, the command could outlive the lock.
-  void watchdog.ready.then(() => group.go());
-  const cleanUp = [lock.onRenewed(extend), onStopSignal((signal) => group.signal(signal)), () => watchdog.stop()];
+  const signals: StopSignal[] = [];
+  const cleanUp = [lock.onRenewed(extend), onStopSignal((signal) => signals.push(signal)), () => watchdog.stop()];
   try {
+    extend();
+    // Without its watchdog, the command could outlive the lock.
+    await watchdog.ready;
+    if (signals[0] !== undefined) return exitCodeOf(signals[0]);
+    if (lock.lost.aborted || lock.graceMs <= 0) return null;
+    const group = new ProcessGroup(command, { SYNOD_LOCK_KEY: lock.key, SYNOD_FENCING_TOKEN: String(lock.token) });
+    if (group.id === undefined) return await group.exitCode;
+    watchdog.guard(group.id);
+    extend();
+    cleanUp.push(group.forwardSignals());
     return await Promise.race([exited(lock, group), lost(lock, group)]);
   } finally {
     for (const step of cleanUp) step();

@@ -2,22 +2,31 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { signalGroup } from "./process-group.ts";
 
 /**
- * Reads a timeout in seconds from each line, and kills the process group if it expires before the next line arrives.
- * Writes a line once the timer is running. On EOF, which means that synod has died, it asks the group to terminate
- * immediately.
+ * Reads a timeout in seconds and a process group from each line, and kills the group if the time expires before the
+ * next line arrives. Writes a line once the timer is running. On EOF, which means that synod has died, it asks the
+ * group to terminate immediately.
  *
- * The trap makes a canceled timer wait for its `sleep` before it exits. Otherwise each renewal would orphan a process,
- * and as PID 1 of a container, synod would collect them as zombies.
+ * synod can die after it has started the command, and before it has named the group. On Linux, the script then finds
+ * the command by the lock's key in its environment. $1 is the random end of that key.
+ *
+ * The trap for TERM makes a canceled timer wait for its `sleep` before it exits. Otherwise each renewal would orphan a
+ * process, and as PID 1 of a container, synod would collect them as zombies.
  */
 const SCRIPT = `
-trap '' PIPE
-timer=
-while read -r seconds; do
+trap '' PIPE USR1 USR2
+id=$1 timer= group=
+signal() {
+  for pid in \${group:-$(grep -l "SYNOD_LOCK_KEY=.*/$id" /proc/[0-9]*/environ | cut -d / -f 3)}; do
+    kill -s "$1" -- "-$pid"
+  done
+}
+while read -r seconds named; do
+  group=$named
   [ -z "$timer" ] || kill "$timer"
-  (trap exit TERM; sleep "$seconds"; kill -s KILL -- "-$1") > /dev/null & timer=$!
+  (trap exit TERM; sleep "$seconds"; signal KILL) > /dev/null & timer=$!
   echo
 done
-kill -s TERM -- "-$1"
+signal TERM
 wait`;
 
 /**
@@ -29,14 +38,19 @@ export class Watchdog {
   /** Resolves once the timer of the first `extend` is running, or if there is no shell. */
   readonly ready: Promise<void>;
 
-  constructor(group: number) {
+  #group = "";
+
+  /** `lockKey` is the SYNOD_LOCK_KEY of the command, which starts once the watchdog is ready. */
+  constructor(lockKey: string) {
+    const id = lockKey.slice(lockKey.lastIndexOf("/") + 1);
     // It runs in its own group, so a signal to synod's group does not reach it.
-    this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "synod-watchdog", String(group)], {
+    this.#shell = spawn("/bin/sh", ["-c", SCRIPT, "synod-watchdog", id], {
       detached: true,
       stdio: ["pipe", "pipe", "ignore"],
     });
     this.ready = new Promise((resolve) => {
       this.#shell.stdout?.on("data", () => resolve());
+      this.#shell.once("exit", () => resolve());
       this.#shell.once("error", ({ message }) => {
         process.stderr.write(
           `synod: no watchdog: if this process is killed, its command keeps running without the lock. ${message}\n`,
@@ -47,9 +61,14 @@ export class Watchdog {
     this.#shell.stdin?.on("error", () => {});
   }
 
+  /** Names the process group. It takes effect with the next `extend`. */
+  guard(group: number): void {
+    this.#group = String(group);
+  }
+
   /** Resets the timer, so that the group is killed `ms` milliseconds from now. */
   extend(ms: number): void {
-    this.#shell.stdin?.write(`${(Math.max(0, ms) / 1000).toFixed(3)}\n`);
+    this.#shell.stdin?.write(`${(Math.max(0, ms) / 1000).toFixed(3)} ${this.#group}\n`);
   }
 
   /** Call this only when the group has ended. */

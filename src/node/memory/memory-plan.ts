@@ -72,3 +72,26 @@ export function planMemory(processBytes: number, heapBytes: number): MemoryPlan 
     clientsBytes: Math.floor(Math.min(Math.max(rest * CLIENTS_SHARE, MIN_CLIENTS_BYTES), MAX_CLIENTS_BYTES)),
   };
 }
+
+/** The sizes of the JavaScript heap, in bytes. */
+export interface HeapPlan {
+  /** Each half of the young generation. Most allocations are garbage within a millisecond, and die there cheaply. */
+  readonly youngBytes: number;
+  /**
+   * The old generation may grow to this size without a full collection. V8 counts the log's buffers toward it, and
+   * would otherwise collect twice a second under load.
+   */
+  readonly firstOldBytes: number;
+  /** The limit of the old generation. It is never the reason for a smaller quota. */
+  readonly oldBytes: number;
+}
+
+/** The heap for a process that may use `processBytes`. */
+export function planHeap(processBytes: number): HeapPlan {
+  const rest = Math.max(MIN_REST_BYTES, processBytes - PROCESS_BYTES);
+  return {
+    youngBytes: Math.min(Math.max(rest / 48, 2 * MIB), 8 * MIB),
+    firstOldBytes: Math.min(rest / 6, 64 * MIB),
+    oldBytes: Math.max((PROCESS_BYTES + rest) / 2, planMemory(processBytes, Infinity).quotaBytes),
+  };
+}

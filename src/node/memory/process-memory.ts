@@ -8,10 +8,12 @@ import { type MemoryPlan, planMemory } from "./memory-plan.ts";
  * all of the machine's memory.
  */
 export function planProcessMemory(givenBytes: number | undefined): MemoryPlan {
-  return planMemory(
-    givenBytes ?? allowedBytes(process.constrainedMemory(), totalmem()),
-    getHeapStatistics().heap_size_limit,
-  );
+  return planMemory(givenBytes ?? availableBytes(), getHeapStatistics().heap_size_limit);
+}
+
+/** The limit of this process's container, or else all of the machine's memory. */
+export function availableBytes(): number {
+  return allowedBytes(process.constrainedMemory(), totalmem());
 }
 
 /** `constrained` is 0 or a huge number if there is no limit. */

@@ -9,6 +9,11 @@ const MAX_UNUSED_PART = 4;
 /** The number of zero words at address 0. */
 const ZEROS = 16;
 const ADDRESSES = 2 ** 32;
+/**
+ * Each slab takes the addresses of a whole slab, however short it is. So short slabs are only made while less than a
+ * quarter of the addresses is in use, and the store can hold 13 GiB of items of any size.
+ */
+const SHORT_SLABS_PART = 4;
 const NOTHING = new Uint32Array(0);
 const NO_BYTES = new Uint8Array(0);
 
@@ -17,7 +22,8 @@ const NO_BYTES = new Uint8Array(0);
  * of it stay valid. The owner of the items moves them out of sparse slabs.
  *
  * An address counts 32-bit words, and each slab starts at a multiple of `slabWords`. That gives 16 GiB of addresses.
- * Address 0 belongs to no item; reading there gives zeros.
+ * Only the start of an item needs an address, so a slab may be longer than `slabWords`. Address 0 belongs to no item;
+ * reading there gives zeros.
  */
 export class Slabs {
   readonly slabWords: number;
@@ -32,12 +38,14 @@ export class Slabs {
   readonly #free: number[] = [];
   /** Filled slabs that are now less than three quarters in use. */
   readonly #thin = new Set<number>();
+  readonly #maxSlabs: number;
   #current = 0;
   #allocatedWords = 0;
   #heldWords = 0;
 
-  /** `slabWords` is a power of two. */
-  constructor(slabWords = SLAB_WORDS) {
+  /** Both numbers are powers of two. */
+  constructor(slabWords = SLAB_WORDS, addresses = ADDRESSES) {
+    this.#maxSlabs = addresses / slabWords;
     this.slabWords = slabWords;
     this.shift = Math.log2(slabWords);
     assert(Number.isInteger(this.shift), "the size of a slab is a power of two");
@@ -57,8 +65,9 @@ export class Slabs {
 
   /** Allocates `length` zeroed words and returns their address. */
   allocate(length: number): number {
-    const isLarge = length * SHARED_PART > this.slabWords;
-    const slab = isLarge ? this.#add(length) : this.#withRoomFor(length);
+    const mayBeShort = (this.words.length - this.#free.length) * SHORT_SLABS_PART < this.#maxSlabs;
+    const isAlone = length >= this.slabWords || (mayBeShort && this.#isLarge(length));
+    const slab = isAlone ? this.#add(length) : this.#withRoomFor(length);
     const offset = this.#used[slab] as number;
     this.#used[slab] = offset + length;
     this.#held[slab] = (this.#held[slab] as number) + length;
@@ -101,17 +110,23 @@ export class Slabs {
     this.#free.push(slab);
   }
 
+  #isLarge(length: number): boolean {
+    return length * SHARED_PART > this.slabWords;
+  }
+
   #withRoomFor(length: number): number {
     const full = this.#current;
-    if ((this.#used[full] as number) + length <= this.slabWords) return full;
-    this.#current = this.#add(this.slabWords);
+    const used = this.#used[full] as number;
+    if (used < this.slabWords && used + length <= (this.words[full] as Uint32Array).length) return full;
+    // Large items of the same size fill their slab exactly.
+    this.#current = this.#add(this.#isLarge(length) ? Math.ceil(this.slabWords / length) * length : this.slabWords);
     if (full !== 0) this.#checkUse(full);
     return this.#current;
   }
 
   #add(length: number): number {
     const slab = this.#free.pop() ?? this.words.length;
-    assert((slab + 1) * this.slabWords <= ADDRESSES, "the store has less than 16 GiB");
+    assert(slab < this.#maxSlabs, "the store has less than 16 GiB");
     const words = new Uint32Array(length);
     this.words[slab] = words;
     this.bytes[slab] = new Uint8Array(words.buffer);

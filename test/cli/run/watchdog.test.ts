@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, it, onTestFinished } from "vitest";
 import { ProcessGroup } from "../../../src/cli/run/process-group.ts";
@@ -27,8 +28,9 @@ async function extend(watchdog: Watchdog, seconds: string): Promise<string> {
 
 // As PID 1 of a container, synod inherits orphans and cannot reap them. Each renewal would leave a zombie.
 it.runIf(process.platform === "linux")("the watchdog leaves no orphan when its timer is reset", async () => {
-  const group = new ProcessGroup(["sleep", "600"], process.env);
-  const watchdog = new Watchdog(group.id ?? Number.NaN);
+  const group = new ProcessGroup(["sleep", "600"]);
+  const watchdog = new Watchdog(`job/${randomUUID()}`);
+  watchdog.guard(group.id ?? Number.NaN);
   onTestFinished(async () => {
     await group.end(0);
     watchdog.stop();
@@ -37,4 +39,16 @@ it.runIf(process.platform === "linux")("the watchdog leaves no orphan when its t
   const parent = parentOf(first);
   await extend(watchdog, `${600 + process.pid}.250`);
   expect(parentOf(first)).toBe(parent);
+});
+
+it.runIf(process.platform === "linux")("the watchdog finds a command whose group synod never named", async () => {
+  const [key, otherKey] = [`job/${randomUUID()}`, `job/${randomUUID()}`];
+  const group = new ProcessGroup(["sleep", "600"], { SYNOD_LOCK_KEY: key });
+  const other = new ProcessGroup(["sleep", "600"], { SYNOD_LOCK_KEY: otherKey });
+  const watchdog = new Watchdog(key);
+  onTestFinished(() => watchdog.stop());
+  watchdog.extend(0);
+  expect(await group.exitCode).toBe(137);
+  other.signal("SIGTERM");
+  expect(await other.exitCode).toBe(143);
 });

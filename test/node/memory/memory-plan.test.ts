@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { planMemory } from "../../../src/node/memory/memory-plan.ts";
+import { planHeap, planMemory } from "../../../src/node/memory/memory-plan.ts";
 import { allowedBytes } from "../../../src/node/memory/process-memory.ts";
 
 const MIB = 1024 * 1024;
@@ -20,6 +20,17 @@ describe("the division of a member's memory", () => {
         expect(quotaBytes + logBytes + wantedLogBytes + writesBytes).toBeLessThan((mib - 96) * MIB);
         expect(quotaBytes).toBeLessThanOrEqual(heapMib * MIB);
         for (const bytes of Object.values(plan)) expect(Number.isSafeInteger(bytes) && bytes >= 4 * MIB).toBe(true);
+      }),
+    );
+  });
+
+  it("plans a heap that never lowers the quota, and that fits in the process", () => {
+    fc.assert(
+      fc.property(fc.integer({ min: 192, max: 2 ** 20 }), (mib) => {
+        const { youngBytes, firstOldBytes, oldBytes } = planHeap(mib * MIB);
+        expect(planMemory(mib * MIB, oldBytes)).toEqual(planMemory(mib * MIB, Infinity));
+        expect(firstOldBytes).toBeLessThan(oldBytes);
+        expect(oldBytes + 3 * youngBytes).toBeLessThan(mib * MIB * 0.7);
       }),
     );
   });

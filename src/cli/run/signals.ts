@@ -3,6 +3,9 @@ import { constants } from "node:os";
 /** The signals that users, shells and Kubernetes send to stop a process. */
 const STOP_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT"] as const;
 
+/** Programs give these their own meaning, such as "reopen the log". */
+const USER_SIGNALS = ["SIGUSR1", "SIGUSR2"] as const;
+
 export type StopSignal = (typeof STOP_SIGNALS)[number];
 
 /**
@@ -10,9 +13,23 @@ export type StopSignal = (typeof STOP_SIGNALS)[number];
  * removes the listener.
  */
 export function onStopSignal(listener: (signal: StopSignal) => void): () => void {
-  for (const signal of STOP_SIGNALS) process.on(signal, listener);
+  return onSignals(STOP_SIGNALS, listener);
+}
+
+/** The same for SIGUSR1 and SIGUSR2. */
+export function onUserSignal(listener: (signal: NodeJS.Signals) => void): () => void {
+  return onSignals(USER_SIGNALS, listener);
+}
+
+/** Without a listener, SIGUSR1 opens a debugger to every user of the machine, and SIGUSR2 ends the process. */
+export function ignoreUserSignals(): void {
+  onUserSignal(() => {});
+}
+
+function onSignals<S extends NodeJS.Signals>(signals: readonly S[], listener: (signal: S) => void): () => void {
+  for (const signal of signals) process.on(signal, listener);
   return () => {
-    for (const signal of STOP_SIGNALS) process.off(signal, listener);
+    for (const signal of signals) process.off(signal, listener);
   };
 }
 

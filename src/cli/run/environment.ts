@@ -1,0 +1,45 @@
+import { ChildProcess } from "node:child_process";
+
+type Variables = Readonly<Record<string, string | undefined>>;
+
+/** Where the environment of commands differs from that of this process. */
+const differences: Record<string, string | undefined> = {};
+
+/** Sets a variable of this process, or removes it. The commands that synod runs still get the original. */
+export function changeOwnVariable(name: string, value: string | undefined): void {
+  if (!(name in differences)) differences[name] = process.env[name];
+  assign({ [name]: value });
+}
+
+/** Sets a variable for all commands that synod runs from now on. */
+export function addVariable(name: string, value: string): void {
+  differences[name] = value;
+}
+
+/**
+ * Starts a command in a process group of its own, with the environment that synod was given, plus `additions`. Errors
+ * are those of `spawn`.
+ *
+ * `spawn` itself copies the environment as text, and so damages values that are not UTF-8. The method behind it lets
+ * the command inherit the bytes.
+ */
+export function spawnInGivenEnvironment(command: readonly string[], additions: Variables): ChildProcess {
+  const child = new ChildProcess() as ChildProcess & { spawn(options: object): void };
+  const own = assign({ ...differences, ...additions });
+  try {
+    child.spawn({ file: command[0], args: command, detached: true, stdio: "inherit" });
+  } finally {
+    assign(own);
+  }
+  return child;
+}
+
+/** Returns the previous values. */
+function assign(variables: Variables): Variables {
+  const before = Object.fromEntries(Object.keys(variables).map((name) => [name, process.env[name]]));
+  for (const [name, value] of Object.entries(variables)) {
+    if (value === undefined) delete process.env[name];
+    else process.env[name] = value;
+  }
+  return before;
+}

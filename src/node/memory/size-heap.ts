@@ -1,0 +1,44 @@
+import { flushCompileCache } from "node:module";
+import { parseArgs } from "node:util";
+import { planHeap } from "./memory-plan.ts";
+import { availableBytes } from "./process-memory.ts";
+
+const MIB = 1024 * 1024;
+
+/** Names a descriptor that this process has inherited, as in `--etcd-key-file /dev/fd/3`. */
+const DESCRIPTOR = /\/(dev|proc\/self)\/fd\/\d/;
+
+/**
+ * Gives this process the heap that its memory plan needs, following `--memory-mib` in its arguments. V8 reads the sizes
+ * only when it starts, so this replaces the program with a new Node.js, and does not return then. The pid and the
+ * standard streams stay the same. Call it before anything else has been loaded or opened.
+ *
+ * If the process cannot be replaced, it keeps its heap, and `planProcessMemory` fits the quota to that.
+ */
+export function sizeHeap(): void {
+  const args = process.argv.slice(1);
+  const options = { "memory-mib": { type: "string" } } as const;
+  const mib = Number(parseArgs({ args, options, strict: false }).values["memory-mib"]);
+  const processBytes = Number.isSafeInteger(mib) ? mib * MIB : availableBytes();
+  const flags = heapFlags(processBytes, [...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" "));
+  if (flags.length === 0 || !canRestart(args)) return;
+  flushCompileCache();
+  // The flag for SIGUSR1 covers the time until the new program can ignore that signal.
+  process.execve?.(process.execPath, [process.execPath, "--disable-sigusr1", ...flags, ...process.execArgv, ...args]);
+}
+
+/** The flags for Node.js that `given` lacks. Whoever has sized a generation of the heap keeps that choice. */
+export function heapFlags(processBytes: number, given: string): string[] {
+  const { youngBytes, firstOldBytes, oldBytes } = planHeap(processBytes);
+  const flag = (name: string, bytes: number): string => `--${name}-space-size=${Math.ceil(bytes / MIB)}`;
+  return [
+    ...(/(semi.space|heap).size/.test(given) ? [] : [flag("min-semi", youngBytes), flag("max-semi", youngBytes)]),
+    ...(/(old.space|heap).size/.test(given) ? [] : [flag("initial-old", firstOldBytes), flag("max-old", oldBytes)]),
+  ];
+}
+
+/** A restart closes all descriptors but the standard streams, and so the channel to a process manager such as pm2. */
+function canRestart(args: readonly string[]): boolean {
+  const needsDescriptors = process.channel !== undefined || args.some((argument) => DESCRIPTOR.test(argument));
+  return !needsDescriptors && process.platform !== "win32" && process.permission?.has("child") !== false;
+}
