@@ -5,20 +5,13 @@ export {
   type ClientOptions,
   type Guard,
   type PageOptions,
+  type PutOptions,
   type RangeOptions,
   type ReadOptions,
   SynodClient,
   type WatchOptions,
   type WriteOptions,
 } from "./client/client.ts";
-export {
-  ClientConnection,
-  type ConnectionEvents,
-  type ConnectionOptions,
-  type ReadCallback,
-  type StatusCallback,
-  type WriteCallback,
-} from "./client/connection.ts";
 export type { LockOptions } from "./client/coordination/acquire.ts";
 export type { ElectionOptions } from "./client/coordination/coordination.ts";
 export type { KeptLease, LeaseOptions } from "./client/coordination/kept-lease.ts";
@@ -26,7 +19,7 @@ export type { Leader, Leadership } from "./client/coordination/leadership.ts";
 export type { Lock } from "./client/coordination/lock.ts";
 export type { Registration, RegistrationOptions } from "./client/coordination/registration.ts";
 export type { Credentials, TokenCredentials } from "./client/credentials.ts";
-export { endpointUrl } from "./client/endpoint.ts";
+export type { Condition, Step, TransactionRequest } from "./client/transaction-request.ts";
 export type {
   Consistency,
   KeyRecord,
@@ -36,8 +29,6 @@ export type {
   PeerStatus,
   LeaseId,
   LeaseStatus,
-  Query,
-  QueryResult,
   RangeItem,
   RangeResult,
   Role,
@@ -47,5 +38,3 @@ export type {
 export type { Watch, WatchedChange, WatchedRevision } from "./client/watch.ts";
 export { type ErrorBody, SynodError } from "./errors/synod-error.ts";
 export { type ErrorCode, type ErrorKind, ERRORS } from "./errors/table.ts";
-export { type Command, encodeCommand, type RetryToken } from "./state/commands.ts";
-export type { Result } from "./state/results.ts";

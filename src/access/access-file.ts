@@ -1,5 +1,18 @@
 import { createHash } from "node:crypto";
 import { SynodError } from "../errors/synod-error.ts";
+import {
+  anyObject,
+  type Check,
+  listOf,
+  matching,
+  nonEmptyText,
+  object,
+  oneOf,
+  text,
+  theOneField,
+  wrong,
+} from "../input/checks.ts";
+import { parseJson } from "../input/json.ts";
 
 /** The files in a key folder that secure client access. docs/security.md describes them. */
 export const ACCESS_FILE = "access.json";
@@ -42,10 +55,51 @@ export interface AccessFile {
   readonly rules: readonly AccessRule[];
 }
 
-type Fields = Readonly<Record<string, unknown>>;
+const ruleFields = object<
+  Partial<Record<"namespace" | "serviceAccount" | "token" | "commonName" | "prefix", string>> & { may: Right }
+>(
+  {
+    namespace: nonEmptyText,
+    serviceAccount: nonEmptyText,
+    token: nonEmptyText,
+    commonName: nonEmptyText,
+    prefix: text,
+    may: oneOf("read", "write", "backup"),
+  },
+  ["may"],
+);
 
-const RIGHTS: readonly unknown[] = ["read", "write", "backup"];
-const SUBJECTS = ["namespace", "token", "commonName"];
+const rule: Check<AccessRule> = (value, path) => {
+  const fields = ruleFields(value, path);
+  const kind = theOneField(fields, ["namespace", "token", "commonName"], path);
+  if (kind !== "namespace" && fields.serviceAccount !== undefined)
+    throw wrong(path, `has a serviceAccount, which does not go with a ${kind}`);
+  if (fields.may === "backup" && (fields.prefix ?? "") !== "")
+    throw wrong(path, "cannot have a prefix, because a backup has all keys");
+  return fields as AccessRule;
+};
+
+const digest = matching<string>(
+  "64 lowercase hex digits",
+  (value) => typeof value === "string" && /^[0-9a-f]{64}$/.test(value),
+);
+
+const accessFile = object<AccessFile>(
+  {
+    clients: oneOf("Accept", "Require"),
+    audience: nonEmptyText,
+    issuer: nonEmptyText,
+    local: object<NonNullable<AccessFile["local"]>>({ namespace: nonEmptyText, audience: nonEmptyText }, [
+      "namespace",
+      "audience",
+    ]),
+    // The API server writes these keys, and RFC 7517 lets it add fields to them.
+    tokenKeys: object<NonNullable<AccessFile["tokenKeys"]>>({ keys: listOf(anyObject) }, ["keys"]),
+    tokens: listOf(object<StaticToken>({ name: nonEmptyText, sha256: digest }, ["name", "sha256"])),
+    rules: listOf(rule),
+  },
+  ["clients", "rules"],
+);
 
 /** Identifies the text of a file in a member's status: the first 16 hex digits of its SHA-256. */
 export function fileFingerprint(text: string): string {
@@ -57,64 +111,19 @@ export function sha256(text: string): string {
 }
 
 /**
- * Parses `access.json`, or throws `SYNOD_ERR_BAD_REQUEST`. Unknown top-level fields are ignored, so that a newer
- * controller can add new ones. In a rule they are errors, because a misspelled `prefix` would grant all keys.
+ * Parses `access.json`, or throws `SYNOD_ERR_BAD_REQUEST`. Unknown fields are errors at every depth: a misspelled
+ * `prefix` would grant all keys, and an `expires` on a token would never take effect.
  */
-export function parseAccessFile(text: string): AccessFile {
-  const file = fieldsOf(parseJson(text), "the file");
-  if (file["clients"] !== "Accept" && file["clients"] !== "Require") throw invalid("clients must be Accept or Require");
-  if (file["tokenKeys"] !== undefined) {
-    for (const name of ["audience", "issuer"]) checkName(file[name], name);
-    checkEach(fieldsOf(file["tokenKeys"], "tokenKeys")["keys"], "tokenKeys.keys", () => {});
-  }
-  if (file["local"] !== undefined)
-    for (const name of ["namespace", "audience"]) checkName(fieldsOf(file["local"], "local")[name], `local.${name}`);
-  if (file["tokens"] !== undefined) checkEach(file["tokens"], "tokens", checkToken);
-  checkEach(file["rules"], "rules", checkRule);
-  return file as unknown as AccessFile;
-}
-
-function checkToken({ name, sha256 }: Fields, path: string): void {
-  checkName(name, `${path}.name`);
-  if (typeof sha256 !== "string" || !/^[0-9a-f]{64}$/.test(sha256))
-    throw invalid(`${path}.sha256 must be 64 lowercase hex digits`);
-}
-
-function checkRule({ prefix = "", may, ...subject }: Fields, path: string): void {
-  if (!RIGHTS.includes(may)) throw invalid(`${path}.may must be read, write or backup`);
-  if (typeof prefix !== "string") throw invalid(`${path}.prefix must be a string`);
-  if (may === "backup" && prefix !== "") throw invalid(`${path} cannot have a prefix, because a backup has all keys`);
-  const kind = SUBJECTS.find((name) => name in subject);
-  if (kind === undefined) throw invalid(`${path} needs a namespace, a token or a commonName`);
-  for (const [name, value] of Object.entries(subject)) {
-    const fits = name === kind || (kind === "namespace" && name === "serviceAccount");
-    if (!fits) throw invalid(`${path} has the unexpected field ${JSON.stringify(name)}`);
-    checkName(value, `${path}.${name}`);
-  }
-}
-
-function checkEach(list: unknown, path: string, check: (item: Fields, path: string) => void): void {
-  if (!Array.isArray(list)) throw invalid(`${path} must be a list`);
-  list.forEach((item, index) => check(fieldsOf(item, `${path}[${index}]`), `${path}[${index}]`));
-}
-
-function checkName(value: unknown, path: string): void {
-  if (typeof value !== "string" || value === "") throw invalid(`${path} must be a non-empty string`);
-}
-
-function fieldsOf(value: unknown, path: string): Fields {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) throw invalid(`${path} must be an object`);
-  return value as Fields;
-}
-
-function parseJson(text: string): unknown {
+export function parseAccessFile(json: string): AccessFile {
   try {
-    return JSON.parse(text);
-  } catch {
-    throw invalid("it is not JSON");
+    const file = accessFile(parseJson(json), "");
+    if (file.tokenKeys !== undefined && (file.audience === undefined || file.issuer === undefined))
+      throw wrong("tokenKeys", "needs an audience and an issuer");
+    const digests = (file.tokens ?? []).map((token) => token.sha256);
+    if (new Set(digests).size < digests.length) throw wrong("tokens", "has the same sha256 twice");
+    return file;
+  } catch (error) {
+    if (!(error instanceof SynodError)) throw error;
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${ACCESS_FILE} is invalid: ${error.message}`);
   }
-}
-
-function invalid(why: string): SynodError {
-  return new SynodError("SYNOD_ERR_BAD_REQUEST", `${ACCESS_FILE} is invalid: ${why}.`);
 }

@@ -1,7 +1,6 @@
 import type { ServerResponse } from "node:http";
 import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
 import { SynodError } from "../errors/synod-error.ts";
-import { refuseParameters } from "./request-fields.ts";
 import type { Route } from "./routes.ts";
 import type { Service } from "./service.ts";
 
@@ -36,7 +35,6 @@ export class BackupStream {
       path: "/v1/backup",
       access: "backup",
       handler: async (request, reply) => {
-        refuseParameters(request.raw.url);
         if (this.#running)
           throw new SynodError("SYNOD_ERR_BUSY", "This member is writing another backup. Try again when it is done.");
         this.#running = true;

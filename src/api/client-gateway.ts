@@ -3,11 +3,11 @@ import type { Duplex } from "node:stream";
 import { WebSocketServer } from "ws";
 import { MAX_MESSAGE_BYTES } from "../client/protocol.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { badRequest } from "../input/checks.ts";
 import type { ClientMemory } from "./client-memory.ts";
 import { ClientLink, type LinkHost } from "./client-link.ts";
 import { type Caller, revokedError } from "./gatekeeper.ts";
 import { refuseSocket } from "./http-errors.ts";
-import { badRequest } from "./request-fields.ts";
 
 const MAX_LINK_WATCH_BYTES = 512 * 1024;
 /** The time budget per turn of the event loop for sending changes to watches (rule 26, bounded work). */

@@ -2,6 +2,7 @@ import type { WebSocket } from "ws";
 import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
 import { ByteWriter } from "../codec/byte-writer.ts";
 import { CONNECTION_ID, MAX_OUTSTANDING, readRequest, type Request } from "../client/protocol.ts";
+import { badRequest } from "../input/checks.ts";
 import {
   writeChangesHead,
   writeErrorReply,
@@ -18,7 +19,6 @@ import { checkRange } from "../state/transactions/check.ts";
 import type { Holding } from "./client-memory.ts";
 import { LinkWatches, type WatchOutput } from "./link-watches.ts";
 import { answerBytes, checkQuery } from "./query-bounds.ts";
-import { badRequest } from "./request-fields.ts";
 import type { QueryResult, Service, WriteOutcome } from "./service.ts";
 
 const BATCH_BYTES = 4096;

@@ -1,24 +1,29 @@
 import type { FastifyRequest } from "fastify";
-import { guardTransaction, type LockGuard, lockGuardOf, resultOfGuarded } from "../client/conditional-write.ts";
+import { guardTransaction, resultOfGuarded } from "../client/conditional-write.ts";
 import { grantKey, leaseToText } from "../client/lease-text.ts";
+import { ttl } from "../client/numbers.ts";
 import { randomLeaseId, randomNonce } from "../client/random-ids.ts";
 import { refusalError } from "../client/refusal.ts";
-import { buildTransaction } from "../client/transaction-request.ts";
+import { transactionCheck } from "../client/transaction-request.ts";
 import { SynodError } from "../errors/synod-error.ts";
-import { type Command, encodeCommand, MAX_TTL_MS, type RetryToken, validateCommand } from "../state/commands.ts";
+import { integer, object } from "../input/checks.ts";
+import { type Command, encodeCommand, type RetryToken, validateCommand } from "../state/commands.ts";
 import type { LeaseStatus } from "../state/queries.ts";
 import type { LeaseId } from "../state/records.ts";
 import type { Result } from "../state/results.ts";
-import { type Body, readBody, readBytes, readInteger, readLeaseId } from "./json-body.ts";
+import { JSON_NOTATION, noFields, readBody, readLeaseId } from "./json-body.ts";
 import { keyDocument, transactionDocument } from "./record-documents.ts";
-import { QueryParameters, refuseParameters } from "./request-fields.ts";
+import type { QueryParameters } from "./request-fields.ts";
 import { readRetryToken } from "./retry-token.ts";
 import type { Route } from "./routes.ts";
 import type { Query, QueryResult, Service } from "./service.ts";
-import { readTransactionRequest } from "./transaction-body.ts";
 
 /** Room for a transaction with the largest value, as base64. */
 const MAX_TRANSACTION_BODY_BYTES = 4 * 1024 * 1024;
+
+const transactionBody = transactionCheck(JSON_NOTATION);
+const grantBody = object<{ ttlMs: number; id?: LeaseId }>({ ttlMs: ttl, id: readLeaseId }, ["ttlMs"]);
+const compactionBody = object({ revision: integer }, ["revision"]);
 
 /** The routes for transactions, leases and compaction. */
 export function coordinationRoutes(): readonly Route[] {
@@ -35,7 +40,8 @@ export function coordinationRoutes(): readonly Route[] {
       path: "/v1/leases",
       access: "client",
       head: true,
-      handler: (request) => listLeases(request.caller.service, request),
+      query: ["consistency"],
+      handler: (request, _reply, parameters) => listLeases(request.caller.service, parameters),
     },
     {
       method: "POST",
@@ -48,14 +54,15 @@ export function coordinationRoutes(): readonly Route[] {
       path: "/v1/leases/:id",
       access: "client",
       head: true,
-      handler: (request) => readLease(request.caller.service, request),
+      query: ["consistency"],
+      handler: (request, _reply, parameters) => readLease(request.caller.service, request, parameters),
     },
     {
       method: "POST",
       path: "/v1/leases/:id/renew",
       access: "client",
       handler: async (request) => {
-        readBody(request.body, []);
+        readBody(request.body, noFields);
         const { id, ttlMs } = await write(
           request.caller.service,
           { type: "renewLease", id: leaseOf(request) },
@@ -69,7 +76,6 @@ export function coordinationRoutes(): readonly Route[] {
       path: "/v1/leases/:id",
       access: "client",
       handler: async (request) => {
-        refuseParameters(request.raw.url);
         const { revision, deleted } = await write(
           request.caller.service,
           { type: "revokeLease", id: leaseOf(request) },
@@ -83,7 +89,7 @@ export function coordinationRoutes(): readonly Route[] {
       path: "/v1/compactions",
       access: "client",
       handler: async (request) => {
-        const revision = readInteger(readBody(request.body, ["revision"])["revision"], "revision");
+        const { revision } = readBody(request.body, compactionBody);
         await write(request.caller.service, { type: "compact", revision }, "compacted");
         return { compactRevision: revision };
       },
@@ -92,45 +98,28 @@ export function coordinationRoutes(): readonly Route[] {
 }
 
 async function runTransaction(service: Service, request: FastifyRequest): Promise<object> {
-  refuseParameters(request.raw.url);
-  const { guard: guardBody, ...rest } = readBody(request.body, ["if", "then", "else", "guard"]);
-  const guard = guardBody === undefined ? null : readGuard(readBody(guardBody, ["key", "token"], "guard"));
-  const transaction = guardTransaction(buildTransaction(readTransactionRequest(rest)), guard);
+  const { guard, transaction: unguarded } = readBody(request.body, transactionBody);
+  const transaction = guardTransaction(unguarded, guard);
   const command = { type: "transaction", transaction, retry: readRetryToken(request) } as const;
   const result = await write(service, command, "transaction");
   return { ...transactionDocument(resultOfGuarded(result, guard)), repeated: result.repeated };
 }
 
-function readGuard({ key, token }: Body): LockGuard {
-  return lockGuardOf({ key: readBytes(key, "guard.key"), token: readInteger(token, "guard.token") });
-}
-
 async function grantLease(service: Service, request: FastifyRequest): Promise<object> {
-  refuseParameters(request.raw.url);
-  const { ttlMs, id } = readBody(request.body, ["ttlMs", "id"]);
-  if (typeof ttlMs === "number" && (ttlMs < 0 || ttlMs > MAX_TTL_MS)) throw new SynodError("SYNOD_ERR_TTL");
-  const leaseId = id === undefined ? randomLeaseId() : readLeaseId(id, "id");
+  const { ttlMs, id: leaseId = randomLeaseId() } = readBody(request.body, grantBody);
   const nonce = randomNonce();
   const given = readRetryToken(request);
   const retry: RetryToken = given.kind === "none" ? { kind: "key", key: grantKey(leaseId, nonce) } : given;
-  const command = {
-    type: "grantLease",
-    id: leaseId,
-    ttlMs: readInteger(ttlMs, "ttlMs"),
-    nonce,
-    retry,
-  } as const;
+  const command = { type: "grantLease", id: leaseId, ttlMs, nonce, retry } as const;
   return leaseDocument(await write(service, command, "leaseGranted"));
 }
 
-async function listLeases(service: Service, request: FastifyRequest): Promise<object> {
-  const parameters = new QueryParameters(request.raw.url ?? "", ["consistency"]);
+async function listLeases(service: Service, parameters: QueryParameters): Promise<object> {
   const { revision, leases, more } = await read(service, { type: "leases" }, parameters);
   return { revision, leases: leases.map(leaseDocument), more };
 }
 
-async function readLease(service: Service, request: FastifyRequest): Promise<object> {
-  const parameters = new QueryParameters(request.raw.url ?? "", ["consistency"]);
+async function readLease(service: Service, request: FastifyRequest, parameters: QueryParameters): Promise<object> {
   const answer = await read(service, { type: "lease", id: leaseOf(request), keys: true }, parameters);
   if (answer.lease === null) throw new SynodError("SYNOD_ERR_NO_SUCH_LEASE");
   return {

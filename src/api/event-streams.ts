@@ -1,7 +1,7 @@
 import { SynodError } from "../errors/synod-error.ts";
 import type { ClientMemory } from "./client-memory.ts";
 import { EventStream } from "./event-stream.ts";
-import { parseInteger, refuseParameters } from "./request-fields.ts";
+import { parseInteger } from "./request-fields.ts";
 import type { Route } from "./routes.ts";
 
 const MAX_STREAMS = 256;
@@ -27,7 +27,6 @@ export class EventStreams {
       path: "/v1/events",
       access: "client",
       handler: (request, reply) => {
-        refuseParameters(request.raw.url);
         const lastSeen = request.headers["last-event-id"];
         const afterId = lastSeen === undefined ? undefined : parseInteger(String(lastSeen), "Last-Event-ID");
         if (this.#streams.size >= MAX_STREAMS) {

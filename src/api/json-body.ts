@@ -1,12 +1,12 @@
+import { isUtf8 } from "node:buffer";
 import type { FastifyInstance } from "fastify";
-import type { Bytes } from "../client/bytes.ts";
 import { leaseFromText } from "../client/lease-text.ts";
+import type { Notation } from "../client/transaction-request.ts";
+import { decodeBase64 } from "../input/base64.ts";
+import { badRequest, type Check, isPlainObject, object, text, wrong } from "../input/checks.ts";
+import { parseJson } from "../input/json.ts";
+import { keyFromText } from "../state/key.ts";
 import type { LeaseId } from "../state/records.ts";
-import { badRequest } from "./request-fields.ts";
-
-const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
-
-export type Body = Readonly<Record<string, unknown>>;
 
 /**
  * Makes `app` parse every body as JSON. Its content type may be anything, because `curl --data` labels it as a form. An
@@ -14,11 +14,12 @@ export type Body = Readonly<Record<string, unknown>>;
  */
 export function acceptJsonBody(app: FastifyInstance): void {
   ignoreContentType(app);
-  app.addContentTypeParser("*", { parseAs: "string" }, (_request, text, done) => {
+  app.addContentTypeParser("*", { parseAs: "buffer" }, (_request, body, done) => {
     try {
-      done(null, text === "" ? undefined : JSON.parse(text as string));
-    } catch {
-      done(badRequest("The body is not valid JSON."));
+      if (!isUtf8(body as Buffer)) throw badRequest('The body is not UTF-8. Write other bytes as {"base64": "…"}.');
+      done(null, body.length === 0 ? undefined : parseJson(body.toString()));
+    } catch (error) {
+      done(error as Error);
     }
   });
 }
@@ -32,41 +33,29 @@ export function ignoreContentType(app: FastifyInstance): void {
   });
 }
 
-/** Refuses unknown fields: a misspelled condition must not turn a conditional change into an unconditional one. */
-export function readBody(body: unknown, allowed: readonly string[], what = "The body"): Body {
-  if (body === undefined || body === null) return {};
-  if (typeof body !== "object" || Array.isArray(body)) throw badRequest(`${what} must be a JSON object.`);
-  const unknown = Object.keys(body).find((field) => !allowed.includes(field));
-  if (unknown !== undefined) {
-    const known = allowed.length === 0 ? "It takes no fields" : `Known fields: ${allowed.join(", ")}`;
-    throw badRequest(`${what} has an unknown field ${JSON.stringify(unknown.slice(0, 64))}. ${known}.`);
-  }
-  return body as Body;
+/** Checks a JSON body. A request without one counts as `{}`. */
+export function readBody<T>(body: unknown, check: Check<T>): T {
+  return check(body === undefined ? {} : body, "");
 }
 
-/** Text, or `{"base64": "…"}` for bytes that are not UTF-8. `what` names the field in errors. */
-export function readBytes(value: unknown, what: string): Bytes {
-  if (typeof value === "string") return value;
-  if (typeof value === "object" && value !== null && !Array.isArray(value)) {
-    const { base64 } = readBody(value, ["base64"]);
-    if (typeof base64 === "string" && BASE64.test(base64)) return Buffer.from(base64, "base64");
-  }
-  throw badRequest(`${what} must be a string, or {"base64": "…"}.`);
-}
+export const noFields = object({});
 
-export function readInteger(value: unknown, what: string): number {
-  if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return value;
-  throw badRequest(`${what} must be an integer from 0 to 2^53 - 1.`);
-}
+const encoded = object<{ readonly base64: string }>({ base64: text }, ["base64"]);
 
-export function readBoolean(value: unknown, what: string): boolean {
-  if (typeof value === "boolean") return value;
-  throw badRequest(`${what} must be true or false.`);
-}
+/** Text, or `{"base64": "…"}` for bytes that are not UTF-8. */
+const readBytes: Check<Uint8Array> = (value, path) => {
+  if (typeof value === "string") return keyFromText(value);
+  if (!isPlainObject(value)) throw wrong(path, 'must be a string, or {"base64": "…"}');
+  const bytes = decodeBase64(encoded(value, path).base64);
+  if (bytes === null) throw wrong(path, "is not valid base64");
+  return bytes;
+};
 
 /** A lease id in hexadecimal, the format used in responses. */
-export function readLeaseId(value: unknown, what: string): LeaseId {
+export const readLeaseId: Check<LeaseId> = (value, path) => {
   const id = typeof value === "string" ? leaseFromText(value) : null;
-  if (id === null) throw badRequest(`${what} must be a lease id: a string of up to 16 hex digits.`);
+  if (id === null) throw wrong(path, "must be a lease id: a string of up to 16 hex digits");
   return id;
-}
+};
+
+export const JSON_NOTATION: Notation = { bytes: readBytes, lease: readLeaseId };

@@ -1,13 +1,15 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import { keyOf } from "../client/bytes.ts";
 import {
   commandOf,
+  fencingToken,
   type KeyWrite,
-  lockGuardOf,
   resultOfWrite,
   type WriteConditions,
 } from "../client/conditional-write.ts";
 import { leaseToText } from "../client/lease-text.ts";
 import { DEFAULT_RANGE_LIMIT } from "../client/protocol.ts";
+import { badRequest } from "../input/checks.ts";
 import { refusalError } from "../client/refusal.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { type Command, encodeCommand, type RetryToken, validateCommand } from "../state/commands.ts";
@@ -20,7 +22,7 @@ import { noRoom } from "./http-memory.ts";
 import { ignoreContentType, readLeaseId } from "./json-body.ts";
 import { answerBytes, checkQuery } from "./query-bounds.ts";
 import { rangeDocument } from "./record-documents.ts";
-import { badRequest, keyOfUrl, QueryParameters } from "./request-fields.ts";
+import { keyOfUrl, type QueryParameters } from "./request-fields.ts";
 import { readRetryToken } from "./retry-token.ts";
 import type { Route } from "./routes.ts";
 import type { Query, QueryResult, Service } from "./service.ts";
@@ -38,21 +40,23 @@ export function kvRoutes(): readonly Route[] {
       method: "PUT",
       path: `${KEY_PREFIX}*`,
       access: "client",
-      handler: (request, reply) => put(request.caller.service, request, reply),
+      query: [...CONDITIONS, "lease"],
+      handler: (request, reply, parameters) => put(request.caller.service, request, reply, parameters),
     },
     {
       method: "DELETE",
       path: `${KEY_PREFIX}*`,
       access: "client",
-      handler: (request, reply) => remove(request.caller.service, request, reply),
+      query: CONDITIONS,
+      handler: (request, reply, parameters) => remove(request.caller.service, request, reply, parameters),
     },
     {
       method: "GET",
       path: `${KEY_PREFIX}*`,
       access: "client",
       head: true,
-      handler: (request, reply) => {
-        const parameters = new QueryParameters(urlOf(request), ["revision", "consistency"]);
+      query: ["revision", "consistency"],
+      handler: (request, reply, parameters) => {
         const key = keyOfUrl(urlOf(request), KEY_PREFIX);
         read(
           request.caller.service,
@@ -69,8 +73,8 @@ export function kvRoutes(): readonly Route[] {
       path: PATH,
       access: "client",
       head: true,
-      handler: (request, reply) => {
-        const parameters = new QueryParameters(urlOf(request), RANGE_PARAMETERS);
+      query: RANGE_PARAMETERS,
+      handler: (request, reply, parameters) => {
         read(request.caller.service, request, reply, rangeQuery(parameters), parameters, answerRange);
       },
     },
@@ -83,8 +87,7 @@ export function acceptAnyBody(app: FastifyInstance): void {
   app.addContentTypeParser("*", (_request, payload, done) => readValueBody(payload, done));
 }
 
-function put(service: Service, request: FastifyRequest, reply: FastifyReply): void {
-  const parameters = new QueryParameters(urlOf(request), [...CONDITIONS, "lease"]);
+function put(service: Service, request: FastifyRequest, reply: FastifyReply, parameters: QueryParameters): void {
   const fields = writeFields(request, parameters);
   const value = (request.body as Buffer | undefined) ?? NO_BYTES;
   const leaseText = parameters.text("lease");
@@ -92,8 +95,8 @@ function put(service: Service, request: FastifyRequest, reply: FastifyReply): vo
   write(service, reply, { type: "put", key: fields.key, value, lease }, fields);
 }
 
-function remove(service: Service, request: FastifyRequest, reply: FastifyReply): void {
-  const fields = writeFields(request, new QueryParameters(urlOf(request), CONDITIONS));
+function remove(service: Service, request: FastifyRequest, reply: FastifyReply, parameters: QueryParameters): void {
+  const fields = writeFields(request, parameters);
   write(service, reply, { type: "delete", key: fields.key }, fields);
 }
 
@@ -114,7 +117,7 @@ function guardOf(parameters: QueryParameters): WriteConditions["guard"] {
   const token = parameters.integer("fencingToken");
   if (key === undefined && token === undefined) return null;
   if (key === undefined || token === undefined) throw badRequest("Give both lockKey and fencingToken, or neither.");
-  return lockGuardOf({ key, token });
+  return { key: keyOf(key), token: fencingToken(token, "fencingToken") };
 }
 
 function write(service: Service, reply: FastifyReply, keyWrite: KeyWrite, { retry, conditions }: WriteFields): void {
@@ -135,12 +138,12 @@ function write(service: Service, reply: FastifyReply, keyWrite: KeyWrite, { retr
 
 function rangeQuery(parameters: QueryParameters): RangeRead {
   const range = keysWithPrefix(parameters.key("prefix") ?? NO_BYTES);
-  const after = parameters.cursor("cursor") ?? parameters.bytes("after");
-  const only = parameters.text("only");
-  if (only !== undefined && only !== "keys" && only !== "count") throw badRequest('only must be "keys" or "count".');
+  const [cursor, after] = [parameters.cursor("cursor"), parameters.bytes("after")];
+  if (cursor !== undefined && after !== undefined) throw badRequest("Give either cursor or after.");
+  const only = parameters.choice("only", "keys", "count");
   return {
     type: "range",
-    ...rangeAfter(range, after),
+    ...rangeAfter(range, cursor ?? after),
     revision: parameters.integer("revision") ?? 0,
     limit: parameters.integer("limit") ?? DEFAULT_RANGE_LIMIT,
     ...(only === undefined ? {} : { only }),

@@ -1,9 +1,9 @@
 import { ByteWriter } from "../codec/byte-writer.ts";
 import { MAX_WATCHES } from "../client/protocol.ts";
+import { badRequest } from "../input/checks.ts";
 import { type WatchOptions, writeChanges } from "../client/watch-messages.ts";
 import type { ChangeBatch, HistoryPosition } from "../client/watch-types.ts";
 import { SynodError } from "../errors/synod-error.ts";
-import { badRequest } from "./request-fields.ts";
 import type { Service, Watch } from "./service.ts";
 
 /** The part of a `ClientLink` that its watches use. */

@@ -1,6 +1,5 @@
 import { ERRORS } from "../errors/table.ts";
 import { readBootstrapBody, readPeersBody, readResetBody } from "./bootstrap-body.ts";
-import { refuseParameters } from "./request-fields.ts";
 import type { Route } from "./routes.ts";
 import type { Service } from "./service.ts";
 
@@ -14,28 +13,19 @@ export function memberRoutes(service: Service): readonly Route[] {
       path: "/v1/status",
       access: "client",
       head: true,
-      handler: (request) => {
-        refuseParameters(request.raw.url);
-        return service.status();
-      },
+      handler: () => service.status(),
     },
     {
       method: "GET",
       path: "/v1/errors",
       access: "client",
-      handler: (request) => {
-        refuseParameters(request.raw.url);
-        return { errors: Object.entries(ERRORS).map(([code, kind]) => ({ code, ...kind })) };
-      },
+      handler: () => ({ errors: Object.entries(ERRORS).map(([code, kind]) => ({ code, ...kind })) }),
     },
     {
       method: "GET",
       path: "/v1/bootstrap",
       access: "client",
-      handler: (request) => {
-        refuseParameters(request.raw.url);
-        return service.identity();
-      },
+      handler: () => service.identity(),
     },
     {
       method: "POST",

@@ -1,11 +1,25 @@
 import type { FastifyRequest } from "fastify";
-import { type MemberId, isMemberId } from "../paxos/ids.ts";
-import { type Body, readBody } from "./json-body.ts";
-import { badRequest, QueryParameters, readAddress, refuseParameters } from "./request-fields.ts";
+import { badRequest, boolean, integer, nonEmptyText, object } from "../input/checks.ts";
+import type { MemberId } from "../paxos/ids.ts";
+import { readMemberId } from "./bootstrap-body.ts";
+import { noFields, readBody } from "./json-body.ts";
+import { readAddress } from "./request-fields.ts";
 import type { Route } from "./routes.ts";
 import type { ChangePlan, Service } from "./service.ts";
 
 const MAX_BODY_BYTES = 4 * 1024;
+
+interface PlanFields {
+  readonly configuration?: number | undefined;
+  readonly force?: boolean;
+}
+
+const PLAN = { configuration: integer, force: boolean };
+const addBody = object<PlanFields & { address: string; id?: MemberId }>(
+  { address: readAddress, id: readMemberId, ...PLAN },
+  ["address"],
+);
+const promoteBody = object<PlanFields & { replaces?: string }>({ replaces: nonEmptyText, ...PLAN });
 
 /**
  * The routes that list and change the members. The response is sent once the change is done (rule 16a, change done).
@@ -17,10 +31,7 @@ export function membershipRoutes({ membership }: Service): readonly Route[] {
       path: "/v1/members",
       access: "client",
       head: true,
-      handler: (request) => {
-        refuseParameters(request.raw.url);
-        return membership.members();
-      },
+      handler: () => membership.members(),
     },
     {
       method: "POST",
@@ -28,8 +39,8 @@ export function membershipRoutes({ membership }: Service): readonly Route[] {
       access: "clusterKey",
       bodyLimit: MAX_BODY_BYTES,
       handler: (request) => {
-        const body = readBody(request.body, ["address", "id", "configuration", "force"]);
-        return membership.add(readNewcomer(body), readPlan(body));
+        const { address, id, ...plan } = readBody(request.body, addBody);
+        return membership.add({ address, ...(id === undefined ? {} : { id }) }, planOf(plan));
       },
     },
     {
@@ -38,15 +49,25 @@ export function membershipRoutes({ membership }: Service): readonly Route[] {
       access: "clusterKey",
       bodyLimit: MAX_BODY_BYTES,
       handler: (request) => {
-        const body = readBody(request.body, ["replaces", "configuration", "force"]);
-        return membership.promote(readId(request), { ...readPlan(body), ...readReplaced(body) });
+        const { replaces, ...plan } = readBody(request.body, promoteBody);
+        return membership.promote(readId(request), {
+          ...planOf(plan),
+          ...(replaces === undefined ? {} : { replaces }),
+        });
       },
     },
     {
       method: "DELETE",
       path: "/v1/members/:id",
       access: "clusterKey",
-      handler: (request) => membership.remove(readId(request), readPlanOfDelete(request)),
+      query: ["configuration", "force"],
+      handler: (request, _reply, parameters) => {
+        const force = parameters.choice("force", "true", "false") === "true";
+        return membership.remove(
+          readId(request),
+          planOf({ configuration: parameters.integer("configuration"), force }),
+        );
+      },
     },
     {
       method: "POST",
@@ -54,7 +75,7 @@ export function membershipRoutes({ membership }: Service): readonly Route[] {
       access: "clusterKey",
       bodyLimit: MAX_BODY_BYTES,
       handler: (request) => {
-        readBody(request.body, []);
+        readBody(request.body, noFields);
         return membership.transferLeadership(readId(request));
       },
     },
@@ -68,35 +89,6 @@ function readId({ params }: FastifyRequest): string {
   return id;
 }
 
-function readPlan({ configuration, force = false }: Body): ChangePlan {
-  if (typeof force !== "boolean") throw badRequest("force must be true or false.");
-  if (configuration === undefined) return { force };
-  if (typeof configuration !== "number" || !Number.isSafeInteger(configuration) || configuration < 0) {
-    throw badRequest("configuration must be the number from the response to GET /v1/members.");
-  }
-  return { force, plannedFrom: configuration };
-}
-
-function readReplaced({ replaces }: Body): { readonly replaces?: string } {
-  if (replaces === undefined) return {};
-  if (typeof replaces !== "string") throw badRequest("replaces must be a member's id or name.");
-  return { replaces };
-}
-
-/** DELETE takes its conditions as query parameters. A body is refused, as a condition in it would be ignored. */
-function readPlanOfDelete({ raw, body }: FastifyRequest): ChangePlan {
-  const query = new QueryParameters(raw.url ?? "", ["configuration", "force"]);
-  const plannedFrom = query.integer("configuration");
-  const force = query.text("force");
-  if (force !== undefined && force !== "true" && force !== "false") throw badRequest("force must be true or false.");
-  if (body !== undefined && body !== null)
-    throw badRequest("DELETE takes no body. Pass configuration and force as query parameters.");
-  return { force: force === "true", ...(plannedFrom === undefined ? {} : { plannedFrom }) };
-}
-
-function readNewcomer({ address: given, id }: Body): { address: string; id?: MemberId } {
-  const address = readAddress(given, "address");
-  if (id === undefined) return { address };
-  if (typeof id !== "string" || !isMemberId(id)) throw badRequest("id must be 32 lowercase hex digits.");
-  return { address, id };
+function planOf({ configuration, force = false }: PlanFields): ChangePlan {
+  return configuration === undefined ? { force } : { force, plannedFrom: configuration };
 }

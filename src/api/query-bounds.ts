@@ -1,7 +1,7 @@
 import { MAX_RANGE_LIMIT } from "../client/protocol.ts";
+import { badRequest } from "../input/checks.ts";
 import { isOneKey } from "../state/key-range.ts";
 import { checkRange } from "../state/transactions/check.ts";
-import { badRequest } from "./request-fields.ts";
 import type { Query, QueryResult } from "./service.ts";
 
 /** Checks the bounds of a query. Throws `SYNOD_ERR_KEY_LENGTH`, or `SYNOD_ERR_BAD_REQUEST` for an invalid limit. */

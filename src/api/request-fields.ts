@@ -1,11 +1,11 @@
 import { isUtf8 } from "node:buffer";
 import type { IncomingHttpHeaders } from "node:http";
 import { MAX_ADDRESS_LENGTH } from "../client/host-port.ts";
-import { SynodError } from "../errors/synod-error.ts";
+import { decodeBase64 } from "../input/base64.ts";
+import { badRequest, oneOf, unknownName } from "../input/checks.ts";
 import type { Consistency } from "./service.ts";
 
 const encoder = new TextEncoder();
-const BASE64URL = /^[A-Za-z0-9_-]+$/;
 const DECIMAL = /^(0|[1-9][0-9]{0,15})$/;
 
 const ADDRESS_PATTERN = /^(?:\[[0-9A-Fa-f:.%]+\]|[^\s:/?#@[\]]+):(\d{1,5})$/;
@@ -34,10 +34,7 @@ export class QueryParameters {
       if (part === "") continue;
       const equals = part.indexOf("=");
       const name = equals === -1 ? part : part.slice(0, equals);
-      if (!allowed.includes(name)) {
-        const known = allowed.length === 0 ? "It takes none" : `Known parameters: ${allowed.join(", ")}`;
-        throw badRequest(`The URL has an unknown query parameter ${JSON.stringify(name.slice(0, 64))}. ${known}.`);
-      }
+      if (!allowed.includes(name)) throw unknownName("The URL", "query parameter", name, allowed);
       if (this.#values.has(name)) throw badRequest(`The URL has the query parameter ${name} more than once.`);
       this.#values.set(name, percentDecode(equals === -1 ? "" : part.slice(equals + 1).replaceAll("+", " "), name));
     }
@@ -65,8 +62,9 @@ export class QueryParameters {
   cursor(name: string): Uint8Array | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
-    if (!BASE64URL.test(text)) throw badRequest(`${name} must be the cursor from an earlier response.`);
-    return Buffer.from(text, "base64url");
+    const bytes = decodeBase64(text, "base64url");
+    if (bytes === null || bytes.length === 0) throw badRequest(`${name} must be the cursor from an earlier response.`);
+    return bytes;
   }
 
   /** A decimal number from 0 to 2^53 - 1. */
@@ -75,16 +73,15 @@ export class QueryParameters {
     return text === undefined ? undefined : parseInteger(text, name);
   }
 
-  consistency(): Consistency {
-    const text = this.text("consistency") ?? "linearizable";
-    if (text !== "linearizable" && text !== "local") throw badRequest('consistency must be "linearizable" or "local".');
-    return text;
+  /** One of a few words. */
+  choice<const T extends string>(name: string, ...choices: readonly T[]): T | undefined {
+    const text = this.text(name);
+    return text === undefined ? undefined : oneOf(...choices)(text, name);
   }
-}
 
-/** For routes without query parameters. Throws `SYNOD_ERR_BAD_REQUEST` if there is one. */
-export function refuseParameters(url: string | undefined): void {
-  if (url?.includes("?") === true) void new QueryParameters(url, []);
+  consistency(): Consistency {
+    return this.choice("consistency", "linearizable", "local") ?? "linearizable";
+  }
 }
 
 /**
@@ -153,8 +150,4 @@ export function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
   const { origin, host } = headers;
   if (origin === undefined) return false;
   return !URL.canParse(origin) || new URL(origin).host !== host;
-}
-
-export function badRequest(message: string): SynodError {
-  return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
 }

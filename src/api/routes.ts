@@ -1,5 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Caller, Need } from "./gatekeeper.ts";
+import { QueryParameters } from "./request-fields.ts";
+import { checkHeaders, refuseBody } from "./request-rules.ts";
 
 /**
  * One route of the HTTP API. Each `…-routes.ts` file lists the routes for one resource; `server.ts` lists the
@@ -14,10 +16,12 @@ export interface Route {
   readonly probe?: true;
   /** Set on GET routes that answer HEAD as well. */
   readonly head?: true;
-  /** The largest body in bytes; fastify's default is 1 MiB. */
+  /** The query parameters that the route takes. All others are refused. */
+  readonly query?: readonly string[];
+  /** Only PUT and POST take a body. The largest body in bytes; fastify's default is 1 MiB. */
   readonly bodyLimit?: number;
   /** The return value is sent as JSON, unless the handler responds through `reply` itself. */
-  readonly handler: (request: FastifyRequest, reply: FastifyReply) => unknown;
+  readonly handler: (request: FastifyRequest, reply: FastifyReply, parameters: QueryParameters) => unknown;
 }
 
 declare module "fastify" {
@@ -32,11 +36,15 @@ declare module "fastify" {
 }
 
 export function addRoutes(app: FastifyInstance, routes: readonly Route[]): void {
-  for (const { method, path, access, head = false, probe = false, bodyLimit, handler } of routes) {
+  for (const { method, path, access, query = [], head = false, probe = false, bodyLimit, handler } of routes) {
     app.route({
       method,
       url: path,
-      handler,
+      handler: (request, reply) => {
+        checkHeaders(request.raw);
+        if (method === "GET" || method === "DELETE") refuseBody(request);
+        return handler(request, reply, new QueryParameters(request.raw.url ?? "", query));
+      },
       config: { probe, access },
       ...(head ? { exposeHeadRoute: true } : {}),
       ...(bodyLimit === undefined ? {} : { bodyLimit }),

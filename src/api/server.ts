@@ -14,6 +14,7 @@ import { PROOF_HEADER, PROOF_PATH } from "../auth/call-proof.ts";
 import { listenOptions } from "../client/host-port.ts";
 import { CLIENT_PATH } from "../client/protocol.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { badRequest } from "../input/checks.ts";
 import { acceptTls } from "./accept-tls.ts";
 import { BackupStream, type BackupTimes } from "./backup-stream.ts";
 import { ClientGateway } from "./client-gateway.ts";
@@ -28,8 +29,9 @@ import { acceptAnyBody, kvRoutes } from "./kv-routes.ts";
 import { acceptJsonBody } from "./json-body.ts";
 import { memberRoutes, probeRoutes } from "./member-routes.ts";
 import { membershipRoutes } from "./membership-routes.ts";
-import { badRequest, isCrossOrigin, splitTarget } from "./request-fields.ts";
+import { isCrossOrigin, splitTarget } from "./request-fields.ts";
 import { PAGE_ROUTE } from "./page.ts";
+import { hasBody } from "./request-rules.ts";
 import { addRoutes, type Route } from "./routes.ts";
 import type { Credentials } from "./self-signed.ts";
 import type { Service } from "./service.ts";
@@ -98,6 +100,8 @@ export interface ApiOptions {
 
 export interface Api {
   readonly server: Server;
+  /** The table of all routes. */
+  readonly routes: readonly Route[];
   /**
    * Port 0 selects a free port, which the result reports. Rejects with the error from `net.Server`, for example
    * EADDRINUSE.
@@ -126,6 +130,7 @@ export function createApi(service: Service, options: ApiOptions = {}): Api {
 
 class ApiServer implements Api {
   readonly server: Server;
+  readonly routes: readonly Route[];
   readonly #app: FastifyInstance;
   readonly #options: ApiOptions;
   readonly #gate: Gatekeeper;
@@ -157,27 +162,30 @@ class ApiServer implements Api {
     this.server.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
     this.#addHooks();
     this.#addErrorHandlers();
-    this.#addRoutes(service);
+    this.routes = this.#addRoutes(service);
   }
 
   get #headersTimeoutMs(): number {
     return this.#options.headersTimeoutMs ?? DEFAULT_HEADERS_TIMEOUT_MS;
   }
 
-  #addRoutes(service: Service): void {
+  #addRoutes(service: Service): readonly Route[] {
+    const streams = [
+      this.#streams.route(),
+      this.#watches.route(),
+      new BackupStream(service, this.#options.backupTimes).route(),
+    ];
+    const withValues = kvRoutes();
+    const withJson = [PAGE_ROUTE, this.#proofRoute(), ...jsonRoutes(service), ...streams];
     void this.#app.register(async (scope) => {
       acceptAnyBody(scope);
-      addRoutes(scope, kvRoutes());
+      addRoutes(scope, withValues);
     });
     void this.#app.register(async (scope) => {
       acceptJsonBody(scope);
-      const streams = [
-        this.#streams.route(),
-        this.#watches.route(),
-        new BackupStream(service, this.#options.backupTimes).route(),
-      ];
-      addRoutes(scope, [PAGE_ROUTE, this.#proofRoute(), ...jsonRoutes(service), ...streams]);
+      addRoutes(scope, withJson);
     });
+    return [...withValues, ...withJson];
   }
 
   /** Avoids fastify's own `listen`: for some host names it opens more servers, which would not handle WebSockets. */
@@ -367,6 +375,7 @@ class ApiServer implements Api {
     if (isCrossOrigin(request.headers))
       return refuseSocket(socket, badRequest("Web pages from another origin cannot connect."));
     if (path === CLIENT_PATH) {
+      if (request.url !== path) return refuseSocket(socket, badRequest(`${path} takes no query parameters.`));
       const refusal = this.#refuseClient(request, false);
       if (refusal !== null) return refuseSocket(socket, refusal);
       return this.#admit(request, (caller) => {
@@ -394,10 +403,6 @@ class ApiServer implements Api {
       return void socket.destroy();
     refuseSocket(socket, badRequest(`The request is not valid HTTP: ${error.message}.`));
   }
-}
-
-function hasBody({ headers }: IncomingMessage): boolean {
-  return Number(headers["content-length"] ?? 0) > 0 || headers["transfer-encoding"] !== undefined;
 }
 
 /** Rewrites a request whose target is a whole URL to the usual form, with the host in the `Host` header. */

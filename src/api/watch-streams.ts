@@ -1,8 +1,9 @@
 import type { FastifyRequest } from "fastify";
 import { SynodError } from "../errors/synod-error.ts";
+import { badRequest } from "../input/checks.ts";
 import { keysWithPrefix, type KeyRange, oneKey } from "../state/key-range.ts";
 import { checkRange } from "../state/transactions/check.ts";
-import { badRequest, parseInteger, QueryParameters } from "./request-fields.ts";
+import { parseInteger, type QueryParameters } from "./request-fields.ts";
 import type { ClientMemory } from "./client-memory.ts";
 import type { Route } from "./routes.ts";
 import { WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
@@ -26,8 +27,9 @@ export class WatchStreams {
       method: "GET",
       path: "/v1/watch",
       access: "client",
-      handler: (request, reply) => {
-        const options = optionsOf(request);
+      query: ["prefix", "key", "from", "previous"],
+      handler: (request, reply, parameters) => {
+        const options = optionsOf(request, parameters);
         if (this.#streams.size >= MAX_STREAMS)
           throw new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_STREAMS} watches over HTTP.`);
         const holding = this.#memory.of(request.raw.socket);
@@ -52,12 +54,10 @@ export class WatchStreams {
   }
 }
 
-function optionsOf(request: FastifyRequest): WatchStreamOptions {
-  const parameters = new QueryParameters(request.raw.url ?? "", ["prefix", "key", "from", "previous"]);
+function optionsOf(request: FastifyRequest, parameters: QueryParameters): WatchStreamOptions {
   const range = rangeOf(parameters);
   checkRange(range);
-  const previous = parameters.text("previous") ?? "true";
-  if (previous !== "true" && previous !== "false") throw badRequest('previous must be "true" or "false".');
+  const previous = parameters.choice("previous", "true", "false") ?? "true";
   const revision = firstRevision(request, parameters);
   return {
     ...range,
@@ -76,9 +76,8 @@ function rangeOf(parameters: QueryParameters): KeyRange {
 
 /** A reconnecting event stream names the revision to resume after. */
 function firstRevision(request: FastifyRequest, parameters: QueryParameters): number | null {
-  const lastSeen = request.headers["last-event-id"];
-  if (lastSeen !== undefined) return parseInteger(String(lastSeen), "Last-Event-ID") + 1;
   const from = parameters.integer("from") ?? null;
   if (from === 0) throw badRequest("from must be 1 or more. Leave it out to begin with the next change.");
-  return from;
+  const lastSeen = request.headers["last-event-id"];
+  return lastSeen === undefined ? from : parseInteger(String(lastSeen), "Last-Event-ID") + 1;
 }

@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { SynodError } from "../errors/synod-error.ts";
+import { badRequest } from "../input/checks.ts";
 import { encodeCommand } from "../state/commands.ts";
 import type { ClientConnection } from "./connection.ts";
 import { Connector } from "./connector.ts";
@@ -15,7 +16,7 @@ import { type Clock, systemClock } from "../clock/clock.ts";
 const DEFAULT_TIMEOUT_MS = 10_000;
 const DEFAULT_OUTSTANDING = 1024;
 /** Lower than the per-connection limit, because a connection may still hold requests from calls that timed out. */
-const MAX_CALLS = 4000;
+export const MAX_CALLS = 4000;
 const FIRST_RETRY_MS = 10;
 const MAX_RETRY_MS = 250;
 const MAX_DOUBLINGS = 5;
@@ -79,14 +80,11 @@ export class Calls {
 
   constructor(options: ClientOptions) {
     const { credentials, endpoints: given = [defaultEndpoints(credentials)] } = options;
-    if (!Array.isArray(given)) throw badRequest('endpoints must be a list, such as ["127.0.0.1:7400"].');
-    const endpoints = given.flatMap((endpoint) => splitEndpoints(String(endpoint)));
+    const endpoints = given.flatMap(splitEndpoints);
     if (endpoints.length === 0) throw badRequest("Give the client at least one endpoint, or set SYNOD_ENDPOINT.");
     this.#clock = options.clock ?? systemClock;
-    this.#timeoutMs = checkTimeout(options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    this.#timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     this.#maxOutstanding = options.maxOutstanding ?? DEFAULT_OUTSTANDING;
-    if (this.#maxOutstanding < 1 || this.#maxOutstanding > MAX_CALLS)
-      throw badRequest(`maxOutstanding must be from 1 to ${MAX_CALLS}.`);
     this.#usesSession = options.session ?? false;
     this.#connector = new Connector(endpoints.map(endpointUrl), this.#clock, () => this.#pump(), {
       credentials,
@@ -126,7 +124,6 @@ export class Calls {
           new SynodError("SYNOD_ERR_BUSY", `This client already has ${this.#maxOutstanding} calls in progress.`),
         );
       }
-      const limitMs = checkTimeout(timeoutMs ?? this.#timeoutMs);
       const operation = new Operation(work, (outcome) => {
         this.#operations.delete(operation);
         this.#waiting.delete(operation);
@@ -134,7 +131,7 @@ export class Calls {
         if (outcome instanceof SynodError) reject(outcome);
         else resolve(outcome);
       });
-      this.#add(operation, limitMs);
+      this.#add(operation, timeoutMs ?? this.#timeoutMs);
     });
   }
 
@@ -273,16 +270,6 @@ function errorOf(outcome: Answer | SynodError): SynodError | null {
   return "type" in outcome && outcome.type === "refused" ? refusalError(outcome) : null;
 }
 
-/** Any other value, such as the string "5s", would make the timer fire immediately. */
-function checkTimeout(timeoutMs: number): number {
-  if (typeof timeoutMs === "number" && timeoutMs >= 0) return timeoutMs;
-  throw badRequest("timeoutMs must be a number of milliseconds, 0 or more.");
-}
-
 function defaultEndpoints(credentials: Credentials | undefined): string {
   return process.env["SYNOD_ENDPOINT"] || (endpointsIn(credentials ?? defaultCredentials()) ?? "");
-}
-
-function badRequest(message: string): SynodError {
-  return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
 }

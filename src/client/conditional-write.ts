@@ -1,5 +1,6 @@
 import { type Bytes, keyOf } from "./bytes.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { type Check, matching, object } from "../input/checks.ts";
 import { oneKey } from "../state/key-range.ts";
 import { type LeaseId, NO_LEASE } from "../state/records.ts";
 import type { Result } from "../state/results.ts";
@@ -21,17 +22,16 @@ export interface LockGuard extends Guard {
   readonly key: Uint8Array;
 }
 
-/**
- * Checks a guard. Throws `SYNOD_ERR_BAD_REQUEST` for a token that no lock can have. An unset variable can produce the
- * token 0. That token would let the write through whenever nobody holds the lock.
- */
-export function lockGuardOf({ key, token }: Guard): LockGuard {
-  if (!(Number.isSafeInteger(token) && token >= 1))
-    throw new SynodError(
-      "SYNOD_ERR_BAD_REQUEST",
-      "The guard's token must be the lock's fencing token, a positive integer.",
-    );
-  return { key: keyOf(key), token };
+/** An unset variable can produce the token 0, which would let the write through whenever nobody holds the lock. */
+export const fencingToken = matching<number>(
+  "the lock's fencing token, a positive integer",
+  (token) => Number.isSafeInteger(token) && (token as number) >= 1,
+);
+
+/** Checks a guard whose key `bytes` can read. */
+export function guardCheck(bytes: Check<Uint8Array>): Check<LockGuard> {
+  const key: Check<Uint8Array> = (value, path) => keyOf(bytes(value, path));
+  return object<LockGuard>({ key, token: fencingToken }, ["key", "token"]);
 }
 
 /** Conditions of one write. Null means none. */

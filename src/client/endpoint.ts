@@ -18,6 +18,9 @@ export function endpointUrl(endpoint: string): string {
   if (!secure && url.protocol !== "http:" && url.protocol !== "ws:") throw notAnEndpoint(endpoint);
   if (url.pathname !== "/" || url.search !== "" || url.hash !== "" || url.hostname === "")
     throw notAnEndpoint(endpoint);
+  // They would be dropped, and the client would connect without them.
+  if (url.username !== "" || url.password !== "")
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", "An endpoint takes no user name or password. Use credentials.");
   return `${secure ? "wss" : "ws"}://${url.host}${CLIENT_PATH}`;
 }
 

@@ -81,9 +81,11 @@ export class MemberClient {
 
   /** Resolves once the member has the bootstrap record on disk. */
   async bootstrap(memberId: string, { cluster, configuration, configurationSlot }: BootstrapBody): Promise<void> {
+    const { voters, learners, removed } = configuration;
+    const members = { voters: voters.map(memberBody), learners: learners.map(memberBody), removed };
     await this.#write("POST", "/v1/bootstrap", {
       memberId,
-      bootstrap: { cluster, configuration, configurationSlot },
+      bootstrap: { cluster, configuration: members, configurationSlot },
     });
   }
 
@@ -163,6 +165,11 @@ export class MemberClient {
 /** A member's status, or null if it does not respond in time: it may be paused, starting or gone. */
 export function fetchStatus(url: string, timeoutMs: number, signal?: AbortSignal): Promise<Status | null> {
   return new MemberClient(url, { timeoutMs, signal }).status().catch(() => null);
+}
+
+/** Members refuse unknown fields, and the caller's object can have more than its type shows. */
+function memberBody({ id, name, address }: MemberBody): MemberBody {
+  return { id, name, address };
 }
 
 function fieldsOf({ configuration, force }: ChangeOptions): Record<string, unknown> {

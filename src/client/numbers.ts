@@ -1,23 +1,19 @@
 import { SynodError } from "../errors/synod-error.ts";
+import { type Check, integer, matching } from "../input/checks.ts";
+import { MAX_TTL_MS } from "../state/commands.ts";
 import type { LeaseId } from "./types.ts";
 
 export { MAX_TTL_MS, MIN_TTL_MS } from "../state/commands.ts";
 export { MAX_VALUE_BYTES } from "../state/limits.ts";
 
-/**
- * Returns `value` if it is an integer from 0 to 2^53 - 1. Otherwise throws `SYNOD_ERR_BAD_REQUEST` with `name` in the
- * message. Untyped JavaScript can pass anything, and a request that cannot be encoded must not fail other requests.
- */
-export function checkInteger(value: number, name: string): number {
-  if (Number.isSafeInteger(value) && value >= 0) return value;
-  throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${name} must be an integer, 0 or more.`);
-}
+export const leaseId = matching<LeaseId>(
+  "the id of a lease: a 64-bit bigint, as grantLease returns it",
+  (id) => typeof id === "bigint" && BigInt.asIntN(64, id) === id,
+);
 
-/** Returns `id` if it is a valid lease id. Otherwise throws `SYNOD_ERR_BAD_REQUEST`. */
-export function checkLease(id: LeaseId): LeaseId {
-  if (typeof id === "bigint" && BigInt.asIntN(64, id) === id) return id;
-  throw new SynodError(
-    "SYNOD_ERR_BAD_REQUEST",
-    "The id of a lease must be a 64-bit bigint, as returned by grantLease.",
-  );
-}
+/** Throws `SYNOD_ERR_TTL` for a number that cannot be a TTL. The cluster checks the lower bound. */
+export const ttl: Check<number> = (value, path) => {
+  if (typeof value === "number" && !(Number.isInteger(value) && value >= 0 && value <= MAX_TTL_MS))
+    throw new SynodError("SYNOD_ERR_TTL");
+  return integer(value, path);
+};

@@ -1,17 +1,35 @@
-import { oneKey, type KeyRange } from "../state/key-range.ts";
-import { NO_LEASE, type RangeQuery } from "../state/records.ts";
-import { invalid } from "../state/transactions/check.ts";
-import type { Compare, Operation, Relation, Transaction } from "../state/transactions/transaction.ts";
-import { type Bytes, bytesOf, keyOf, type RangeName, rangeOf } from "./bytes.ts";
-import { checkInteger, checkLease } from "./numbers.ts";
+import {
+  anyObject,
+  anything,
+  boolean,
+  type Check,
+  fieldPath,
+  integer,
+  isPlainObject,
+  listOf,
+  matching,
+  object,
+  optional,
+  theOneField,
+  unknownName,
+  wrong,
+} from "../input/checks.ts";
+import { ALL_KEYS, compareKeys, isToTheEnd, type KeyRange, oneKey } from "../state/key-range.ts";
+import { NO_LEASE } from "../state/records.ts";
+import type { Compare, Operation, Transaction } from "../state/transactions/transaction.ts";
+import { type Bytes, bytesOf, keyOf, type RangeFields, rangeFields, type RangeName, rangeOfFields } from "./bytes.ts";
+import { type Guard, guardCheck, guardTransaction, type LockGuard } from "./conditional-write.ts";
+import { leaseId } from "./numbers.ts";
+import { type CheckedSelection, type Selection, SELECTION } from "./selection.ts";
 import type { LeaseId } from "./types.ts";
 
 /** A plain operand means "equal to". */
 export type Test<T> = T | { readonly not: T } | { readonly greater: T } | { readonly less: T };
 
 /**
- * A condition on a key, or on every key of a range. A key that does not exist has 0 as its revisions, version and
- * lease, and every condition on its value is false. An empty range is treated like a missing key.
+ * One test of a key, or of every key of a range. For two tests, write two conditions. A key that does not exist has 0
+ * as its revisions, version and lease, and every condition on its value is false. An empty range is treated like a
+ * missing key.
  */
 export type Condition = RangeName &
   (
@@ -23,88 +41,180 @@ export type Condition = RangeName &
     | { readonly lease: Test<LeaseId> }
   );
 
-/** One step of a transaction. Steps run in order, and each sees the effects of those before it. */
+/**
+ * One step of a transaction. Steps run in order, and each sees the effects of those before it. Only `{ allKeys: true }`
+ * deletes every key: an empty prefix is refused there. A `limit` of 0 means none.
+ */
 export type Step =
   | { readonly put: Bytes; readonly value: Bytes; readonly lease?: LeaseId; readonly returnPrevious?: boolean }
-  | { readonly delete: Bytes | RangeName; readonly returnPrevious?: boolean }
+  | { readonly delete: Bytes | RangeName | { readonly allKeys: true }; readonly returnPrevious?: boolean }
   | { readonly get: Bytes; readonly revision?: number }
-  | ({ readonly range: RangeName } & Partial<Omit<RangeQuery, "start" | "end">>)
-  | { readonly transaction: TransactionRequest };
+  | ({ readonly range: RangeName; readonly revision?: number; readonly limit?: number } & Selection)
+  | { readonly transaction: Omit<TransactionRequest, "guard"> };
 
 export interface TransactionRequest {
+  /** Run the transaction only while this lock is held. Otherwise it fails with `SYNOD_ERR_LOCK_LOST`. */
+  readonly guard?: Guard;
   readonly if?: readonly Condition[];
   readonly then?: readonly Step[];
   readonly else?: readonly Step[];
 }
 
-/**
- * Turns a request into a state machine transaction. Throws `SYNOD_ERR_TRANSACTION` for an unrecognized condition or
- * step.
- */
-export function buildTransaction(request: TransactionRequest): Transaction {
-  return {
-    compares: (request.if ?? []).map(compareOf),
-    success: (request.then ?? []).map(operationOf),
-    failure: (request.else ?? []).map(operationOf),
+/** How bytes and lease ids are written. That is all that differs between the library and the HTTP API. */
+export interface Notation {
+  readonly bytes: Check<Uint8Array>;
+  readonly lease: Check<LeaseId>;
+}
+
+/** A checked request. `guardTransaction` joins the two parts. */
+export interface CheckedTransaction {
+  readonly transaction: Transaction;
+  readonly guard: LockGuard | null;
+}
+
+/** As deep as etcd's limits allow. A deeper request could exhaust the stack. */
+const MAX_DEPTH = 128;
+const TARGETS = ["exists", "value", "modRevision", "createRevision", "version", "lease"] as const;
+const RELATIONS = { not: "notEqual", greater: "greater", less: "less" } as const;
+const STEPS = ["put", "delete", "get", "range", "transaction"] as const;
+
+/** Checks a `TransactionRequest` in a notation, and turns it into a transaction of the state machine. */
+export function transactionCheck(notation: Notation): Check<CheckedTransaction> {
+  const steps = stepChecks(notation);
+  const branches = { if: listOf(conditionCheck(notation)), then: listOf(anything), else: listOf(anything) };
+  const outer = object<Partial<Branches & { guard: LockGuard }>>({ ...branches, guard: guardCheck(notation.bytes) });
+  const inner = object<{ transaction: Partial<Branches> }>({ transaction: object<Partial<Branches>>(branches) });
+
+  const operationOf = (value: unknown, path: string, depth: number): Operation => {
+    const kind = kindOfStep(value, path);
+    if (kind !== "transaction") return steps[kind](value, path);
+    if (depth === MAX_DEPTH) throw wrong("The transaction", `has more than ${MAX_DEPTH} levels`);
+    return { type: kind, ...transactionOf(inner(value, path).transaction, `${path}.${kind}`, depth + 1) };
+  };
+  const transactionOf = (given: Partial<Branches>, path: string, depth: number): Transaction => {
+    const branch = (name: "then" | "else"): Operation[] =>
+      (given[name] ?? []).map((step, index) => operationOf(step, `${fieldPath(path, name)}[${index}]`, depth));
+    return { compares: given.if ?? [], success: branch("then"), failure: branch("else") };
+  };
+  return (value, path) => {
+    const request = outer(value, path);
+    return { transaction: transactionOf(request, path, 1), guard: request.guard ?? null };
   };
 }
 
-function compareOf(condition: Condition): Compare {
-  const range = rangeOf(condition);
-  if ("exists" in condition)
-    return { ...range, target: "version", relation: condition.exists ? "greater" : "equal", operand: 0 };
-  if ("value" in condition) {
-    const { relation, operand } = relate(
-      condition.value,
-      (test) => typeof test !== "string" && !(test instanceof Uint8Array),
-    );
-    return { ...range, target: "value", relation, operand: bytesOf(operand) };
-  }
-  if ("lease" in condition) {
-    const { relation, operand } = relate(condition.lease);
-    return { ...range, target: "lease", relation, operand: checkLease(operand) };
-  }
-  for (const target of ["modRevision", "createRevision", "version"] as const) {
-    const test = (condition as Partial<Record<typeof target, Test<number>>>)[target];
-    if (test === undefined) continue;
-    const { relation, operand } = relate(test);
-    return { ...range, target, relation, operand: checkInteger(operand, target) };
-  }
-  throw invalid("A condition needs one of exists, value, modRevision, createRevision, version or lease.");
+/** The check for the requests of the library. */
+export const transactionRequest = transactionCheck({ bytes: bytesOf, lease: leaseId });
+
+/** Turns a request of the library into a transaction of the state machine. Throws `SYNOD_ERR_BAD_REQUEST`. */
+export function buildTransaction(request: TransactionRequest): Transaction {
+  const { transaction, guard } = transactionRequest(request, "request");
+  return guardTransaction(transaction, guard);
 }
 
-function relate<T>(
-  test: Test<T>,
-  isRelation: (test: Test<T>) => boolean = (each) => typeof each === "object",
-): { readonly relation: Relation; readonly operand: T } {
-  if (!isRelation(test)) return { relation: "equal", operand: test as T };
-  const { not, greater, less } = test as { readonly not?: T; readonly greater?: T; readonly less?: T };
-  if (not !== undefined) return { relation: "notEqual", operand: not };
-  if (greater !== undefined) return { relation: "greater", operand: greater };
-  if (less !== undefined) return { relation: "less", operand: less };
-  throw invalid("A comparison must be a plain value, or an object with `not`, `greater` or `less`.");
+interface Branches {
+  readonly if: readonly Compare[];
+  readonly then: readonly unknown[];
+  readonly else: readonly unknown[];
 }
 
-function operationOf(step: Step): Operation {
-  if ("put" in step) {
-    const { put, value, lease = NO_LEASE, returnPrevious = false } = step;
-    return { type: "put", key: keyOf(put), value: bytesOf(value), lease: checkLease(lease), returnPrevious };
-  }
-  if ("delete" in step)
-    return { type: "delete", ...oneOrRange(step.delete), returnPrevious: step.returnPrevious ?? false };
-  if ("get" in step) {
-    const revision = checkInteger(step.revision ?? 0, "revision");
-    return { type: "range", ...oneKey(keyOf(step.get)), revision, limit: 1 };
-  }
-  if ("range" in step) {
-    const { range, revision = 0, limit = 0, ...fields } = step;
-    for (const [name, number] of Object.entries({ revision, limit, ...fields.filter })) checkInteger(number, name);
-    return { type: "range", ...rangeOf(range), revision, limit, ...fields };
-  }
-  if ("transaction" in step) return { type: "transaction", ...buildTransaction(step.transaction) };
-  throw invalid("A step needs one of put, delete, get, range or transaction.");
+type Comparison = Pick<Compare, "relation" | "operand">;
+
+function conditionCheck({ bytes, lease }: Notation): Check<Compare> {
+  const number = comparisonCheck(integer);
+  const condition = object<RangeFields & Partial<Record<(typeof TARGETS)[number], Comparison>>>({
+    ...rangeFields(bytes),
+    exists: (value, path) => ({ relation: boolean(value, path) ? "greater" : "equal", operand: 0 }),
+    value: comparisonCheck(bytes),
+    modRevision: number,
+    createRevision: number,
+    version: number,
+    lease: comparisonCheck(lease),
+  });
+  return (value, path) => {
+    const fields = condition(value, path);
+    const { start, end } = rangeOfFields(fields, path);
+    const target = theOneField(fields, TARGETS, path);
+    const { relation, operand } = fields[target] as Comparison;
+    return { start, end, target: target === "exists" ? "version" : target, relation, operand } as Compare;
+  };
 }
 
-function oneOrRange(name: Bytes | RangeName): KeyRange {
-  return typeof name === "string" || name instanceof Uint8Array ? oneKey(keyOf(name)) : rangeOf(name);
+function comparisonCheck(operand: Check<Compare["operand"]>): Check<Comparison> {
+  const relations = object({ not: operand, greater: operand, less: operand });
+  return (value, path) => {
+    if (!hasFields(value)) return { relation: "equal", operand: operand(value, path) };
+    const fields = relations(value, path);
+    const name = theOneField(fields, ["not", "greater", "less"], path);
+    return { relation: RELATIONS[name], operand: fields[name] };
+  };
+}
+
+/** False for bytes in either notation. */
+function hasFields(value: unknown): value is object {
+  return isPlainObject(value) && !Object.hasOwn(value, "base64");
+}
+
+function kindOfStep(value: unknown, path: string): (typeof STEPS)[number] {
+  const step = anyObject(value, path);
+  if (STEPS.some((kind) => Object.hasOwn(step, kind))) return theOneField(step, STEPS, path);
+  const [first] = Object.keys(step);
+  throw first === undefined ? wrong(path, `needs one of ${STEPS.join(", ")}`) : unknownName(path, "step", first, STEPS);
+}
+
+function stepChecks({ bytes, lease }: Notation): Record<"put" | "delete" | "get" | "range", Check<Operation>> {
+  const key: Check<Uint8Array> = (value, path) => keyOf(bytes(value, path));
+  const rangeName = object(rangeFields(bytes));
+  const range: Check<KeyRange> = (value, path) => rangeOfFields(rangeName(value, path), path);
+  const returnPrevious = optional(boolean);
+  const revision = optional(integer);
+  const put = object<{ put: Uint8Array; value: Uint8Array; lease?: LeaseId; returnPrevious?: boolean }>(
+    { put: key, value: bytes, lease, returnPrevious },
+    ["value"],
+  );
+  const remove = object({ delete: deletedCheck(bytes), returnPrevious });
+  const get = object({ get: key, revision });
+  const read = object<{ range: KeyRange; revision?: number; limit?: number } & CheckedSelection>({
+    range,
+    revision,
+    limit: optional(integer),
+    ...SELECTION,
+  });
+  return {
+    put: (step, path) => {
+      const { put: key, value, lease = NO_LEASE, returnPrevious = false } = put(step, path);
+      return { type: "put", key, value, lease, returnPrevious };
+    },
+    delete: (step, path) => {
+      const { delete: range, returnPrevious = false } = remove(step, path);
+      return { type: "delete", ...range, returnPrevious };
+    },
+    get: (step, path) => {
+      const { get: key, revision = 0 } = get(step, path);
+      return { type: "range", ...oneKey(key), revision, limit: 1 };
+    },
+    range: (step, path) => {
+      const { range, revision = 0, limit = 0, ...selection } = read(step, path);
+      return { type: "range", ...range, revision, limit, ...selection };
+    },
+  };
+}
+
+/** An unset variable makes an empty prefix. So a delete of every key must say so. */
+function deletedCheck(bytes: Check<Uint8Array>): Check<KeyRange> {
+  const deleted = object<RangeFields & { allKeys?: true }>({
+    ...rangeFields(bytes),
+    allKeys: matching("true", (value) => value === true),
+  });
+  return (value, path) => {
+    if (!hasFields(value)) return oneKey(keyOf(bytes(value, path)));
+    const fields = deleted(value, path);
+    if (fields.allKeys === true) {
+      theOneField(fields, ["allKeys", "key", "prefix", "start", "end"], path);
+      return ALL_KEYS;
+    }
+    const range = rangeOfFields(fields, path);
+    if (isToTheEnd(range) && compareKeys(range.start, ALL_KEYS.start) === 0)
+      throw wrong(path, 'covers every key. If you mean that, write {"allKeys": true} instead');
+    return range;
+  };
 }

@@ -116,7 +116,7 @@ describe("POST /v1/transactions", () => {
     ["a condition with two operands", { if: [{ key: "a", exists: true, version: 1 }] }, "if[0] needs one of exists"],
     ["an unknown comparison", { if: [{ key: "a", version: { equals: 1 } }] }, "equals"],
     ["two comparisons", { if: [{ key: "a", version: { less: 3, greater: 1 } }] }, "if[0].version needs one of"],
-    ["a key and a prefix", { then: [{ range: { key: "a", prefix: "a" } }] }, "then[0].range needs a key"],
+    ["a key and a prefix", { then: [{ range: { key: "a", prefix: "a" } }] }, "then[0].range needs one of key"],
     ["an end before its start", { then: [{ delete: { start: "b", end: "a" } }] }, "does not come after its start"],
     ["a number as a lease", { then: [{ put: "a", value: "", lease: 7 }] }, "then[0].lease"],
     ["broken base64", { then: [{ put: "a", value: { base64: "*" } }] }, "then[0].value"],
@@ -154,7 +154,7 @@ describe("a JSON body", () => {
     expect(await send("/v1/leases/7/renew", "", "application/json")).toMatchObject({ status: 200, body: { id: "7" } });
     expect(await send("/v1/leases", "ttlMs=1000", "application/x-www-form-urlencoded")).toMatchObject({
       status: 400,
-      body: { code: "SYNOD_ERR_BAD_REQUEST", message: "The body is not valid JSON." },
+      body: { code: "SYNOD_ERR_BAD_REQUEST", message: "The JSON is malformed." },
     });
   });
 });
@@ -206,7 +206,7 @@ describe("leases", () => {
     [{ ttlMs: -1 }, "SYNOD_ERR_TTL"],
     [{ ttlMs: 1e18 }, "SYNOD_ERR_TTL"],
     [{ ttlMs: 30 * 24 * 3_600_000 + 1 }, "SYNOD_ERR_TTL"],
-    [{ ttlMs: 1_000.5 }, "SYNOD_ERR_BAD_REQUEST"],
+    [{ ttlMs: 1_000.5 }, "SYNOD_ERR_TTL"],
     [{ ttlMs: 1_000, id: "12345678901234567" }, "SYNOD_ERR_BAD_REQUEST"],
     [{ ttlMs: 1_000, id: "0" }, "SYNOD_ERR_BAD_REQUEST"],
   ])("are refused for %j", async (body, code) => {

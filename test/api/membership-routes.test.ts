@@ -88,7 +88,7 @@ describe("POST /v1/members", () => {
     const { status, body } = await errorOf(post(`${url}/v1/members`, { address: "h:1", configurations: 7 }));
     expect([status, body.message]).toEqual([
       400,
-      'The body has an unknown field "configurations". Known fields: address, id, configuration, force.',
+      'The JSON has an unknown field "configurations". Did you mean "configuration"? It takes address, id, configuration, force.',
     ]);
     expect(service.membership.calls).toEqual([]);
   });

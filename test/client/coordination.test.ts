@@ -55,7 +55,7 @@ describe("a transaction", () => {
     const put = { put: "a", value: "1" };
     await expect(client.transaction({ then: [put, put] })).rejects.toMatchObject({ code: "SYNOD_ERR_TRANSACTION" });
     await expect(client.transaction({ if: [{ key: "a" } as never] })).rejects.toMatchObject({
-      code: "SYNOD_ERR_TRANSACTION",
+      code: "SYNOD_ERR_BAD_REQUEST",
     });
     expect(service.requests).toBe(0);
   });

@@ -1,0 +1,143 @@
+import { SynodError } from "../errors/synod-error.ts";
+import { nearest } from "./nearest.ts";
+
+/**
+ * Checks a value that came from outside, and returns it in the form that the code uses. Throws `SYNOD_ERR_BAD_REQUEST`.
+ * `path` names the value in the error, such as `then[0].put`. It is empty for a whole JSON document.
+ */
+export type Check<T> = (value: unknown, path: string) => T;
+
+/** One check for each field of `T`. So the compiler asks for a check when `T` gets a new field. */
+export type Fields<T> = { readonly [Name in keyof Required<T>]: Check<T[Name]> };
+
+/** How much of an unknown name an error repeats. */
+const MAX_NAME_LENGTH = 64;
+
+export function badRequest(message: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
+}
+
+/** The error for the value at `path`. `problem` continues the sentence, such as "must be a list". */
+export function wrong(path: string, problem: string): SynodError {
+  return badRequest(`${path === "" ? "The JSON" : path} ${problem}.`);
+}
+
+/** The error for a name that is not among the `known` ones. `kind` is "field" or "query parameter". */
+export function unknownName(path: string, kind: string, given: string, known: readonly string[]): SynodError {
+  const name = given.slice(0, MAX_NAME_LENGTH);
+  const meant = nearest(name, known);
+  const hint = meant === undefined ? "" : `Did you mean "${meant}"? `;
+  const all = known.length === 0 ? "It takes none" : `It takes ${known.join(", ")}`;
+  return wrong(path, `has an unknown ${kind} ${JSON.stringify(name)}. ${hint}${all}`);
+}
+
+export function fieldPath(path: string, name: string): string {
+  return path === "" ? name : `${path}.${name}`;
+}
+
+/** Accepts the values for which `isValid` is true. `expected` completes "… must be". */
+export function matching<T>(expected: string, isValid: (value: unknown) => boolean): Check<T> {
+  return (value, path) => {
+    if (isValid(value)) return value as T;
+    throw wrong(path, `must be ${expected}${value === undefined ? ", but it is undefined" : ""}`);
+  };
+}
+
+export const boolean = matching<boolean>("true or false", (value) => typeof value === "boolean");
+
+/** No check can see what a function takes and returns, so the result fits any type of function. */
+export const aFunction = matching<never>("a function", (value) => typeof value === "function");
+
+/** A string that UTF-8 can encode. */
+export const text: Check<string> = (value, path) => {
+  if (typeof value !== "string") throw wrong(path, "must be a string");
+  if (!value.isWellFormed()) throw wrong(path, "is not valid Unicode: it has a lone surrogate");
+  return value;
+};
+
+export const nonEmptyText: Check<string> = (value, path) => {
+  if (value === "") throw wrong(path, "must not be empty");
+  return text(value, path);
+};
+
+export function integerFrom(min: number, max = Number.MAX_SAFE_INTEGER): Check<number> {
+  return matching(
+    `an integer from ${min} to ${max === Number.MAX_SAFE_INTEGER ? "2^53 - 1" : max}`,
+    (value) => Number.isInteger(value) && (value as number) >= min && (value as number) <= max,
+  );
+}
+
+export const integer = integerFrom(0);
+
+export function oneOf<const T extends string>(...choices: readonly T[]): Check<T> {
+  const expected = choices.map((choice) => `"${choice}"`).join(" or ");
+  return matching(expected, (value) => choices.includes(value as T));
+}
+
+/** Accepts everything, for a value that is checked later or elsewhere. */
+export const anything: Check<unknown> = (value) => value;
+
+/**
+ * Lets `undefined` stand for a field that is left out. Never use it for a field that guards or narrows a write: there,
+ * `undefined` is more likely a variable that was not set.
+ */
+export function optional<T>(check: Check<T>): Check<T | undefined> {
+  return (value, path) => (value === undefined ? undefined : check(value, path));
+}
+
+export function listOf<T>(check: Check<T>, maxLength = Infinity): Check<T[]> {
+  return (value, path) => {
+    if (!Array.isArray(value)) throw wrong(path, "must be a list");
+    if (value.length > maxLength) throw wrong(path, `must be a list of at most ${maxLength} items`);
+    const items: T[] = [];
+    // `map` would skip the holes of a sparse array.
+    for (let index = 0; index < value.length; index++) items.push(check(value[index], `${path}[${index}]`));
+    return items;
+  };
+}
+
+/**
+ * Whether a value is an object literal, also from another realm such as Jest's. A promise, a map or a signal has no
+ * fields of its own, so it would pass for an empty object.
+ */
+export function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  if (typeof value !== "object" || value === null) return false;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === Object.prototype || prototype === null || Object.getPrototypeOf(prototype) === null;
+}
+
+/** An object with any fields. */
+export const anyObject = matching<Readonly<Record<string, unknown>>>("a plain object", isPlainObject);
+
+/**
+ * An object that has the `required` fields, and no fields other than `fields`. A misspelled condition must not turn a
+ * conditional write into an unconditional one. Returns a copy.
+ */
+export function object<T>(fields: Fields<T>, required: readonly NoInfer<keyof T & string>[] = []): Check<T> {
+  const checks = new Map<string, Check<unknown>>(Object.entries(fields));
+  return (value, path) => {
+    const given = anyObject(value, path);
+    const checked: Record<string, unknown> = {};
+    for (const name of Object.keys(given)) {
+      const check = checks.get(name);
+      if (check === undefined) throw unknownName(path, "field", name, [...checks.keys()]);
+      const field = check(given[name], fieldPath(path, name));
+      if (field !== undefined) checked[name] = field;
+    }
+    for (const name of required) if (checked[name] === undefined) throw wrong(fieldPath(path, name), "is missing");
+    return checked as T;
+  };
+}
+
+/** Returns the one of `names` that the object has as a field. Throws if it has none or several. */
+export function theOneField<const Name extends string>(value: object, names: readonly Name[], path: string): Name {
+  let found: Name | undefined;
+  for (const name of names) {
+    if (!Object.hasOwn(value, name)) continue;
+    if (found !== undefined)
+      throw wrong(path, `needs one of ${names.join(", ")}, but it has both ${found} and ${name}`);
+    found = name;
+  }
+  if (found === undefined) throw wrong(path, `needs one of ${names.join(", ")}`);
+  return found;
+}
