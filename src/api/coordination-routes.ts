@@ -1,8 +1,9 @@
+import { hash, randomUUID } from "node:crypto";
 import type { FastifyRequest } from "fastify";
 import { guardTransaction, resultOfGuarded } from "../client/conditional-write.ts";
-import { grantKey, leaseToText } from "../client/lease-text.ts";
+import { leaseToText } from "../client/lease-text.ts";
 import { ttl } from "../client/numbers.ts";
-import { randomLeaseId, randomNonce } from "../client/random-ids.ts";
+import { randomLeaseId } from "../client/random-ids.ts";
 import { refusalError } from "../client/refusal.ts";
 import { transactionCheck } from "../client/transaction-request.ts";
 import { SynodError } from "../errors/synod-error.ts";
@@ -78,7 +79,7 @@ export function coordinationRoutes(): readonly Route[] {
       handler: async (request) => {
         const { revision, deleted } = await write(
           request.caller.service,
-          { type: "revokeLease", id: leaseOf(request) },
+          { type: "revokeLease", id: leaseOf(request), retry: tokenOf(request) },
           "leaseRevoked",
         );
         return { revision, deleted };
@@ -90,7 +91,7 @@ export function coordinationRoutes(): readonly Route[] {
       access: "client",
       handler: async (request) => {
         const { revision } = readBody(request.body, compactionBody);
-        await write(request.caller.service, { type: "compact", revision }, "compacted");
+        await write(request.caller.service, { type: "compact", revision, retry: tokenOf(request) }, "compacted");
         return { compactRevision: revision };
       },
     },
@@ -106,12 +107,18 @@ async function runTransaction(service: Service, request: FastifyRequest): Promis
 }
 
 async function grantLease(service: Service, request: FastifyRequest): Promise<object> {
-  const { ttlMs, id: leaseId = randomLeaseId() } = readBody(request.body, grantBody);
-  const nonce = randomNonce();
-  const given = readRetryToken(request);
-  const retry: RetryToken = given.kind === "none" ? { kind: "key", key: grantKey(leaseId, nonce) } : given;
-  const command = { type: "grantLease", id: leaseId, ttlMs, nonce, retry } as const;
+  const { ttlMs, id } = readBody(request.body, grantBody);
+  const retry = tokenOf(request);
+  // A repeated request must get the same nonce, or it would count as another request.
+  const nonce = hash("sha256", `${retry.key} ${id ?? ""}`, "buffer").readUIntLE(0, 6);
+  const command = { type: "grantLease", id: id ?? randomLeaseId(), ttlMs, nonce, retry } as const;
   return leaseDocument(await write(service, command, "leaseGranted"));
+}
+
+/** The client's idempotency key, or a random one, with which this member can resend the write to the next leader. */
+function tokenOf(request: FastifyRequest): RetryToken & { readonly kind: "key" } {
+  const given = readRetryToken(request);
+  return given.kind === "key" ? given : { kind: "key", key: randomUUID() };
 }
 
 async function listLeases(service: Service, parameters: QueryParameters): Promise<object> {

@@ -1,3 +1,4 @@
+import { randomUUID } from "node:crypto";
 import { SynodError } from "../errors/synod-error.ts";
 import { badRequest, integer, nonEmptyText, text } from "../input/checks.ts";
 import { isOneKey, rangeAfter } from "../state/key-range.ts";
@@ -169,15 +170,15 @@ export class SynodClient implements AsyncDisposable {
   }
 
   /**
-   * Ends a lease and deletes its keys. Throws `SYNOD_ERR_NO_SUCH_LEASE` if it has already ended. A retry after a lost
-   * response throws it too, although this call ended the lease.
+   * Ends a lease and deletes its keys. Throws `SYNOD_ERR_NO_SUCH_LEASE` if it has already ended.
    */
   async revokeLease(
     id: LeaseId,
     options: CallOptions = {},
   ): Promise<{ readonly revision: number; readonly deleted: number }> {
     const write = { type: "revokeLease", id: leaseId(id, "id") } as const;
-    const { revision, deleted } = await this.#write(write, "leaseRevoked", check.call(options, "options"));
+    const retry = { ...check.call(options, "options"), idempotencyKey: randomUUID() };
+    const { revision, deleted } = await this.#write(write, "leaseRevoked", retry);
     return { revision, deleted };
   }
 
@@ -199,7 +200,7 @@ export class SynodClient implements AsyncDisposable {
   /** Deletes the history before `revision`, to free memory. That revision itself can still be read. */
   async compact(revision: number, options: CallOptions = {}): Promise<void> {
     const write = { type: "compact", revision: integer(revision, "revision") } as const;
-    await this.#write(write, "compacted", check.call(options, "options"));
+    await this.#write(write, "compacted", { ...check.call(options, "options"), idempotencyKey: randomUUID() });
   }
 
   /**

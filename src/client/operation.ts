@@ -13,7 +13,7 @@ type WithToken = Extract<Command, { readonly retry: RetryToken }>;
 /** A client command, minus the retry token for command types that have one. */
 export type Write =
   | { [T in WithToken["type"]]: Omit<Extract<WithToken, { readonly type: T }>, "retry"> }[WithToken["type"]]
-  | Extract<Command, { readonly type: "renewLease" | "revokeLease" | "compact" }>;
+  | Extract<Command, { readonly type: "renewLease" }>;
 
 export type Work =
   | { readonly op: "write"; readonly write: Write; readonly idempotencyKey: string | undefined }

@@ -63,6 +63,10 @@ export const ERRORS = {
     413,
     "The previous records that this transaction asks for exceed 1 MiB. Nothing was changed. Ask for fewer of them.",
   ),
+  SYNOD_ERR_TOO_EXPENSIVE: final(
+    413,
+    "The transaction would scan too many keys or copy too many bytes. Nothing was changed. Narrow its ranges, or split it.",
+  ),
   SYNOD_ERR_NO_SUCH_LEASE: final(
     404,
     "The lease does not exist. It has ended or was never granted. Grant a new one, and write its keys again.",

@@ -2,6 +2,7 @@ import type Long from "long";
 import type { Type } from "protobufjs";
 import { randomNonce } from "../client/random-ids.ts";
 import { Code } from "../grpc/call.ts";
+import { NO_RETRY } from "../state/commands.ts";
 import type { LeaseStatus } from "../state/queries.ts";
 import { type LeaseId, NO_LEASE } from "../state/records.ts";
 import { etcdError, hasCode } from "./errors.ts";
@@ -10,7 +11,6 @@ import { duplexStream, fail, type Method, type Stream, unary } from "./method.ts
 import { fromLeaseId, toCount, toLeaseId } from "./proto/integers.ts";
 import { encode, messageType } from "./proto/schema.ts";
 import type { Store } from "./store.ts";
-import { NO_RETRY } from "./write-session.ts";
 
 /** etcd's bounds on a TTL, in seconds. It raises a shorter TTL and refuses a longer one. */
 const MIN_TTL = 2;
@@ -55,7 +55,7 @@ async function grant(request: LeaseRequest & { readonly TTL: Long }, store: Stor
 }
 
 async function revoke({ ID }: LeaseRequest, store: Store): Promise<object> {
-  const { revision } = await store.write({ type: "revokeLease", id: toLeaseId(ID) });
+  const { revision } = await store.write({ type: "revokeLease", id: toLeaseId(ID), retry: NO_RETRY });
   return { header: store.member.header(revision) };
 }
 

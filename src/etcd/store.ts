@@ -2,14 +2,13 @@ import type { Consistency, Query, QueryResult, Service, Watch, WatchReader, Watc
 import { SynodError } from "../errors/synod-error.ts";
 import { type Call, Code } from "../grpc/call.ts";
 import type { COMMANDS } from "../state/command-table.ts";
-import { type Command, encodeCommand } from "../state/commands.ts";
+import { type Command, encodeCommand, NO_RETRY } from "../state/commands.ts";
 import type { Result } from "../state/results.ts";
 import { type UserCaller, withCaller } from "../state/users/caller.ts";
 import { AuthError } from "./auth/auth-error.ts";
 import { Identity } from "./auth/identity.ts";
 import { EtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
-import { NO_RETRY } from "./write-session.ts";
 
 type ResultOf<C extends Command> = Extract<Result, { type: (typeof COMMANDS)[C["type"]]["result"] }>;
 type AnswerTo<Q extends Query> = Extract<QueryResult, { type: Q["type"] }>;

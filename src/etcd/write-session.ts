@@ -1,10 +1,8 @@
 import type { Service, WriteOutcome } from "../api/service.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { ErrorCode } from "../errors/table.ts";
-import { encodeCommand, type RetryToken } from "../state/commands.ts";
+import { encodeCommand, NO_RETRY, type RetryToken } from "../state/commands.ts";
 import { DEFAULT_STATE_LIMITS } from "../state/limits.ts";
-
-export const NO_RETRY: RetryToken = Object.freeze({ kind: "none" });
 
 const WINDOW = DEFAULT_STATE_LIMITS.sessionWindow;
 /** A session is replaced long before the cluster could end it for being idle. */

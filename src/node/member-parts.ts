@@ -19,6 +19,8 @@ export interface PeerLinks {
    */
   send(to: MemberId, message: Uint8Array, lane: "urgent" | "bulk", decoded: PeerMessage): boolean;
   flush(): void;
+  /** The bytes that wait to be sent to a peer. */
+  queuedBytes?(peer: MemberId): number;
   /** Sets the members to keep links with. */
   setPeers(peers: readonly MemberInfo[]): void;
   /** Closes the link to a peer that breaks the rules of the protocol. */

@@ -9,7 +9,7 @@ import type { MemberId, Slot } from "../paxos/ids.ts";
 import { DEFAULT_TIMINGS, type Effects, type Input } from "../paxos/interface.ts";
 import { hasNoEffects } from "../paxos/outbox.ts";
 import type { SnapshotHandle } from "../paxos/records.ts";
-import { encodeCommand } from "../state/commands.ts";
+import { encodeCommand, NO_RETRY } from "../state/commands.ts";
 import type { Result } from "../state/results.ts";
 import type { StateMachine } from "../state/state-machine.ts";
 import { type Fence, fenceError, fenceOf } from "../storage/folder/fence-file.ts";
@@ -35,7 +35,7 @@ import { SpaceGuard } from "./health/space-guard.ts";
 import { StateAgreement } from "./health/state-agreement.ts";
 import { WatchHub } from "./watches/watch-hub.ts";
 import { StateRaise, type StateRaisePort } from "./members/state-raise.ts";
-import { DEFAULT_WRITE_LIMITS, type WriteDone, WriteRouter } from "./writes/write-router.ts";
+import { DEFAULT_WRITE_LIMITS, THIS_LEADER, type WriteDone, WriteRouter } from "./writes/write-router.ts";
 
 /** A tick advances the core's clock by at most this many tick periods. See `AwakeTime`. */
 const MAX_TICK_STEPS = 3;
@@ -144,7 +144,11 @@ export class Member {
       ...DEFAULT_WRITE_LIMITS,
       maxBytes: memory.writesBytes,
     });
-    this.#forwardedWrites = new ForwardedWrites((command, done) => this.#writes.submit(command, done, true));
+    this.#forwardedWrites = new ForwardedWrites({
+      submit: (command, done, source) => this.#writes.submit(command, done, source),
+      send: (to, message) => this.#linked.send(to, message),
+      queuedBytes: (peer) => parts.links.queuedBytes?.(peer) ?? 0,
+    });
     this.#reads = new ReadRouter(this.#readPort());
     this.#watches = new WatchHub({
       nowMs: () => clock.nowMs(),
@@ -343,11 +347,9 @@ export class Member {
         return;
       }
       case "forward":
-        return this.#forwardedWrites.take(message.commands, (outcomes) => {
-          this.#linked.send(from, { type: "forwarded", id: message.id, outcomes });
-        });
+        return this.#forwardedWrites.take(from, message.id, message.commands);
       case "forwarded":
-        return this.#writes.forwarded(from, message.id, message.outcomes);
+        return this.#writes.forwarded(from, message.id, message.answers);
       case "memberRequest":
         return this.#memberRequests.take(from, message.id, message.request, (answer) => {
           this.#linked.send(from, { type: "memberAnswer", id: message.id, answer });
@@ -492,6 +494,7 @@ export class Member {
     const moreToApply = this.#applier.run();
     this.#reads.release();
     this.#watches.changed();
+    this.#forwardedWrites.flush();
     this.#parts.links.flush();
     this.#leaderTimers.update();
     if (moreWrites || moreToApply) this.#schedule();
@@ -674,6 +677,7 @@ export class Member {
   #snapshotsPort(): MemberSnapshotsPort {
     return {
       freeze: () => this.#freeze(),
+      workSinceSnapshot: () => this.state.workSinceSnapshot,
       taken: (handle) => this.#step({ type: "snapshotTaken", handle }),
       send: (to, message) => this.#linked.send(to, message),
       needs: (slot) => slot > this.#applier.slot || this.#applier.paused,
@@ -692,6 +696,7 @@ export class Member {
     if (paused || this.#agreement.undecided || !canSnapshot || slot <= this.#core.status().snapshotSlot) return null;
     // After a restart, replay the log on disk first. A snapshot taken halfway would barely shorten it.
     if (slot < this.#parts.storage.recovered.chosenThrough) return null;
+    state.forgetWork();
     return { handle: { ...this.#applier.handle(), promised: this.#core.ballot }, snapshot: state.snapshot() };
   }
 
@@ -702,7 +707,7 @@ export class Member {
       nowMs: () => this.#clock.nowMs(),
       applied: (proposalId: number, results: readonly Result[]) => {
         this.#parts.observer.applied?.(results);
-        this.#writes.applied(proposalId, results);
+        if (this.#writes.applied(proposalId, results)) this.#schedule();
       },
       compacting: () => this.#watches.changed(),
       checkpoint: (slot, checksum) => this.#agreement.applied(slot, checksum),
@@ -756,9 +761,7 @@ export class Member {
       admitState: (version) => storage.admitState(version),
       send: (to, message) => this.#linked.send(to, message),
       propose: (version, done) => {
-        // Like a write from a peer, this command is refused rather than forwarded. The next leader makes its own
-        // decision.
-        this.#writes.submit(encodeCommand({ type: "raiseStateVersion", version }), done, true);
+        this.#writes.submit(encodeCommand({ type: "raiseStateVersion", version }), done, THIS_LEADER);
         this.#schedule();
       },
       warning: (message, error) => observer.warning(message, error),
@@ -797,9 +800,7 @@ export class Member {
       isFreeing: () => this.#applier.freeing,
       isTight: () => this.#memory.tight,
       compact: (revision, done) => {
-        // Like a write from a peer, this command is refused rather than forwarded. The next leader makes its own
-        // decision.
-        this.#writes.submit(encodeCommand({ type: "compact", revision }), done, true);
+        this.#writes.submit(encodeCommand({ type: "compact", revision, retry: NO_RETRY }), done, THIS_LEADER);
         this.#schedule();
       },
     };
@@ -835,6 +836,7 @@ export class Member {
       full: () => this.#space.refusesGrowth,
       memoryFull: () => this.#memory.full,
       logFull: () => this.#logIsFull,
+      weigh: (command) => this.state.weigh(command),
       propose: (proposalId, commands, grows) => this.#core.step({ type: "propose", proposalId, commands, grows }),
       forward: (to, id, commands) => this.#linked.send(to, { type: "forward", id, commands }),
       ended: (outcome, commands, seconds) => {
@@ -901,6 +903,7 @@ export class Member {
     this.#stopped = true;
     this.#stopTicks();
     this.#writes.stop();
+    this.#forwardedWrites.flush();
     this.#memberRequests.stop();
     this.#reads.stop(new SynodError("SYNOD_ERR_STOPPING"));
     this.#watches.endAll(new SynodError("SYNOD_ERR_STOPPING"));

@@ -1,3 +1,4 @@
+import { LIMITS } from "../errors/limits.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
@@ -8,7 +9,7 @@ import type { Steps } from "./steps.ts";
 import { revisionError } from "./transactions/run.ts";
 
 /** The maximum number of leases, or keys attached to one lease, that a response lists. */
-const MAX_LISTED = 10_000;
+const MAX_LISTED = LIMITS.listedLeases.value;
 
 /**
  * Answers a query against the state as of the first step. Commands may be applied between the steps. Throws

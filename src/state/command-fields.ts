@@ -25,8 +25,8 @@ export const UNCONDITIONAL = -1;
  *     grantLease         type u8, retry u8, retry fields, id i64, ttl u53, nonce u53
  *     renewLease         type u8, id i64
  *     renewLeases        type u8, id i64 for each lease
- *     revokeLease        type u8, id i64
- *     compact            type u8, revision u53
+ *     revokeLease        type u8, retry u8, retry fields, id i64
+ *     compact            type u8, retry u8, retry fields, revision u53
  *     raiseStateVersion  type u8, version u53
  *     changeUsers        type u8, body as in users/user-change.ts
  *
@@ -63,6 +63,7 @@ export class CommandFields {
     this.code = (bytes[0] ?? 0) as CommandCode;
     need(bytes, 0, 1);
     this.bodyStart = bytes.length;
+    this.retry = RETRY_NONE;
     switch (this.code) {
       case COMMANDS.put.code:
       case COMMANDS.delete.code:
@@ -80,21 +81,26 @@ export class CommandFields {
         this.bodyStart = this.#parseRetry(bytes);
         return;
       case COMMANDS.grantLease.code:
+        // The id is not part of the body: a member picks another one each time that an HTTP client repeats a grant.
+        this.bodyStart = this.#parseRetry(bytes) + LEASE_BYTES;
+        this.lease = i64(bytes, this.bodyStart - LEASE_BYTES);
+        this.ttlMs = u53(bytes, this.bodyStart);
+        this.nonce = u53(bytes, this.bodyStart + 8);
+        return end(bytes, this.bodyStart + 16);
+      case COMMANDS.revokeLease.code:
         this.bodyStart = this.#parseRetry(bytes);
         this.lease = i64(bytes, this.bodyStart);
-        this.ttlMs = u53(bytes, this.bodyStart + 8);
-        this.nonce = u53(bytes, this.bodyStart + 16);
-        return end(bytes, this.bodyStart + 24);
+        return end(bytes, this.bodyStart + LEASE_BYTES);
       case COMMANDS.renewLease.code:
-      case COMMANDS.revokeLease.code:
         this.lease = i64(bytes, 1);
         return end(bytes, 9);
       case COMMANDS.renewLeases.code:
         if (bytes.length % LEASE_BYTES !== 1) throw new DecodeError("a lease id has eight bytes");
         return;
       case COMMANDS.compact.code:
-        this.revision = u53(bytes, 1);
-        return end(bytes, 9);
+        this.bodyStart = this.#parseRetry(bytes);
+        this.revision = u53(bytes, this.bodyStart);
+        return end(bytes, this.bodyStart + 8);
       case COMMANDS.raiseStateVersion.code:
         this.version = u53(bytes, 1);
         return end(bytes, 9);
@@ -160,8 +166,6 @@ export class CommandFields {
       const keyBytes = this.keyEnd - this.keyStart;
       if (keyBytes < 1 || keyBytes > MAX_KEY_BYTES) return "SYNOD_ERR_KEY_LENGTH";
       if (size - this.keyEnd > MAX_VALUE_BYTES) return "SYNOD_ERR_VALUE_TOO_LARGE";
-    } else if (this.code !== COMMANDS.transaction.code && this.code !== COMMANDS.grantLease.code) {
-      return null;
     }
     if (this.retry !== RETRY_KEY) return null;
     const idempotencyBytes = this.idempotencyEnd - this.idempotencyStart;

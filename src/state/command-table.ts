@@ -14,8 +14,8 @@ interface CommandTraits {
   readonly growsState: boolean;
   /**
    * Whether the command may be sent again when its outcome is unknown (rule 22, exactly once). `withToken`: only if it
-   * carries a retry token, that is, its second byte is not `RETRY_NONE`. `always`: executing it twice has the same
-   * effect as executing it once.
+   * carries a retry token, that is, its second byte is not `RETRY_NONE`. `always`: a second execution harms nobody and
+   * its result is true, whatever other clients did in between.
    */
   readonly repeatable: "withToken" | "always" | "never";
   /** synod's own API accepts only `client` commands. */
@@ -103,7 +103,7 @@ export const COMMANDS = {
     since: 1,
     result: "leaseRevoked",
     growsState: false,
-    repeatable: "always",
+    repeatable: "withToken",
     sender: "client",
     metric: "lease",
   },
@@ -112,7 +112,7 @@ export const COMMANDS = {
     since: 1,
     result: "compacted",
     growsState: false,
-    repeatable: "always",
+    repeatable: "withToken",
     sender: "client",
     metric: "compaction",
   },

@@ -1,6 +1,7 @@
 import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
 import { ByteWriter } from "../codec/byte-writer.ts";
 import { pooledCopy } from "../codec/pooled-copy.ts";
+import { LIMITS } from "../errors/limits.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
@@ -64,14 +65,14 @@ export type Command =
   /** A batch of renewals from several clients. Each one succeeds or fails independently. */
   | { readonly type: "renewLeases"; readonly ids: readonly LeaseId[] }
   /** Ends a lease and deletes its keys. */
-  | { readonly type: "revokeLease"; readonly id: LeaseId }
+  | { readonly type: "revokeLease"; readonly id: LeaseId; readonly retry: RetryToken }
   /** Deletes the history before `revision`. */
-  | { readonly type: "compact"; readonly revision: number }
+  | { readonly type: "compact"; readonly revision: number; readonly retry: RetryToken }
   | { readonly type: "changeUsers"; readonly change: UserChange }
   /** See `STATE_VERSIONS`. Does nothing if the state has this version or a later one. */
   | { readonly type: "raiseStateVersion"; readonly version: number };
 
-const NO_RETRY: RetryToken = Object.freeze({ kind: "none" });
+export const NO_RETRY: RetryToken = Object.freeze({ kind: "none" });
 
 /**
  * Commands up to about this many bytes are encoded in a shared buffer and copied out of it, which is faster than
@@ -128,12 +129,13 @@ function writeCommand(writer: ByteWriter, command: Command): ByteWriter {
         .u53(command.ttlMs)
         .u53(command.nonce);
     case "renewLease":
+      return writer.u8(COMMANDS.renewLease.code).i64(command.id);
     case "revokeLease":
-      return writer.u8(COMMANDS[command.type].code).i64(command.id);
+      return writeRetry(writer.u8(COMMANDS.revokeLease.code), command.retry).i64(command.id);
     case "renewLeases":
       return command.ids.reduce((written, id) => written.i64(id), writer.u8(COMMANDS.renewLeases.code));
     case "compact":
-      return writer.u8(COMMANDS.compact.code).u53(command.revision);
+      return writeRetry(writer.u8(COMMANDS.compact.code), command.retry).u53(command.revision);
     case "changeUsers":
       return writeUserChange(writer.u8(COMMANDS.changeUsers.code), command.change);
     case "raiseStateVersion":
@@ -198,9 +200,9 @@ export function decodeCommand(bytes: Uint8Array): Command {
     case COMMANDS.renewLeases.code:
       return { type: "renewLeases", ids: leasesOf(bytes) };
     case COMMANDS.revokeLease.code:
-      return { type: "revokeLease", id: fields.lease };
+      return { type: "revokeLease", id: fields.lease, retry: retryOf(fields, bytes) };
     case COMMANDS.compact.code:
-      return { type: "compact", revision: fields.revision };
+      return { type: "compact", revision: fields.revision, retry: retryOf(fields, bytes) };
     case COMMANDS.changeUsers.code:
       return { type: "changeUsers", change: userChangeOf(bytes) };
     case COMMANDS.raiseStateVersion.code:
@@ -249,7 +251,7 @@ function retryOf(fields: CommandFields, bytes: Uint8Array): RetryToken {
 
 /** The bounds on the TTL of a lease that a client may ask for, in milliseconds: one second and 30 days. */
 export const MIN_TTL_MS = 1_000;
-export const MAX_TTL_MS = 30 * 24 * 60 * 60 * 1_000;
+export const MAX_TTL_MS = LIMITS.ttlMs.value;
 
 /**
  * Checks a client's command before it is proposed. Throws `SYNOD_ERR_KEY_LENGTH`, `SYNOD_ERR_VALUE_TOO_LARGE`,

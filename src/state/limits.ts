@@ -1,11 +1,13 @@
+import { LIMITS } from "../errors/limits.ts";
+
 /** The maximum key size, in bytes. The minimum is 1. */
-export const MAX_KEY_BYTES = 1024;
+export const MAX_KEY_BYTES = LIMITS.keyBytes.value;
 
 /** The largest value, in bytes. */
-export const MAX_VALUE_BYTES = 1536 * 1024;
+export const MAX_VALUE_BYTES = LIMITS.valueBytes.value;
 
 /** The maximum length of an idempotency key, in UTF-8 bytes. The minimum is 1. */
-export const MAX_IDEMPOTENCY_KEY_BYTES = 256;
+export const MAX_IDEMPOTENCY_KEY_BYTES = LIMITS.idempotencyKeyBytes.value;
 
 /**
  * The largest `sessionWindow`. A session with that many results, plus one transaction result, fits in one snapshot
@@ -44,11 +46,11 @@ export interface StateLimits {
 }
 
 export const DEFAULT_STATE_LIMITS: StateLimits = Object.freeze({
-  maxIdempotencyKeys: 100_000,
-  idempotencyWindowMs: 10 * 60 * 1000,
-  maxSessions: 10_000,
-  sessionIdleMs: 60 * 60 * 1000,
-  sessionWindow: 1024,
-  maxSessionResults: 1_000_000,
-  maxLeases: 100_000,
+  maxIdempotencyKeys: LIMITS.idempotencyKeys.value,
+  idempotencyWindowMs: LIMITS.idempotencyWindowMs.value,
+  maxSessions: LIMITS.sessions.value,
+  sessionIdleMs: LIMITS.sessionIdleMs.value,
+  sessionWindow: LIMITS.sessionWindow.value,
+  maxSessionResults: LIMITS.sessionResults.value,
+  maxLeases: LIMITS.leases.value,
 });

@@ -1,3 +1,4 @@
+import { LIMITS } from "../errors/limits.ts";
 import { compareKeys, isOneKey, keyAfter } from "./key-range.ts";
 import type { RangeItem, RangeOrder, RangeQuery, RangeResult, RevisionFilter } from "./records.ts";
 import { KEYS_PER_STEP, type Steps } from "./steps.ts";
@@ -7,7 +8,7 @@ import type { KeyStore, Page, PageQuery } from "./store/key-store.ts";
  * The size limit of one response, in bytes of keys and values. The rest follows on another page. At least one item is
  * returned, whatever its size.
  */
-export const MAX_ANSWER_BYTES = 1024 * 1024;
+export const MAX_ANSWER_BYTES = LIMITS.answerBytes.value;
 
 /** The overhead that each item adds to the size of a response, so that the number of items is bounded, too. */
 const ITEM_BYTES = 32;

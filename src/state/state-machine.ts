@@ -4,7 +4,7 @@ import { STATE_VERSIONS } from "../codec/formats.ts";
 import type { ErrorCode } from "../errors/table.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, stateVersionOf } from "./command-table.ts";
-import { leasesOf, transactionOf } from "./commands.ts";
+import { decodeCommand, leasesOf, transactionOf } from "./commands.ts";
 import { Digest, mix, mixInteger } from "./digest.ts";
 import { compareKeys } from "./key-range.ts";
 import { type FrozenKeyspace, Keyspace } from "./keyspace.ts";
@@ -31,11 +31,16 @@ import {
 import { answerQuery } from "./answer-query.ts";
 import { finish, type Steps } from "./steps.ts";
 import { KeyStore } from "./store/key-store.ts";
+import { costOf, isOverBudget } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
+import { weightOf } from "./transactions/weight.ts";
 import { CALLER_CODE, callerOf, commandStart, withoutCaller } from "./users/caller.ts";
 import { applyUserRules } from "./users/check-rights.ts";
 import type { TokenTable } from "./users/token-table.ts";
 import type { Users } from "./users/user-table.ts";
+
+/** Replaying this many bytes of an ordinary log takes about as long as scanning one key. */
+const LOG_BYTES_PER_SCANNED_KEY = 4;
 
 const SESSION_CLOSED: Result = Object.freeze({ type: "sessionClosed" });
 const TIME_ADVANCED: Result = Object.freeze({ type: "timeAdvanced" });
@@ -63,6 +68,7 @@ export class StateMachine {
   /** The ballot of the leader that last set log time. */
   #timeBallot: Uint8Array;
   #checksum: number;
+  #workSinceSnapshot = 0;
 
   /** Resumes from the state given by `position` and `tables`. Takes ownership of the tables. */
   constructor(
@@ -116,6 +122,31 @@ export class StateMachine {
   get position(): StatePosition {
     const { slot, version, revision, logTimeMs, checksum } = this;
     return { slot, version, revision, logTimeMs, timeBallot: this.#timeBallot, checksum };
+  }
+
+  /**
+   * What the commands since `forgetWork` have cost beyond their size, in bytes of log that would take as long to
+   * replay. It tells a member when to take a snapshot, and is not part of the replicated state.
+   */
+  get workSinceSnapshot(): number {
+    return this.#workSinceSnapshot;
+  }
+
+  /** A snapshot is being written to the data folder, so the commands so far will not be replayed. */
+  forgetWork(): void {
+    this.#workSinceSnapshot = 0;
+  }
+
+  /** Estimates the weight of an encoded command in this state; see `weightOf`. Only transactions have one. */
+  weigh(bytes: Uint8Array): number {
+    if (bytes[commandStart(bytes)] !== COMMANDS.transaction.code) return 0;
+    try {
+      const command = decodeCommand(withoutCaller(bytes));
+      return command.type === "transaction" ? weightOf(this.#store, command.transaction) : 0;
+    } catch (error) {
+      if (error instanceof DecodeError) return 0;
+      throw error;
+    }
   }
 
   get hasLeases(): boolean {
@@ -308,7 +339,7 @@ export class StateMachine {
       case COMMANDS.delete.code:
         return this.#once(command, () => this.#write(command));
       case COMMANDS.transaction.code:
-        return this.#transaction(command);
+        return this.#onceInSteps(command, this.#runTransaction(command));
       case COMMANDS.openSession.code:
         return { type: "sessionOpened", session: this.#tables.sessions.open(this.#logTimeMs) };
       case COMMANDS.closeSession.code:
@@ -323,9 +354,9 @@ export class StateMachine {
       case COMMANDS.renewLeases.code:
         return { type: "leasesRenewed", results: leasesOf(command).map((id) => this.#renewLease(id)) };
       case COMMANDS.revokeLease.code:
-        return this.#revokeLease();
+        return this.#onceInSteps(command, this.#revokeLease());
       case COMMANDS.compact.code:
-        return this.#compact(fields.revision);
+        return this.#once(command, () => this.#compact(fields.revision));
       case COMMANDS.changeUsers.code:
         // Only a command with a caller can change users.
         return refused("SYNOD_ERR_BAD_REQUEST");
@@ -361,10 +392,11 @@ export class StateMachine {
     return { type: "written", revision: this.#store.commit() };
   }
 
-  *#transaction(command: Uint8Array): Steps<Result> {
+  /** Like `#once`. The `steps` do not start if the write is a retry. */
+  *#onceInSteps(command: Uint8Array, steps: Steps<Result>): Steps<Result> {
     const answer = this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs);
     if (answer !== null) return answer;
-    const result = yield* this.#runTransaction(command);
+    const result = yield* steps;
     this.#retries.record(this.#fields, this.#body, result, this.#logTimeMs);
     return result;
   }
@@ -377,6 +409,10 @@ export class StateMachine {
       if (error instanceof DecodeError) return refused("SYNOD_ERR_BAD_REQUEST");
       throw error;
     }
+    const cost = costOf(this.#store, transaction, "exact");
+    if (isOverBudget(cost)) return refused("SYNOD_ERR_TOO_EXPENSIVE");
+    this.#workSinceSnapshot += cost.copiedBytes + cost.scannedKeys * LOG_BYTES_PER_SCANNED_KEY;
+    if (cost.copiedBytes > 0) yield;
     const outcome = yield* runTransaction(this.#keys, transaction);
     if (typeof outcome === "string")
       return refused(outcome, outcome === "SYNOD_ERR_COMPACTED" ? this.#store.compactRevision : 0);
@@ -411,7 +447,7 @@ export class StateMachine {
 
   #grantLease(command: Uint8Array): Result {
     const result = this.#once(command, () => this.#grantNewLease());
-    return result.type === "leaseGranted" ? this.#leaseNow() : result;
+    return result.type === "leaseGranted" ? this.#leaseNow(result.id) : result;
   }
 
   #grantNewLease(): Result {
@@ -426,8 +462,8 @@ export class StateMachine {
    * A repeated grant is answered with the lease's current status, never with its first result. It must not bring back a
    * lease that has ended either: its holder would mistake it for the old one, whose keys are gone (rule 25, leases).
    */
-  #leaseNow(): Result {
-    const lease = this.#tables.leases.get(this.#fields.lease);
+  #leaseNow(id: LeaseId): Result {
+    const lease = this.#tables.leases.get(id);
     if (lease === undefined || lease.nonce !== this.#fields.nonce) return refused("SYNOD_ERR_NO_SUCH_LEASE");
     return { type: "leaseGranted", ...leaseStatus(lease, this.#logTimeMs) };
   }

@@ -175,6 +175,11 @@ export class Transport {
     return true;
   }
 
+  /** The bytes that wait to be sent to a peer; 0 without a link. */
+  queuedBytes(peer: MemberId): number {
+    return this.#peers.get(peer)?.link?.connection.queuedBytes ?? 0;
+  }
+
   /** Sends everything queued in this turn, in as few frames as possible. */
   flush(): void {
     for (const peer of this.#peers.values()) peer.link?.connection.flush();

@@ -272,6 +272,25 @@ describe("a write with a guard", () => {
   );
 });
 
+describe("a request that is repeated with its Idempotency-Key", () => {
+  it.each([
+    ["POST", "/v1/leases", { ttlMs: 10_000 }],
+    ["POST", "/v1/leases", { ttlMs: 10_000, id: "b2" }],
+    ["DELETE", "/v1/leases/a1", undefined],
+    ["POST", "/v1/compactions", { revision: 2 }],
+  ])("gets its first answer again: %s %s %j", async (method, path, body) => {
+    const { url } = await startApi();
+    await put(url, "a", "1");
+    await post(url, "/v1/leases", { id: "a1", ttlMs: 10_000 });
+    const headers = { "idempotency-key": "k", ...(body && { "content-type": "application/json" }) };
+    const send = (): Promise<JsonAnswer> =>
+      json(fetch(url + path, { method, headers, body: body ? JSON.stringify(body) : null }));
+    const first = await send();
+    expect(first.status).toBe(200);
+    expect(await send()).toEqual(first);
+  });
+});
+
 describe("history", () => {
   it("can be read until it is compacted", async () => {
     const { url } = await startApi();

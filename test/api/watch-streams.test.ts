@@ -117,7 +117,7 @@ describe("GET /v1/watch", () => {
   it("refuses a revision that was compacted, and says which ones are left", async () => {
     const { url, service } = await startApi();
     for (const key of ["a", "b", "c"]) service.change([key]);
-    service.execute({ type: "compact", revision: 3 });
+    service.execute({ type: "compact", revision: 3, retry: { kind: "none" } });
     const { status, body } = await errorOf(fetch(`${url}/v1/watch?from=2`));
     expect([status, body.code, body.details]).toEqual([410, "SYNOD_ERR_COMPACTED", { compactRevision: 3 }]);
   });

@@ -54,7 +54,7 @@ describe("synod watch", () => {
   it("fails if the history is gone", async () => {
     const { url, service } = await startApi();
     for (const value of ["1", "2"]) service.change(["a"], value);
-    service.execute({ type: "compact", revision: 3 });
+    service.execute({ type: "compact", revision: 3, retry: { kind: "none" } });
     const { child } = startWatch("--from", "2", "--endpoint", url);
     expect(await once(child, "exit")).toEqual([1, null]);
   });

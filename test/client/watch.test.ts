@@ -151,7 +151,7 @@ describe("a watch", () => {
   it("throws when the changes that it needs were compacted", async () => {
     const { endpoint, service } = await startApi();
     for (const key of ["a", "b", "c"]) service.change([key]);
-    service.execute({ type: "compact", revision: 4 });
+    service.execute({ type: "compact", revision: 4, retry: { kind: "none" } });
     const changes = clientOf([endpoint]).watch("", { from: 2 })[Symbol.asyncIterator]();
     await expect(changes.next()).rejects.toMatchObject({
       code: "SYNOD_ERR_COMPACTED",

@@ -1,10 +1,8 @@
 import { SynodError } from "../../src/errors/synod-error.ts";
-import { type Command, encodeCommand, type RetryToken, validateCommand } from "../../src/state/commands.ts";
+import { type Command, encodeCommand, NO_RETRY, validateCommand } from "../../src/state/commands.ts";
 import type { Query } from "../../src/state/queries.ts";
 import { StateMachine } from "../../src/state/state-machine.ts";
 import { type Answer, compareIds, refused, type Request } from "./requests.ts";
-
-const NO_RETRY: RetryToken = { kind: "none" };
 
 /** Answers requests with synod's state machine alone, checked as a member checks them before it proposes. */
 export class SynodStore {
@@ -40,8 +38,10 @@ export class SynodStore {
         return this.#write({ type: "transaction", transaction: request, retry: NO_RETRY });
       case "grantLease":
         return this.#write({ ...request, nonce: 0, retry: NO_RETRY });
-      default:
+      case "renewLease":
         return this.#write(request);
+      default:
+        return this.#write({ ...request, retry: NO_RETRY });
     }
   }
 

@@ -121,9 +121,10 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ type: type("advanceTime"), timeMs: integer, ballot: fc.uint8Array({ minLength: 23, maxLength: 23 }) }),
   fc.record({ type: type("transaction"), transaction, retry: retryToken }),
   fc.record({ type: type("grantLease"), id: lease, ttlMs: integer, nonce: integer, retry: retryToken }),
-  fc.record({ type: fc.constantFrom("renewLease", "revokeLease"), id: lease }),
+  fc.record({ type: type("renewLease"), id: lease }),
+  fc.record({ type: type("revokeLease"), id: lease, retry: retryToken }),
   fc.record({ type: type("renewLeases"), ids: fc.array(lease) }),
-  fc.record({ type: type("compact"), revision: integer }),
+  fc.record({ type: type("compact"), revision: integer, retry: retryToken }),
   fc.record({ type: type("raiseStateVersion"), version: integer }),
 );
 

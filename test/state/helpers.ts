@@ -80,7 +80,7 @@ export class Machine {
   }
 
   revoke(id: LeaseId): Result {
-    return this.apply(encodeCommand({ type: "revokeLease", id }));
+    return this.apply(encodeCommand({ type: "revokeLease", id, retry: { kind: "none" } }));
   }
 
   advanceTo(timeMs: number): Result {

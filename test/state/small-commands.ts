@@ -86,8 +86,14 @@ export const smallCommand: fc.Arbitrary<Command> = fc.oneof(
     weight: 4,
     arbitrary: fc.record({ type: type("grantLease"), id: lease, ttlMs: small(5, 40), nonce: small(1, 2), retry }),
   },
-  { weight: 1, arbitrary: fc.record({ type: fc.constantFrom("renewLease", "revokeLease"), id: lease }) },
+  {
+    weight: 1,
+    arbitrary: fc.oneof(
+      fc.record({ type: type("renewLease"), id: lease }),
+      fc.record({ type: type("revokeLease"), id: lease, retry }),
+    ),
+  },
   { weight: 1, arbitrary: fc.record({ type: type("renewLeases"), ids: fc.array(lease, { maxLength: 4 }) }) },
   { weight: 2, arbitrary: fc.record({ type: type("advanceTime"), timeMs: small(0, 100), ballot }) },
-  { weight: 1, arbitrary: fc.record({ type: type("compact"), revision: small(0, 20) }) },
+  { weight: 1, arbitrary: fc.record({ type: type("compact"), revision: small(0, 20), retry }) },
 );

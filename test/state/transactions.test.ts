@@ -194,7 +194,7 @@ describe("an error", () => {
 
   test("of a compacted revision says which one is left", () => {
     const machine = filled();
-    machine.apply(encodeCommand({ type: "compact", revision: 3 }));
+    machine.apply(encodeCommand({ type: "compact", revision: 3, retry: { kind: "none" } }));
     const read = (revision: number): Uint8Array => transaction({ then: [FIRST, { get: "a", revision }] });
     expect(machine.apply(read(2))).toEqual({ type: "refused", code: "SYNOD_ERR_COMPACTED", revision: 3 });
     expect(machine.text("first")).toBeNull();
@@ -257,7 +257,7 @@ describe("a transaction that touches many keys", () => {
 
   test.each<[string, Uint8Array, number]>([
     ["a delete", transaction({ then: [{ put: "a", value: "1", lease: 7n }, { delete: { prefix: "k" } }] }), 1],
-    ["the end of a lease", encodeCommand({ type: "revokeLease", id: 7n }), KEYS / 2],
+    ["the end of a lease", encodeCommand({ type: "revokeLease", id: 7n, retry: { kind: "none" } }), KEYS / 2],
   ])("runs in steps, between which readers see all of it or nothing: %s", (_name, command, left) => {
     const { state } = large();
     const { revision } = state;

@@ -78,9 +78,9 @@ describe("rights are checked when a command is applied", () => {
 
   test.each([
     ["compare a write-only key", txn([], [], [{ ...range("w"), target: "version", relation: "equal", operand: 0 }])],
-    ["revoke a lease with a foreign key", encodeCommand({ type: "revokeLease", id: 2n })],
+    ["revoke a lease with a foreign key", encodeCommand({ type: "revokeLease", id: 2n, retry: { kind: "none" } })],
     ["renew a lease with a foreign key", encodeCommand({ type: "renewLease", id: 2n })],
-    ["compact", encodeCommand({ type: "compact", revision: 2 })],
+    ["compact", encodeCommand({ type: "compact", revision: 2, retry: { kind: "none" } })],
     ["grant a role", change({ kind: "grantRole", user: "alice", role: "root" })],
   ])("only root may %s", (_, command) => {
     const state = protectedState();

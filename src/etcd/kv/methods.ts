@@ -1,4 +1,5 @@
 import type Long from "long";
+import { NO_RETRY } from "../../state/commands.ts";
 import { MAX_KEY_BYTES } from "../../state/limits.ts";
 import { NO_LEASE, type RangeResult } from "../../state/records.ts";
 import type { Operation, OperationResult } from "../../state/transactions/transaction.ts";
@@ -6,7 +7,6 @@ import { type Method, unary } from "../method.ts";
 import { toCount } from "../proto/integers.ts";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "../proto/kv.ts";
 import type { Store } from "../store.ts";
-import { NO_RETRY } from "../write-session.ts";
 import { isReadOnly, runReadOnly } from "./read-only.ts";
 import { type RangeOperation, toDelete, toPut, toRange, toTransaction } from "./requests.ts";
 import { responseOfAnySize, transactionResponse } from "./responses.ts";
@@ -71,7 +71,7 @@ function isSerializable({ success, failure }: TxnRequest): boolean {
 }
 
 async function compact(request: { readonly revision: Long }, store: Store): Promise<object> {
-  await store.write({ type: "compact", revision: toCount(request.revision) });
+  await store.write({ type: "compact", revision: toCount(request.revision), retry: NO_RETRY });
   // The client's next watch on this member must find the history compacted.
   await store.member.catchUp().catch(() => {});
   return { header: store.member.header() };

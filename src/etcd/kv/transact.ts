@@ -1,8 +1,9 @@
-import { checkTransaction, countOperations, MAX_TOTAL_OPERATIONS } from "../../state/transactions/check.ts";
+import { LIMITS } from "../../errors/limits.ts";
+import { NO_RETRY } from "../../state/commands.ts";
+import { checkTransaction, countCompares, countOperations } from "../../state/transactions/check.ts";
 import type { Operation, Transaction, TransactionResult } from "../../state/transactions/transaction.ts";
 import { etcdError, hasCode, toEtcdError } from "../errors.ts";
 import type { Store } from "../store.ts";
-import { NO_RETRY } from "../write-session.ts";
 import { addRecords, lacksRecords } from "./missing-records.ts";
 
 /** A transaction that always runs one operation. */
@@ -35,7 +36,9 @@ function check(transaction: Transaction): void {
     checkTransaction(transaction);
   } catch (error) {
     if (!hasCode(error, "SYNOD_ERR_TRANSACTION")) throw error;
-    const tooMany = countOperations(transaction) > MAX_TOTAL_OPERATIONS;
+    const tooMany =
+      countOperations(transaction) > LIMITS.totalSteps.value ||
+      countCompares(transaction) > LIMITS.totalConditions.value;
     throw etcdError(tooMany ? "too many operations in txn request" : "duplicate key given in txn request");
   }
 }

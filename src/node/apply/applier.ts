@@ -29,8 +29,9 @@ const BUDGET_MS = 5;
  * How many steps of memory reclamation to run per turn. Each command leaves about one version to free and one to move.
  */
 const RECLAIM_STEPS = 1_024;
-/** How many commands to apply between clock checks. */
+/** How many small commands to apply between clock checks. A larger one can have a thousand steps. */
 const COMMANDS_PER_TIME_CHECK = 64;
+const SMALL_COMMAND_BYTES = 1_024;
 
 type AppliedPrefix = Omit<SnapshotHandle, "checksum" | "promised">;
 
@@ -158,15 +159,12 @@ export class Applier {
     if (this.#partial === null) return true;
     const { commands, results } = this.#partial;
     while (results.length < commands.length) {
-      const result = this.#applyCommand(slot, commands[results.length] as Uint8Array, untilMs);
+      const command = commands[results.length] as Uint8Array;
+      const result = this.#applyCommand(slot, command, untilMs);
       if (result === null) return false;
       results.push(result);
-      if (
-        results.length % COMMANDS_PER_TIME_CHECK === 0 &&
-        results.length < commands.length &&
-        this.#port.nowMs() >= untilMs
-      )
-        return false;
+      const isDue = results.length % COMMANDS_PER_TIME_CHECK === 0 || command.length > SMALL_COMMAND_BYTES;
+      if (isDue && results.length < commands.length && this.#port.nowMs() >= untilMs) return false;
     }
     return true;
   }

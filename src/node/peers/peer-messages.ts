@@ -17,12 +17,19 @@ import type { MemberAnswer, MemberRequest } from "../members/member-requests.ts"
 import type { SnapshotHandle } from "../../paxos/records.ts";
 import { readResult, writeResult, type Result } from "../../state/results.ts";
 
+/** The outcome of one forwarded write. `index` is its position in its batch. */
+export interface ForwardedAnswer {
+  readonly index: number;
+  readonly outcome: Result | SynodError;
+}
+
 /** Messages between members: the Paxos core's messages, and node-level messages that the core never sees. */
 export type PeerMessage =
   | { readonly type: "paxos"; readonly message: Message }
   /** Client writes that a follower passes to the leader. Never sent twice (rule 22, exactly once). */
   | { readonly type: "forward"; readonly id: number; readonly commands: readonly Uint8Array[] }
-  | { readonly type: "forwarded"; readonly id: number; readonly outcomes: readonly (Result | SynodError)[] }
+  /** The outcomes of some writes of batch `id`. Each write is answered once. */
+  | { readonly type: "forwarded"; readonly id: number; readonly answers: readonly ForwardedAnswer[] }
   /** Asks for part of a snapshot at or above `minSlot`. `slot` names the snapshot being read; 0 accepts any. */
   | { readonly type: "snapshotRequest"; readonly minSlot: Slot; readonly slot: Slot; readonly offset: number }
   | {
@@ -86,8 +93,8 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       for (const command of message.commands) writer.bytes(command);
       return writer.take();
     case "forwarded":
-      writer.u8(FORWARDED).u53(message.id).u32(message.outcomes.length);
-      for (const outcome of message.outcomes) writeOutcome(writer, outcome);
+      writer.u8(FORWARDED).u53(message.id).u32(message.answers.length);
+      for (const { index, outcome } of message.answers) writeOutcome(writer.u32(index), outcome);
       return writer.take();
     case "snapshotRequest":
       return writer.u8(SNAPSHOT_REQUEST).u53(message.minSlot).u53(message.slot).u53(message.offset).take();
@@ -153,7 +160,7 @@ function readNodeMessage(reader: ByteReader, kind: number): PeerMessage {
     case FORWARD:
       return { type: "forward", id: reader.u53(), commands: readList(reader, 4, () => reader.bytes()) };
     case FORWARDED:
-      return { type: "forwarded", id: reader.u53(), outcomes: readList(reader, 2, () => readOutcome(reader)) };
+      return { type: "forwarded", id: reader.u53(), answers: readList(reader, 6, () => readAnswer(reader)) };
     case SNAPSHOT_REQUEST:
       return { type: "snapshotRequest", minSlot: readSlot(reader), slot: readSlot(reader), offset: reader.u53() };
     case SNAPSHOT_CHUNK:
@@ -197,8 +204,8 @@ function writeOutcome(writer: ByteWriter, outcome: Result | SynodError): void {
   else writeResult(writer.u8(0), outcome);
 }
 
-function readOutcome(reader: ByteReader): Result | SynodError {
-  return reader.boolean() ? readError(reader) : readResult(reader);
+function readAnswer(reader: ByteReader): ForwardedAnswer {
+  return { index: reader.u32(), outcome: reader.boolean() ? readError(reader) : readResult(reader) };
 }
 
 function writeHandle(writer: ByteWriter, handle: SnapshotHandle): ByteWriter {

@@ -336,6 +336,7 @@ class Node {
       links: {
         send: (to, message, lane) => this.#transport?.send(to, message, lane) ?? false,
         flush: () => this.#transport?.flush(),
+        queuedBytes: (peer) => this.#transport?.queuedBytes(peer) ?? 0,
         setPeers: (peers) => this.#transport?.setPeers(peers),
         drop: (peer, reason) => this.#transport?.drop(peer, reason),
         probe: (peer) => this.#transport?.probe(peer),

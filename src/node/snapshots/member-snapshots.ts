@@ -28,6 +28,8 @@ export interface MemberSnapshotsPort extends Pick<SnapshotTakerPort, "freeze" | 
   wanted(above: Slot | null): void;
   /** Whether some entries above the newest snapshot are only on disk. */
   hasEvicted(): boolean;
+  /** See `StateMachine.workSinceSnapshot`. */
+  workSinceSnapshot(): number;
   /** Whether clients are waiting for this member. */
   busy(): boolean;
   /** Frees the memory of objects that are no longer in use. */
@@ -145,7 +147,7 @@ export class MemberSnapshots {
   #takerPort(): SnapshotTakerPort {
     return {
       nowMs: () => this.#clock.nowMs(),
-      bytesSinceSnapshot: () => this.#storage.stats().bytesSinceSnapshot,
+      bytesSinceSnapshot: () => this.#storage.stats().bytesSinceSnapshot + this.#port.workSinceSnapshot(),
       snapshotBytes: () => this.#storage.stats().snapshotBytes,
       freeze: () => this.#port.freeze(),
       write: (handle, chunks) => this.#storage.writeSnapshot(handle, chunks),

@@ -6,7 +6,7 @@ const RETRY_MS = 2_000;
 
 export interface SnapshotTakerPort {
   nowMs(): number;
-  /** Bytes written to the log since the last snapshot. */
+  /** Bytes written to the log since the last snapshot. Expensive commands count with the work of replaying them. */
   bytesSinceSnapshot(): number;
   /** The size of the newest snapshot; 0 if there is none. */
   snapshotBytes(): number;

@@ -1,5 +1,6 @@
 import { assert } from "../../codec/assert.ts";
 import { STATE_VERSIONS } from "../../codec/formats.ts";
+import { LIMITS } from "../../errors/limits.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import type { ErrorCode } from "../../errors/table.ts";
 import type { MemberId } from "../../paxos/ids.ts";
@@ -8,13 +9,24 @@ import { isSafeToRetry, needsLogTime, stateVersionOf } from "../../state/command
 import { encodeCommand } from "../../state/commands.ts";
 import { growsState } from "../../state/growth.ts";
 import type { Result } from "../../state/results.ts";
+import type { ForwardedAnswer } from "../peers/peer-messages.ts";
 import { joinRenewals, separateResults } from "./joined-renewals.ts";
 import type { LogTime } from "./log-clock.ts";
+import { WritePacer } from "./write-pacer.ts";
 
 /** How a batch of writes ended. `memoryFull`: it was refused before it was proposed. */
 export type WriteEnd = "chosen" | "memoryFull" | ProposalFailure;
 
 export type WriteDone = (outcome: Result | SynodError) => void;
+
+/** The sender of a write that must be proposed here or refused, but never forwarded. */
+export interface WriteSource {
+  /** Whether the sender is still receiving earlier answers. Its writes that have a weight then wait. */
+  isCongested(): boolean;
+}
+
+/** The source of a leader's own commands. If it loses its role, the next leader makes its own decision. */
+export const THIS_LEADER: WriteSource = Object.freeze({ isCongested: () => false });
 
 /** Limits on the client writes that a member holds. */
 export interface WriteLimits {
@@ -38,12 +50,12 @@ export interface WriteLimits {
 }
 
 export const DEFAULT_WRITE_LIMITS: WriteLimits = Object.freeze({
-  maxWrites: 65_536,
+  maxWrites: LIMITS.pendingWrites.value,
   maxBytes: 64 * 1024 * 1024,
   batchCommands: 1_024,
   batchBytes: 256 * 1024,
   turnBytes: 1024 * 1024,
-  timeoutMs: 5_000,
+  timeoutMs: LIMITS.writeWaitMs.value,
   logTimeMs: 1_000,
   leaseTimeMs: 250,
 });
@@ -81,15 +93,31 @@ interface Write {
   readonly command: Uint8Array;
   readonly done: WriteDone;
   readonly deadlineMs: number;
-  /** A peer forwarded this write: propose it here or refuse it, but never forward it again. */
-  readonly fromPeer: boolean;
+  /** Null for a write from one of this member's clients. */
+  readonly source: WriteSource | null;
+  /** The latest estimate of its weight; see `WritePacer`. */
+  weight: number;
   /** An earlier attempt may have been executed. No later response may then say that the write was not executed. */
   maybeExecuted: boolean;
   answered: boolean;
 }
 
+/** Takes the place of a write in a forwarded batch once the leader has answered it. */
+const ANSWERED: Write = {
+  order: 0,
+  command: new Uint8Array(0),
+  done: () => {},
+  deadlineMs: Infinity,
+  source: null,
+  weight: 0,
+  maybeExecuted: false,
+  answered: true,
+};
+
 interface Batch {
-  readonly writes: readonly Write[];
+  readonly writes: Write[];
+  /** How many of its writes the leader has answered, if it was forwarded. */
+  answered: number;
   readonly startedAtMs: number;
   /** The leader that this batch was forwarded to; null if it was proposed here. */
   readonly leader: MemberId | null;
@@ -130,6 +158,8 @@ export interface WritePort {
   memoryFull(): boolean;
   /** Whether commands that grow the state must wait until a snapshot has shortened the log. */
   logFull(): boolean;
+  /** Estimates the weight of a command in this member's state; see `WritePacer`. */
+  weigh(command: Uint8Array): number;
   propose(proposalId: number, commands: readonly Uint8Array[], grows: boolean): void;
   /** Returns false if the batch was not sent. */
   forward(to: MemberId, id: number, commands: readonly Uint8Array[]): boolean;
@@ -156,6 +186,7 @@ export class WriteRouter {
   /** Whether `#waiting` must be sorted, because writes were put back into it. */
   #disordered = false;
   readonly #batches = new Map<number, Batch>();
+  readonly #pacer = new WritePacer();
   #nextId: number;
   #nextOrder = 1;
   #held = 0;
@@ -189,7 +220,7 @@ export class WriteRouter {
     );
   }
 
-  submit(command: Uint8Array, done: WriteDone, fromPeer = false): void {
+  submit(command: Uint8Array, done: WriteDone, source: WriteSource | null = null): void {
     const { maxWrites, maxBytes, timeoutMs } = this.#limits;
     if (this.#held >= maxWrites || this.#heldBytes + command.length > maxBytes) {
       return done(new SynodError("SYNOD_ERR_BUSY"));
@@ -202,7 +233,8 @@ export class WriteRouter {
       command,
       done,
       deadlineMs,
-      fromPeer,
+      source,
+      weight: 0,
       maybeExecuted: false,
       answered: false,
     });
@@ -230,9 +262,9 @@ export class WriteRouter {
    * in circles.
    */
   #refuseForwarded(): void {
-    const refused = this.#waiting.filter((write) => write.fromPeer);
+    const refused = this.#waiting.filter((write) => write.source !== null);
     if (refused.length === 0) return;
-    this.#waiting = this.#waiting.filter((write) => !write.fromPeer);
+    this.#waiting = this.#waiting.filter((write) => write.source === null);
     for (const write of refused) this.#answer(write, new SynodError("SYNOD_ERR_NO_LEADER"));
   }
 
@@ -261,7 +293,7 @@ export class WriteRouter {
     this.#refuseAbove(this.#port.stateVersion());
     if (this.#port.memoryFull()) this.#refuseGrowth();
     const held = this.#port.logFull() ? this.#takeGrowing() : [];
-    const taken = this.#takeTurn(this.#port.roomBytes() - LOG_TIME_BYTES);
+    const taken = this.#takeTurn(this.#port.roomBytes() - LOG_TIME_BYTES, (write) => this.#pace(write));
     this.#proposeTurn(taken);
     const more = taken.length > 0 && this.#waiting.length > 0;
     for (const write of held) this.#wait(write);
@@ -302,18 +334,48 @@ export class WriteRouter {
 
   /**
    * Takes the waiting writes for one turn: at least one, even if it exceeds the per-turn byte limit, but never more
-   * than fit in `roomBytes`.
+   * than fit in `roomBytes`. Writes that `admit` turns down keep waiting, and later ones overtake them.
    */
-  #takeTurn(roomBytes: number): Write[] {
+  #takeTurn(roomBytes: number, admit: (write: Write) => boolean): Write[] {
+    const taken: Write[] = [];
+    const passed: Write[] = [];
     let bytes = 0;
-    let count = 0;
-    for (const { command } of this.#waiting) {
-      bytes += command.length;
-      if (bytes + (count + 1) * PROPOSAL_OVERHEAD_BYTES > roomBytes || (count > 0 && bytes > this.#limits.turnBytes))
-        break;
-      count += 1;
+    for (const write of this.#waiting) {
+      const total = bytes + write.command.length;
+      if (total + (taken.length + 1) * PROPOSAL_OVERHEAD_BYTES > roomBytes) break;
+      if (taken.length > 0 && total > this.#limits.turnBytes) break;
+      if (admit(write)) {
+        taken.push(write);
+        bytes = total;
+      } else {
+        passed.push(write);
+      }
     }
-    return this.#waiting.splice(0, count);
+    const rest = this.#waiting.slice(taken.length + passed.length);
+    const surplus = passed.splice(this.#countWithinShare(passed));
+    this.#waiting = passed.length === 0 ? rest : passed.concat(rest);
+    for (const write of surplus) this.#answer(write, new SynodError("SYNOD_ERR_BUSY"));
+    return taken;
+  }
+
+  /** How many of these expensive writes may keep waiting. They must leave room for the writes of other clients. */
+  #countWithinShare(writes: readonly Write[]): number {
+    let bytes = 0;
+    const first = writes.findIndex(({ command }) => (bytes += command.length) > this.#limits.maxBytes / 2);
+    return Math.min(first === -1 ? writes.length : first, LIMITS.pacedWrites.value);
+  }
+
+  /** Returns false if the write must wait. One that waits is weighed again only once its turn has come. */
+  #pace(write: Write): boolean {
+    if (!this.#hasRoomFor(write)) return false;
+    write.weight = this.#port.weigh(write.command);
+    if (!this.#hasRoomFor(write)) return false;
+    this.#pacer.add(write.weight);
+    return true;
+  }
+
+  #hasRoomFor({ weight, source }: Write): boolean {
+    return weight === 0 || (this.#pacer.hasRoomFor(weight) && source?.isCongested() !== true);
   }
 
   /** Whether `keepTime` must be called even if there are no writes. */
@@ -350,7 +412,7 @@ export class WriteRouter {
   #forward(leader: MemberId): boolean {
     this.#refuseAbove(this.#port.understoodBy(leader));
     let accepted = true;
-    for (const writes of this.#split(this.#takeTurn(Infinity))) {
+    for (const writes of this.#split(this.#takeTurn(Infinity, () => true))) {
       const id = this.#open(writes, leader, 0);
       if (
         this.#port.forward(
@@ -386,7 +448,8 @@ export class WriteRouter {
     const id = this.#nextId;
     this.#nextId += 1;
     this.#batches.set(id, {
-      writes,
+      writes: [...writes],
+      answered: 0,
       startedAtMs: this.#port.nowMs(),
       leader,
       prefix,
@@ -398,6 +461,7 @@ export class WriteRouter {
   #close(id: number): Batch | undefined {
     const batch = this.#batches.get(id);
     this.#batches.delete(id);
+    if (batch?.leader === null) for (const { weight } of batch.writes) this.#pacer.remove(weight);
     return batch;
   }
 
@@ -423,15 +487,16 @@ export class WriteRouter {
     this.#disordered = true;
   }
 
-  /** The batch was applied, with one result per command. */
-  applied(proposalId: number, resultsOfCommands: readonly Result[]): void {
+  /** The batch was applied, with one result per command. Returns true if writes may have waited for that. */
+  applied(proposalId: number, resultsOfCommands: readonly Result[]): boolean {
     const batch = this.#close(proposalId);
-    if (batch === undefined) return;
+    if (batch === undefined) return false;
     const results = separateResults(resultsOfCommands);
     assert(results.length === batch.writes.length + batch.prefix, "every write has exactly one result");
     if (batch.writes.length > 0)
       this.#port.ended("chosen", batch.writes.length, (this.#port.nowMs() - batch.startedAtMs) / 1_000);
     batch.writes.forEach((write, index) => this.#answer(write, results[index + batch.prefix] as Result));
+    return (this.#waiting[0]?.weight ?? 0) > 0;
   }
 
   /** The core reports that the batch was not chosen, or that its outcome is unknown. */
@@ -468,17 +533,21 @@ export class WriteRouter {
     }
   }
 
-  /** The leader answered a forwarded batch. */
-  forwarded(from: MemberId, id: number, outcomes: readonly (Result | SynodError)[]): void {
+  /** The leader answered some writes of a forwarded batch. */
+  forwarded(from: MemberId, id: number, answers: readonly ForwardedAnswer[]): void {
     const batch = this.#batches.get(id);
     if (batch === undefined || batch.leader !== from) return;
-    if (outcomes.length !== batch.writes.length) return this.#retryOrGiveUp(id);
-    this.#close(id);
-    batch.writes.forEach((write, index) => {
-      const outcome = outcomes[index] as Result | SynodError;
+    if (answers.some(({ index }) => index >= batch.writes.length)) return this.#retryOrGiveUp(id);
+    for (const { index, outcome } of answers) {
+      const write = batch.writes[index] as Write;
+      if (write === ANSWERED) continue;
+      // A write that is sent to another leader must not be affected by what happens to the rest of this batch.
+      batch.writes[index] = ANSWERED;
+      batch.answered += 1;
       if (outcome instanceof SynodError && NOT_SERVED.has(outcome.code)) this.#waitForAnotherLeader(write, from);
       else this.#answer(write, outcome);
-    });
+    }
+    if (batch.answered === batch.writes.length) this.#close(id);
   }
 
   #waitForAnotherLeader(write: Write, refusedBy: MemberId): void {
@@ -500,8 +569,8 @@ export class WriteRouter {
   expire(): void {
     const nowMs = this.#port.nowMs();
     for (const [id, batch] of this.#batches) if (batch.deadlineMs <= nowMs) this.#expireIn(id, batch, nowMs);
-    const isExpired = ({ deadlineMs, fromPeer }: Write): boolean =>
-      deadlineMs - (fromPeer ? PEER_HEADSTART_MS : 0) <= nowMs;
+    const isExpired = ({ deadlineMs, source }: Write): boolean =>
+      deadlineMs - (source === null ? 0 : PEER_HEADSTART_MS) <= nowMs;
     if (!this.#waiting.some(isExpired)) return;
     const expired = this.#waiting.filter(isExpired);
     this.#waiting = this.#waiting.filter((write) => !isExpired(write));

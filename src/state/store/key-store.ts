@@ -105,6 +105,11 @@ export class KeyStore implements StateTable {
     return this.#size;
   }
 
+  /** The number of changes since the last compaction. It does not depend on how far `reclaim` has come. */
+  get keptChanges(): number {
+    return this.#history.end - this.#history.since(this.compactRevision);
+  }
+
   get bytes(): StoreBytes {
     const columns = this.#history.allocatedBytes + this.#hints.bytes + this.#tree.allocatedBytes;
     return {

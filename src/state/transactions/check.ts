@@ -1,3 +1,4 @@
+import { LIMITS } from "../../errors/limits.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
 import { includesKey, type KeyRange } from "../key-range.ts";
@@ -8,13 +9,13 @@ import type { Operation, Transaction } from "./transaction.ts";
  * The maximum number of compares, and of steps in a branch. A nested transaction may use only the part of this limit
  * that its parents have not used.
  */
-export const MAX_OPERATIONS = 128;
+export const MAX_OPERATIONS = LIMITS.branchSteps.value;
 
 /**
  * The maximum number of steps in all branches together, including those of nested transactions. Each put is compared
  * with each delete, which must not hold up the event loop (rule 26, bounded work).
  */
-export const MAX_TOTAL_OPERATIONS = 1_024;
+export const MAX_TOTAL_OPERATIONS = LIMITS.totalSteps.value;
 
 /**
  * Checks a transaction before it is proposed, with etcd's rules. Throws `SYNOD_ERR_TRANSACTION`, `SYNOD_ERR_KEY_LENGTH`
@@ -24,6 +25,8 @@ export function checkTransaction(transaction: Transaction): void {
   checkSizes(transaction, MAX_OPERATIONS);
   if (countOperations(transaction) > MAX_TOTAL_OPERATIONS)
     throw invalid(`It has more than ${MAX_TOTAL_OPERATIONS} steps in all branches together. Split it.`);
+  if (countCompares(transaction) > LIMITS.totalConditions.value)
+    throw invalid(`It has more than ${LIMITS.totalConditions.value} conditions in all branches together. Split it.`);
   for (const branch of [transaction.success, transaction.failure]) if (canConflict(branch)) changesOf(branch);
 }
 
@@ -50,6 +53,14 @@ export function countOperations({ success, failure }: Transaction): number {
     (count, operation) => count + 1 + (operation.type === "transaction" ? countOperations(operation) : 0),
     0,
   );
+}
+
+/** The number of compares, including those of nested transactions in all branches. */
+export function countCompares({ compares, success, failure }: Transaction): number {
+  let count = compares.length;
+  for (const branch of [success, failure])
+    for (const operation of branch) if (operation.type === "transaction") count += countCompares(operation);
+  return count;
 }
 
 function checkOperation(operation: Operation, allowed: number): void {

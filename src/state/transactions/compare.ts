@@ -19,13 +19,13 @@ function* holdsForRange(store: KeyStore, compare: Compare): Steps<boolean> {
   const only = compare.target === "value" ? {} : ({ only: "keys" } as const);
   let { start } = compare;
   for (;;) {
+    yield;
     const page = store.page({ start, end: compare.end, revision: 0, limit: KEYS_PER_STEP, ...only });
     if (page.items.length === 0 && start === compare.start) return holdsFor(compare, null);
     if (!page.items.every((item) => holdsFor(compare, item))) return false;
     const last = page.items.at(-1);
     if (!page.more || last === undefined) return true;
     start = keyAfter(last.key);
-    yield;
   }
 }
 

@@ -1,5 +1,6 @@
 import { type ByteReader, DecodeError } from "../../codec/byte-reader.ts";
 import type { ByteWriter } from "../../codec/byte-writer.ts";
+import { sizeOf } from "../read-range.ts";
 import { readItems, readRangeResult, readRecord, writeItems, writeRangeResult, writeRecord } from "../record-codec.ts";
 import type { OperationResult, TransactionResult } from "./transaction.ts";
 
@@ -70,6 +71,17 @@ function readOperationResult(reader: ByteReader): OperationResult {
     default:
       throw new DecodeError(`unknown result of an operation: ${type}`);
   }
+}
+
+/** The size of the records in a result, as `MAX_ANSWER_BYTES` counts it. */
+export function recordBytes({ results }: TransactionResult): number {
+  let bytes = 0;
+  for (const result of results) {
+    if (result.type === "transaction") bytes += recordBytes(result);
+    else if (result.type === "put") bytes += result.previous?.value.length ?? 0;
+    else bytes += sizeOf(result.type === "range" ? result.items : result.previous);
+  }
+  return bytes;
 }
 
 /**

@@ -1,7 +1,9 @@
 import { assert } from "../../codec/assert.ts";
+import { LIMITS } from "../../errors/limits.ts";
 import type { ErrorCode } from "../../errors/table.ts";
 import { isOneKey, keyAfter } from "../key-range.ts";
 import type { Keyspace } from "../keyspace.ts";
+import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
 import { cut, MAX_ANSWER_BYTES, readRange, sizeOf } from "../read-range.ts";
 import { NO_LEASE, type RangeItem, type RangeQuery } from "../records.ts";
 import { KEYS_PER_STEP, type Steps } from "../steps.ts";
@@ -26,7 +28,7 @@ export function* runTransaction(keys: Keyspace, transaction: Transaction): Steps
   const branch = yield* choose(keys, transaction);
   const error = findError(keys, branch);
   if (error !== null) return error;
-  if (previousBytes(keys, branch) > MAX_ANSWER_BYTES) return "SYNOD_ERR_ANSWER_TOO_LARGE";
+  if (previousBytes(keys, branch) > LIMITS.previousBytes.value) return "SYNOD_ERR_ANSWER_TOO_LARGE";
   const run = new TransactionRun(keys);
   const results = yield* run.branch(branch);
   return { revision: keys.store.commit(), succeeded: branch.succeeded, results };
@@ -52,6 +54,8 @@ function errorOf(keys: Keyspace, operation: Operation): ErrorCode | null {
   if (operation.type === "range") return revisionError(keys.store, operation.revision);
   if (operation.type !== "put") return null;
   const { key, value, lease } = operation;
+  if (key.length < 1 || key.length > MAX_KEY_BYTES) return "SYNOD_ERR_KEY_LENGTH";
+  if (value !== null && value.length > MAX_VALUE_BYTES) return "SYNOD_ERR_VALUE_TOO_LARGE";
   if ((value === null || lease === null) && keys.store.get(key) === null) return "SYNOD_ERR_NOT_FOUND";
   return lease === null || lease === NO_LEASE || keys.leases.has(lease) ? null : "SYNOD_ERR_NO_SUCH_LEASE";
 }
@@ -150,6 +154,7 @@ class TransactionRun {
     const revision = query.revision === 0 ? this.#revision : query.revision;
     const { items, more, count } = yield* readRange(this.#keys.store, query, revision, Math.max(0, this.#room));
     this.#room -= sizeOf(items);
+    if (!isOneKey(query)) yield;
     return { type: "range", revision: this.#revision, items, more, count };
   }
 

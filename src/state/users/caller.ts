@@ -1,6 +1,7 @@
 import { ByteReader, DecodeError } from "../../codec/byte-reader.ts";
 import { ByteWriter } from "../../codec/byte-writer.ts";
 import { utf8 } from "../../codec/utf8.ts";
+import { LIMITS } from "../../errors/limits.ts";
 import { keyToText } from "../key.ts";
 
 /** The user behind a command from the etcd port. Commands from synod's own API have no caller. */
@@ -14,7 +15,7 @@ export interface UserCaller {
 export const ANONYMOUS: UserCaller = Object.freeze({ user: "", revision: 0 });
 
 /** The maximum length of a user or role name, in UTF-8 bytes. */
-export const MAX_NAME_BYTES = 255;
+export const MAX_NAME_BYTES = LIMITS.userNameBytes.value;
 
 /**
  * The first byte of a command with a caller. No command in `COMMANDS` has this code, so `validateCommand` rejects a

@@ -1,5 +1,6 @@
 import type { ByteReader } from "../../codec/byte-reader.ts";
 import { ByteWriter } from "../../codec/byte-writer.ts";
+import { LIMITS } from "../../errors/limits.ts";
 import { numberMap, type OrderedMap } from "../ordered-map.ts";
 import type { FrozenTable, StateTable } from "../state-table.ts";
 import type { UserCaller } from "./caller.ts";
@@ -13,7 +14,7 @@ export interface Token extends UserCaller {
 }
 
 /** At this limit, a new login evicts the oldest token, whose client then logs in again. */
-export const MAX_TOKENS = 10_000;
+export const MAX_TOKENS = LIMITS.logInTokens.value;
 
 const RECORD_KIND = 10;
 /** The approximate size of a token, in bytes. */

@@ -1,5 +1,6 @@
 import type { ByteReader } from "../../codec/byte-reader.ts";
 import { ByteWriter } from "../../codec/byte-writer.ts";
+import { LIMITS } from "../../errors/limits.ts";
 import { type OrderedMap, stringMap } from "../ordered-map.ts";
 import type { FrozenTable, StateTable } from "../state-table.ts";
 import type { UserCaller } from "./caller.ts";
@@ -40,8 +41,8 @@ const ALL_RIGHTS: UserRights = Object.freeze({ root: true, read: new KeySpans([]
 
 const RECORD_KIND = 9;
 /** Bounds on the estimated memory of the table and of one user or role, in bytes. All members must agree on them. */
-const MAX_TABLE_BYTES = 4 * 1024 * 1024;
-const MAX_ENTRY_BYTES = 256 * 1024;
+const MAX_TABLE_BYTES = LIMITS.usersBytes.value;
+const MAX_ENTRY_BYTES = LIMITS.userBytes.value;
 /** The approximate size of an object without its strings, in bytes. */
 const OBJECT_BYTES = 128;
 /** The rights cache is cleared when it holds this many permissions. */

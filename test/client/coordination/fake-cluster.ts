@@ -69,7 +69,7 @@ export class FakeCluster {
   }
 
   revoke(id: bigint): void {
-    this.execute({ type: "revokeLease", id }, "leaseRevoked");
+    this.execute({ type: "revokeLease", id, retry: { kind: "none" } }, "leaseRevoked");
   }
 
   write(write: KeyWrite, guard?: Guard): object {

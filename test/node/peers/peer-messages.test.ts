@@ -71,7 +71,11 @@ const type = <T extends PeerMessage["type"]>(name: T) => fc.constant(name);
 const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({ type: type("paxos"), message: anyMessage }),
   fc.record({ type: type("forward"), id: anyNumber, commands: fc.array(anyBytes, { maxLength: 5 }) }),
-  fc.record({ type: type("forwarded"), id: anyNumber, outcomes: fc.array(anyOutcome, { maxLength: 5 }) }),
+  fc.record({
+    type: type("forwarded"),
+    id: anyNumber,
+    answers: fc.array(fc.record({ index: fc.nat(), outcome: anyOutcome }), { maxLength: 5 }),
+  }),
   fc.record({ type: type("snapshotRequest"), minSlot: anySlot, slot: anySlot, offset: anyNumber }),
   fc.record({ type: type("snapshotChunk"), handle: anyHandle, size: anyNumber, offset: anyNumber, bytes: anyBytes }),
   fc.record({ type: type("snapshotUnavailable"), minSlot: anySlot }),
@@ -88,7 +92,10 @@ function comparable(message: PeerMessage): unknown {
   if (message.type !== "forwarded") return message;
   return {
     ...message,
-    outcomes: message.outcomes.map((outcome) => (outcome instanceof SynodError ? outcome.toBody() : outcome)),
+    answers: message.answers.map(({ index, outcome }) => ({
+      index,
+      outcome: outcome instanceof SynodError ? outcome.toBody() : outcome,
+    })),
   };
 }
 
@@ -112,8 +119,10 @@ describe("messages between members", () => {
 
   it("preserve coded errors", () => {
     const error = new SynodError("SYNOD_ERR_BUSY", "too much");
-    const decoded = decodePeerMessage(encodePeerMessage({ type: "forwarded", id: 1, outcomes: [error] }));
-    expect(decoded).toMatchObject({ outcomes: [expect.any(SynodError)] });
+    const decoded = decodePeerMessage(
+      encodePeerMessage({ type: "forwarded", id: 1, answers: [{ index: 0, outcome: error }] }),
+    );
+    expect(decoded).toMatchObject({ answers: [{ outcome: expect.any(SynodError) }] });
   });
 
   it("are rejected if they are truncated or followed by more bytes", () => {
@@ -192,7 +201,7 @@ describe("the lane of a message", () => {
       message: { type: "chosenEntries", promised: ZERO_BALLOT, fromSlot: at, values: [], chosenThrough: at },
     },
     { type: "forward", id: 1, commands: [] },
-    { type: "forwarded", id: 1, outcomes: [] },
+    { type: "forwarded", id: 1, answers: [] },
     { type: "snapshotChunk", handle, size: 0, offset: 0, bytes: new Uint8Array() },
   ];
 

@@ -23,6 +23,7 @@ it("a member fetches a snapshot from another peer once the first has not answere
       send: (to: MemberId, { type }: PeerMessage) => void (type === "snapshotRequest" && asked.push(to)),
       limits: () => DEFAULT_STATE_LIMITS,
       busy: () => false,
+      workSinceSnapshot: () => 0,
     } as never,
   );
   snapshots.fetch(GONE, slot(5));
@@ -55,6 +56,7 @@ it.each([
         send: () => {},
         wanted: () => {},
         busy: () => false,
+        workSinceSnapshot: () => 0,
         hasEvicted: () => hasEvicted,
         freeze: () => {
           attempts += 1;

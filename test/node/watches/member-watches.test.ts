@@ -72,7 +72,12 @@ it("a watch that is up to date survives a compaction of all history", async () =
       ended: ({ code }) => codes.push(code),
     },
   );
-  const commands = [put("a", "1"), put("b", "2"), encodeCommand({ type: "compact", revision: 3 }), put("c", "3")];
+  const commands = [
+    put("a", "1"),
+    put("b", "2"),
+    encodeCommand({ type: "compact", revision: 3, retry: { kind: "none" } }),
+    put("c", "3"),
+  ];
   await learn(lone, 2, { kind: "commands", origin: BALLOT, commands });
   expect([received.map(({ revision }) => revision), codes]).toEqual([[2, 3, 4], []]);
 });

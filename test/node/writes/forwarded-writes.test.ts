@@ -1,80 +1,111 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/errors/synod-error.ts";
-import type { ErrorCode } from "../../../src/errors/table.ts";
+import { encodePeerMessage } from "../../../src/node/peers/peer-messages.ts";
 import { ForwardedWrites } from "../../../src/node/writes/forwarded-writes.ts";
-import type { WriteDone } from "../../../src/node/writes/write-router.ts";
+import type { WriteDone, WriteSource } from "../../../src/node/writes/write-router.ts";
+import { memberIdOf } from "../../../src/scenario/names.ts";
 import type { Result } from "../../../src/state/results.ts";
+import { DEFAULT_LIMITS } from "../../../src/transport/limits.ts";
+import { Machine, put } from "../../state/helpers.ts";
 import { plain } from "../outcome.ts";
 
-type Outcomes = (Result | ErrorCode)[];
+const MIB = 1024 * 1024;
 
-/** Forwarded writes. The test provides their outcomes by the first byte of each command. */
-function leader() {
-  const submitted = new Map<number, WriteDone>();
-  const writes = new ForwardedWrites((command, done) => void submitted.set(command[0] as number, done));
-  const take = (...commands: number[]): Outcomes[] => {
-    const answers: Outcomes[] = [];
-    writes.take(
+/** A leader whose link to its follower sends nothing. The test provides the outcomes by the byte of each command. */
+class Leader {
+  /** Each message as its batch id, followed by pairs of index and outcome. */
+  readonly messages: unknown[][] = [];
+  readonly sizes: number[] = [];
+  readonly submitted = new Map<number, { done: WriteDone; source: WriteSource }>();
+  queuedBytes = 0;
+  readonly writes = new ForwardedWrites({
+    submit: (command, done, source) => void this.submitted.set(command[0] as number, { done, source }),
+    queuedBytes: () => this.queuedBytes,
+    send: (_, message) => {
+      if (message.type !== "forwarded") throw new Error(`unexpected ${message.type}`);
+      this.messages.push([message.id, ...message.answers.map(({ index, outcome }) => [index, plain(outcome)])]);
+      this.sizes.push(encodePeerMessage(message).length);
+      this.queuedBytes += this.sizes.at(-1) as number;
+    },
+  });
+
+  take(id: number, commands: readonly number[]): void {
+    this.writes.take(
+      memberIdOf(2),
+      id,
       commands.map((command) => Uint8Array.of(command)),
-      (outcomes) => void answers.push(outcomes.map(plain)),
     );
-    return answers;
-  };
-  const finish = (command: number, outcome: Result | SynodError = written(command)): void =>
-    submitted.get(command)?.(outcome);
-  return { take, finish };
+  }
+
+  finish(command: number, outcome: Result | SynodError = written(command)): void {
+    this.submitted.get(command)?.done(outcome);
+  }
 }
 
 const written = (revision: number): Result => ({ type: "written", revision });
 
-describe("a batch of forwarded writes", () => {
-  it("is answered when its last write has an outcome", () => {
-    const { take, finish } = leader();
-    const answers = take(1, 2);
-    finish(1);
-    expect(answers).toEqual([]);
-    finish(2);
-    expect(answers).toEqual([[written(1), written(2)]]);
-  });
+function largeResult(): Result {
+  const machine = new Machine();
+  machine.apply(put("large", "x".repeat(MIB)));
+  return machine.run({ then: [{ get: "large" }] });
+}
 
-  it("is answered once, with the outcomes in the order of the writes", () => {
+describe("a batch of forwarded writes", () => {
+  it("is answered in one message if all outcomes come in one turn", () => {
     const commands = [0, 1, 2, 3, 4, 5];
     fc.assert(
       fc.property(fc.shuffledSubarray(commands, { minLength: commands.length }), (order) => {
-        const { take, finish } = leader();
-        const answers = take(...commands);
-        for (const command of order) finish(command);
-        expect(answers).toEqual([commands.map(written)]);
+        const leader = new Leader();
+        leader.take(7, commands);
+        for (const command of order) leader.finish(command);
+        leader.writes.flush();
+        expect(leader.messages).toEqual([[7, ...order.map((command) => [command, written(command)])]]);
       }),
     );
   });
 
-  it("contains refusals next to results", () => {
-    const { take, finish } = leader();
-    const answers = take(1, 2, 3);
-    finish(3);
-    finish(2, new SynodError("SYNOD_ERR_NO_LEADER"));
-    finish(1);
-    expect(answers).toEqual([[written(1), "SYNOD_ERR_NO_LEADER", written(3)]]);
-  });
-
-  it("is answered even if every write is refused immediately", () => {
-    const answers: Outcomes[] = [];
-    const writes = new ForwardedWrites((_, done) => done(new SynodError("SYNOD_ERR_BUSY")));
-    writes.take([Uint8Array.of(1), Uint8Array.of(2)], (outcomes) => void answers.push(outcomes.map(plain)));
-    expect(answers).toEqual([["SYNOD_ERR_BUSY", "SYNOD_ERR_BUSY"]]);
-  });
-
-  it("is answered even if it is empty", () => {
-    expect(leader().take()).toEqual([[]]);
+  it("does not hold an outcome back for a slow write of the same batch", () => {
+    const leader = new Leader();
+    leader.take(7, [1, 2]);
+    leader.finish(2);
+    leader.writes.flush();
+    leader.writes.flush();
+    leader.finish(1, new SynodError("SYNOD_ERR_NO_LEADER"));
+    expect(leader.messages).toEqual([
+      [7, [1, written(2)]],
+      [7, [0, "SYNOD_ERR_NO_LEADER"]],
+    ]);
   });
 
   it("does not wait for another batch", () => {
-    const { take, finish } = leader();
-    const [first, second] = [take(1, 2), take(3)];
-    finish(3);
-    finish(1);
-    expect({ first, second }).toEqual({ first: [], second: [[written(3)]] });
+    const leader = new Leader();
+    leader.take(7, [1, 2]);
+    leader.take(8, [3]);
+    leader.finish(3);
+    leader.finish(1);
+    expect(leader.messages).toEqual([[8, [0, written(3)]]]);
+  });
+
+  it("never overflows a message or the link, and answers every write, however large the answers are", () => {
+    const leader = new Leader();
+    const commands = Array.from({ length: 200 }, (_, index) => index);
+    leader.take(7, commands);
+    const result = largeResult();
+    for (const command of commands) leader.finish(command, result);
+    expect(Math.max(...leader.sizes)).toBeLessThan(2 * MIB);
+    expect(leader.queuedBytes).toBeLessThan(DEFAULT_LIMITS.queueBytes - DEFAULT_LIMITS.urgentReserveBytes);
+    const answers = leader.messages.flatMap((message) => message.slice(1) as [number, unknown][]);
+    expect(answers.map(([index]) => index)).toEqual(commands);
+    expect(answers.at(-1)?.[1]).toBe("SYNOD_ERR_OUTCOME_UNKNOWN");
+  });
+
+  it("says when its follower is still receiving earlier answers", () => {
+    const leader = new Leader();
+    leader.take(7, [1]);
+    const { source } = leader.submitted.get(1) as { source: WriteSource };
+    expect(source.isCongested()).toBe(false);
+    leader.queuedBytes = 4 * MIB;
+    expect(source.isCongested()).toBe(true);
   });
 });

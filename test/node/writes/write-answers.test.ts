@@ -23,12 +23,7 @@ const UNKNOWN_ENDS: readonly (readonly [string, boolean, (world: WriteWorld) => 
     (world) => world.router.failed(world.lastId, "unknown"),
   ],
   ["the link closed on which it was forwarded", false, (world) => world.router.linkClosed(LEADER)],
-  ["the leader returned too few results", false, (world) => world.router.forwarded(LEADER, world.lastId, [])],
-  [
-    "the leader returned too many results",
-    false,
-    (world) => world.router.forwarded(LEADER, world.lastId, [WRITTEN, WRITTEN]),
-  ],
+  ["the leader returned too many results", false, (world) => world.forwarded(LEADER, world.lastId, [WRITTEN, WRITTEN])],
 ];
 
 /** Sends one write, and makes its outcome unknown. */
@@ -53,7 +48,7 @@ describe("a write that was certainly not executed", () => {
     world.leads = false;
     world.router.route();
     expect(world.sent.map(({ to }) => to)).toEqual([null, LEADER]);
-    world.router.forwarded(LEADER, world.lastId, [WRITTEN]);
+    world.forwarded(LEADER, world.lastId, [WRITTEN]);
     expect(answers).toEqual([WRITTEN]);
   });
 
@@ -90,7 +85,7 @@ describe.each(UNKNOWN_ENDS)("a write with an unknown outcome, because %s,", (_, 
     world.leads = false;
     world.router.route();
     expect(world.sent).toHaveLength(2);
-    world.router.forwarded(LEADER, world.lastId, [WRITTEN]);
+    world.forwarded(LEADER, world.lastId, [WRITTEN]);
     expect(answers).toEqual([WRITTEN]);
   });
 
@@ -109,7 +104,7 @@ describe.each(UNKNOWN_ENDS)("a write with an unknown outcome, because %s,", (_, 
       "the next leader's disk is full": (world) => {
         world.leads = false;
         world.router.route();
-        world.router.forwarded(LEADER, world.lastId, [new SynodError("SYNOD_ERR_NO_SPACE")]);
+        world.forwarded(LEADER, world.lastId, [new SynodError("SYNOD_ERR_NO_SPACE")]);
       },
     };
     for (const [what, happens] of Object.entries(lastWords)) {
@@ -139,11 +134,11 @@ describe("a forwarded write", () => {
     const world = new WriteWorld();
     const answers = world.submit(PLAIN);
     world.router.route();
-    world.router.forwarded(memberIdOf(2), world.lastId, [WRITTEN]);
+    world.forwarded(memberIdOf(2), world.lastId, [WRITTEN]);
     world.router.linkClosed(memberIdOf(2));
     expect(answers).toEqual([]);
     expect(world.router.sizes).toEqual({ held: 1, waiting: 0 });
-    world.router.forwarded(LEADER, world.lastId, [WRITTEN]);
+    world.forwarded(LEADER, world.lastId, [WRITTEN]);
     expect(answers).toEqual([WRITTEN]);
   });
 
@@ -151,7 +146,7 @@ describe("a forwarded write", () => {
     const world = new WriteWorld();
     const answers = ["a", "b", "c"].map((key) => world.submit(put(key, "")));
     world.router.route();
-    world.router.forwarded(LEADER, world.lastId, [
+    world.forwarded(LEADER, world.lastId, [
       WRITTEN,
       new SynodError("SYNOD_ERR_NO_LEADER"),
       new SynodError("SYNOD_ERR_BUSY"),
@@ -196,7 +191,7 @@ describe("an expired write", () => {
     world.router.expire();
     expect(answers).toEqual(["SYNOD_ERR_OUTCOME_UNKNOWN"]);
     world.router.applied(world.lastId, [{ type: "timeAdvanced" }, WRITTEN]);
-    world.router.forwarded(LEADER, world.lastId, [WRITTEN]);
+    world.forwarded(LEADER, world.lastId, [WRITTEN]);
     world.router.failed(world.lastId, "notLeader");
     world.router.linkClosed(LEADER);
     world.router.route();
@@ -230,7 +225,7 @@ describe("the deadline of a write", () => {
     world.nowMs = TIMEOUT_MS;
     world.router.expire();
     expect({ old, fresh }).toEqual({ old: ["SYNOD_ERR_OUTCOME_UNKNOWN"], fresh: [] });
-    world.router.forwarded(LEADER, world.lastId, [WRITTEN, WRITTEN]);
+    world.forwarded(LEADER, world.lastId, [WRITTEN, WRITTEN]);
     expect({ old, fresh }).toEqual({ old: ["SYNOD_ERR_OUTCOME_UNKNOWN"], fresh: [WRITTEN] });
     expect(world.router.sizes).toEqual({ held: 0, waiting: 0 });
   });
@@ -241,7 +236,7 @@ describe("the deadline of a write", () => {
     world.router.route();
     world.nowMs = 3_000;
     world.submit(PLAIN);
-    world.router.forwarded(LEADER, world.lastId, [new SynodError("SYNOD_ERR_NO_LEADER")]);
+    world.forwarded(LEADER, world.lastId, [new SynodError("SYNOD_ERR_NO_LEADER")]);
     world.leader = memberIdOf(2);
     world.router.route();
     world.nowMs = TIMEOUT_MS;
@@ -279,10 +274,10 @@ describe("writes that a leader refused", () => {
       const world = new WriteWorld();
       const answers = world.submit(PLAIN);
       world.router.route();
-      world.router.forwarded(LEADER, world.lastId, [new SynodError(code)]);
+      world.forwarded(LEADER, world.lastId, [new SynodError(code)]);
       world.leader = memberIdOf(2);
       world.router.route();
-      world.router.forwarded(memberIdOf(2), world.lastId, [WRITTEN]);
+      world.forwarded(memberIdOf(2), world.lastId, [WRITTEN]);
       expect(answers).toEqual([WRITTEN]);
     },
   );
@@ -315,7 +310,7 @@ it("an answer to a batch of the previous boot matches no batch of this boot", ()
   earlier.router.route();
   const answers = later.submit(put("later", ""));
   later.router.route();
-  later.router.forwarded(LEADER, earlier.lastId, [WRITTEN]);
+  later.forwarded(LEADER, earlier.lastId, [WRITTEN]);
   expect(answers).toEqual([]);
 });
 
@@ -335,9 +330,9 @@ describe("writes during an election", () => {
     world.candidate = CANDIDATE;
     world.submit(PLAIN);
     world.router.route();
-    world.router.forwarded(LEADER, world.lastId, [new SynodError("SYNOD_ERR_NO_LEADER")]);
+    world.forwarded(LEADER, world.lastId, [new SynodError("SYNOD_ERR_NO_LEADER")]);
     world.router.route();
-    world.router.forwarded(CANDIDATE, world.lastId, [new SynodError("SYNOD_ERR_NO_LEADER")]);
+    world.forwarded(CANDIDATE, world.lastId, [new SynodError("SYNOD_ERR_NO_LEADER")]);
     world.router.route();
     expect(world.sent.map(({ to }) => to)).toEqual([LEADER, CANDIDATE]);
   });

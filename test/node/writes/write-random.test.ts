@@ -29,8 +29,8 @@ const anyStep = fc.oneof(
   },
   fc.record({ do: fc.constant("apply" as const), pick }),
   fc.record({ do: fc.constant("fail" as const), pick, failure: anyFailure }),
-  /** The leader answers a forwarded batch. With `lost` it returns too few outcomes. */
-  fc.record({ do: fc.constant("answer" as const), pick, code: anyCode, lost: fc.nat({ max: 1 }) }),
+  /** The leader answers a forwarded batch. It leaves the last `later` writes for another answer. */
+  fc.record({ do: fc.constant("answer" as const), pick, code: anyCode, later: fc.nat({ max: 1 }) }),
   fc.record({ do: fc.constant("close" as const), leader: fc.constantFrom(1, 2) }),
   fc.record({ do: fc.constant("wait" as const), ms: fc.nat({ max: 2_000 }) }),
 );
@@ -51,6 +51,8 @@ class Play {
   readonly writes = new Map<string, Known>();
   /** Batches that have ended. Late or repeated answers to them may still arrive. */
   readonly #over = new Set<SentBatch>();
+  /** How many writes of each forwarded batch have been answered. */
+  readonly #answered = new Map<SentBatch, number>();
   #seen = 0;
 
   step(step: Step): void {
@@ -98,7 +100,7 @@ class Play {
         const batch = this.#batch(step.pick, true);
         if (batch === undefined || this.#over.has(batch)) return;
         this.#over.add(batch);
-        return world.router.applied(
+        return void world.router.applied(
           batch.id,
           batch.commands.map(() => WRITTEN),
         );
@@ -113,14 +115,17 @@ class Play {
       case "answer": {
         const batch = this.#batch(step.pick, false);
         if (batch === undefined) return;
-        if (step.lost === 0 && (step.code === "SYNOD_ERR_NO_LEADER" || step.code === "SYNOD_ERR_BUSY"))
-          this.#undo(batch);
-        this.#over.add(batch);
+        const answered = batch.commands.slice(0, batch.commands.length - step.later);
+        const before = this.#answered.get(batch) ?? 0;
+        const isRefusal = step.code === "SYNOD_ERR_NO_LEADER" || step.code === "SYNOD_ERR_BUSY";
+        if (isRefusal && !this.#over.has(batch))
+          for (const write of this.#writesOf(answered.slice(before))) write.undone += 1;
+        this.#answered.set(batch, Math.max(before, answered.length));
         const outcome = step.code === null ? WRITTEN : new SynodError(step.code);
-        return world.router.forwarded(
+        return world.forwarded(
           batch.to as MemberId,
           batch.id,
-          batch.commands.slice(step.lost).map(() => outcome),
+          answered.map(() => outcome),
         );
       }
       case "close":

@@ -232,7 +232,7 @@ describe("a follower's writes", () => {
     expect([world.router.route(), world.router.route()]).toEqual([true, false]);
     expect(world.sentKeys).toEqual([["a", "b"], ["c"], ["d"]]);
     world.sent.forEach(({ to, id, commands }) => {
-      world.router.forwarded(
+      world.forwarded(
         to as NonNullable<typeof to>,
         id,
         commands.map((_, at) => ({ type: "written", revision: 10 * id + at })),
@@ -268,7 +268,7 @@ describe("a follower's writes", () => {
     const world = new WriteWorld();
     submitAll(world, "a");
     world.router.route();
-    world.router.forwarded(memberIdOf(1), world.lastId, [NO_LEADER]);
+    world.forwarded(memberIdOf(1), world.lastId, [NO_LEADER]);
     world.router.route();
     expect(world.sent).toHaveLength(1);
     world.nowMs = 10;
@@ -280,7 +280,7 @@ describe("a follower's writes", () => {
     const world = new WriteWorld();
     submitAll(world, "a");
     world.router.route();
-    world.router.forwarded(memberIdOf(1), world.lastId, [NO_LEADER]);
+    world.forwarded(memberIdOf(1), world.lastId, [NO_LEADER]);
     world.leader = memberIdOf(2);
     world.router.route();
     expect(world.sent.map(({ to }) => to)).toEqual([memberIdOf(1), memberIdOf(2)]);
@@ -290,7 +290,7 @@ describe("a follower's writes", () => {
     const world = new WriteWorld();
     submitAll(world, "a");
     world.router.route();
-    world.router.forwarded(memberIdOf(1), world.lastId, [NO_LEADER]);
+    world.forwarded(memberIdOf(1), world.lastId, [NO_LEADER]);
     world.leads = true;
     world.router.route();
     expect(world.sent.map(({ to }) => to)).toEqual([memberIdOf(1), null]);

@@ -40,6 +40,10 @@ export class WriteWorld {
   linkTakesMore = true;
   stateVersion = 1;
   understood = 1;
+  congested = false;
+  readonly peer = { isCongested: () => this.congested };
+  /** The weights of commands, by their key. Other commands have none. */
+  readonly weights = new Map<string | null, number>();
   readonly sent: SentBatch[] = [];
   readonly ended: {
     readonly outcome: WriteEnd;
@@ -64,6 +68,7 @@ export class WriteWorld {
         logFull: () => this.logFull,
         linkedLeader: () => this.leader,
         linkedCandidate: () => this.candidate,
+        weigh: (command) => (this.weights.size === 0 ? 0 : (this.weights.get(keyOf(command)) ?? 0)),
         propose: (id, commands, grows) => void this.sent.push({ id, to: null, commands, grows }),
         forward: (to, id, commands) => this.linkTakesMore && this.sent.push({ id, to, commands }) > 0,
         ended: (outcome, commands, seconds) => void this.ended.push({ outcome, commands, seconds }),
@@ -76,8 +81,17 @@ export class WriteWorld {
   /** Submits a write. Returns its answers, including later ones. */
   submit(command: Uint8Array, fromPeer = false): (Result | ErrorCode)[] {
     const answers: (Result | ErrorCode)[] = [];
-    this.router.submit(command, (outcome) => void answers.push(plain(outcome)), fromPeer);
+    this.router.submit(command, (outcome) => void answers.push(plain(outcome)), fromPeer ? this.peer : null);
     return answers;
+  }
+
+  /** Answers the first writes of a forwarded batch. */
+  forwarded(from: MemberId, id: number, outcomes: readonly (Result | SynodError)[]): void {
+    this.router.forwarded(
+      from,
+      id,
+      outcomes.map((outcome, index) => ({ index, outcome })),
+    );
   }
 
   /** The id of the latest batch. */

@@ -25,9 +25,8 @@ export const LED_COMMAND: readonly Patch[] = [
   },
   {
     file: "node/apply/applier.ts",
-    replace: "      const result = this.#applyCommand(slot, commands[results.length] as Uint8Array, untilMs);\n",
-    by: `      const command = commands[results.length] as Uint8Array;
-      const outdated = isOutdated(command, this.#handle.leaderBallot);
+    replace: "      const result = this.#applyCommand(slot, command, untilMs);\n",
+    by: `      const outdated = isOutdated(command, this.#handle.leaderBallot);
       if (!outdated) tookEffect(command, this.#handle.leaderBallot);
       const result = outdated ? OUTDATED : this.#applyCommand(slot, command, untilMs);
 `,

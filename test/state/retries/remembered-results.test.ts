@@ -86,7 +86,7 @@ test("the state estimates how much memory sessions, leases and idempotency keys 
 
   expect(restore(bytesOfSnapshot(machine.state.snapshot())).bytes.heap).toBe(full.heap);
   machine.closeSession(session);
-  machine.apply(encodeCommand({ type: "revokeLease", id: 7n }));
+  machine.apply(encodeCommand({ type: "revokeLease", id: 7n, retry: { kind: "none" } }));
   machine.advanceTo(11 * 60 * 1_000);
   expect(machine.state.bytes.heap).toBe(0);
 });

@@ -2,7 +2,7 @@ import { ByteWriter } from "../../../codec/byte-writer.ts";
 import { Violation } from "../../../scenario/violation.ts";
 import { decodeValue } from "../../../paxos/value.ts";
 import { COMMANDS } from "../../../state/command-table.ts";
-import { encodeCommand, leasesOf } from "../../../state/commands.ts";
+import { type Command, decodeCommand, encodeCommand, leasesOf } from "../../../state/commands.ts";
 import { includesKey } from "../../../state/key-range.ts";
 import { keyFromText } from "../../../state/key.ts";
 import type { LeaseStatus, QueryResult } from "../../../state/queries.ts";
@@ -58,6 +58,11 @@ export function checkJournal(journal: Journal, log: DecidedLog, state: StateMach
   }
 }
 
+interface LeaseEnd {
+  readonly atMs: number;
+  readonly revoked: boolean;
+}
+
 class Replay {
   readonly state: StateMachine;
   readonly #log: DecidedLog;
@@ -65,7 +70,7 @@ class Replay {
   readonly #results = new Map<string, Result[]>();
   readonly #leases = new Set<LeaseId>();
   /** When each lease ended. A grant that is repeated after its lease has ended recreates the lease. */
-  readonly #ended = new Map<LeaseId, number[]>();
+  readonly #ended = new Map<LeaseId, LeaseEnd[]>();
 
   constructor(state: StateMachine, log: DecidedLog) {
     this.#log = log;
@@ -80,16 +85,32 @@ class Replay {
     for (const command of value.commands) {
       // The replay keeps all history, to compare reads with it.
       if (command[0] === COMMANDS.compact.code) continue;
-      const result = this.state.apply(slot, command);
+      const isRevoke = command[0] === COMMANDS.revokeLease.code;
+      const result = isRevoke ? this.#revoke(slot, command) : this.state.apply(slot, command);
       if (result.type === "leasesRenewed") this.#addRenewals(leasesOf(command), result.results);
       else this.#addResult(command, result);
       if (result.type === "leaseGranted") this.#leases.add(result.id);
     }
     for (const id of this.#leases) {
       if (this.#leaseOf(id) !== null) continue;
-      this.#leases.delete(id);
-      this.#ended.set(id, [...(this.#ended.get(id) ?? []), this.#log.appliedAtMs(slot)]);
+      this.#noteEnd(id, { atMs: this.#log.appliedAtMs(slot), revoked: false });
     }
+  }
+
+  #noteEnd(id: LeaseId, end: LeaseEnd): void {
+    this.#leases.delete(id);
+    this.#ended.set(id, [...(this.#ended.get(id) ?? []), end]);
+  }
+
+  /** Only the first copy of a revoke may end a lease. Its holder asked for that, so the lease did not end early. */
+  #revoke(slot: number, command: Uint8Array): Result {
+    const { id } = decodeCommand(command) as Command & { readonly type: "revokeLease" };
+    const existed = this.#leaseOf(id) !== null;
+    const result = this.state.apply(slot, command);
+    if (!existed || this.#leaseOf(id) !== null) return result;
+    if (this.#results.has(nameOf(command))) throw new Violation("a repeated revoke ended the next lease with its id");
+    this.#noteEnd(id, { atMs: this.#log.appliedAtMs(slot), revoked: true });
+    return result;
   }
 
   /** Clients sent one renewal for each lease, and each got its own response. */
@@ -113,9 +134,10 @@ class Replay {
     return answer.type === "lease" ? answer.lease : null;
   }
 
-  /** When the lease first ended after this time; Infinity if it did not. */
+  /** When the lease first ended after this time; Infinity if it did not, or if its holder revoked it. */
   endOf(id: LeaseId, afterMs: number): number {
-    return this.#ended.get(id)?.find((endedMs) => endedMs > afterMs) ?? Infinity;
+    const end = this.#ended.get(id)?.find(({ atMs }) => atMs > afterMs);
+    return end === undefined || end.revoked ? Infinity : end.atMs;
   }
 
   expectResult(command: Uint8Array, result: Result): void {

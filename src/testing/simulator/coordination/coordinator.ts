@@ -1,5 +1,5 @@
 import type { SeededRandom } from "../../../scenario/seeded-random.ts";
-import { type Command, encodeCommand, type RetryToken } from "../../../state/commands.ts";
+import { type Command, encodeCommand, type RetryToken, NO_RETRY } from "../../../state/commands.ts";
 import { ALL_KEYS, keysWithPrefix, oneKey } from "../../../state/key-range.ts";
 import { keyFromText } from "../../../state/key.ts";
 import type { Query, QueryResult } from "../../../state/queries.ts";
@@ -28,18 +28,19 @@ export const GUARDED_KEY = "guarded";
 export const MAX_TTL_MS = 3_000;
 const MEAN_PAUSE_MS = 80;
 const RETRIES = 5;
-const NO_RETRY: RetryToken = { kind: "none" };
 
 interface Session {
   readonly lease: LeaseId;
   readonly ttlMs: number;
   /** The client renews the lease until this time, then abandons it as if it had died. */
   readonly untilMs: number;
+  /** Whether the client has begun to revoke the lease. */
+  revoked: boolean;
 }
 
 /**
  * A client that uses transactions, leases and a lock, and records every response. Each of its sessions has its own
- * lease, and ends without cleaning up.
+ * lease. Most sessions end without cleaning up. The others revoke their lease, and the next one reuses its id.
  */
 export class Coordinator {
   readonly #port: CoordinatorPort;
@@ -63,28 +64,40 @@ export class Coordinator {
     return this.#count * 100 + this.#number;
   }
 
-  #live(): void {
+  #live(id: LeaseId = BigInt(this.#unique())): void {
     const { random } = this.#port;
-    const id = BigInt(this.#unique());
     const ttlMs = random.pick([300, 1_000, MAX_TTL_MS]);
-    const retry = { kind: "key", key: `lease ${id}` } as const;
-    this.#renew({ type: "grantLease", id, ttlMs, nonce: this.#unique(), retry }, id, ttlMs, (granted) => {
+    const nonce = this.#unique();
+    const retry = { kind: "key", key: `lease ${nonce}` } as const;
+    this.#renew({ type: "grantLease", id, ttlMs, nonce, retry }, { lease: id, ttlMs, revoked: false }, (granted) => {
       if (!granted) return this.#pause(() => this.#live());
       const untilMs = this.#port.nowMs() + random.exponential(3 * ttlMs);
-      const session = { lease: id, ttlMs, untilMs };
+      const session = { lease: id, ttlMs, untilMs, revoked: false };
       this.#keepAlive(session);
       this.#act(session);
     });
   }
 
+  /** A late copy of the revoke must not end the next lease with this id (rule 22, exactly once). */
+  #end(session: Session): void {
+    if (!this.#port.random.chance(0.3)) return this.#live();
+    session.revoked = true;
+    const retry = { kind: "key", key: `revoke ${this.#unique()}` } as const;
+    this.#write({ type: "revokeLease", id: session.lease, retry }, (result) =>
+      result === null ? this.#live() : this.#live(session.lease),
+    );
+  }
+
   /** Sends a grant or renewal, and notes it if it was acknowledged. */
-  #renew(command: Command, id: LeaseId, ttlMs: number, done: (renewed: boolean) => void): void {
+  #renew(command: Command, session: Omit<Session, "untilMs">, done: (renewed: boolean) => void): void {
+    const { lease: id, ttlMs } = session;
     const sentMs = this.#port.nowMs();
     this.#write(command, (result) => {
       const renewed = result?.type === "leaseGranted" || result?.type === "leaseRenewed";
       // A repeated grant returns the remaining TTL, measured from the first grant.
       const isFull = result?.type !== "leaseGranted" || result.remainingMs === ttlMs;
-      if (renewed && isFull) this.#port.journal.renewals.push({ id, ttlMs, sentMs });
+      // A renewal that is answered after the revoke may have reached the next lease with this id.
+      if (renewed && isFull && !session.revoked) this.#port.journal.renewals.push({ id, ttlMs, sentMs });
       done(renewed);
     });
   }
@@ -93,15 +106,14 @@ export class Coordinator {
     const { after, nowMs, stopped } = this.#port;
     after(session.ttlMs / 3, () => {
       if (stopped() || nowMs() >= session.untilMs) return;
-      const { lease, ttlMs } = session;
-      this.#renew({ type: "renewLease", id: lease }, lease, ttlMs, () => this.#keepAlive(session));
+      this.#renew({ type: "renewLease", id: session.lease }, session, () => this.#keepAlive(session));
     });
   }
 
   /** Runs operations one at a time while the session lasts. */
   #act(session: Session): void {
     this.#pause(() => {
-      if (this.#port.nowMs() >= session.untilMs) return this.#live();
+      if (this.#port.nowMs() >= session.untilMs) return this.#end(session);
       const next = (): void => this.#act(session);
       const draw = this.#port.random.next();
       if (draw < 0.5) this.#transact(this.#drawTransaction(session), next);
@@ -156,7 +168,7 @@ export class Coordinator {
   #compact(done: () => void): void {
     const { journal, random, write } = this.#port;
     const revision = Math.max(1, journal.newest - random.below(200));
-    write(encodeCommand({ type: "compact", revision }), done);
+    write(encodeCommand({ type: "compact", revision, retry: NO_RETRY }), done);
   }
 
   #drawKey(): Uint8Array {

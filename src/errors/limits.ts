@@ -1,0 +1,70 @@
+import type { ErrorCode } from "./table.ts";
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const SECOND = 1_000;
+const MINUTE = 60 * SECOND;
+const DAY = 24 * 60 * MINUTE;
+
+/** One limit that a client can reach. */
+export interface Limit {
+  readonly value: number;
+  readonly unit: "count" | "bytes" | "milliseconds";
+  /** What is limited. */
+  readonly what: string;
+  /** The error beyond the limit, or a sentence that says what happens instead. */
+  readonly beyond: ErrorCode | `${string}.`;
+}
+
+type Row = (value: number, what: string, beyond: Limit["beyond"]) => Limit;
+
+const count: Row = (value, what, beyond) => ({ value, unit: "count", what, beyond });
+const bytes: Row = (value, what, beyond) => ({ value, unit: "bytes", what, beyond });
+const time: Row = (value, what, beyond) => ({ value, unit: "milliseconds", what, beyond });
+
+/**
+ * The limits of the replicated state. They decide the results of commands, so all members must agree on them. Changing
+ * one needs a new version of the state (rule 25a, rolling updates).
+ */
+const STATE = {
+  keyBytes: bytes(KIB, "A key", "SYNOD_ERR_KEY_LENGTH"),
+  valueBytes: bytes(1536 * KIB, "A value", "SYNOD_ERR_VALUE_TOO_LARGE"),
+  scannedKeys: count(50_000, "Keys that one transaction scans", "SYNOD_ERR_TOO_EXPENSIVE"),
+  copiedBytes: bytes(1536 * KIB, "Values that the puts of one transaction keep", "SYNOD_ERR_TOO_EXPENSIVE"),
+  answerBytes: bytes(MIB, "Records in one answer", "The answer says that there is more."),
+  previousBytes: bytes(MIB, "Previous values that the puts of one transaction return", "SYNOD_ERR_ANSWER_TOO_LARGE"),
+  leases: count(100_000, "Leases", "SYNOD_ERR_TOO_MANY_LEASES"),
+  idempotencyKeyBytes: bytes(256, "An idempotency key", "SYNOD_ERR_BAD_REQUEST"),
+  idempotencyKeys: count(100_000, "Idempotency keys, and steps of their transactions", "The oldest are forgotten."),
+  idempotencyWindowMs: time(10 * MINUTE, "The life of an idempotency key", "A retry is executed again."),
+  sessions: count(10_000, "Sessions", "The least recently used one ends."),
+  sessionIdleMs: time(60 * MINUTE, "The time for which a session may be idle", "SYNOD_ERR_SESSION_EXPIRED"),
+  sessionWindow: count(1_024, "Unacknowledged writes in one session", "SYNOD_ERR_BUSY"),
+  sessionResults: count(1_000_000, "Results that all sessions keep", "The least recently used session ends."),
+  userNameBytes: bytes(255, "The name of an etcd user or role", "The change is refused."),
+  userBytes: bytes(256 * KIB, "One etcd user or role", "The change is refused."),
+  usersBytes: bytes(4 * MIB, "All etcd users and roles", "The change is refused."),
+  logInTokens: count(10_000, "Tokens of etcd users", "The oldest expires, and its client logs in again."),
+};
+
+/** The limits that a member checks when a request arrives. */
+const REQUEST = {
+  branchSteps: count(128, "Conditions or steps of a branch, with those around it", "SYNOD_ERR_TRANSACTION"),
+  totalSteps: count(1_024, "Steps in all branches of a transaction", "SYNOD_ERR_TRANSACTION"),
+  totalConditions: count(1_024, "Conditions in all branches of a transaction", "SYNOD_ERR_TRANSACTION"),
+  ttlMs: time(30 * DAY, "The TTL of a lease, except on the etcd port", "SYNOD_ERR_TTL"),
+  listedLeases: count(10_000, "Leases, or keys of a lease, in one answer", "The answer says that there is more."),
+};
+
+/** The limits on what waits in one member. */
+const MEMBER = {
+  pendingWrites: count(65_536, "Unanswered writes", "SYNOD_ERR_BUSY"),
+  pacedWrites: count(4_096, "Expensive writes that wait for their turn at the leader", "SYNOD_ERR_BUSY"),
+  writeWaitMs: time(5 * SECOND, "The time for which a write waits to be proposed", "SYNOD_ERR_BUSY"),
+};
+
+/** The limits in the groups of docs/limits.md, which `npm run limits` writes from them. */
+export const LIMIT_GROUPS = { state: STATE, request: REQUEST, member: MEMBER };
+
+/** Every fixed limit that a client can reach. The limits on memory follow from a member's memory plan instead. */
+export const LIMITS = { ...STATE, ...REQUEST, ...MEMBER } satisfies Record<string, Limit>;

@@ -1,0 +1,111 @@
+import { describe, expect, it } from "vitest";
+import { LIMITS } from "../../../src/errors/limits.ts";
+import { SynodError } from "../../../src/errors/synod-error.ts";
+import { memberIdOf } from "../../../src/scenario/names.ts";
+import type { Result } from "../../../src/state/results.ts";
+import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../../src/state/transactions/weight.ts";
+import { put, withKey } from "../../state/helpers.ts";
+import { WriteWorld } from "./write-world.ts";
+
+const WRITTEN: Result = { type: "written", revision: 2 };
+
+function leader(): WriteWorld {
+  const world = new WriteWorld();
+  world.leads = true;
+  world.weights.set("heavy", FULL_WEIGHT).set("light", LIGHT_WEIGHT);
+  return world;
+}
+
+function submit(world: WriteWorld, ...keys: string[]): void {
+  for (const key of keys) world.submit(put(key, ""));
+  world.router.route();
+}
+
+function applyLast(world: WriteWorld): boolean {
+  return world.router.applied(world.lastId, world.sent.at(-1)?.commands.map(() => WRITTEN) ?? []);
+}
+
+describe("a leader with expensive writes", () => {
+  it("proposes one heavy write at a time, and lets the others overtake", () => {
+    const world = leader();
+    submit(world, "heavy", "heavy", "light", "free", "heavy");
+    expect(applyLast(world)).toBe(true);
+    submit(world, "free");
+    expect(world.sentKeys).toEqual([
+      ["heavy", "light", "free"],
+      ["heavy", "free"],
+    ]);
+  });
+
+  it("limits light writes too, without holding up heavy ones", () => {
+    const world = leader();
+    submit(world, ...Array.from({ length: 100 }, () => "light"), "heavy");
+    expect(world.sentKeys[0]).toHaveLength(34);
+    expect(world.sentKeys[0]?.at(-1)).toBe("heavy");
+  });
+
+  it("weighs a write again when its turn comes", () => {
+    const world = leader();
+    world.weights.set("grows", LIGHT_WEIGHT + 1);
+    submit(world, "heavy", "grows", "grows");
+    world.weights.set("grows", FULL_WEIGHT);
+    applyLast(world);
+    world.router.route();
+    expect(world.sentKeys).toEqual([["heavy"], ["grows"]]);
+  });
+
+  it.each(["notLeader", "superseded", "busy", "diskFull", "unknown"] as const)(
+    "has room again after a proposal failed as %s",
+    (failure) => {
+      const world = leader();
+      submit(world, "heavy");
+      world.router.failed(world.lastId, failure);
+      submit(world, "heavy");
+      expect(world.sentKeys).toEqual([["heavy"], ["heavy"]]);
+    },
+  );
+
+  it("refuses those that would fill its queue", () => {
+    const world = leader();
+    const answers = Array.from({ length: LIMITS.pacedWrites.value + 3 }, () => world.submit(put("heavy", "")));
+    world.router.route();
+    expect(answers.flat()).toEqual(["SYNOD_ERR_BUSY", "SYNOD_ERR_BUSY"]);
+  });
+
+  it("holds back those of a follower that is still receiving answers", () => {
+    const world = leader();
+    world.congested = true;
+    for (const key of ["light", "free"]) world.submit(put(key, ""), true);
+    submit(world, "heavy");
+    world.congested = false;
+    world.router.route();
+    expect(world.sentKeys).toEqual([["free", "heavy"], ["light"]]);
+  });
+});
+
+describe("a follower whose batch is answered in parts", () => {
+  const LEADER = memberIdOf(1);
+
+  it("answers each write as its outcome arrives", () => {
+    const world = new WriteWorld();
+    const [first, second] = [world.submit(put("a", "")), world.submit(put("b", ""))];
+    world.router.route();
+    world.router.forwarded(LEADER, world.lastId, [{ index: 1, outcome: WRITTEN }]);
+    expect([first, second, world.router.waitsFor(LEADER)]).toEqual([[], [WRITTEN], true]);
+    world.router.forwarded(LEADER, world.lastId, [{ index: 0, outcome: WRITTEN }]);
+    expect([first, second, world.router.waitsFor(LEADER)]).toEqual([[WRITTEN], [WRITTEN], false]);
+  });
+
+  it("sends a refused write to the next leader once, also if the link then closes", () => {
+    const world = new WriteWorld();
+    const refused = world.submit(put("refused", ""));
+    world.submit(put("lost", "", withKey("k")));
+    world.router.route();
+    world.forwarded(LEADER, world.lastId, [new SynodError("SYNOD_ERR_NO_LEADER")]);
+    world.router.linkClosed(LEADER);
+    world.leader = memberIdOf(2);
+    world.router.route();
+    expect(world.sentKeys[1]).toEqual(["refused", "lost"]);
+    expect(refused).toEqual([]);
+  });
+});

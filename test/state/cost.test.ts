@@ -1,0 +1,149 @@
+import { describe, expect, it } from "vitest";
+import { LIMITS } from "../../src/errors/limits.ts";
+import { encodeCommand, NO_RETRY, validateCommand } from "../../src/state/commands.ts";
+import { keyFromText } from "../../src/state/key.ts";
+import { keysWithPrefix, oneKey } from "../../src/state/key-range.ts";
+import { NO_LEASE, type RangeQuery } from "../../src/state/records.ts";
+import type { Compare, Operation, Transaction } from "../../src/state/transactions/transaction.ts";
+import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../src/state/transactions/weight.ts";
+import { bytesOfSnapshot, del, Machine, put, restore } from "./helpers.ts";
+
+const KEYS = 5_000;
+const SMALL = keysWithPrefix(keyFromText("small/"));
+const LARGE = keysWithPrefix(keyFromText("large/"));
+const LARGE_VALUE = "x".repeat(1024 * 1024);
+const FILTER = { minModRevision: 1, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };
+const MARK: Operation = {
+  type: "put",
+  key: keyFromText("mark"),
+  value: keyFromText("1"),
+  lease: NO_LEASE,
+  returnPrevious: false,
+};
+
+function filled(): Machine {
+  const machine = new Machine();
+  for (let index = 0; index < KEYS; index++) machine.apply(put(`small/${index}`, "1"));
+  for (let index = 0; index < 4; index++) machine.apply(put(`large/${index}`, LARGE_VALUE));
+  return machine;
+}
+
+const times = <T>(count: number, item: T): T[] => Array.from({ length: count }, () => item);
+const steps = (success: Operation[]): Transaction => ({ compares: [], success, failure: [] });
+const compares = (all: Compare[]): Transaction => ({ compares: all, success: [], failure: [] });
+const range = (query: Partial<RangeQuery>): Operation => ({ type: "range", ...SMALL, revision: 0, limit: 1, ...query });
+const keep = (index: number): Operation => ({
+  type: "put",
+  key: keyFromText(`large/${index}`),
+  value: null,
+  lease: NO_LEASE,
+  returnPrevious: false,
+});
+const EXISTS: Compare = { ...SMALL, target: "version", relation: "greater", operand: 0 };
+const encode = (transaction: Transaction): Uint8Array =>
+  encodeCommand({ type: "transaction", transaction, retry: NO_RETRY });
+
+/** Every way in which a transaction can cost more than its size: once within the budget, and once above it. */
+const EXPENSIVE: Record<string, readonly [Transaction, Transaction]> = {
+  "conditions on a range": [compares(times(10, EXISTS)), compares(times(11, EXISTS))],
+  "conditions on the values of a range": [
+    compares([{ ...SMALL, target: "value", relation: "notEqual", operand: new Uint8Array(2_000) }]),
+    compares([{ ...SMALL, target: "value", relation: "notEqual", operand: new Uint8Array(3_000) }]),
+  ],
+  "nested conditions": [
+    steps(times(2, { type: "transaction", ...compares(times(5, EXISTS)) })),
+    steps(times(3, { type: "transaction", ...compares(times(5, EXISTS)) })),
+  ],
+  "filtered reads": [steps(times(9, range({ filter: FILTER }))), steps(times(10, range({ filter: FILTER })))],
+  "reads of the past": [steps(times(8, range({ revision: 2 }))), steps(times(9, range({ revision: 2 })))],
+  "counts of the past": [
+    steps(times(8, range({ revision: 2, only: "count" }))),
+    steps(times(9, range({ revision: 2, only: "count" }))),
+  ],
+  ...Object.fromEntries(
+    (["key", "version", "createRevision", "modRevision"] as const).map((by) => {
+      const sorted = range({ order: { by, descending: true } });
+      return [`reads sorted by ${by}`, [steps(times(9, sorted)), steps(times(10, sorted))]];
+    }),
+  ),
+  "reads sorted by value": [
+    steps([range({ order: { by: "value", descending: false } })]),
+    steps([range({ ...LARGE, order: { by: "value", descending: false } })]),
+  ],
+  "puts that keep their values": [steps([keep(0)]), steps([keep(0), keep(1)])],
+};
+
+describe.each(Object.entries(EXPENSIVE))("a transaction with %s", (_, [within, above]) => {
+  const marked = (transaction: Transaction): Uint8Array =>
+    encode(steps([MARK, { type: "transaction", ...transaction }]));
+
+  it("runs within the budget, counts as heavy, and brings the next snapshot closer", () => {
+    const machine = filled();
+    expect(machine.state.weigh(marked(within))).toBeGreaterThan(LIGHT_WEIGHT);
+    expect(machine.apply(marked(within)).type).toBe("transaction");
+    expect(machine.state.workSinceSnapshot).toBeGreaterThan(KEYS);
+  });
+
+  it("is refused above the budget before it changes anything, also after a restart", () => {
+    const machine = filled();
+    const restored = restore(bytesOfSnapshot(machine.state.snapshot()), 1024 * 1024);
+    const command = marked(above);
+    validateCommand(command);
+    const refusal = machine.apply(command);
+    expect(refusal).toMatchObject({ type: "refused", code: "SYNOD_ERR_TOO_EXPENSIVE" });
+    expect(machine.text("mark")).toBeNull();
+    expect(restored.apply(machine.state.slot, command)).toEqual(refusal);
+    expect(restored.checksum).toBe(machine.state.checksum);
+  });
+
+  it("has a weight while its keys do not exist yet", () => {
+    expect(new Machine().state.weigh(marked(above))).toBeGreaterThanOrEqual(LIGHT_WEIGHT);
+  });
+});
+
+describe("the budget", () => {
+  it("does not depend on how much compacted history a member has freed", () => {
+    const [lazy, eager] = [filled(), filled()];
+    for (const machine of [lazy, eager]) {
+      for (let index = 0; index < KEYS / 2; index++) machine.apply(del(`small/${index}`));
+      machine.apply(encodeCommand({ type: "compact", revision: machine.state.revision - 1, retry: NO_RETRY }));
+    }
+    while (eager.state.reclaim(1_000));
+    const reads = (count: number): Uint8Array =>
+      encode(steps(times(count, range({ revision: lazy.state.revision - 1 }))));
+    for (const machine of [lazy, eager])
+      expect([19, 20].map((count) => machine.apply(reads(count)).type)).toEqual(["transaction", "refused"]);
+  });
+
+  it("allows counting and deleting any range", () => {
+    const machine = new Machine();
+    const keys = LIMITS.scannedKeys.value + 1;
+    for (let index = 0; index < keys; index++) machine.apply(put(`small/${index}`, ""));
+    const command = encode(steps([range({ only: "count" }), { type: "delete", ...SMALL, returnPrevious: true }]));
+    expect(machine.apply(command)).toMatchObject({ results: [{ count: keys }, { deleted: keys }] });
+  });
+
+  it("refuses tens of thousands of nested conditions before they reach the log", () => {
+    const nested = (count: number, inner: Transaction): Transaction =>
+      steps(times(count, { type: "transaction", ...inner }));
+    expect(() => validateCommand(encode(nested(32, nested(30, compares(times(45, EXISTS))))))).toThrow(
+      /1024 conditions/,
+    );
+  });
+
+  it("weighs answers, and leaves small transactions on single keys alone", () => {
+    const { state } = filled();
+    const read = (key: string): Uint8Array => encode(steps([MARK, range(oneKey(keyFromText(key)))]));
+    expect(state.weigh(read("small/1"))).toBe(0);
+    expect(state.weigh(read("large/1"))).toBeGreaterThan(FULL_WEIGHT / 4);
+    expect(state.weigh(encode(steps([range({ ...LARGE, limit: 0 })])))).toBeGreaterThan(FULL_WEIGHT / 4);
+  });
+
+  it.each([
+    ["an empty key", { key: new Uint8Array(0) }, "SYNOD_ERR_KEY_LENGTH"],
+    ["a long key", { key: new Uint8Array(LIMITS.keyBytes.value + 1) }, "SYNOD_ERR_KEY_LENGTH"],
+    ["a large value", { value: new Uint8Array(LIMITS.valueBytes.value + 1) }, "SYNOD_ERR_VALUE_TOO_LARGE"],
+  ])("refuses a put with %s that got into the log", (_, fields, code) => {
+    expect(new Machine().apply(encode(steps([{ ...MARK, ...fields } as Operation])))).toMatchObject({ code });
+  });
+});
