@@ -32,10 +32,10 @@ const STATE = {
   scannedKeys: count(50_000, "Keys that one transaction scans", "SYNOD_ERR_TOO_EXPENSIVE"),
   copiedBytes: bytes(1536 * KIB, "Values that the puts of one transaction keep", "SYNOD_ERR_TOO_EXPENSIVE"),
   answerBytes: bytes(MIB, "Records in one answer", "The answer says that there is more."),
-  previousBytes: bytes(MIB, "Previous values that the puts of one transaction return", "SYNOD_ERR_ANSWER_TOO_LARGE"),
+  previousBytes: bytes(MIB, "Previous values from one transaction", "SYNOD_ERR_ANSWER_TOO_LARGE"),
   leases: count(100_000, "Leases", "SYNOD_ERR_TOO_MANY_LEASES"),
   idempotencyKeyBytes: bytes(256, "An idempotency key", "SYNOD_ERR_BAD_REQUEST"),
-  idempotencyKeys: count(100_000, "Idempotency keys, and steps of their transactions", "The oldest are forgotten."),
+  idempotencyKeys: count(100_000, "Idempotency keys and their steps", "The oldest are forgotten."),
   idempotencyWindowMs: time(10 * MINUTE, "The life of an idempotency key", "A retry is executed again."),
   sessions: count(10_000, "Sessions", "The least recently used one ends."),
   sessionIdleMs: time(60 * MINUTE, "The time for which a session may be idle", "SYNOD_ERR_SESSION_EXPIRED"),
@@ -44,12 +44,12 @@ const STATE = {
   userNameBytes: bytes(255, "The name of an etcd user or role", "The change is refused."),
   userBytes: bytes(256 * KIB, "One etcd user or role", "The change is refused."),
   usersBytes: bytes(4 * MIB, "All etcd users and roles", "The change is refused."),
-  logInTokens: count(10_000, "Tokens of etcd users", "The oldest expires, and its client logs in again."),
+  logInTokens: count(10_000, "Tokens of etcd users", "The oldest expires."),
 };
 
 /** The limits that a member checks when a request arrives. */
 const REQUEST = {
-  branchSteps: count(128, "Conditions or steps of a branch, with those around it", "SYNOD_ERR_TRANSACTION"),
+  branchSteps: count(128, "Steps of a branch and those around it", "SYNOD_ERR_TRANSACTION"),
   totalSteps: count(1_024, "Steps in all branches of a transaction", "SYNOD_ERR_TRANSACTION"),
   totalConditions: count(1_024, "Conditions in all branches of a transaction", "SYNOD_ERR_TRANSACTION"),
   ttlMs: time(30 * DAY, "The TTL of a lease, except on the etcd port", "SYNOD_ERR_TTL"),
@@ -59,7 +59,7 @@ const REQUEST = {
 /** The limits on what waits in one member. */
 const MEMBER = {
   pendingWrites: count(65_536, "Unanswered writes", "SYNOD_ERR_BUSY"),
-  pacedWrites: count(4_096, "Expensive writes that wait for their turn at the leader", "SYNOD_ERR_BUSY"),
+  pacedWrites: count(4_096, "Expensive writes that wait at the leader", "SYNOD_ERR_BUSY"),
   writeWaitMs: time(5 * SECOND, "The time for which a write waits to be proposed", "SYNOD_ERR_BUSY"),
 };
 
