@@ -46,7 +46,8 @@ export class GatewayCall implements Call {
       this.#over = true;
       listener.closed();
     });
-    this.#request.setEncoding("utf8");
+    // Node would replace bytes that are not UTF-8. `fromJson` refuses them.
+    this.#request.setEncoding("latin1");
     this.#request.on("data", (text: string) => this.#read(text));
     this.#request.once("end", () => {
       this.#body = "ended";

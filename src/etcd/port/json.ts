@@ -1,20 +1,56 @@
+import { isUtf8 } from "node:buffer";
 import protobuf, { type Field, type Type } from "protobufjs";
 import { Code } from "../../grpc/call.ts";
+import { checkJsonText } from "../../input/json.ts";
 import { EtcdError } from "../errors.ts";
 import { encode } from "../proto/schema.ts";
 import { checkJsonFields } from "../request-size.ts";
 
-const BASE64 = /^[\w+/\r\n-]*(?:={1,2}\r?\n?)?$/;
-const INTEGER = /^-?\d{1,20}$/;
+/** The usual alphabet or the one for URLs, but no mix of the two. */
+const BASE64 = /^(?:[A-Za-z0-9+/]*|[\w-]*)={0,2}$/;
+const INTEGER = /^-?(?:0|[1-9]\d{0,19})$/;
 
-/** Encodes a request of the JSON gateway as protobuf. Throws an `EtcdError` if it is malformed. */
-export function fromJson(type: Type, text: string): Buffer {
-  checkJsonFields(type, text);
+/** The fields of each `oneof` in a request. The schema has them as plain fields. */
+const ALTERNATIVES: Readonly<Record<string, readonly string[]>> = {
+  RequestOp: ["request_range", "request_put", "request_delete_range", "request_txn"],
+  Compare: ["version", "create_revision", "mod_revision", "value", "lease"],
+  WatchRequest: ["create_request", "cancel_request", "progress_request"],
+};
+
+/**
+ * Encodes a request of the JSON gateway as protobuf. `received` has one character for each byte. Throws an `EtcdError`
+ * if it is malformed. Ignores unknown fields, as etcd does.
+ */
+export function fromJson(type: Type, received: string): Buffer {
+  checkJsonFields(type, received);
   try {
-    return Buffer.from(encode(type, toMessage(type, JSON.parse(text, keepLargeIntegers))));
+    const bytes = Buffer.from(received, "latin1");
+    if (!isUtf8(bytes)) throw new Error("it is not UTF-8");
+    const text = bytes.toString();
+    checkJsonText(text, (name) => knownNames(type).has(name));
+    return Buffer.from(encode(type, toMessage(type, JSON.parse(text, keepExact))));
   } catch (error) {
-    throw new EtcdError(Code.invalidArgument, `The request is malformed: ${(error as Error).message}.`);
+    const why = (error as Error).message.replace(/\.$/, "");
+    throw new EtcdError(Code.invalidArgument, `The request is malformed: ${why}.`);
   }
+}
+
+const namesByType = new Map<Type, ReadonlySet<string>>();
+
+/** The names of the fields of a message and of the messages in it, in both spellings. */
+function knownNames(request: Type): ReadonlySet<string> {
+  const known = namesByType.get(request);
+  if (known !== undefined) return known;
+  const names = new Set<string>();
+  const types = new Set([request]);
+  for (const type of types) {
+    for (const { name, resolvedType } of type.fieldsArray) {
+      names.add(name).add(protobuf.util.camelCase(name));
+      if (resolvedType instanceof protobuf.Type) types.add(resolvedType);
+    }
+  }
+  namesByType.set(request, names);
+  return names;
 }
 
 /** A response as etcd's gateway writes it: 64-bit integers as strings, bytes as base64, and no zero values. */
@@ -22,9 +58,11 @@ export function toJson(type: Type, bytes: Uint8Array): string {
   return JSON.stringify(type.toObject(type.decode(bytes), { longs: String, enums: String, bytes: String }));
 }
 
-/** Clients send lease ids as JSON numbers, which JavaScript would round. */
-function keepLargeIntegers(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
-  return typeof value === "number" && !Number.isSafeInteger(value) ? context?.source : value;
+/** Keeps the text of a number that JavaScript would round. Clients send lease ids as JSON numbers. */
+function keepExact(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
+  if (typeof value !== "number") return value;
+  const source = context?.source ?? "";
+  return Number.isSafeInteger(value) && !/\.0*[1-9]\d*$/.test(source) ? value : source;
 }
 
 /**
@@ -36,11 +74,16 @@ function toMessage(type: Type, json: unknown): object {
   const given = json as Record<string, unknown>;
   const message: Record<string, unknown> = {};
   for (const field of type.fieldsArray) {
-    const value = given[field.name] ?? given[protobuf.util.camelCase(field.name)] ?? null;
+    const otherName = protobuf.util.camelCase(field.name);
+    if (otherName !== field.name && otherName in given && field.name in given)
+      throw new Error(`${field.name} is also given as ${otherName}`);
+    const value = given[field.name] ?? given[otherName] ?? null;
     if (value === null) continue;
     if (field.repeated !== Array.isArray(value)) throw invalid(field);
     message[field.name] = Array.isArray(value) ? value.map((each) => toValue(field, each)) : toValue(field, value);
   }
+  const [first, second] = ALTERNATIVES[type.name]?.filter((name) => name in message) ?? [];
+  if (second !== undefined) throw new Error(`${type.name} has both ${first} and ${second}`);
   return message;
 }
 
@@ -49,13 +92,24 @@ function toValue(field: Field, value: unknown): unknown {
   if (resolvedType instanceof protobuf.Type) return toMessage(resolvedType, value);
   if (resolvedType instanceof protobuf.Enum) {
     const number = typeof value === "string" ? resolvedType.values[value] : value;
-    if (Number.isInteger(number)) return number;
+    if (typeof number === "number" && number === (number | 0)) return number;
   } else if (type === "bytes") {
-    if (typeof value === "string" && BASE64.test(value)) return Buffer.from(value, "base64");
+    if (typeof value === "string" && isBase64(value)) return Buffer.from(value, "base64");
   } else if (field.long) {
     if (typeof value !== "object" && fits(String(value), type)) return String(value);
-  } else if (typeof value === (type === "bool" ? "boolean" : "string")) return value;
+  } else if (type === "bool" ? typeof value === "boolean" : typeof value === "string" && value.isWellFormed())
+    return value;
   throw invalid(field);
+}
+
+/**
+ * etcd skips line breaks. It expects padding if the length of the text, with its line breaks, is a multiple of four.
+ * Otherwise it allows none.
+ */
+function isBase64(text: string): boolean {
+  const digits = text.replace(/[\r\n]+/g, "");
+  if (!BASE64.test(digits)) return false;
+  return text.length % 4 === 0 ? digits.length % 4 === 0 : digits.length % 4 !== 1 && !digits.endsWith("=");
 }
 
 function fits(text: string, type: string): boolean {

@@ -1,0 +1,38 @@
+/** A request to the JSON gateway. The body has one character for each byte, so it can be invalid UTF-8. */
+export interface GatewayBody {
+  readonly path: string;
+  readonly body: string;
+}
+
+const put = (value: string): GatewayBody => ({ path: "kv/put", body: JSON.stringify({ key: "YQ==", value }) });
+const range = (fields: string): GatewayBody => ({ path: "kv/range", body: `{"key":"YQ==",${fields}}` });
+const step = (fields: string): GatewayBody => ({ path: "kv/txn", body: `{"success":[{${fields}}]}` });
+const compare = (fields: string): GatewayBody => ({ path: "kv/txn", body: `{"compare":[{"key":"YQ==",${fields}}]}` });
+
+/** Requests that etcd refuses as malformed. */
+export const MALFORMED: readonly GatewayBody[] = [
+  ...["smFsy", "a", "=", "YQ=", "YQ===", "YWI==", "-_+/", "Y Q==", "YQ==YQ==", "YQ==\n", "YQ\n\n"].map(put),
+  { path: "kv/deleterange", body: '{"key":"AA==","range_end":"AAAAA"}' },
+  ...['"01"', '"+1"', '""', "1.5", "1.0000000000000000001", "9223372036854775808"].map((n) => range(`"limit":${n}`)),
+  range('"sort_order":4294967298'),
+  range('"key":"Yg=="'),
+  range('"range_end":"Yg==","rangeEnd":"Yw=="'),
+  range('"range_end":null,"rangeEnd":"Yw=="'),
+  step('"request_put":{"key":"YQ==","key":"Yg=="}'),
+  step('"request_put":{"key":"YQ=="},"request_delete_range":{"key":"YQ=="}'),
+  compare('"version":1,"mod_revision":1'),
+  compare('"version":0,"value":""'),
+  { path: "auth/role/add", body: '{"name":"a\\ud800"}' },
+  { path: "auth/role/add", body: '{"name":"caf\xe9"}' },
+];
+
+/** Requests that look odd, but that etcd executes. */
+export const WELL_FORMED: readonly GatewayBody[] = [
+  ...["", "YQ", "YR==", "YWI", "-_-_", "-_8=", "YWJj\r\n", "YQ==\n\n\n\n"].map(put),
+  ...["1e1", "1.0", '"-0"', "null", "9223372036854775807"].map((n) => range(`"limit":${n}`)),
+  range('"unheardOf":{"a":[1]}'),
+  range('"value":1,"value":2'),
+  step('"request_put":{"key":"YQ=="},"request_delete_range":null'),
+  compare('"version":0,"value":null'),
+  { path: "auth/role/add", body: '{"name":"caf\xc3\xa9"}' },
+];
