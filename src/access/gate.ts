@@ -78,9 +78,6 @@ export class Gate implements Gatekeeper {
     const address = socket.remoteAddress;
     const fingerprint = this.#proven.get(socket);
     if (fingerprint !== undefined) return this.#callerOf({ kind: "clusterKey", fingerprint }, address);
-    // Older releases send a fixed token. Whoever sees it can replay it, so `Require` does not accept it.
-    if (this.clients !== "Require" && this.#keys?.authorizes(authorization) === true)
-      return this.#callerOf({ kind: "clusterKey", fingerprint: null }, address);
     const encrypted = socket instanceof TLSSocket;
     if (!encrypted || authorization === undefined || this.clients === "Open")
       return this.#callerOf(this.#anonymous(encrypted, address), address);
@@ -125,9 +122,8 @@ export class Gate implements Gatekeeper {
         return proveKeys(this.#keys, "member", channel);
       }
     }
-    // The error code tells the caller whether plain HTTP is worth a try.
-    const code = this.clients === "Require" ? "SYNOD_ERR_FORBIDDEN" : "SYNOD_ERR_UNAUTHORIZED";
-    return this.#refuse(new SynodError(code, "The proof matches no key of this member."), socket.remoteAddress);
+    const refusal = new SynodError("SYNOD_ERR_UNAUTHORIZED", "The proof matches no key of this member.");
+    return this.#refuse(refusal, socket.remoteAddress);
   }
 
   /** Logs and counts a link from somebody who did not prove to be a member. */
@@ -168,9 +164,7 @@ export class Gate implements Gatekeeper {
   }
 
   #loadPolicy(): Policy {
-    const policy = new Policy(this.files.access, this.#keys, this.#nowMs);
-    if (this.#keys !== null) this.#keys.requiresTls = policy.clients === "Require";
-    return policy;
+    return new Policy(this.files.access, this.#keys, this.#nowMs);
   }
 
   #review(): void {

@@ -24,14 +24,10 @@ export class Policy {
 
   /** The principal may have been authenticated under an earlier policy. */
   rightsOf(principal: Principal): Rights {
-    const allowsPlain = this.clients !== "Require";
-    if (principal.kind === "clusterKey") {
-      const { fingerprint } = principal;
-      const holds = fingerprint === null ? allowsPlain : this.#keys?.fingerprints.includes(fingerprint) === true;
-      return holds ? Rights.EVERYTHING : Rights.NONE;
-    }
+    if (principal.kind === "clusterKey")
+      return this.#keys?.fingerprints.includes(principal.fingerprint) === true ? Rights.EVERYTHING : Rights.NONE;
     if (principal.kind === "anonymous" || this.file === null) {
-      if (!allowsPlain) return Rights.NONE;
+      if (this.clients === "Require") return Rights.NONE;
       return this.#keys === null ? Rights.EVERYTHING : Rights.ALL_KEYS;
     }
     return this.authenticator.accepts(principal) ? this.#byRules(this.file, principal) : Rights.NONE;

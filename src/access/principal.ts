@@ -3,8 +3,7 @@ import type { AccessRule } from "./access-file.ts";
 /** A caller's identity, wherever it came from. */
 export type Principal =
   | { readonly kind: "anonymous" }
-  /** `fingerprint` is null if the caller sent the fixed token instead of a proof. */
-  | { readonly kind: "clusterKey"; readonly fingerprint: string | null }
+  | { readonly kind: "clusterKey"; readonly fingerprint: string }
   | { readonly kind: "token"; readonly name: string; readonly sha256: string }
   | { readonly kind: "commonName"; readonly name: string }
   | ServiceAccount;

@@ -1,10 +1,8 @@
-import { timingSafeEqual } from "node:crypto";
-import { authorization, fingerprint, hmac, type Key } from "./key.ts";
+import { fingerprint, hmac, type Key } from "./key.ts";
 
 interface RingKey {
   readonly key: Key;
   readonly fingerprint: string;
-  readonly authorization: string;
 }
 
 /** Room for the last two reads of the key folder, each of which yields up to two keys. */
@@ -16,8 +14,6 @@ const MAX_KEYS = 4;
  * meanwhile.
  */
 export class KeyRing {
-  /** Set if the cluster requires TLS. Calls with these keys then never fall back to plain HTTP. */
-  requiresTls = false;
   #read: readonly RingKey[];
   #keys: readonly RingKey[];
 
@@ -41,17 +37,6 @@ export class KeyRing {
     return this.#keys.map((key) => key.fingerprint);
   }
 
-  /** The `Authorization` headers to try, in order. */
-  get authorizations(): readonly string[] {
-    return this.#keys.map((key) => key.authorization);
-  }
-
-  /** Whether a call with this `Authorization` header may change members and leadership. Runs in constant time. */
-  authorizes(header: string | undefined): boolean {
-    if (header === undefined) return false;
-    return this.#keys.filter((key) => equalTexts(key.authorization, header)).length > 0;
-  }
-
   /** The HMAC of `text` under the key with that fingerprint, or null if that key is not accepted. */
   proof(name: string, text: Uint8Array): Uint8Array | null {
     const found = this.#keys.find((key) => key.fingerprint === name);
@@ -60,7 +45,7 @@ export class KeyRing {
 }
 
 function ringKey(key: Key): RingKey {
-  return { key, fingerprint: fingerprint(key), authorization: authorization(key) };
+  return { key, fingerprint: fingerprint(key) };
 }
 
 function distinct(keys: readonly RingKey[]): readonly RingKey[] {
@@ -71,9 +56,4 @@ function distinct(keys: readonly RingKey[]): readonly RingKey[] {
 
 function sameKeys(one: readonly RingKey[], other: readonly RingKey[]): boolean {
   return one.length === other.length && one.every((key, index) => key.fingerprint === other[index]?.fingerprint);
-}
-
-function equalTexts(one: string, other: string): boolean {
-  const [a, b] = [Buffer.from(one), Buffer.from(other)];
-  return a.length === b.length && timingSafeEqual(a, b);
 }

@@ -34,11 +34,3 @@ export function fingerprint(key: Key): string {
 export function hmac(key: Key, text: Uint8Array | string): Uint8Array {
   return createHmac("sha256", key).update(text).digest();
 }
-
-/**
- * The `Authorization` header of a call that changes members or leadership. Without TLS, anyone who can read the traffic
- * can reuse it.
- */
-export function authorization(key: Key): string {
-  return `Bearer ${Buffer.from(hmac(key, "synod membership")).toString("hex")}`;
-}

@@ -1,4 +1,3 @@
-import type { KeyRing } from "../auth/key-ring.ts";
 import type { Fetch } from "../client/http-call.ts";
 import { MemberClient } from "../client/member-client.ts";
 import type { MemberIdentity } from "../client/types.ts";
@@ -16,10 +15,9 @@ export interface BootstrapOptions {
   readonly record: string;
   /** URLs of all members, 1 to 9. */
   readonly urls: readonly string[];
+  /** Proves the cluster's keys, if it has any. */
   readonly fetch: Fetch;
   readonly files: RecordFiles;
-  /** The cluster's keys. Absent or null if it has none. */
-  readonly keys?: KeyRing | null;
   /** Returns a random cluster id. */
   readonly drawClusterId: () => string;
   /** Monotonic milliseconds. */
@@ -90,7 +88,7 @@ async function drawBootstrapRecord(options: BootstrapOptions, deadline: number):
     address: addressOf(options.urls[index] ?? ""),
   }));
   // The addresses are recorded permanently, so check them now.
-  await requireReach(voters, () => forEveryMember(options, deadline, (url) => introduce(url, voters, options)));
+  await requireReach(voters, () => forEveryMember(options, deadline, (url) => introduce(url, voters, options.fetch)));
   const bootstrap = {
     cluster: options.drawClusterId(),
     configuration: { voters, learners: [], removed: [] },
@@ -121,7 +119,7 @@ async function confirm(options: BootstrapOptions, url: string, bootstrap: Bootst
       `${identity.name} at ${url} is not in the bootstrap record ${options.record}: its data folder was lost or replaced.`,
     );
   }
-  const member = new MemberClient(url, { fetch: options.fetch, timeoutMs: CALL_MS, keys: options.keys });
+  const member = new MemberClient(url, { fetch: options.fetch, timeoutMs: CALL_MS });
   const sent = await attempt(url, () => member.bootstrap(identity.id, bootstrap));
   return "result" in sent ? identity.id : null;
 }

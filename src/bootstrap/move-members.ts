@@ -34,7 +34,7 @@ export interface MoveOptions {
 export async function moveMembers({ urls, fetch, keys = null, retry }: MoveOptions): Promise<Members> {
   const members = await identifyAll(urls, fetch);
   await requireReach(members, () =>
-    Promise.all(urls.map(async (url) => (await introduce(url, members, { fetch, keys })) ?? noAnswer(url))),
+    Promise.all(urls.map(async (url) => (await introduce(url, members, fetch)) ?? noAnswer(url))),
   );
   let turn = 0;
   const client = new AdminClient(() => urls[turn++ % urls.length] ?? "", { retry, keys });

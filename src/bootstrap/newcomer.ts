@@ -1,4 +1,3 @@
-import type { KeyRing } from "../auth/key-ring.ts";
 import type { Fetch } from "../client/http-call.ts";
 import { MemberClient } from "../client/member-client.ts";
 import type { MemberIdentity } from "../client/types.ts";
@@ -52,9 +51,8 @@ export async function sendBootstrapRecord(
   url: string,
   newcomer: MemberId,
   bootstrap: BootstrapRecord,
-  keys: KeyRing | null,
 ): Promise<void> {
-  const member = new MemberClient(url, { fetch, timeoutMs: CALL_MS, keys });
+  const member = new MemberClient(url, { fetch, timeoutMs: CALL_MS });
   let refusal: SynodError | null = null;
   for (let made = 0; made < ATTEMPTS; made++) {
     const identity = await askIdentity(fetch, url, CALL_MS);

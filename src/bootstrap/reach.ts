@@ -1,4 +1,3 @@
-import type { KeyRing } from "../auth/key-ring.ts";
 import type { Fetch } from "../client/http-call.ts";
 import { MemberClient } from "../client/member-client.ts";
 import type { UnreachablePeer } from "../client/types.ts";
@@ -12,18 +11,15 @@ const ATTEMPTS = 3;
 
 /**
  * Tells the member at `url` where its peers are, and returns those that it cannot reach there. Null if it does not
- * respond right now. A release that does not support this request is assumed to reach all of them.
+ * respond right now.
  */
 export async function introduce(
   url: string,
   peers: readonly MemberInfo[],
-  { fetch, keys }: { readonly fetch: Fetch; readonly keys?: KeyRing | null },
+  fetch: Fetch,
 ): Promise<readonly UnreachablePeer[] | null> {
-  const member = new MemberClient(url, { fetch, timeoutMs: CALL_MS, keys });
-  const met = await attempt(url, () => member.meet(peers)).catch((error: unknown) => {
-    if (error instanceof SynodError && error.code === "SYNOD_ERR_NO_ROUTE") return { result: [] };
-    throw error;
-  });
+  const member = new MemberClient(url, { fetch, timeoutMs: CALL_MS });
+  const met = await attempt(url, () => member.meet(peers));
   return "result" in met ? met.result : null;
 }
 

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
+import type { KeyRing } from "../auth/key-ring.ts";
 import { bootstrapCluster, type BootstrapOptions } from "../bootstrap/bootstrap-cluster.ts";
 import { drawClusterId } from "../bootstrap/cluster-id.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
@@ -49,7 +50,6 @@ async function bootstrap(urls: string[], flags: BootstrapFlags): Promise<void> {
     record,
     urls,
     fetch: defaultFetch(keys),
-    keys,
     files: new NodeFileSystem(),
     drawClusterId,
     now: () => performance.now(),
@@ -57,13 +57,13 @@ async function bootstrap(urls: string[], flags: BootstrapFlags): Promise<void> {
     timeoutMs: timeout,
     report: (line) => process.stderr.write(`${line}\n`),
   };
-  if (fromBackup !== undefined) return restore(fromBackup, options, flags);
+  if (fromBackup !== undefined) return restore(fromBackup, { ...options, keys }, flags);
   const { cluster, configuration } = await bootstrapCluster(options);
   const names = configuration.voters.map((voter) => voter.name).join(", ");
   process.stdout.write(`created cluster ${cluster} with the members ${names}\n`);
 }
 
-async function restore(backup: string, options: BootstrapOptions, flags: BootstrapFlags): Promise<void> {
+async function restore(backup: string, options: BootstrapOptions & { readonly keys: KeyRing | null }, flags: BootstrapFlags): Promise<void> {
   const { keyFolder, seedAddress } = flags;
   requireDurableFolders();
   if (options.keys !== null && keyFolder === undefined)

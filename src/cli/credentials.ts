@@ -1,6 +1,6 @@
 import type { Command } from "commander";
 import { defaultCredentials, endpointsIn, setDefaultCredentials } from "../client/credentials.ts";
-import { callKeys } from "./endpoint.ts";
+import { callKeys, isSecureLocalCluster } from "./endpoint.ts";
 import type { EndpointFlags, KeyFlags } from "./options.ts";
 import { parseEndpoints } from "./values.ts";
 
@@ -17,5 +17,5 @@ export async function useCredentials(command: Command): Promise<void> {
   const keys = await callKeys(flags, flags.endpoint);
   const isGiven = (flags.keyFolder ?? flags.keyFile ?? process.env["SYNOD_KEY_FOLDER"]) !== undefined;
   // A local cluster needs its key for reads and writes only with `synod dev --secure`.
-  if (keys !== null && (isGiven || keys.requiresTls)) setDefaultCredentials({ keys });
+  if (keys !== null && (isGiven || (await isSecureLocalCluster(flags.endpoint)))) setDefaultCredentials({ keys });
 }

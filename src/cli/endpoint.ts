@@ -41,13 +41,15 @@ export async function callKeys(flags: KeyFlags, endpoint: string | undefined): P
 }
 
 /** The keys specified by the flags or SYNOD_KEY_FOLDER, or null. */
-export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
+export function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
   const variable = flags.keyFile === undefined ? process.env["SYNOD_KEY_FOLDER"] : undefined;
   const keyFolder = flags.keyFolder ?? (variable || undefined);
-  if (keyFolder === undefined) return readCallKeys(flags);
-  const keys = await readCallKeys({ ...flags, keyFolder });
-  if (keys !== null) keys.requiresTls = (await SecurityFiles.read(keyFolder)).access?.clients === "Require";
-  return keys;
+  return readCallKeys(keyFolder === undefined ? flags : { ...flags, keyFolder });
+}
+
+/** Whether these endpoints target a local cluster that serves no anonymous clients, as with `synod dev --secure`. */
+export async function isSecureLocalCluster(endpoint: string | undefined): Promise<boolean> {
+  return (await SecurityFiles.read(localKeyFolder(endpoint))).access?.clients === "Require";
 }
 
 /**

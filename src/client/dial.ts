@@ -1,5 +1,5 @@
 import { on, once } from "node:events";
-import { connect as connectPlain, isIP, type Socket } from "node:net";
+import { isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { PROOF_HEADER, PROOF_PATH, proveKeys, provenKey } from "../auth/call-proof.ts";
 import { channelId } from "../auth/channel-id.ts";
@@ -14,11 +14,6 @@ export interface Dialed {
 }
 
 const MAX_HEAD_CHARS = 16 * 1024;
-/**
- * Matches the response from a member that is too old to support proofs, or that has a different key and still serves
- * plain HTTP.
- */
-const SERVES_PLAIN = /^HTTP\/1\.1 40[014] /;
 const PROOF_LINE = new RegExp(`^${PROOF_HEADER}: (.*)$`, "im");
 
 /**
@@ -47,19 +42,17 @@ async function dialWithToken(url: URL, credentials: Credentials, signal: AbortSi
 
 /**
  * Both sides prove that they hold the key, so the certificate is not checked. An expired certificate must not block the
- * requests needed to replace it.
+ * requests needed to replace it. The connection uses TLS whatever the URL's scheme.
  */
 async function dialWithKeys(url: URL, keys: KeyRing, signal: AbortSignal): Promise<Socket> {
   const socket = connectTls({ ...addressOf(url), rejectUnauthorized: false, minVersion: "TLSv1.3" });
-  const outcome = await exchangeProofs(socket, url, keys, signal).catch((error: Error) => {
+  const isProven = await exchangeProofs(socket, url, keys, signal).catch((error: Error) => {
     socket.destroy();
-    if (lacksTls(error)) return "servesPlain";
+    if (lacksTls(error)) return false;
     throw error;
   });
-  if (outcome === "proven") return socket;
+  if (isProven) return socket;
   socket.destroy();
-  if (outcome === "servesPlain" && !isSecure(url) && !keys.requiresTls)
-    return opened(connectPlain(addressOf(url)), "connect", signal);
   throw new SynodError(
     "SYNOD_ERR_UNAUTHORIZED",
     `${url.host} did not prove that it has this cluster key, so the request was not sent. Check the address and the key.`,
@@ -71,14 +64,14 @@ async function exchangeProofs(
   url: URL,
   keys: KeyRing,
   signal: AbortSignal,
-): Promise<"proven" | "servesPlain" | "unproven"> {
+): Promise<boolean> {
   const channel = channelId(await opened(socket, "secureConnect", signal)) as Uint8Array;
   const proof = proveKeys(keys, "caller", channel);
   socket.write(`GET ${PROOF_PATH} HTTP/1.1\r\nhost: ${url.host}\r\n${PROOF_HEADER}: ${proof}\r\n\r\n`);
   const head = await readHead(socket, signal);
-  if (provenKey(keys, "member", channel, PROOF_LINE.exec(head)?.[1] ?? "") !== null) return "proven";
+  if (provenKey(keys, "member", channel, PROOF_LINE.exec(head)?.[1] ?? "") !== null) return true;
   if (head.startsWith("HTTP/1.1 503 ")) throw new SynodError("SYNOD_ERR_STOPPING");
-  return SERVES_PLAIN.test(head) ? "servesPlain" : "unproven";
+  return false;
 }
 
 /** A successful response to a proof has no body, so the next request can use the connection after this. */

@@ -1,4 +1,3 @@
-import { authorized } from "../auth/authorized-call.ts";
 import type { KeyRing } from "../auth/key-ring.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { defaultFetch } from "./fetch-with.ts";
@@ -22,16 +21,9 @@ export async function* download(options: Download): AsyncGenerator<Uint8Array, v
   const abort = new AbortController();
   const late = setTimeout(() => abort.abort(new DOMException("", "TimeoutError")), timeoutMs);
   try {
-    const response = await authorized(options.keys, async (headers) => {
-      const answer = await fetch(url.href, { headers, signal: abort.signal });
-      if (!answer.ok)
-        requireOk(url, {
-          status: answer.status,
-          headers: answer.headers,
-          body: Buffer.from(await answer.arrayBuffer()),
-        });
-      return answer;
-    });
+    const response = await fetch(url.href, { signal: abort.signal });
+    const { ok, status, headers } = response;
+    if (!ok) requireOk(url, { status, headers, body: Buffer.from(await response.arrayBuffer()) });
     for await (const part of response.body ?? []) {
       late.refresh();
       yield part;

@@ -1,4 +1,3 @@
-import { authorized } from "../auth/authorized-call.ts";
 import type { KeyRing } from "../auth/key-ring.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { isMemberId } from "../paxos/ids.ts";
@@ -9,10 +8,11 @@ import type { MemberIdentity, Members, PeerAddress, Status, UnreachablePeer } fr
 export interface MemberClientOptions {
   /** Timeout for each call, in milliseconds. */
   readonly timeoutMs: number;
-  /** The cluster's keys, which authorize changes. Absent or null if it has none. */
+  /** The cluster's keys. With them, each call is encrypted and proven, or fails. Absent or null if it has none. */
   readonly keys?: KeyRing | null | undefined;
   /** Aborts the calls in progress. */
   readonly signal?: AbortSignal | undefined;
+  /** Default: `defaultFetch(keys)`. Another function must prove the keys by itself. */
   readonly fetch?: Fetch | undefined;
 }
 
@@ -151,9 +151,7 @@ export class MemberClient {
     const url = new URL(path, this.#url);
     const sent = body === undefined ? {} : { body: Buffer.from(JSON.stringify(body)) };
     const type: Record<string, string> = body === undefined ? {} : { "content-type": "application/json" };
-    return authorized(this.#options.keys ?? null, (headers) =>
-      send({ method, url, ...sent, headers: { ...type, ...headers }, ...this.#limits() }),
-    );
+    return send({ method, url, ...sent, headers: type, ...this.#limits() });
   }
 
   #limits(): Pick<Call, "timeoutMs" | "signal" | "fetch"> {

@@ -17,8 +17,6 @@ export interface MemberStatus {
 
 export interface PeerStatus extends MemberStatus {
   readonly link: LinkState;
-  /** Whether the link is up and encrypted. Members running older releases do not report this. */
-  readonly encrypted?: boolean;
   /** The peer's clock minus this member's, in milliseconds. Set only if they differ by over a minute. */
   readonly clockSkewMs?: number;
   /** The reason why either side refused the last attempt to connect, or null. */

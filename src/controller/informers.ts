@@ -4,7 +4,6 @@ import type { Clock } from "../clock/clock.ts";
 import { Informer } from "./kube/informer.ts";
 import type { Kind } from "./kube/resources.ts";
 import { applicationSelectorText } from "./manifests/labels.ts";
-import { requiresTls } from "./manifests/member-container.ts";
 import type { WatchedPod } from "./reconcile/leader-publisher.ts";
 import { keyOf } from "./reconcile/reconciler.ts";
 import { CLUSTER_LABEL, INSTANCE_LABEL, ordinalOf, ROLE_LABEL } from "./resource/names.ts";
@@ -130,7 +129,6 @@ function watchedPod(object: KubernetesObject): WatchedPod | null {
     name,
     uid,
     ip: status?.podIP ?? "",
-    secure: requiresTls(spec),
     leaderLabel: labels?.[ROLE_LABEL] === "leader",
   };
 }

@@ -372,7 +372,6 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
       fetch: (url, init) =>
         fetch(url, { ...init, signal: init.signal ? AbortSignal.any([init.signal, signal]) : signal }),
       files: this.#files,
-      keys: this.#keys,
       drawClusterId,
       now: () => performance.now(),
       pause: (ms) => pause(ms, undefined, { signal }),

@@ -104,7 +104,7 @@ export const ERRORS = {
   ),
   SYNOD_ERR_UNAUTHORIZED: final(
     401,
-    "This request needs a token derived from the cluster's key. Nothing was changed. On the command line, pass the key with --key-file FILE.",
+    "This request needs the cluster's key. Nothing was changed. On the command line, pass the key with --key-file FILE.",
   ),
   SYNOD_ERR_TLS_REQUIRED: final(
     426,

@@ -104,7 +104,6 @@ export class NodeService implements Service {
       member: () => this.#runningMember(),
       cluster: () => this.#cluster ?? "",
       stateVersion: () => this.#storage.stateVersion,
-      keys: options.keys,
       fetch: options.fetch,
       pause: (ms) => pause(ms),
     });
@@ -262,7 +261,6 @@ export class NodeService implements Service {
           id,
           address: link?.address ?? peer.address,
           link: link?.state ?? "down",
-          encrypted: link?.encrypted ?? false,
           refused: link?.refused ?? null,
           ...this.peerClocks.statusOf(id),
         };

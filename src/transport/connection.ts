@@ -1,5 +1,4 @@
 import type { Socket } from "node:net";
-import { TLSSocket } from "node:tls";
 import type { WebSocket } from "ws";
 import { assert } from "../codec/assert.ts";
 import { DecodeError } from "../codec/byte-reader.ts";
@@ -80,10 +79,6 @@ export class Connection {
 
   get remoteAddress(): string | undefined {
     return this.#socket.remoteAddress;
-  }
-
-  get encrypted(): boolean {
-    return this.#socket instanceof TLSSocket;
   }
 
   /** Starts the handshake. `proven` or `unproven` follows, synchronously if there are no keys. */

@@ -8,7 +8,7 @@ import type { TransportLimits } from "./limits.ts";
 const NOT_TLS: ReadonlySet<string | undefined> = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "EPROTO"]);
 
 export interface DialerOptions {
-  /** Whether to encrypt the connection, if the peer supports TLS. */
+  /** Whether the connection must use TLS. */
   readonly encrypts: boolean;
   readonly limits: TransportLimits;
   readonly clock: Timers;
@@ -17,6 +17,8 @@ export interface DialerOptions {
   resolve(): string | null | Promise<string | null>;
   /** Opens a WebSocket. The caller must track when it closes. */
   connect(url: URL): WebSocket;
+  /** The other side does not speak TLS. The dialer tries again later. */
+  refusedTls?(): void;
   /** The WebSocket is open. The dialer does nothing until it is told to dial again. */
   opened(ws: WebSocket, socket: Socket): void;
 }
@@ -94,23 +96,16 @@ export class Dialer {
   #connect(attempt: number, address: string | null): void {
     if (attempt !== this.#attempt) return;
     this.#address = address ?? this.#address;
-    this.#open(attempt, address, this.#options.encrypts);
-  }
-
-  #open(attempt: number, address: string | null, encrypted: boolean): void {
-    const url = address === null ? null : peerUrl(address, encrypted);
+    const url = address === null ? null : peerUrl(address, this.#options.encrypts);
     if (url === null) return this.#failed(attempt);
     const ws = this.#options.connect(url);
     this.#connecting = ws;
     let socket: Socket | null = null;
     ws.once("upgrade", (response) => (socket = response.socket));
-    let isOld = false;
-    ws.once("error", ({ code }: NodeJS.ErrnoException) => (isOld = encrypted && NOT_TLS.has(code)));
-    ws.once("close", () => {
-      // The peer runs a release that supports only unencrypted links.
-      if (isOld && attempt === this.#attempt) this.#open(attempt, address, false);
-      else this.#failed(attempt);
+    ws.once("error", ({ code }: NodeJS.ErrnoException) => {
+      if (attempt === this.#attempt && NOT_TLS.has(code)) this.#options.refusedTls?.();
     });
+    ws.once("close", () => this.#failed(attempt));
     ws.once("open", () => this.#opened(attempt, ws, socket));
   }
 

@@ -18,8 +18,6 @@ export type ProofStep = { readonly send: Uint8Array | null; readonly proven: boo
 
 const MAGIC = 0x504e5953; // "SYNP" as bytes
 const NONCE_BYTES = 32;
-/** The nonce suffix that marks a member as able to encrypt links. */
-const ENCRYPTS = Buffer.from("with TLS");
 const PROOF_BYTES = 32;
 const MAX_FRAME_BYTES = 1_024;
 const MAX_FINGERPRINTS = 8;
@@ -27,7 +25,7 @@ const MAX_FINGERPRINTS = 8;
 /** At most 120 bytes each, or they reach the peer truncated. */
 export const FOREIGN_PROOF =
   "the proof is not for this connection: somebody between the members may decrypt their traffic";
-export const DOWNGRADED = "both members can encrypt their link, but something between them prevents it";
+export const NOT_ENCRYPTED = "a link with a key needs TLS, but the peer or something between the members prevents it";
 
 const KIND = { question: 1, answer: 2, conclusion: 3 } as const;
 
@@ -36,11 +34,6 @@ const KIND = { question: 1, answer: 2, conclusion: 3 } as const;
  */
 export function isProofFrame(frame: Uint8Array): boolean {
   return frame.length >= 4 && new ByteReader(frame).u32() === MAGIC;
-}
-
-/** Generates a nonce whose suffix signals that this member can encrypt links. */
-function drawNonce(): Uint8Array {
-  return Buffer.concat([randomBytes(NONCE_BYTES - ENCRYPTS.length), ENCRYPTS]);
 }
 
 /**
@@ -53,11 +46,8 @@ function drawNonce(): Uint8Array {
  * No key ever leaves its process. Each proof states which side made it and covers fresh nonces, so it can be neither
  * replayed nor reflected.
  *
- * On an encrypted connection, a proof also covers the channel. An attacker who decrypts the traffic between two members
+ * A proof also covers the TLS channel, so a plain connection is refused. An attacker who decrypts the traffic between two members
  * has a channel with each of them, so a proof made for one channel is invalid on the other.
- *
- * Members on older releases cannot encrypt. An attacker between two newer members could pretend to each that the other
- * is old. But the nonces say otherwise, and nobody without the key can change them, because the proofs cover them.
  */
 export class LinkProof {
   readonly #keys: LinkKeys;
@@ -68,7 +58,7 @@ export class LinkProof {
   #answered: { readonly fingerprint: string; readonly nonces: Uint8Array } | null = null;
 
   /** `channel` identifies the encrypted connection (`channelId`); null if it is plain. */
-  constructor(keys: LinkKeys, dialledByUs: boolean, channel: Uint8Array | null, nonce: Uint8Array = drawNonce()) {
+  constructor(keys: LinkKeys, dialledByUs: boolean, channel: Uint8Array | null, nonce: Uint8Array = randomBytes(NONCE_BYTES)) {
     this.#keys = keys;
     this.#dialledByUs = dialledByUs;
     this.#channel = channel;
@@ -85,6 +75,7 @@ export class LinkProof {
 
   take(frame: Uint8Array): ProofStep {
     if (!isProofFrame(frame)) return { fault: "the peer has no key, but this member requires one" };
+    if (this.#channel === null) return { fault: NOT_ENCRYPTED };
     try {
       return this.#read(frame);
     } catch (error) {
@@ -107,7 +98,6 @@ export class LinkProof {
 
   #answer(reader: ByteReader): ProofStep {
     const nonce = reader.raw(NONCE_BYTES);
-    if (this.#isDowngraded(nonce)) return { fault: DOWNGRADED };
     const nonces = Buffer.concat([nonce, this.#nonce]);
     const count = reader.u8();
     if (count > MAX_FINGERPRINTS) throw new DecodeError(`${count} keys`);
@@ -123,7 +113,6 @@ export class LinkProof {
 
   #conclude(reader: ByteReader): ProofStep {
     const nonce = reader.raw(NONCE_BYTES);
-    if (this.#isDowngraded(nonce)) return { fault: DOWNGRADED };
     const nonces = Buffer.concat([this.#nonce, nonce]);
     const fingerprint = reader.text();
     const fault = this.#check(fingerprint, this.#statement("dialled", nonces), reader.raw(PROOF_BYTES));
@@ -147,13 +136,8 @@ export class LinkProof {
     return timingSafeEqual(expected, proof) ? null : FOREIGN_PROOF;
   }
 
-  /** Whether the connection is plain although both members can encrypt. `nonce` is the peer's. */
-  #isDowngraded(nonce: Uint8Array): boolean {
-    return this.#channel === null && ENCRYPTS.equals(nonce.subarray(-ENCRYPTS.length));
-  }
-
   /** The text to prove: "I hold the key, in this handshake, on this side of it, over this channel". */
   #statement(side: "dialler" | "dialled", nonces: Uint8Array): Uint8Array {
-    return Buffer.concat([Buffer.from(`synod link ${side} `), nonces, this.#channel ?? new Uint8Array()]);
+    return Buffer.concat([Buffer.from(`synod link ${side} `), nonces, this.#channel as Uint8Array]);
   }
 }

@@ -20,8 +20,6 @@ export interface LinkStatus extends Readonly<LinkCounters> {
   readonly state: "up" | "dialing" | "down";
   /** The last address dialed; null if it is unknown or the peer is not in our list. */
   readonly address: string | null;
-  /** Whether the link is up and encrypted. */
-  readonly encrypted: boolean;
   readonly queuedBytes: number;
   /** Why either side refused the last connection attempt; null if none was refused since the link was last up. */
   readonly refused: string | null;

@@ -49,7 +49,6 @@ export class Peer {
       name: this.info?.name ?? this.link?.hello.memberName ?? "",
       state: this.link !== null ? "up" : dialling ? "dialing" : "down",
       address: this.dialer?.address ?? this.info?.address ?? null,
-      encrypted: this.link?.connection.encrypted ?? false,
       queuedBytes: this.link?.connection.queuedBytes ?? 0,
       refused: this.refused,
       ...this.counters,

@@ -12,7 +12,7 @@ import { Dialer } from "./dialer.ts";
 import { CLOSE, type Rejection, inboundWins, checkHello, checkRecords, runsTwice } from "./handshake.ts";
 import { type Hello, encodeHello } from "./hello.ts";
 import { DEFAULT_LIMITS, type TransportLimits } from "./limits.ts";
-import { isProofFrame, type LinkKeys, LinkProof } from "./link-proof.ts";
+import { isProofFrame, type LinkKeys, LinkProof, NOT_ENCRYPTED } from "./link-proof.ts";
 import type { LinkStatus } from "./link-status.ts";
 import { NameLookup } from "./name-lookup.ts";
 import { Peer } from "./peer.ts";
@@ -241,6 +241,11 @@ export class Transport {
       random: () => this.#options.random(),
       resolve: () => (peer.info === null ? null : this.#options.resolve(peer.info)),
       connect: (url) => this.#ws.connect(url),
+      refusedTls: () => {
+        peer.refused = NOT_ENCRYPTED;
+        const refusal = { code: CLOSE.unproven, message: NOT_ENCRYPTED, hello: null };
+        this.#listener.onRefused?.({ ...refusal, dialled: peer.memberId, by: "us" });
+      },
       opened: (ws, socket) => {
         peer.greeting = this.#connection(ws, socket, peer);
         peer.greeting.begin();

@@ -150,13 +150,11 @@ describe("a ServiceAccount token", () => {
 });
 
 describe("the cluster key", () => {
-  it("cannot be replayed, neither as a proof nor as the fixed token", async () => {
+  it("cannot be replayed", async () => {
     const socket = await openTls();
     const proof = `synod-proof: ${proveKeys(keys, "caller", channelId(socket) as Uint8Array)}`;
     expect(await get(socket, "/v1/key-proof", proof)).toMatch(/^HTTP\/1.1 204 /);
-    expect(await get(await openTls(), "/v1/key-proof", proof)).toMatch(/^HTTP\/1.1 403 /);
-    const fixed = `authorization: ${keys.authorizations[0]}`;
-    expect(await get(await openTls(), "/v1/backup", fixed)).toMatch(/^HTTP\/1.1 401 /);
+    expect(await get(await openTls(), "/v1/key-proof", proof)).toMatch(/^HTTP\/1.1 401 /);
     const wrong = new MemberClient(cluster.url, { keys: new KeyRing([key(1)]), timeoutMs: STEP_TIMEOUT_MS });
     await expect(wrong.status()).rejects.toMatchObject({ code: "SYNOD_ERR_UNAUTHORIZED" });
   });
@@ -207,6 +205,5 @@ it("logs and metrics name refusals, but contain no key, token or value", async (
   const metrics = await (await fetch(`${cluster.url}/metrics`)).text();
   expect(metrics).toMatch(/^synod_access_refusals_total\{reason="forbidden"\} [1-9]/m);
   const all = metrics + cluster.members.logOf("a") + cluster.members.logOf("b");
-  const fixedToken = String(keys.authorizations[0]).slice("Bearer ".length);
-  for (const hidden of [KEY, fixedToken, "PRIVATE KEY", secret(""), "eyJ", "needle"]) expect(all).not.toContain(hidden);
+  for (const hidden of [KEY, "PRIVATE KEY", secret(""), "eyJ", "needle"]) expect(all).not.toContain(hidden);
 });

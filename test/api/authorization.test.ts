@@ -1,7 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { authorization } from "../../src/auth/key.ts";
+import type { Key } from "../../src/auth/key.ts";
 import { KeyRing } from "../../src/auth/key-ring.ts";
-import { key } from "../auth/keys.ts";
+import { type Fetch, fetchWith } from "../../src/client/fetch-with.ts";
+import { key, keyText } from "../auth/keys.ts";
 import { jsonRoutes } from "../../src/api/server.ts";
 import { FakeService, MEMBER_ID } from "./fake-service.ts";
 import { errorOf, startApi } from "./fixture.ts";
@@ -34,9 +35,10 @@ function call(
   url: string,
   [method, path, body]: (typeof GUARDED)[number],
   headers: Record<string, string>,
+  send: Fetch = fetch,
 ): Promise<Response> {
   const form: Record<string, string> = body === null ? {} : { "content-type": "application/json" };
-  return fetch(url + path.replace(":id", "node-1"), {
+  return send(url + path.replace(":id", "node-1"), {
     method,
     headers: { ...form, ...headers },
     ...(body === null ? {} : { body: JSON.stringify(body) }),
@@ -46,9 +48,9 @@ function call(
 describe("a cluster with a key", () => {
   const ring = new KeyRing([key(2), key(1)]);
 
-  it.each(GUARDED)("requires a token for %s %s", async (...guarded) => {
+  it.each(GUARDED)("requires a proof of it for %s %s", async (...guarded) => {
     const { url, service } = await startKeyedApi(ring);
-    for (const headers of [{}, { authorization: authorization(key(3)) }, { authorization: "Bearer" }]) {
+    for (const headers of [{}, { authorization: `Bearer ${keyText(1)}` }, { authorization: "Bearer" }]) {
       const response = call(url, guarded, headers as Record<string, string>);
       expect((await response).headers.get("www-authenticate")).toBe("Bearer");
       expect(await errorOf(call(url, guarded, headers as Record<string, string>))).toMatchObject({
@@ -56,9 +58,11 @@ describe("a cluster with a key", () => {
         body: { code: "SYNOD_ERR_UNAUTHORIZED", retryable: false },
       });
     }
+    const holderOf = (held: Key): Fetch => fetchWith({ keys: new KeyRing([held]) });
+    await expect(call(url, guarded, {}, holderOf(key(3)))).rejects.toMatchObject({ code: "SYNOD_ERR_UNAUTHORIZED" });
     expect([service.membership.calls, service.cluster, service.resets]).toEqual([[], null, 0]);
     for (const accepted of [key(1), key(2)])
-      expect((await call(url, guarded, { authorization: authorization(accepted) })).status).toBe(200);
+      expect((await call(url, guarded, {}, holderOf(accepted))).status).toBe(200);
   });
 
   it("refuses a request before it reads the body", async () => {
@@ -71,7 +75,7 @@ describe("a cluster with a key", () => {
     expect((await errorOf(refused)).status).toBe(401);
   });
 
-  it("requires no token for other requests", async () => {
+  it("requires no key for other requests", async () => {
     const { url } = await startKeyedApi(ring);
     expect((await fetch(`${url}/v1/kv/a`, { method: "PUT", body: "1" })).status).toBe(200);
     for (const path of ["/v1/kv/a", "/v1/status", "/v1/members", "/v1/bootstrap", "/healthz", "/readyz", "/metrics"]) {
@@ -92,7 +96,7 @@ describe("the table of routes", () => {
 });
 
 describe("a cluster without a key", () => {
-  it.each(GUARDED)("requires no token for %s %s", async (...guarded) => {
+  it.each(GUARDED)("requires no key for %s %s", async (...guarded) => {
     const { url } = await startApi();
     expect((await call(url, guarded, {})).status).toBe(200);
   });

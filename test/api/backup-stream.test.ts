@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { authorization } from "../../src/auth/key.ts";
 import { KeyRing } from "../../src/auth/key-ring.ts";
 import { BackupReader } from "../../src/backup/backup-reader.ts";
 import { download } from "../../src/client/download.ts";
+import { fetchWith } from "../../src/client/fetch-with.ts";
 import { key } from "../auth/keys.ts";
 import { FakeService } from "./fake-service.ts";
 import { errorOf, eventually, rawSocket, startApi } from "./fixture.ts";
@@ -33,7 +33,7 @@ it("requires the cluster's key", async () => {
   const ring = new KeyRing([key(1)]);
   const { url } = await startKeyedApi(ring);
   expect(await errorOf(fetch(`${url}/v1/backup`))).toMatchObject({ status: 401 });
-  const answer = await fetch(`${url}/v1/backup`, { headers: { authorization: authorization(key(1)) } });
+  const answer = await fetchWith({ keys: ring })(`${url}/v1/backup`);
   expect([answer.status, (await answer.text()).startsWith("synod backup 1\n")]).toEqual([200, true]);
 });
 

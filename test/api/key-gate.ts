@@ -1,5 +1,6 @@
 import { Gate } from "../../src/access/gate.ts";
 import { SecurityFiles } from "../../src/access/security-files.ts";
+import { selfSigned } from "../../src/api/self-signed.ts";
 import type { KeyRing } from "../../src/auth/key-ring.ts";
 import { FakeService } from "./fake-service.ts";
 import { type Running, startApi } from "./fixture.ts";
@@ -11,5 +12,6 @@ export async function startKeyedApi(keys: KeyRing): Promise<Running> {
   const service = new FakeService();
   const files = await SecurityFiles.read(undefined);
   const output = { log: { info: ignore, warn: ignore }, metrics: { refused: ignore, servedPlain: ignore } };
-  return startApi({ gate: new Gate({ service, keys, files, nowMs: Date.now, ...output }) }, service);
+  const gate = new Gate({ service, keys, files, nowMs: Date.now, ...output });
+  return startApi({ gate, credentials: selfSigned() }, service);
 }

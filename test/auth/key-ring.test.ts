@@ -1,20 +1,18 @@
 import { createHash, createHmac } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { authorized } from "../../src/auth/authorized-call.ts";
-import { authorization, fingerprint, parseKey } from "../../src/auth/key.ts";
+import { proveKeys, provenKey } from "../../src/auth/call-proof.ts";
+import { fingerprint, parseKey } from "../../src/auth/key.ts";
 import { KeyRing } from "../../src/auth/key-ring.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
 import { key, keyText } from "./keys.ts";
 
 describe("a key", () => {
-  it("has a fingerprint and a token, which are different hashes", () => {
+  it("has a hash as its fingerprint", () => {
     const raw = Buffer.from(keyText(1), "hex");
     const named = createHash("sha256")
       .update(Buffer.concat([Buffer.from("synod key fingerprint"), raw]))
       .digest("hex")
       .slice(0, 16);
     expect(fingerprint(key(1))).toBe(named);
-    expect(authorization(key(1))).toBe(`Bearer ${createHmac("sha256", raw).update("synod membership").digest("hex")}`);
   });
 
   it("is parsed despite a trailing newline", () => {
@@ -31,6 +29,9 @@ describe("a key", () => {
 
 describe("a ring of keys", () => {
   const names = (...numbers: number[]): string[] => numbers.map((number) => fingerprint(key(number)));
+  const channel = new Uint8Array(32);
+  const proofBy = (number: number): string => proveKeys(new KeyRing([key(number)]), "caller", channel);
+  const accepts = (ring: KeyRing, number: number): boolean => provenKey(ring, "caller", channel, proofBy(number)) !== null;
 
   it("has the last read keys, starting with the one in use", () => {
     expect(new KeyRing([key(2), key(1)]).fingerprints).toEqual(names(2, 1));
@@ -40,11 +41,10 @@ describe("a ring of keys", () => {
     const ring = new KeyRing([key(1)]);
     expect(ring.update([key(2)])).toBe(true);
     expect(ring.fingerprints).toEqual(names(2, 1));
-    expect(ring.authorizes(authorization(key(1)))).toBe(true);
-    expect(ring.authorizes(authorization(key(2)))).toBe(true);
+    expect([accepts(ring, 1), accepts(ring, 2)]).toEqual([true, true]);
     ring.update([key(3)]);
     expect(ring.fingerprints).toEqual(names(3, 2));
-    expect(ring.authorizes(authorization(key(1)))).toBe(false);
+    expect(accepts(ring, 1)).toBe(false);
   });
 
   it("keeps the older keys if nothing changed", () => {
@@ -63,14 +63,12 @@ describe("a ring of keys", () => {
   });
 
   it.each([
-    ["nothing", undefined],
-    ["nothing in it", ""],
-    ["another key's token", authorization(key(9))],
-    ["the token alone", authorization(key(1)).slice("Bearer ".length)],
-    ["the key itself", `Bearer ${keyText(1)}`],
-    ["a part of the token", authorization(key(1)).slice(0, -1)],
+    ["nothing", ""],
+    ["another key's proof", proofBy(9)],
+    ["the key itself", keyText(1)],
+    ["a part of the proof", proofBy(1).slice(0, -1)],
   ])("rejects a caller with %s", (_, header) => {
-    expect(new KeyRing([key(1)]).authorizes(header)).toBe(false);
+    expect(provenKey(new KeyRing([key(1)]), "caller", channel, header)).toBeNull();
   });
 
   it("computes proofs only with a key that it has", () => {
@@ -80,51 +78,5 @@ describe("a ring of keys", () => {
       .digest();
     expect(Buffer.from(ring.proof(fingerprint(key(1)), Buffer.from("text")) ?? [])).toEqual(proof);
     expect(ring.proof(fingerprint(key(2)), Buffer.from("text"))).toBeNull();
-  });
-});
-
-describe("an authorized call", () => {
-  const unauthorized = new SynodError("SYNOD_ERR_UNAUTHORIZED");
-  /** Records the headers and accepts only one. */
-  function callee(
-    accepted: string | undefined,
-    refusal: Error = unauthorized,
-  ): { asked: unknown[]; call(headers: Readonly<Record<string, string>>): Promise<string> } {
-    const asked: unknown[] = [];
-    return {
-      asked,
-      call: async (headers) => {
-        asked.push(headers["authorization"]);
-        if (headers["authorization"] !== accepted) throw refusal;
-        return "done";
-      },
-    };
-  }
-  const ring = new KeyRing([key(3), key(2)]);
-  const [newest, older] = [authorization(key(3)), authorization(key(2))];
-
-  it("uses the newest key, then an older one if the member does not know the newest", async () => {
-    const one = callee(newest);
-    await expect(authorized(ring, one.call)).resolves.toBe("done");
-    expect(one.asked).toEqual([newest]);
-    const other = callee(older);
-    await expect(authorized(ring, other.call)).resolves.toBe("done");
-    expect(other.asked).toEqual([newest, older]);
-  });
-
-  it("does not try older keys after any other error", async () => {
-    const one = callee(older, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
-    await expect(authorized(ring, one.call)).rejects.toMatchObject({ code: "SYNOD_ERR_OUTCOME_UNKNOWN" });
-    expect(one.asked).toEqual([newest]);
-  });
-
-  it("fails if no key is accepted", async () => {
-    await expect(authorized(ring, callee("nobody").call)).rejects.toBe(unauthorized);
-  });
-
-  it("has no authorization if there are no keys", async () => {
-    const one = callee(undefined);
-    await expect(authorized(null, one.call)).resolves.toBe("done");
-    expect(one.asked).toEqual([undefined]);
   });
 });

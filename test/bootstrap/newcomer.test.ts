@@ -10,7 +10,7 @@ it("reports an unknown outcome if an added member does not confirm its record in
     return Promise.reject(new TypeError("fetch failed"));
   };
   const bootstrap = { cluster: "c".repeat(32), configuration: scenarioConfiguration(3), configurationSlot: slot(7) };
-  await expect(sendBootstrapRecord(fetch, "http://h:1", memberIdOf(4), bootstrap, null)).rejects.toMatchObject({
+  await expect(sendBootstrapRecord(fetch, "http://h:1", memberIdOf(4), bootstrap)).rejects.toMatchObject({
     code: "SYNOD_ERR_CHANGE_UNKNOWN",
     message: expect.stringContaining("Try again: it will not be added twice.") as string,
   });
@@ -25,7 +25,7 @@ it("quotes the error of an added member that cannot store its record", async () 
         ? Response.json({ name: "n4", id: memberIdOf(4), cluster: null })
         : Response.json({ code: "SYNOD_ERR_NO_SPACE", message: "This member's disk is full" }, { status: 507 }),
     );
-  await expect(sendBootstrapRecord(fetch, "http://h:1", memberIdOf(4), bootstrap, null)).rejects.toMatchObject({
+  await expect(sendBootstrapRecord(fetch, "http://h:1", memberIdOf(4), bootstrap)).rejects.toMatchObject({
     code: "SYNOD_ERR_CHANGE_UNKNOWN",
     message:
       "The member was added, but has not confirmed it: http://h:1 answers SYNOD_ERR_NO_SPACE: This member's disk is full. Try again: it will not be added twice.",

@@ -1,19 +1,27 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
+import { acceptTls } from "../../src/api/accept-tls.ts";
+import { selfSigned } from "../../src/api/self-signed.ts";
+import { PROOF_HEADER, PROOF_PATH, proveKeys, provenKey } from "../../src/auth/call-proof.ts";
+import { channelId } from "../../src/auth/channel-id.ts";
+import type { KeyRing } from "../../src/auth/key-ring.ts";
 import type { Members, NamedBallot, Status } from "../../src/client/types.ts";
 import type { BootstrapBody } from "../../src/client/member-client.ts";
 
 export interface MemberCall {
   readonly method: string;
   readonly path: string;
-  readonly authorization: string | undefined;
+  /** The fingerprint of the key that the caller has proved. */
+  readonly key: string | undefined;
   readonly body: Record<string, unknown>;
 }
+
+const CREDENTIALS = selfSigned();
 
 type Voters = BootstrapBody["configuration"]["voters"];
 
 /**
- * The parts of a member that the controller calls, over real HTTP. It accepts a bootstrap record. Tests set what its
+ * The parts of a member that the controller calls, over real HTTP and TLS. It accepts a bootstrap record. Tests set what its
  * status shows.
  */
 export class FakeMember {
@@ -23,7 +31,7 @@ export class FakeMember {
   voters: Voters = [];
   role: Status["role"] = "removed";
   leader: { readonly name: string; readonly round: number; readonly memberId: string } | null = null;
-  keys: readonly string[] = [];
+  keys: KeyRing | null = null;
   fence: Status["fence"] = null;
   /** The answer of `GET /v1/members`. Null: derived from the status. */
   members: Members | null = null;
@@ -36,12 +44,14 @@ export class FakeMember {
   readonly #server: Server;
   readonly #streams = new Set<ServerResponse>();
   readonly #waiting = new Set<() => void>();
+  readonly #proven = new WeakMap<Socket, string>();
   #eventId = 0;
 
   constructor(name: string, memberId: string) {
     this.name = name;
     this.memberId = memberId;
     this.#server = createServer((request, response) => void this.#serve(request, response));
+    acceptTls(this.#server, CREDENTIALS);
   }
 
   static async start(name: string, memberId: string): Promise<FakeMember> {
@@ -82,6 +92,7 @@ export class FakeMember {
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method = "", url: path = "" } = request;
+    if (path === PROOF_PATH) return this.#prove(request, response);
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk as Buffer);
     const text = Buffer.concat(chunks).toString("utf8");
@@ -94,13 +105,22 @@ export class FakeMember {
         {
           method,
           path,
-          authorization: request.headers.authorization,
+          key: this.#proven.get(request.socket),
           body: text === "" ? {} : (JSON.parse(text) as Record<string, unknown>),
         },
         response,
       );
     for (const wake of [...this.#waiting]) wake();
     this.#waiting.clear();
+  }
+
+  #prove({ socket, headers }: IncomingMessage, response: ServerResponse): void {
+    const { keys } = this;
+    const channel = channelId(socket) as Uint8Array;
+    const key = keys === null ? null : provenKey(keys, "caller", channel, String(headers[PROOF_HEADER]));
+    if (keys === null || key === null) return answer(response, 401, { code: "SYNOD_ERR_UNAUTHORIZED" });
+    this.#proven.set(socket, key);
+    response.writeHead(204, { [PROOF_HEADER]: proveKeys(keys, "member", channel) }).end();
   }
 
   #change(call: MemberCall, response: ServerResponse): void {
@@ -152,7 +172,7 @@ export class FakeMember {
       cluster,
       role,
       fence,
-      keys,
+      keys: keys?.fingerprints ?? [],
       leader: leader?.name ?? null,
       ballot: this.#ballot(),
       fenced: fence?.reason ?? null,

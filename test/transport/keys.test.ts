@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { authorization, fingerprint } from "../../src/auth/key.ts";
+import { fingerprint } from "../../src/auth/key.ts";
 import { KeyRing } from "../../src/auth/key-ring.ts";
 import { CLOSE } from "../../src/transport/handshake.ts";
 import { encodeHello } from "../../src/transport/hello.ts";
-import { DOWNGRADED, FOREIGN_PROOF, LinkProof } from "../../src/transport/link-proof.ts";
+import { FOREIGN_PROOF, LinkProof, NOT_ENCRYPTED } from "../../src/transport/link-proof.ts";
 import { key } from "../auth/keys.ts";
 import { bytes, idOf, linked, type Member, rawHello } from "./member.ts";
 import { RawPeer } from "./raw-peer.ts";
@@ -151,14 +151,13 @@ describe("a process without the key", () => {
     expect(raw.frames).toEqual([]);
   });
 
-  it("never sees the key or a token made from it", async () => {
+  it("never sees the key", async () => {
     const a = await member({ number: 1, keys: ring(1) });
     const { sent, received } = await record(a);
     const wire = Buffer.concat([...sent, ...received]).toString("latin1");
     const secrets = [
       Buffer.from(key(1)),
       Buffer.from(key(1)).toString("hex"),
-      authorization(key(1)).slice("Bearer ".length),
     ];
     for (const secret of secrets)
       expect(wire).not.toContain(typeof secret === "string" ? secret : secret.toString("latin1"));
@@ -199,31 +198,25 @@ describe("an encrypted link", () => {
   it("is made only if both members see the same channel, so nobody between them can decrypt it", () => {
     expect(faultBetween(channel(1), channel(1))).toBeNull();
     expect(faultBetween(channel(1), channel(2))).toBe(FOREIGN_PROOF);
-    expect(faultBetween(channel(1), null)).toBe(DOWNGRADED);
-    expect(faultBetween(null, channel(1))).toBe(DOWNGRADED);
-    expect(faultBetween(null, null)).toBe(DOWNGRADED);
+    expect(faultBetween(channel(1), null)).toBe(NOT_ENCRYPTED);
+    expect(faultBetween(null, channel(1))).toBe(NOT_ENCRYPTED);
+    expect(faultBetween(null, null)).toBe(NOT_ENCRYPTED);
   });
 
   it("is not replaced by a plain one if something between two members refuses TLS", async () => {
     const [a, b] = [await member({ number: 1, keys: ring(1) }), await member({ number: 2, keys: ring(1), tls: false })];
     a.knows(b);
     await a.until(() => a.refusals.length > 0);
-    expect(a.transport.links()[0]).toMatchObject({ state: expect.not.stringMatching("up"), refused: DOWNGRADED });
+    expect(a.transport.links()[0]).toMatchObject({ state: expect.not.stringMatching("up"), refused: NOT_ENCRYPTED });
+    expect([b.inbound.size, b.refusals]).toEqual([0, []]);
   });
 
-  it("is not required from a member of an older release, which has no TLS", async () => {
+  it("is required even from a peer that holds the key", async () => {
     const a = await member({ number: 1, keys: ring(1) });
     const raw = await RawPeer.dial(a);
-    const nonce = new Uint8Array(32).fill(7);
-    raw.ws.send(new LinkProof(ring(1), true, null, nonce).question());
-    await raw.received(1);
-    const answer = raw.frames[0] ?? Buffer.alloc(0);
-    const statement = Buffer.concat([Buffer.from("synod link dialler "), nonce, answer.subarray(5, 37)]);
-    const proof = ring(1).proof(fingerprint(key(1)), statement) ?? new Uint8Array();
-    raw.ws.send(Buffer.concat([answer.subarray(0, 4), Buffer.from([3]), proof]));
-    raw.ws.send(encodeHello(rawHello(2), a.hello.memberId));
-    await a.until(() => a.log.includes("up 2"));
-    expect(a.transport.links()[0]).toMatchObject({ state: "up", encrypted: false });
+    raw.ws.send(new LinkProof(ring(1), true, null).question());
+    expect(await raw.closed).toEqual({ code: CLOSE.unproven, reason: NOT_ENCRYPTED });
+    expect(raw.frames).toEqual([]);
   });
 });
 

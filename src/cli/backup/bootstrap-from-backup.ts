@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { connect, isIPv6 } from "node:net";
 import { resolve } from "node:path";
+import type { KeyRing } from "../../auth/key-ring.ts";
 import { readBackup } from "../../backup/backup-location.ts";
 import { writing } from "../../backup/local-files.ts";
 import { addressOf } from "../../bootstrap/address-of.ts";
@@ -33,6 +34,8 @@ const CATCH_UP_MS = 30 * 60_000;
 export interface FromBackup extends BootstrapOptions {
   /** The location of the backup. */
   readonly backup: string;
+  /** The cluster's keys; null if it has none. */
+  readonly keys: KeyRing | null;
   /** The folder that `keys` came from. */
   readonly keyFolder: string | undefined;
   /** Where the seed listens, as host:port. Default: a free port, on the interface that routes to the first member. */
@@ -54,7 +57,7 @@ export async function bootstrapFromBackup(options: FromBackup): Promise<string> 
   if (seed?.name !== SEED) throw usedRecord(record);
   if (!(await hasReplaced(options, first, cluster, seed))) await replaceSeed(options, first, seed);
   await rm(seedFolder(options), { recursive: true, force: true });
-  const admin = new AdminClient(() => first, { keys: options.keys ?? null, retry: { forMs: options.timeoutMs } });
+  const admin = new AdminClient(() => first, { keys: options.keys, retry: { forMs: options.timeoutMs } });
   for (const url of others) {
     report?.(`copying the state to ${url}`);
     await admin.promoteWhenCaughtUp(await admin.add(addressOf(url)), { waitMs: CATCH_UP_MS });
@@ -112,7 +115,7 @@ function hasReplaced(options: FromBackup, url: string, cluster: string, seed: Me
 }
 
 async function replaceSeed(options: FromBackup, url: string, seed: MemberInfo): Promise<void> {
-  const { keyFolder, keys = null, timeoutMs } = options;
+  const { keyFolder, keys, timeoutMs } = options;
   const data = seedFolder(options);
   if (!existsSync(data)) throw usedRecord(options.record);
   options.report?.(`copying the state from ${seed.address} to ${url}`);

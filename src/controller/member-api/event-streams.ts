@@ -14,8 +14,8 @@ export interface FollowedPod extends PodAddress {
 export interface EventStreamsOptions {
   readonly clock: Clock;
   readonly urlOf: (pod: FollowedPod) => string;
-  /** Returns the keys of the pod's cluster. Called before each connection. Never rejects. */
-  readonly keysOf?: (pod: FollowedPod) => Promise<KeyRing | null>;
+  /** Returns the keys of the pod's cluster, or null to try again later. Called before each connection. Never rejects. */
+  readonly keysOf: (pod: FollowedPod) => Promise<KeyRing | null>;
   /** Called when a pod's stream opens, or delivers an event that may mean a change of leader or membership. */
   readonly onChange: (pod: FollowedPod) => void;
   /** Called when the pod's member reports the current leader. */
@@ -100,7 +100,8 @@ export class EventStreams {
   }
 
   async #followOnce(url: string, stream: Stream): Promise<boolean> {
-    const keys = (await this.#options.keysOf?.(stream.pod)) ?? null;
+    const keys = await this.#options.keysOf(stream.pod);
+    if (keys === null) return false;
     let opened = false;
     await followStream({
       url,

@@ -1,6 +1,7 @@
-import type { KeyRing } from "../../auth/key-ring.ts";
+import { type Fetch, fetchWith } from "../../client/fetch-with.ts";
 import { MemberClient } from "../../client/member-client.ts";
 import type { Members, Status } from "../../client/types.ts";
+import { SynodError } from "../../errors/synod-error.ts";
 import { MEMBER_PORT } from "../resource/names.ts";
 import { type ClusterKeys, ringOf } from "./cluster-keys.ts";
 
@@ -17,33 +18,38 @@ const CHANGE_MS = 5_000;
 export interface PodAddress {
   readonly name: string;
   readonly ip: string;
-  /** The member is known to speak TLS, so requests never fall back to plain HTTP. */
-  readonly secure?: boolean;
 }
 
-/** The URL of the member in a pod. It uses the pod's IP address, so that no other pod can respond. */
-export function podUrl({ ip, secure = false }: PodAddress): string {
-  return `${secure ? "https" : "http"}://${ip.includes(":") ? `[${ip}]` : ip}:${MEMBER_PORT}`;
+/** The URL of the member in a pod. It uses the pod's IP address, so that no other pod can respond. Calls with keys use TLS despite the scheme. */
+export function podUrl({ ip }: PodAddress): string {
+  return `http://${ip.includes(":") ? `[${ip}]` : ip}:${MEMBER_PORT}`;
 }
 
-/** Calls to the members of one cluster, with the controller's timeouts. */
+/**
+ * Calls to the members of one cluster, with the controller's timeouts. Without keys, every call fails with
+ * `SYNOD_ERR_UNAUTHORIZED`, because anybody could have sent the response.
+ */
 export class MemberCalls {
-  readonly #keys: KeyRing | null;
+  readonly #fetch: Fetch;
 
   constructor(keys: ClusterKeys | null) {
-    this.#keys = keys === null ? null : ringOf(keys);
+    this.#fetch = keys === null ? refuse : fetchWith({ keys: ringOf(keys) });
   }
 
   status(url: string): Promise<Status> {
-    return new MemberClient(url, { timeoutMs: STATUS_MS, keys: this.#keys }).status();
+    return new MemberClient(url, { timeoutMs: STATUS_MS, fetch: this.#fetch }).status();
   }
 
   members(url: string): Promise<Members> {
-    return new MemberClient(url, { timeoutMs: MEMBERS_MS, keys: this.#keys }).members();
+    return new MemberClient(url, { timeoutMs: MEMBERS_MS, fetch: this.#fetch }).members();
   }
 
   /** A client for calls that change something. */
   changes(url: string): MemberClient {
-    return new MemberClient(url, { timeoutMs: CHANGE_MS, keys: this.#keys });
+    return new MemberClient(url, { timeoutMs: CHANGE_MS, fetch: this.#fetch });
   }
+}
+
+function refuse(): Promise<never> {
+  return Promise.reject(new SynodError("SYNOD_ERR_UNAUTHORIZED", "The controller has no key for this cluster."));
 }

@@ -40,9 +40,9 @@ function changeKey(
 function announceKey(situation: Situation, { current, madeMs }: ObservedSecret): readonly Action[] {
   const { pods, members } = situation;
   const { nowMs, credentials } = situation.observed;
-  // A secure member does not even report its status to a controller that has lost the old key.
+  // A member does not even report its status to a controller that has lost the old key.
   const silent = [...pods.values()].filter(
-    ({ ordinal, secure, ready }) => secure && ready && !members.has(ordinal) && nowMs - madeMs < POLL_OFTEN_MS,
+    ({ ordinal, ready }) => ready && !members.has(ordinal) && nowMs - madeMs < POLL_OFTEN_MS,
   );
   const files = Object.values(credentials.files).join("-");
   const lacking = new Map([

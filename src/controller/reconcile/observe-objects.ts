@@ -183,7 +183,6 @@ export function observePod(cluster: string, { metadata, spec, status }: V1Pod): 
         status?.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True") === true,
       revision: metadata.labels?.["controller-revision-hash"] ?? "",
       leaderLabel: metadata.labels?.[ROLE_LABEL] === "leader",
-      secure: requiresTls(spec),
       announced: readAnnouncement(metadata.annotations?.[KEY_ANNOTATION]),
       image: spec?.containers.find(({ name }) => name === CONTAINER)?.image ?? "",
       waiting: running ? null : whyNotRunning(status),

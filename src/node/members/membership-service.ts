@@ -1,4 +1,3 @@
-import type { KeyRing } from "../../auth/key-ring.ts";
 import { membersNamed } from "../../client/members-named.ts";
 import type { ChangePlan, Membership, Members } from "../../api/service.ts";
 import { SynodError } from "../../errors/synod-error.ts";
@@ -25,8 +24,7 @@ export interface MembershipPort {
   readonly cluster: () => string;
   /** The state version that every new member must understand. */
   readonly stateVersion: () => number;
-  /** The cluster's keys, which authorize the bootstrap of a new member; null if the cluster has none. */
-  readonly keys: KeyRing | null;
+  /** Proves the cluster's keys to a new member, if the cluster has any. */
   readonly fetch: Fetch;
   pause(ms: number): Promise<void>;
 }
@@ -76,7 +74,6 @@ export class MembershipService implements Membership {
       url,
       memberId,
       { cluster, configuration, configurationSlot },
-      this.#port.keys,
     );
     return { ...this.#describe(view), added: memberId };
   }

@@ -1,5 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { KeyRing } from "../../../src/auth/key-ring.ts";
 import { EventStreams, type FollowedPod } from "../../../src/controller/member-api/event-streams.ts";
+import { key } from "../../auth/keys.ts";
 import { FakeMember } from "../../support/fake-member.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
@@ -12,11 +14,13 @@ describe("the event streams of member pods", () => {
   let waiting: (() => void)[];
   beforeEach(async () => {
     member = await FakeMember.start("x-0", "1".repeat(32));
+    member.keys = new KeyRing([key(1)]);
     clock = new ManualClock();
     [changes, news, waiting] = [[], [], []];
     streams = new EventStreams({
       clock,
       urlOf: () => member.url,
+      keysOf: async () => member.keys,
       onLeader: ({ uid }, { round }) => news.push(`${uid} ${round}`),
       onChange: ({ uid }) => {
         changes.push(uid);

@@ -43,7 +43,6 @@ export function pod(ordinal: number, changes: Partial<ObservedPod> = {}): Observ
     terminating: false,
     revision: "r1",
     leaderLabel: ordinal === 0,
-    secure: false,
     announced: null,
     image: "synod:1",
     waiting: null,

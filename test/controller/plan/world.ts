@@ -401,7 +401,6 @@ export class World {
           : image === "crashing"
             ? "CrashLoopBackOff"
             : "ContainerCreating",
-      secure: false,
       unscheduledForVolume: false,
     };
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { authorization, parseKey } from "../../../src/auth/key.ts";
+import { fingerprint, parseKey } from "../../../src/auth/key.ts";
 import { KeyRing } from "../../../src/auth/key-ring.ts";
 import type { Action } from "../../../src/controller/plan/actions.ts";
 import { describeAction } from "../../../src/controller/reconcile/describe-action.ts";
@@ -18,7 +18,7 @@ describe("the Events of a key rotation", () => {
     const ring = new KeyRing([first]);
     ring.update([second, first]);
     ring.update([second]);
-    expect(ring.authorizes(authorization(first))).toBe(true);
+    expect(ring.fingerprints).toContain(fingerprint(first));
     expect(messageOf({ type: "dropPreviousKey" })).toMatch(
       /previous key was removed from the Secret demo-key\. .* still accept it until they restart or the key is rotated again/,
     );
@@ -26,9 +26,9 @@ describe("the Events of a key rotation", () => {
     for (const message of [messageOf({ type: "dropPreviousKey" }), messageOf({ type: "rotateKey", rotatedAt: "now" })])
       expect(message).not.toMatch(/no longer valid|not valid|until all/);
 
-    expect(new KeyRing([second]).authorizes(authorization(first))).toBe(false);
+    expect(new KeyRing([second]).fingerprints).not.toContain(fingerprint(first));
     ring.update([third, second]);
-    expect(ring.authorizes(authorization(first))).toBe(false);
+    expect(ring.fingerprints).not.toContain(fingerprint(first));
   });
 
   it("say how to revoke a leaked key", () => {

@@ -1,13 +1,14 @@
-import type { KubernetesObject } from "@kubernetes/client-node";
+import type { KubernetesObject, V1Secret } from "@kubernetes/client-node";
 import { KubeClient } from "../../../src/controller/kube/client.ts";
 import type { EventText } from "../../../src/controller/kube/event-recorder.ts";
 import { memberLabels } from "../../../src/controller/manifests/labels.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
 import type { Plan } from "../../../src/controller/plan/actions.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
+import { readKeys } from "../../../src/controller/reconcile/key-secret.ts";
 import { LeaderConfigMap } from "../../../src/controller/reconcile/leader-config-map.ts";
 import { Reconciler } from "../../../src/controller/reconcile/reconciler.ts";
-import { fingerprintOf } from "../../../src/controller/member-api/cluster-keys.ts";
+import { ringOf } from "../../../src/controller/member-api/cluster-keys.ts";
 import type { PaxosCluster } from "../../../src/controller/resource/paxos-cluster.ts";
 import { FakeApiServer, type StoredObject } from "../../support/fake-api-server.ts";
 import { FakeMember } from "../../support/fake-member.ts";
@@ -101,10 +102,8 @@ export class Fixture {
 
   /** Gives the members the keys from the Secret, as a kubelet does. */
   mountKeys(): void {
-    const data = this.server.get(`${CORE}/secrets`, "x-key")?.["data"] as Record<string, string> | undefined;
-    const keys = [data?.["current"], data?.["previous"]].filter((key) => key !== undefined);
-    for (const member of this.members)
-      member.keys = keys.map((key) => fingerprintOf(Buffer.from(key, "base64").toString("utf8")));
+    const keys = readKeys((this.server.get(`${CORE}/secrets`, "x-key") ?? {}) as V1Secret);
+    for (const member of this.members) member.keys = keys === null ? null : ringOf(keys);
   }
 
   /** Brings the cluster to a state in which it is bootstrapped, led by x-0, and needs no further action. */

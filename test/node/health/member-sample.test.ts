@@ -27,7 +27,6 @@ function link(name: string, peer: typeof SELF, fields: Partial<LinkStatus> = {})
     state: "up",
     address: null,
     queuedBytes: 1,
-    encrypted: true,
     refused: null,
     sentMessages: 1,
     sentBytes: 10,

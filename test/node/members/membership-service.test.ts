@@ -46,7 +46,6 @@ function serviceThat(
     member: () => member,
     cluster: () => "c".repeat(32),
     stateVersion: () => 1,
-    keys: null,
     fetch,
     pause: () => Promise.resolve(),
   });
