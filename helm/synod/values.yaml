@@ -164,7 +164,7 @@ cluster:
   networkPolicy: {}
   # By default, clients need TLS and a token, and the ServiceAccounts of this namespace may read and write all keys.
   # Other rights: {access: [{serviceAccount: worker, namespace: shop, prefix: locks/, may: write}]}
-  # Also serve clients without TLS or a token, as a cluster from before this version does: {clients: Accept}
+  # Also serve clients without TLS or a token: {clients: Accept}
   # Use a certificate from cert-manager: {tlsSecret: synod-tls}. Replace the cluster's own CA: {caRotatedAt: "2026-01-31"}
   # Change keyRotatedAt to replace the cluster's key: {keyRotatedAt: "2026-01-31"}
   # Clients that use another host name than that of a Service, such as an Ingress, need: {allowedHosts: [kv.example.com]}

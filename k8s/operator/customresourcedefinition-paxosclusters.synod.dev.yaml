@@ -1549,7 +1549,7 @@ spec:
                       enum:
                         - Accept
                         - Require
-                      description: With Require, clients need TLS and an identity. With Accept, clients without them may read and write all keys. By default, a new cluster has Require, and an existing one keeps what it has. The members restart one at a time when it changes.
+                      description: With Require, clients need TLS and an identity. With Accept, clients without them may read and write all keys. The default is Require. The members restart one at a time when it changes.
                     tlsSecret:
                       type: string
                       minLength: 1

@@ -63,7 +63,11 @@ async function bootstrap(urls: string[], flags: BootstrapFlags): Promise<void> {
   process.stdout.write(`created cluster ${cluster} with the members ${names}\n`);
 }
 
-async function restore(backup: string, options: BootstrapOptions & { readonly keys: KeyRing | null }, flags: BootstrapFlags): Promise<void> {
+async function restore(
+  backup: string,
+  options: BootstrapOptions & { readonly keys: KeyRing | null },
+  flags: BootstrapFlags,
+): Promise<void> {
   const { keyFolder, seedAddress } = flags;
   requireDurableFolders();
   if (options.keys !== null && keyFolder === undefined)

@@ -43,7 +43,7 @@ function securityNote({ name, security, peers }: Status): string {
       ? []
       : [`The clock of ${peer} is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? "ahead" : "behind"}.`],
   );
-  return [...(security?.problems ?? []), ...clocks].map((problem) => `\n${name} reports: ${problem}\n`).join("");
+  return [...security.problems, ...clocks].map((problem) => `\n${name} reports: ${problem}\n`).join("");
 }
 
 /** A note listing the missing voters if there is no leader. Otherwise empty. */

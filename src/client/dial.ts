@@ -59,12 +59,7 @@ async function dialWithKeys(url: URL, keys: KeyRing, signal: AbortSignal): Promi
   );
 }
 
-async function exchangeProofs(
-  socket: Socket,
-  url: URL,
-  keys: KeyRing,
-  signal: AbortSignal,
-): Promise<boolean> {
+async function exchangeProofs(socket: Socket, url: URL, keys: KeyRing, signal: AbortSignal): Promise<boolean> {
   const channel = channelId(await opened(socket, "secureConnect", signal)) as Uint8Array;
   const proof = proveKeys(keys, "caller", channel);
   socket.write(`GET ${PROOF_PATH} HTTP/1.1\r\nhost: ${url.host}\r\n${PROOF_HEADER}: ${proof}\r\n\r\n`);

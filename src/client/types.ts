@@ -126,8 +126,7 @@ export interface Status {
    * key.
    */
   readonly keys: readonly string[];
-  /** Members running older releases do not report this. */
-  readonly security?: SecurityStatus;
+  readonly security: SecurityStatus;
   /** The disk is full except for a reserve, so the member refuses writes that make the state grow. */
   readonly diskFull: boolean;
   /**

@@ -94,12 +94,8 @@ async function assertOwnedByRelease(client: JobOptions["client"], { metadata }: 
   );
 }
 
-/** Earlier charts did not record the release. The clusters they applied are assumed to belong to this release. */
-function belongsTo(release: string, { metadata: { annotations, managedFields } }: PaxosCluster): boolean {
-  const owner = annotations?.[RELEASE_ANNOTATION];
-  return owner === undefined
-    ? managedFields?.some(({ manager }) => manager === CHART_MANAGER) === true
-    : owner === release;
+function belongsTo(release: string, { metadata }: PaxosCluster): boolean {
+  return metadata.annotations?.[RELEASE_ANNOTATION] === release;
 }
 
 /**

@@ -11,7 +11,7 @@ import { KIND, type PaxosCluster } from "./resource/paxos-cluster.ts";
 
 /**
  * Kinds whose changes trigger a pass for the cluster that they belong to. Secrets are not included: the controller only
- * reads them by name. Jobs are not included either, because an older chart does not grant permission to watch them.
+ * reads them by name. Jobs are not included either, because the controller may not watch them.
  */
 const TRIGGERING_KINDS: readonly Kind[] = [
   "StatefulSet",
@@ -121,7 +121,7 @@ function clusterKey({ metadata }: KubernetesObject): string | null {
 /** Null for pods that do not run a member, such as the chart's own. */
 function watchedPod(object: KubernetesObject): WatchedPod | null {
   const key = clusterKey(object);
-  const { metadata, spec, status } = object as V1Pod;
+  const { metadata, status } = object as V1Pod;
   const { name = "", uid = "", labels } = metadata ?? {};
   if (key === null || ordinalOf(labels?.[INSTANCE_LABEL] ?? "", name) === null) return null;
   return {

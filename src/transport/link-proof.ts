@@ -46,8 +46,8 @@ export function isProofFrame(frame: Uint8Array): boolean {
  * No key ever leaves its process. Each proof states which side made it and covers fresh nonces, so it can be neither
  * replayed nor reflected.
  *
- * A proof also covers the TLS channel, so a plain connection is refused. An attacker who decrypts the traffic between two members
- * has a channel with each of them, so a proof made for one channel is invalid on the other.
+ * A proof also covers the TLS channel, so a plain connection is refused. An attacker who decrypts the traffic between
+ * two members has a channel with each of them, so a proof made for one channel is invalid on the other.
  */
 export class LinkProof {
   readonly #keys: LinkKeys;
@@ -58,7 +58,12 @@ export class LinkProof {
   #answered: { readonly fingerprint: string; readonly nonces: Uint8Array } | null = null;
 
   /** `channel` identifies the encrypted connection (`channelId`); null if it is plain. */
-  constructor(keys: LinkKeys, dialledByUs: boolean, channel: Uint8Array | null, nonce: Uint8Array = randomBytes(NONCE_BYTES)) {
+  constructor(
+    keys: LinkKeys,
+    dialledByUs: boolean,
+    channel: Uint8Array | null,
+    nonce: Uint8Array = randomBytes(NONCE_BYTES),
+  ) {
     this.#keys = keys;
     this.#dialledByUs = dialledByUs;
     this.#channel = channel;

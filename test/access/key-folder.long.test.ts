@@ -37,7 +37,7 @@ describe("a secure member", () => {
     await cluster.setAccess();
     await rm(join(cluster.keyFolder, "access.json"));
     await cluster.write("tls.pem", TLS_PEM.slice(0, 400));
-    await cluster.untilAll(({ security }) => security?.problems.length === 2);
+    await cluster.untilAll(({ security }) => security.problems.length === 2);
     expect(await status(cluster)).toMatch(/^200 /);
     expect((await fetch(`${cluster.url}/v1/status`)).status).toBe(426);
     await cluster.setAccess({ rules: [] });

@@ -86,12 +86,12 @@ export class SecureCluster {
   async setAccess(changes: Partial<AccessFile> = {}): Promise<void> {
     const text = JSON.stringify({ ...ACCESS, ...changes });
     await this.write("access.json", text);
-    await this.untilAll(({ security }) => security?.access === fileFingerprint(text));
+    await this.untilAll(({ security }) => security.access === fileFingerprint(text));
   }
 
   async setTls(text: string): Promise<void> {
     await this.write("tls.pem", text);
-    await this.untilAll(({ security }) => security?.tls === fileFingerprint(text));
+    await this.untilAll(({ security }) => security.tls === fileFingerprint(text));
   }
 
   admin(url = this.url): MemberClient {

@@ -51,7 +51,8 @@ const CALLERS: Readonly<Record<string, (url: string) => Promise<unknown>>> = {
   "a change": (url) => new MemberClient(url, { keys, timeoutMs }).remove(ID),
   "a change with retries": (url) => new AdminClient(() => url, { keys }).reset(ID),
   "a backup": (url) => download({ url: new URL("/v1/backup", url), keys, timeoutMs }).next(),
-  "a WebSocket": (url) => once(openSocket(url.replace("http", "ws"), { keys }, { handshakeTimeout: timeoutMs }), "open"),
+  "a WebSocket": (url) =>
+    once(openSocket(url.replace("http", "ws"), { keys }, { handshakeTimeout: timeoutMs }), "open"),
   "the controller": (url) => new MemberCalls({ current: keyText(1), previous: null }).changes(url).remove(ID),
   "the controller without its Secret": async (url) => new MemberCalls(null).status(url),
   "a member": (url) => fetchByName(new NameLookup(), keys)(`${url}/v1/bootstrap`, { method: "POST" }),

@@ -31,7 +31,8 @@ describe("a ring of keys", () => {
   const names = (...numbers: number[]): string[] => numbers.map((number) => fingerprint(key(number)));
   const channel = new Uint8Array(32);
   const proofBy = (number: number): string => proveKeys(new KeyRing([key(number)]), "caller", channel);
-  const accepts = (ring: KeyRing, number: number): boolean => provenKey(ring, "caller", channel, proofBy(number)) !== null;
+  const accepts = (ring: KeyRing, number: number): boolean =>
+    provenKey(ring, "caller", channel, proofBy(number)) !== null;
 
   it("has the last read keys, starting with the one in use", () => {
     expect(new KeyRing([key(2), key(1)]).fingerprints).toEqual(names(2, 1));

@@ -118,19 +118,6 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
     }
   });
 
-  it("keeps the names and immutable fields of the previous version, so that an upgrade works", () => {
-    const before = render({ chart: join(ROOT, "test", "e2e", "fixtures", "synod-0.0.9"), values: {} });
-    const after = render();
-    expect(only(after, "Deployment")["spec"].selector).toEqual(only(before, "Deployment")["spec"].selector);
-    const names = (objects: readonly Manifest[], kind: string): string[] =>
-      byKind(objects, kind).map(({ metadata }) => metadata.name);
-    for (const kind of ["Deployment", "ServiceAccount", "Job", "CustomResourceDefinition"]) {
-      expect(names(after, kind)).toEqual(expect.arrayContaining(names(before, kind)));
-    }
-    for (const { metadata, roleRef } of byKind(before, "RoleBinding"))
-      expect(only(after, "RoleBinding", metadata.name)["roleRef"]).toEqual(roleRef);
-  });
-
   it("does not let pod labels override the selector of the Deployment", () => {
     const values = { controller: { podLabels: { "app.kubernetes.io/name": "other", team: "a" } } };
     expect(only(render({ values }), "Deployment")["spec"].template.metadata.labels).toMatchObject({

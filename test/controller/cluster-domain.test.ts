@@ -17,8 +17,7 @@ describe("the DNS domain of the Kubernetes cluster", () => {
 describe("the DNS domain in members' addresses", () => {
   it.each([
     [undefined, "corp.test", "corp.test"],
-    // Earlier releases wrote this value into every PaxosCluster.
-    ["cluster.local", "corp.test", "corp.test"],
+    ["cluster.local", "corp.test", "cluster.local"],
     ["given.test", "corp.test", "given.test"],
     ["cluster.local", null, "cluster.local"],
   ])("with %s in the spec and %s in the controller's pod is %s", (given, found, domain) => {

@@ -128,17 +128,13 @@ describe("the jobs of the Helm chart", () => {
         ...(release === null ? {} : { annotations: { "synod.dev/release": release } }),
       },
     });
-    const there = (release: string | null, manager = "kubectl"): void =>
-      void fixture.server.put(CLUSTERS, {
-        ...named(release),
-        metadata: { ...named(release).metadata, managedFields: [{ manager, operation: "Apply" }] },
-      } as never);
+    const there = (release: string | null): void => void fixture.server.put(CLUSTERS, named(release) as never);
 
-    it.each<[string, string | null, string, string]>([
-      ["another release", "first", "synod-chart", "belongs to the release first,"],
-      ["no release", null, "kubectl", "was not created by a Helm release,"],
-    ])("do not change a cluster of %s", async (_, owner, manager, said) => {
-      there(owner, manager);
+    it.each<[string, string | null, string]>([
+      ["another release", "first", "belongs to the release first,"],
+      ["no release", null, "was not created by a Helm release,"],
+    ])("do not change a cluster of %s", async (_, owner, said) => {
+      there(owner);
       const writes = fixture.server.writes.length;
       await expect(passing(applyCluster(options, named("second")))).rejects.toMatchObject({
         code: "SYNOD_ERR_CLUSTER_TAKEN",
@@ -149,11 +145,8 @@ describe("the jobs of the Helm chart", () => {
       expect(fixture.cluster.metadata.annotations).toEqual({ "synod.dev/release": "second" });
     });
 
-    it.each<[string, string | null, string]>([
-      ["its own cluster", "second", "synod-chart"],
-      ["one of a chart that named no release", null, "synod-chart"],
-    ])("apply to %s", async (_, owner, manager) => {
-      there(owner, manager);
+    it("apply to its own cluster", async () => {
+      there("second");
       await passing(applyCluster(options, named("second")));
       expect(fixture.cluster.metadata.annotations).toEqual({ "synod.dev/release": "second" });
     });

@@ -16,7 +16,6 @@ import { LeaderConfigMap } from "../../src/controller/reconcile/leader-config-ma
 import { Reconciler } from "../../src/controller/reconcile/reconciler.ts";
 import { applyCluster, deleteCluster } from "../../src/controller/cluster-job.ts";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
-import { namesOf } from "../../src/controller/resource/names.ts";
 import { makeBootstrap } from "../../src/controller/reconcile/bootstrap-config-map.ts";
 import { asArgoCd, everythingIn, superfluous } from "../support/argo-cd.ts";
 import { clusterOf, HAS_HELM, only, render } from "../chart/helm.ts";
@@ -218,7 +217,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("the controller with a real API serve
     );
   });
 
-  it("leaves nothing that Argo CD deletes when it prunes, and protects the data of earlier releases too", async () => {
+  it("leaves nothing that Argo CD deletes when it prunes, and protects claims that get its label again", async () => {
     const application = "synod";
     const values = { cluster: { nodeSelector: { "synod.dev/no-such-node": "true" } } };
     const chart = render({ release: application, namespace: NAMESPACE, values });
@@ -240,13 +239,12 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("the controller with a real API serve
     const pruned = kubectl(["--namespace", NAMESPACE, ...prune], only(chart, "ServiceAccount", `${name}-controller`));
     expect(pruned).toMatchObject({ ok: true, output: expect.not.stringContaining("pruned") });
 
-    const kept = [...claims, `ConfigMap/${namesOf(name).bootstrapConfigMap}`, `Secret/${namesOf(name).keySecret}`];
-    const earlier = ["app.kubernetes.io/instance=synod", "synod.dev/cluster-"];
+    const labels = ["app.kubernetes.io/instance=synod", "synod.dev/cluster-"];
     const options = ["argocd.argoproj.io/sync-options-", "argocd.argoproj.io/compare-options-"];
-    expect(kubectl(["-n", NAMESPACE, "label", ...kept, ...earlier])).toMatchObject({ ok: true });
-    expect(kubectl(["-n", NAMESPACE, "annotate", ...kept, ...options])).toMatchObject({ ok: true });
+    expect(kubectl(["-n", NAMESPACE, "label", ...claims, ...labels])).toMatchObject({ ok: true });
+    expect(kubectl(["-n", NAMESPACE, "annotate", ...claims, ...options])).toMatchObject({ ok: true });
     expect(found().map(({ object, pruned }) => [object, pruned])).toEqual(
-      expect.arrayContaining(kept.map((object) => [object, true])),
+      expect.arrayContaining(claims.map((object) => [object, true])),
     );
     await reconciler.pass(`${NAMESPACE}/${name}`);
     expect(found()).toEqual([]);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { CHART, HAS_HELM, ROOT, run } from "../chart/helm.ts";
 
-const IGNORED = new Set(["node_modules", "dist", ".git", "fixtures"]);
+const IGNORED = new Set(["node_modules", "dist", ".git"]);
 
 function read(pattern: string): string {
   return globSync(pattern, { cwd: ROOT, exclude: (path) => IGNORED.has(path.split("/").at(-1) ?? "") })

@@ -1,19 +1,19 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, expect, inject, test } from "vitest";
+import { describe, expect, inject, onTestFinished, test } from "vitest";
 import { claimName } from "../../src/controller/resource/names.ts";
 import { CHART, helm, imageValues, KUBE_VERSION } from "./support/helm.ts";
 import { Keys } from "./support/keys.ts";
 import { kubectl } from "./support/kubectl.ts";
 import { LoadRun } from "./support/load-run.ts";
 import { Place } from "./support/place.ts";
+import { NEW_FIELD, writePreviousChart } from "./support/previous-chart.ts";
 import { Release } from "./support/release.ts";
 import { scene } from "./support/scene.ts";
 import { until } from "./support/until.ts";
 
 const START_BOUND_MS = 120_000;
-/** A chart from before the first release, and a field that its CRD lacks. */
-const PREVIOUS_CHART = join(import.meta.dirname, "fixtures/synod-0.0.9");
-const NEW_FIELD = "restartedAt";
 
 describe("helm install, upgrade, rollback, uninstall", () => {
   const here = scene("install");
@@ -21,8 +21,14 @@ describe("helm install, upgrade, rollback, uninstall", () => {
   let keys: Keys;
 
   /** Installs the previous chart. Its CRD may have to be taken over from another release. */
-  const installPrevious = (): Promise<Release> =>
-    Release.install(here().place, { image: here().images.synod, chart: PREVIOUS_CHART, options: ["--take-ownership"] });
+  const installPrevious = async (): Promise<Release> => {
+    const { place, images } = here();
+    const chart = await mkdtemp(join(tmpdir(), "synod-e2e-chart-"));
+    onTestFinished(() => rm(chart, { recursive: true }));
+    await writePreviousChart(chart);
+    const values = { crds: { takeOver: true } };
+    return Release.install(place, { image: images.synod, chart, values, options: ["--take-ownership"] });
+  };
 
   test("installs the CRD and the first PaxosCluster in one release", async ({ skip }) => {
     if (!inject("freshCluster")) skip("the cluster has the CRD already");

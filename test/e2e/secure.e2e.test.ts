@@ -58,7 +58,7 @@ describe("a cluster without any security settings", () => {
     until(`all members serve ${what}`, CHANGE_BOUND_MS, async () => {
       const pem = secret("synod-key")["tls.pem"] ?? "";
       if (!isWanted(pem)) return "the Secret has another one";
-      const loaded = (await cluster.statuses()).filter(({ security }) => security?.tls === fileFingerprint(pem));
+      const loaded = (await cluster.statuses()).filter(({ security }) => security.tls === fileFingerprint(pem));
       return loaded.length === 3 ? null : `${loaded.length} do`;
     });
   const allow = async (access: readonly object[] | null): Promise<void> => {

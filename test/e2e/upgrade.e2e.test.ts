@@ -72,8 +72,8 @@ describe("upgrading a cluster from the previous version", () => {
     await load.requireGapWithin(LONGEST_PAUSE_MS, fromNs);
     expect((await load.end()).writes).toBeGreaterThan(100);
     expect(load.operations.filter(({ outcome }) => outcome !== "ok")).toEqual([]);
-    const links = (await cluster.statuses()).flatMap(({ peers }) => peers.map(({ encrypted }) => encrypted));
-    expect(links).toEqual(Array(6).fill(true));
+    const links = (await cluster.statuses()).flatMap(({ peers }) => peers.map(({ link }) => link));
+    expect(links).toEqual(Array(6).fill("up"));
     expect(await keys.get("written-before")).toBe("the upgrade");
     expect(cluster.resource.status?.clusterId).toBe(clusterId);
     // After the update, Argo CD must not find anything that it would delete.

@@ -2,7 +2,6 @@ import { mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { SynodClient } from "../../src/client/client.ts";
 import { findPorts } from "../../src/dev-cluster/ports.ts";
 import { Program } from "../dev-cluster/harness.ts";
 import { unpackPreviousRelease } from "../e2e/support/previous-release.ts";
@@ -131,48 +130,6 @@ describe("a rolling update from the previous release", () => {
       const values = await Promise.all(["before", "between", "leased"].map((key) => get(cluster.node("n1").url, key)));
       expect(values.map(({ body }) => body)).toEqual(["1", "2", "3"]);
     }));
-});
-
-/** All encrypted links, as `n1-n2` for the one that n1 reports. */
-async function encryptedLinks(cluster: TestCluster): Promise<string> {
-  const statuses = await Promise.all(cluster.names.map((name) => cluster.status(name)));
-  const links = statuses.flatMap(({ name, peers }) =>
-    peers.filter(({ encrypted }) => encrypted === true).map((peer) => `${name}-${peer.name}`),
-  );
-  return links.join(" ");
-}
-
-describe("a rolling update to the first release that encrypts links", () => {
-  it("loses no write, and leaves no plain link", () =>
-    withReleases(
-      ["n1", "n2", "n3"],
-      async (cluster) => {
-        await using client = new SynodClient({ endpoints: cluster.urls });
-        let writes = 0;
-        const updated = new AbortController();
-        const write = async (writer: number): Promise<void> => {
-          while (!updated.signal.aborted) {
-            await client.put(`writer-${writer}`, String(++writes));
-          }
-        };
-        const writers = Promise.all([1, 2, 3, 4].map(write));
-        const update = async (): Promise<void> => {
-          for (const name of cluster.names) {
-            await restart(cluster, name, "this");
-            await cluster.untilLinked(name);
-            if (name === "n1") expect(await encryptedLinks(cluster)).toBe("");
-          }
-          await until("all links are encrypted", async () => {
-            const links = await encryptedLinks(cluster);
-            return links === "n1-n2 n1-n3 n2-n1 n2-n3 n3-n1 n3-n2" ? null : links;
-          });
-        };
-        await Promise.race([update(), writers]).finally(() => updated.abort());
-        await writers;
-        expect(writes).toBeGreaterThan(100);
-      },
-      true,
-    ));
 });
 
 describe("a new cluster", () => {

@@ -1,11 +1,12 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
+import { ACCESS_FILE, CA_FILE, fileFingerprint, TLS_FILE } from "../../src/access/access-file.ts";
 import { acceptTls } from "../../src/api/accept-tls.ts";
 import { selfSigned } from "../../src/api/self-signed.ts";
 import { PROOF_HEADER, PROOF_PATH, proveKeys, provenKey } from "../../src/auth/call-proof.ts";
 import { channelId } from "../../src/auth/channel-id.ts";
 import type { KeyRing } from "../../src/auth/key-ring.ts";
-import type { Members, NamedBallot, Status } from "../../src/client/types.ts";
+import type { Members, NamedBallot, SecurityStatus, Status } from "../../src/client/types.ts";
 import type { BootstrapBody } from "../../src/client/member-client.ts";
 
 export interface MemberCall {
@@ -21,8 +22,8 @@ const CREDENTIALS = selfSigned();
 type Voters = BootstrapBody["configuration"]["voters"];
 
 /**
- * The parts of a member that the controller calls, over real HTTP and TLS. It accepts a bootstrap record. Tests set what its
- * status shows.
+ * The parts of a member that the controller calls, over real HTTP and TLS. It accepts a bootstrap record. Tests set
+ * what its status shows.
  */
 export class FakeMember {
   readonly name: string;
@@ -32,6 +33,8 @@ export class FakeMember {
   role: Status["role"] = "removed";
   leader: { readonly name: string; readonly round: number; readonly memberId: string } | null = null;
   keys: KeyRing | null = null;
+  /** The text of a security file in the member's key folder. */
+  readFile: (name: string) => string = () => "";
   fence: Status["fence"] = null;
   /** The answer of `GET /v1/members`. Null: derived from the status. */
   members: Members | null = null;
@@ -173,10 +176,23 @@ export class FakeMember {
       role,
       fence,
       keys: keys?.fingerprints ?? [],
+      security: this.#security(),
       leader: leader?.name ?? null,
       ballot: this.#ballot(),
       fenced: fence?.reason ?? null,
       configuration: { voters, learners: [] },
+    };
+  }
+
+  #security(): SecurityStatus {
+    return {
+      clients: "Require",
+      access: fileFingerprint(this.readFile(ACCESS_FILE)),
+      tls: fileFingerprint(this.readFile(TLS_FILE)),
+      ca: fileFingerprint(this.readFile(CA_FILE)),
+      certificateExpiresMs: Number.MAX_SAFE_INTEGER,
+      lastPlainRequestMs: null,
+      problems: [],
     };
   }
 

@@ -155,10 +155,7 @@ describe("a process without the key", () => {
     const a = await member({ number: 1, keys: ring(1) });
     const { sent, received } = await record(a);
     const wire = Buffer.concat([...sent, ...received]).toString("latin1");
-    const secrets = [
-      Buffer.from(key(1)),
-      Buffer.from(key(1)).toString("hex"),
-    ];
+    const secrets = [Buffer.from(key(1)), Buffer.from(key(1)).toString("hex")];
     for (const secret of secrets)
       expect(wire).not.toContain(typeof secret === "string" ? secret : secret.toString("latin1"));
     expect(wire).toContain(fingerprint(key(1)));

@@ -96,7 +96,7 @@ async function createSeed(options: FromBackup): Promise<BootstrapRecord> {
 async function requireRules({ keys, now, pause }: FromBackup, url: string): Promise<void> {
   const member = new MemberClient(url, { timeoutMs: CALL_MS, keys });
   for (const deadline = now() + RULES_MS; now() < deadline; await pause(100))
-    if (((await member.status()).security?.clients ?? "Open") !== "Open") return;
+    if ((await member.status()).security.clients !== "Open") return;
   throw new SynodError(
     "SYNOD_ERR_BAD_REQUEST",
     `The backup has access rules, but ${url} has none. Copy access.json to its key folder, then run this command again.`,

@@ -14,7 +14,8 @@ const RENEW_AFTER_MS = (TOKEN_SECONDS * 1_000) / 2;
 
 /**
  * Opens tunnels to the members, and makes all requests from this process use the cluster's CA and a token. Throws
- * `SYNOD_ERR_KUBERNETES` if the user of the kubeconfig lacks the necessary permissions.
+ * `SYNOD_ERR_KUBERNETES` if the user of the kubeconfig lacks the necessary permissions, and `SYNOD_ERR_UNREACHABLE` if
+ * there is no such cluster yet.
  */
 export async function connectToPods(flags: KubernetesFlags): Promise<PodNodes> {
   const { config, namespace: current } = await connectionFromEnvironment();
@@ -22,13 +23,15 @@ export async function connectToPods(flags: KubernetesFlags): Promise<PodNodes> {
   const client = new KubeClient(config);
   const connect = await client.get<V1ConfigMap>({ kind: "ConfigMap", namespace, name: namesOf(name).connectConfigMap });
   const ca = connect?.data?.["ca.crt"];
-  // The controller of an earlier release publishes no CA, and its members need no token.
-  if (ca !== undefined) {
-    // Do not take the audience from the ConfigMap: an attacker who edits it could ask for a token for the API server.
-    const audience = audienceOf(name, namespace);
-    const token = await renewing(() => client.token({ namespace, name: serviceAccount }, audience, TOKEN_SECONDS));
-    setDefaultCredentials({ ca, token, servername: clientHost({ metadata: { name, namespace } }) });
-  }
+  if (ca === undefined)
+    throw new SynodError(
+      "SYNOD_ERR_UNREACHABLE",
+      `The controller has published no CA for a cluster ${name} in the namespace ${namespace}. See \`kubectl describe synod\`.`,
+    );
+  // Do not take the audience from the ConfigMap: an attacker who edits it could ask for a token for the API server.
+  const audience = audienceOf(name, namespace);
+  const token = await renewing(() => client.token({ namespace, name: serviceAccount }, audience, TOKEN_SECONDS));
+  setDefaultCredentials({ ca, token, servername: clientHost({ metadata: { name, namespace } }) });
   const nodes = new PodNodes(config, namespace, name);
   await nodes.open();
   return nodes;

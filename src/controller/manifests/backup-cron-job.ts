@@ -1,11 +1,10 @@
 import type { V1CronJob } from "@kubernetes/client-node";
 import { clientHost, MEMBER_PORT, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { locationIn, type PodAccess } from "./backup-place.ts";
+import { locationIn } from "./backup-place.ts";
 import { backupPod } from "./backup-pod.ts";
 import { CREDENTIALS_ENV, CREDENTIALS_MOUNT, credentialsVolume } from "./credentials-volume.ts";
 import { ownedMetadata } from "./owner.ts";
-import { KEY_MOUNT, keyVolume } from "./pod-parts.ts";
 
 const DEFAULT_KEEP = 24;
 /** A member takes at most ten minutes to produce a backup, and the job may make two attempts. */
@@ -15,13 +14,12 @@ const LATE_SECONDS = 600;
 /** Holds the scratch member's data, and the backup until it is uploaded. */
 const SCRATCH_MOUNT = { name: "scratch", mountPath: "/tmp" };
 
-/** The CronJob that saves scheduled backups. Null if the spec has no schedule. */
+/** The CronJob that saves scheduled backups. Its token allows nothing else. Null if the spec has no schedule. */
 export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1CronJob | null {
   const { metadata, spec } = cluster;
   if (spec.backup === undefined) return null;
   const { schedule, keep = DEFAULT_KEEP } = spec.backup;
   const names = namesOf(metadata.name);
-  const members = accessToMembers(cluster);
   const folder = locationIn(spec.backup, cluster);
   return {
     apiVersion: "batch/v1",
@@ -37,36 +35,15 @@ export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1Cr
           activeDeadlineSeconds: DEADLINE_SECONDS,
           template: backupPod(cluster, {
             command: "rotate",
-            args: [folder, "--keep", String(keep), ...members.args],
-            env: [...members.env],
+            args: [folder, "--keep", String(keep)],
+            env: [{ name: "SYNOD_ENDPOINT", value: `https://${clientHost(cluster)}:${MEMBER_PORT}` }, CREDENTIALS_ENV],
             place: spec.backup,
-            volumes: [...members.volumes, { name: SCRATCH_MOUNT.name, emptyDir: {} }],
-            mounts: [...members.mounts, SCRATCH_MOUNT],
+            volumes: [credentialsVolume(metadata.name, metadata.namespace), { name: SCRATCH_MOUNT.name, emptyDir: {} }],
+            mounts: [CREDENTIALS_MOUNT, SCRATCH_MOUNT],
             assignsUsers,
           }),
         },
       },
     },
-  };
-}
-
-/**
- * The job gets a token that only allows backups. A cluster that still accepts plaintext clients may have members that
- * do not support tokens, so its job gets the cluster key.
- */
-function accessToMembers(cluster: PaxosCluster): PodAccess & { readonly args: readonly string[] } {
-  const { name, namespace } = cluster.metadata;
-  if (cluster.spec.security?.clients === "Require")
-    return {
-      args: [],
-      env: [{ name: "SYNOD_ENDPOINT", value: `https://${clientHost(cluster)}:${MEMBER_PORT}` }, CREDENTIALS_ENV],
-      volumes: [credentialsVolume(name, namespace)],
-      mounts: [CREDENTIALS_MOUNT],
-    };
-  return {
-    args: ["--key-folder", KEY_MOUNT.mountPath],
-    env: [{ name: "SYNOD_ENDPOINT", value: `http://${namesOf(name).client}:${MEMBER_PORT}` }],
-    volumes: [keyVolume(cluster)],
-    mounts: [KEY_MOUNT],
   };
 }

@@ -22,8 +22,8 @@ export function keptMetadata(cluster: string): Required<Pick<V1ObjectMeta, "labe
 }
 
 /**
- * Whether a retained object still has the label that Argo CD tracks. New claims have it, because Kubernetes copies the
- * StatefulSet's selector onto them. Objects created by earlier releases have it too.
+ * Whether a claim still has the label that Argo CD tracks. New claims have it, because Kubernetes copies the
+ * StatefulSet's selector onto them.
  */
 export function isExposed(cluster: string, { metadata }: KubernetesObject): boolean {
   const { labels = {} } = metadata ?? {};
@@ -31,7 +31,7 @@ export function isExposed(cluster: string, { metadata }: KubernetesObject): bool
   return copied && labels[CLUSTER_LABEL] === undefined;
 }
 
-/** The changes that protect an exposed object, as a merge patch of its metadata. */
+/** The changes that protect an exposed claim, as a merge patch of its metadata. */
 export function protection(cluster: string): object {
   const { labels, annotations } = keptMetadata(cluster);
   return { labels: { ...labels, [INSTANCE_LABEL]: null }, annotations };

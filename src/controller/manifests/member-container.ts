@@ -1,4 +1,4 @@
-import type { V1Container, V1PodSpec, V1Probe } from "@kubernetes/client-node";
+import type { V1Container, V1Probe } from "@kubernetes/client-node";
 import { DATA_CLAIM, ETCD_PORT, ETCD_PORT_NAME, MEMBER_PORT, MEMBER_PORT_NAME, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { containerSecurity, imageOf, KEY_MOUNT } from "./pod-parts.ts";
@@ -11,8 +11,6 @@ export const DATA_FOLDER = `${DATA_MOUNT.mountPath}/data`;
 const FOLDER_WAIT_SECONDS = 120;
 /** Time for a member to start, including the wait for the lock and reading a large log. */
 const STARTUP_SECONDS = 600;
-/** This is a flag on purpose. An older release rejects it and exits, instead of serving unauthenticated clients. */
-export const SECURE_FLAG = "--secure";
 
 /** The member's container. It complies with the restricted Pod Security Standard. */
 export function memberContainer(cluster: PaxosCluster): V1Container {
@@ -22,7 +20,7 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
     ...imageOf(cluster),
     args: [
       ...memberArguments(spec),
-      ...(spec.security?.clients === "Require" ? [SECURE_FLAG] : []),
+      ...(spec.security?.clients === "Accept" ? [] : ["--secure"]),
       ...etcdArguments(cluster),
     ],
     env: [
@@ -50,11 +48,6 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
     securityContext: containerSecurity(cluster),
     volumeMounts: [DATA_MOUNT, KEY_MOUNT, ...(spec.extraVolumeMounts ?? [])],
   };
-}
-
-/** Whether the pod was created for a cluster whose clients need TLS. */
-export function requiresTls(pod: V1PodSpec | undefined): boolean {
-  return pod?.containers.find(({ name }) => name === CONTAINER)?.args?.includes(SECURE_FLAG) === true;
 }
 
 function etcdArguments({ metadata: { name, namespace }, spec }: PaxosCluster): string[] {

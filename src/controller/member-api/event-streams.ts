@@ -14,7 +14,7 @@ export interface FollowedPod extends PodAddress {
 export interface EventStreamsOptions {
   readonly clock: Clock;
   readonly urlOf: (pod: FollowedPod) => string;
-  /** Returns the keys of the pod's cluster, or null to try again later. Called before each connection. Never rejects. */
+  /** Returns the keys of the pod's cluster, or null to try later. Called before each connection. Never rejects. */
   readonly keysOf: (pod: FollowedPod) => Promise<KeyRing | null>;
   /** Called when a pod's stream opens, or delivers an event that may mean a change of leader or membership. */
   readonly onChange: (pod: FollowedPod) => void;

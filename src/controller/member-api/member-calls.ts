@@ -20,7 +20,10 @@ export interface PodAddress {
   readonly ip: string;
 }
 
-/** The URL of the member in a pod. It uses the pod's IP address, so that no other pod can respond. Calls with keys use TLS despite the scheme. */
+/**
+ * The URL of the member in a pod. It uses the pod's IP address, so that no other pod can respond. Calls with keys use
+ * TLS despite the scheme.
+ */
 export function podUrl({ ip }: PodAddress): string {
   return `http://${ip.includes(":") ? `[${ip}]` : ip}:${MEMBER_PORT}`;
 }

@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import type { PaxosClusterStatus } from "../resource/paxos-cluster.ts";
-import type { ExposedObject } from "./observed.ts";
+import type { ExposedClaim } from "./observed.ts";
 
 /** A problem to report as an Event of the PaxosCluster. Completed actions are reported when they are done, not here. */
 export interface Notice {
@@ -96,7 +96,7 @@ export type Action =
   /** Sets or removes the owner reference that makes Kubernetes delete the claim together with the PaxosCluster. */
   | { readonly type: "ownClaim"; readonly name: string; readonly owned: boolean }
   /** Labels an object so that Argo CD does not delete it. */
-  | ({ readonly type: "protect" } & ExposedObject)
+  | ({ readonly type: "protect" } & ExposedClaim)
   | { readonly type: "labelLeader"; readonly pod: string; readonly leads: boolean };
 
 /** The outcome of one pass. */

@@ -16,8 +16,6 @@ export interface ObservedPod {
   /** The StatefulSet revision that the pod was created from. */
   readonly revision: string;
   readonly leaderLabel: boolean;
-  /** The member was started for a cluster whose clients need TLS. */
-  readonly secure: boolean;
   /**
    * The fingerprint of the key that the kubelet was last asked to mount, and when (in milliseconds since 1970). Null if
    * it was never asked.
@@ -72,8 +70,7 @@ export interface ObservedMember {
   readonly keys: readonly string[];
   /** The fraction of the last minute's scheduling periods in which the CPU limit throttled the member, from 0 to 1. */
   readonly cpuThrottled: number;
-  /** Null for a release without TLS for clients. */
-  readonly security: SecurityStatus | null;
+  readonly security: SecurityStatus;
 }
 
 /** A member listed in the Paxos configuration, as the leader sees it. */
@@ -145,9 +142,8 @@ export interface ObservedCredentials {
   readonly problems: readonly { readonly reason: string; readonly message: string }[];
 }
 
-/** An object that must outlive its PaxosCluster, and that Argo CD could delete by mistake. */
-export interface ExposedObject {
-  readonly kind: "PersistentVolumeClaim" | "ConfigMap" | "Secret";
+/** A volume claim that Argo CD could delete by mistake. */
+export interface ExposedClaim {
   readonly name: string;
   readonly uid: string;
 }
@@ -173,7 +169,7 @@ export interface Observed {
    * null, which must not be mistaken for a missing object.
    */
   readonly unusable: readonly string[];
-  readonly exposed: readonly ExposedObject[];
+  readonly exposed: readonly ExposedClaim[];
   /** What Kubernetes last reported about objects that have not started for a while, by "Kind/name". */
   readonly reports: ReadonlyMap<string, string>;
   /** The platform assigns user and group ids to pods, and rejects pods that set their own. OpenShift does this. */

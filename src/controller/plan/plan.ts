@@ -101,7 +101,7 @@ function startOver(situation: Situation): Plan | null {
 
 /** Stops Argo CD from deleting objects that outlive the PaxosCluster. */
 function planProtection({ observed }: Situation): readonly Action[] {
-  return observed.exposed.map((object) => ({ type: "protect", ...object }));
+  return observed.exposed.map((claim) => ({ type: "protect", ...claim }));
 }
 
 function planAll(situation: Situation): Plan {

@@ -11,18 +11,18 @@ export function planCredentials({ observed: { credentials } }: Situation): reado
   return credentials.outdated.length === 0 ? [] : [{ type: "writeCredentials" }];
 }
 
-/** Members that have not loaded the certificate or the rules in their Secret. Older releases load neither. */
+/** Members that have not loaded the certificate or the rules in their Secret. */
 export function lackingCredentials({ members, observed: { credentials } }: Situation): readonly ObservedMember[] {
   const { outdated, files } = credentials;
   if (outdated.length > 0) return [];
-  return [...members.values()].filter(
-    ({ security }) => security !== null && FILES.some((file) => files[file] !== null && files[file] !== security[file]),
+  return [...members.values()].filter(({ security }) =>
+    FILES.some((file) => files[file] !== null && files[file] !== security[file]),
   );
 }
 
 export function awaitCredentials(situation: Situation): Step | null {
   // Waiting does not help a member that rejects a file. The Secure condition reports that case.
-  const lacking = lackingCredentials(situation).filter(({ security }) => security?.problems.length === 0);
+  const lacking = lackingCredentials(situation).filter(({ security }) => security.problems.length === 0);
   if (lacking.length === 0) return null;
   const message = `Waiting for ${listOf(lacking)} to load the new certificate or access rules.`;
   return wait("DistributingCredentials", message, POLL_MS);
@@ -35,7 +35,7 @@ export function secureOf(situation: Situation): Verdict {
   const [problem] = [...credentials.problems, ...members.flatMap((member) => problemOf(member, nowMs) ?? [])];
   if (problem !== undefined) return { status: "False", ...problem };
   if (members.length === 0) return { status: "Unknown", reason: "MembersUnreachable", message: "No member responds." };
-  if (members.every(({ security }) => security?.clients === "Require"))
+  if (members.every(({ security }) => security.clients === "Require"))
     return { status: "True", reason: "ClientsAuthenticated", message: "Clients need TLS and an identity." };
   return {
     status: "False",
@@ -47,8 +47,6 @@ export function secureOf(situation: Situation): Verdict {
 }
 
 function problemOf({ name, security }: ObservedMember, nowMs: number): Remark | null {
-  if (security === null)
-    return { reason: "MemberTooOld", message: `${name} runs a release without TLS for clients. Update spec.image.` };
   if (security.problems.length > 0)
     return { reason: "FileRejected", message: `${name}: ${security.problems.join(" ")}` };
   if ((security.certificateExpiresMs ?? 0) > nowMs) return null;

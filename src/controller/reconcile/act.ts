@@ -108,7 +108,7 @@ export class Actor {
         return this.#ownClaim(action);
       case "protect":
         return void (await this.#options.client.patch(
-          { kind: action.kind, namespace: this.#namespace, name: action.name },
+          { kind: "PersistentVolumeClaim", namespace: this.#namespace, name: action.name },
           { metadata: { uid: action.uid, ...protection(this.#name) } },
         ));
       case "announceKey":

@@ -48,12 +48,11 @@ export async function observe(
     client.assignsUsers(),
     observeBackupRules(client, cluster, objects),
   ]);
-  const access = desiredAccess(cluster, objects, stored.key.files, issuerKeys);
+  const access = desiredAccess(cluster, stored.key.files, issuerKeys);
   const credentials = await prepareCredentials(cluster, stored, access, nowMs);
-  const spec = { ...cluster.spec, security: { ...cluster.spec.security, clients: access.clients } };
   return {
     observed: {
-      cluster: { ...cluster, spec },
+      cluster,
       credentials: credentials.observed,
       nowMs,
       ...objects,

@@ -44,7 +44,7 @@ async function ask(calls: MemberCalls, urlOf: UrlOf, pod: ObservedPod): Promise<
 }
 
 function describeMember({ pod, status }: Answer): ObservedMember {
-  const { name, id, cluster, role, fence, keys, cpuThrottled } = status;
+  const { name, id, cluster, role, fence, keys, cpuThrottled, security } = status;
   const { ordinal, uid: podUid } = pod;
   return {
     ordinal,
@@ -56,7 +56,7 @@ function describeMember({ pod, status }: Answer): ObservedMember {
     fence,
     keys,
     cpuThrottled,
-    security: status.security ?? null,
+    security,
   };
 }
 

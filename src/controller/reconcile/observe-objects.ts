@@ -10,13 +10,12 @@ import type {
 } from "@kubernetes/client-node";
 import { SynodError } from "../../errors/synod-error.ts";
 import type { KubeClient } from "../kube/client.ts";
-import { isOutcome } from "../kube/kube-error.ts";
 import type { Kind } from "../kube/resources.ts";
 import { isExposed } from "../manifests/kept-objects.ts";
 import { claimSelectorText, selectorText } from "../manifests/labels.ts";
-import { CONTAINER, requiresTls, SECURE_FLAG } from "../manifests/member-container.ts";
+import { CONTAINER } from "../manifests/member-container.ts";
 import type { ClusterKeys } from "../member-api/cluster-keys.ts";
-import type { ExposedObject, Observed, ObservedClaim, ObservedPod, ObservedStatefulSet } from "../plan/observed.ts";
+import type { Observed, ObservedClaim, ObservedPod, ObservedStatefulSet } from "../plan/observed.ts";
 import {
   claimOrdinalOf,
   KEY_ANNOTATION,
@@ -58,7 +57,6 @@ export async function observeObjects(
   const [managed, pods, allClaims, bootstrap, secret] = await Promise.all([
     Promise.all([
       ...managedObjects(cluster).map(([kind, objectName]) => client.get({ kind, namespace, name: objectName })),
-      ...jobsOf(cluster).map((job) => getJob(client, { ...job, namespace })),
     ]),
     client.list<V1Pod>({ kind: "Pod", namespace }, { labelSelector: selectorText(name) }),
     client.list<V1PersistentVolumeClaim>(
@@ -82,11 +80,9 @@ export async function observeObjects(
     bootstrap: record.content,
     secret: key.content,
     unusable: [...record.unusable, ...key.unusable],
-    exposed: [
-      ...claims.flatMap((claim) => exposed(name, "PersistentVolumeClaim", claim)),
-      ...exposed(name, "ConfigMap", bootstrap),
-      ...exposed(name, "Secret", secret),
-    ],
+    exposed: claims
+      .filter((claim) => isExposed(name, claim))
+      .map(({ metadata }) => ({ name: metadata?.name ?? "", uid: metadata?.uid ?? "" })),
     keys: secret === null ? null : readKeys(secret),
     keySecret: secret,
   };
@@ -106,11 +102,6 @@ function readable<Stored, Content>(
   }
 }
 
-function exposed(cluster: string, kind: ExposedObject["kind"], object: KubernetesObject | null): ExposedObject[] {
-  if (object === null || !isExposed(cluster, object)) return [];
-  return [{ kind, name: object.metadata?.name ?? "", uid: object.metadata?.uid ?? "" }];
-}
-
 function managedObjects({ metadata, spec }: PaxosCluster): readonly (readonly [Kind, string])[] {
   const names = namesOf(metadata.name);
   return [
@@ -125,35 +116,9 @@ function managedObjects({ metadata, spec }: PaxosCluster): readonly (readonly [K
       ? []
       : [["ServiceAccount", names.backupServiceAccount] as const]),
     ["ConfigMap", names.leaderConfigMap],
+    ["CronJob", names.backupCronJob],
+    ["Job", names.restoreJob],
   ];
-}
-
-interface WantedJob {
-  readonly kind: Kind;
-  readonly name: string;
-  /** Whether the spec asks for the job. */
-  readonly wanted: boolean;
-}
-
-function jobsOf({ metadata, spec }: PaxosCluster): readonly WantedJob[] {
-  const names = namesOf(metadata.name);
-  return [
-    { kind: "CronJob", name: names.backupCronJob, wanted: spec.backup !== undefined },
-    { kind: "Job", name: names.restoreJob, wanted: spec.restoreFrom !== undefined },
-  ];
-}
-
-/** An older chart does not let the controller read jobs. That must not affect clusters that do not use jobs. */
-async function getJob(
-  client: Pick<KubeClient, "get">,
-  { kind, name, namespace, wanted }: WantedJob & { readonly namespace: string },
-): Promise<KubernetesObject | null> {
-  try {
-    return await client.get({ kind, namespace, name });
-  } catch (error) {
-    if (!wanted && isOutcome(error, "forbidden")) return null;
-    throw error;
-  }
 }
 
 function observeStatefulSet({ metadata, spec, status }: V1StatefulSet): ObservedStatefulSet {
@@ -214,8 +179,6 @@ function explain(status: V1Pod["status"]): string | null {
 
 /** The error that a member exited with, or else its last log line. */
 function lastWords(log: string): string | null {
-  if (log.includes(`unknown option '${SECURE_FLAG}'`))
-    return "this release cannot authenticate clients, so it only runs if spec.security.clients is Accept";
   const lines = log.trim().split("\n");
   const line = lines.findLast((each) => each.startsWith("SYNOD_ERR_")) ?? lines.at(-1) ?? "";
   return line === "" ? null : line.slice(0, MAX_CHARS);

@@ -1,6 +1,5 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import type { KubeClient } from "../kube/client.ts";
-import { isOutcome } from "../kube/kube-error.ts";
 import type { Observed } from "../plan/observed.ts";
 import { ordinalsBelow, unreadyMs } from "../plan/situation.ts";
 import { claimName, namesOf } from "../resource/names.ts";
@@ -59,17 +58,13 @@ function stuck(
   ];
 }
 
-/** Also returns null if the controller lacks permission to read events, as with the Role of an earlier release. */
 async function latestNote(
   client: Pick<KubeClient, "list">,
   namespace: string,
   [kind, name]: Subject,
 ): Promise<string | null> {
   const fieldSelector = `regarding.kind=${kind},regarding.name=${name}`;
-  const events = await client.list<Event>({ kind: "Event", namespace }, { fieldSelector }).catch((error: unknown) => {
-    if (isOutcome(error, "forbidden")) return { items: [] };
-    throw error;
-  });
+  const events = await client.list<Event>({ kind: "Event", namespace }, { fieldSelector });
   const latest = events.items.toSorted((one, other) => timeOf(other) - timeOf(one))[0];
   // Strip the prefix from notes such as "create Pod demo-0 in StatefulSet demo failed error: …".
   return latest?.note?.replace(/^create \w+ .* failed error: /, "").slice(0, MAX_CHARS) ?? null;

@@ -1,6 +1,5 @@
 import type { Clock } from "../../clock/clock.ts";
 import type { KubeClient } from "../kube/client.ts";
-import { isOutcome } from "../kube/kube-error.ts";
 import type { Lease } from "../kube/lease-election.ts";
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "../resource/names.ts";
 
@@ -48,19 +47,9 @@ export class OtherControllers {
     return first === undefined || isOwn(first) ? null : (first.metadata?.namespace ?? null);
   }
 
-  /**
-   * Returns an empty list if the controller lacks permission to list Leases, as with the ClusterRole of an earlier
-   * release.
-   */
   async #read(): Promise<readonly Lease[]> {
     const { client, own } = this.#options;
-    try {
-      const { items } = await client.list<Lease>({ kind: "Lease" }, { fieldSelector: `metadata.name=${own.name}` });
-      return items;
-    } catch (error) {
-      if (isOutcome(error, "forbidden")) return [];
-      throw error;
-    }
+    return (await client.list<Lease>({ kind: "Lease" }, { fieldSelector: `metadata.name=${own.name}` })).items;
   }
 
   #isRenewed({ spec }: Lease): boolean {
@@ -68,9 +57,8 @@ export class OtherControllers {
   }
 }
 
-/** Controllers of earlier releases do not say what they manage. Most manage their own namespace. */
 function managedBy({ metadata }: Lease): string | undefined {
-  return metadata?.annotations?.[MANAGES_ANNOTATION] ?? metadata?.namespace;
+  return metadata?.annotations?.[MANAGES_ANNOTATION];
 }
 
 function byAge(one: Lease, other: Lease): number {

@@ -121,13 +121,9 @@ export function claimOrdinalOf(cluster: string, claim: string): number | null {
 /** The DNS domain of most Kubernetes clusters. */
 const USUAL_DOMAIN = "cluster.local";
 
-/**
- * Fills in the DNS domain of the Kubernetes cluster, so that users do not have to set it. `cluster.local` is treated as
- * unset, because earlier releases wrote it into every PaxosCluster.
- */
+/** Fills in the DNS domain of the Kubernetes cluster, so that users do not have to set it. */
 export function withClusterDomain(cluster: PaxosCluster, found: string | null): PaxosCluster {
-  const { clusterDomain = USUAL_DOMAIN } = cluster.spec;
-  if (found === null || clusterDomain !== USUAL_DOMAIN) return cluster;
+  if (found === null || cluster.spec.clusterDomain !== undefined) return cluster;
   return { ...cluster, spec: { ...cluster.spec, clusterDomain: found } };
 }
 

@@ -163,7 +163,7 @@ export interface AccessRuleSpec {
 export interface SecuritySpec {
   /** Default: the cluster's namespace and its etcd clients may read and write all keys. */
   readonly access?: readonly AccessRuleSpec[];
-  /** Whether clients need TLS and an identity. If it is absent, the controller fills it in before it plans. */
+  /** Whether clients need TLS and an identity. Default: `Require`. */
   readonly clients?: "Accept" | "Require";
   /** A Secret with the members' certificate, in place of one from the cluster's own CA. */
   readonly tlsSecret?: string;

@@ -69,12 +69,7 @@ export class MembershipService implements Membership {
     const address = newcomer.id === undefined ? this.#keptAddress(memberId, newcomer.address) : newcomer.address;
     const view = await this.#change({ type: "addLearner", member: { id: memberId, name, address } }, plan);
     const { configuration, configurationSlot } = view;
-    await sendBootstrapRecord(
-      this.#port.fetch,
-      url,
-      memberId,
-      { cluster, configuration, configurationSlot },
-    );
+    await sendBootstrapRecord(this.#port.fetch, url, memberId, { cluster, configuration, configurationSlot });
     return { ...this.#describe(view), added: memberId };
   }
 

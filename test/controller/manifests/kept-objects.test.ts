@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { isExposed, keptMetadata, protection } from "../../../src/controller/manifests/kept-objects.ts";
-import { memberLabels, objectLabels } from "../../../src/controller/manifests/labels.ts";
+import { memberLabels } from "../../../src/controller/manifests/labels.ts";
 
 const INSTANCE = "app.kubernetes.io/instance";
 
@@ -14,10 +14,9 @@ describe("an object that outlives its PaxosCluster", () => {
 
   it.each([
     ["a new claim", memberLabels("demo"), true],
-    ["the key of an earlier release", objectLabels("demo"), true],
     ["one that is protected already", keptMetadata("demo").labels, false],
     ["one that somebody labelled again", { ...keptMetadata("demo").labels, [INSTANCE]: "demo" }, false],
-    ["a key from a repository that Argo CD syncs", { [INSTANCE]: "demo" }, false],
+    ["a claim from a repository that Argo CD syncs", { [INSTANCE]: "demo" }, false],
     ["an object without labels", undefined, false],
   ])("is labelled once: %s", (_, labels, exposed) => {
     expect(isExposed("demo", { metadata: labels === undefined ? {} : { labels } })).toBe(exposed);

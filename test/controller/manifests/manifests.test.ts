@@ -81,7 +81,7 @@ describe("the StatefulSet", () => {
       logLevel: "debug",
     });
     expect(container.args?.join(" ")).toBe(
-      "node --name $(POD_NAME) --data /var/lib/synod/data --listen [::]:7400 --key-folder /etc/synod/key --wait-for-folder 120 --heartbeat-ms 50 --election-timeout-ms 400 --memory-mib 1024 --history-minutes 5 --log-level debug",
+      "node --name $(POD_NAME) --data /var/lib/synod/data --listen [::]:7400 --key-folder /etc/synod/key --wait-for-folder 120 --heartbeat-ms 50 --election-timeout-ms 400 --memory-mib 1024 --history-minutes 5 --log-level debug --secure",
     );
     expect(podOf().container.args?.join(" ")).not.toMatch(/heartbeat|memory|history|log-level/);
   });
@@ -291,13 +291,13 @@ describe("the job that saves backups", () => {
     expect(pod?.metadata?.labels).not.toMatchObject(memberLabels("demo"));
     expect(pod?.spec?.volumes).toContainEqual({ name: "backups", persistentVolumeClaim: { claimName: "backups" } });
     expect(pod?.spec?.containers[0]).toMatchObject({
-      args: ["backup", "rotate", "/var/lib/synod-backups/demo", "--keep", "24", "--key-folder", "/etc/synod/key"],
+      args: ["backup", "rotate", "/var/lib/synod-backups/demo", "--keep", "24"],
       resources: { limits: { memory: "512Mi" } },
     });
   });
 
-  it("has a token instead of the cluster key once clients need one", () => {
-    const pod = podOfJob({ security: { clients: "Require" } })?.spec;
+  it.each(["Accept", "Require"] as const)("has a token instead of the cluster key with %s", (clients) => {
+    const pod = podOfJob({ security: { clients } })?.spec;
     expect(pod?.serviceAccountName).toBe("demo-backup");
     expect(pod?.volumes?.map(({ name }) => name)).toEqual(["synod", "scratch", "backups"]);
     expect(pod?.containers[0]?.args).not.toContain("--key-folder");

@@ -84,6 +84,7 @@ describe("the event streams of member pods", () => {
     streams = new EventStreams({
       clock,
       urlOf: () => url,
+      keysOf: async () => new KeyRing([key(1)]),
       onChange: ({ uid }) => changes.push(uid),
       onLeader: () => {},
     });

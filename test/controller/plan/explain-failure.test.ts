@@ -66,7 +66,7 @@ describe("the condition Degraded says why pods do not start", () => {
   });
 });
 
-it("protects objects that Argo CD could delete before it does anything else", () => {
-  const exposed = [{ kind: "Secret", name: "demo-key", uid: "1" }] as const;
+it("protects claims that Argo CD could delete before it does anything else", () => {
+  const exposed = [{ name: "data-demo-0", uid: "1" }] as const;
   expect(plan(observe({}, { exposed, objects: new Map() })).actions[0]).toEqual({ type: "protect", ...exposed[0] });
 });

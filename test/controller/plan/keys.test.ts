@@ -114,17 +114,16 @@ describe("the key", () => {
 });
 
 describe("certificates and access rules", () => {
-  const reporting = (changes: object | null) =>
-    observe({}, { members: [member(0), member(1, { security: changes && { ...SECURITY, ...changes } }), member(2)] });
+  const reporting = (changes: object) =>
+    observe({}, { members: [member(0), member(1, { security: { ...SECURITY, ...changes } }), member(2)] });
 
   it("are announced to a pod whose member has older ones", () => {
     expect(planned(reporting({ access: "a0" }))).toEqual(["announceKey demo-1 a1-t1-c1"]);
     expect(condition(reporting({ access: "a0" }), "Progressing")).toBe("True DistributingCredentials");
-    expect(planned(reporting(null))).toEqual([]);
+    expect(planned(reporting({}))).toEqual([]);
   });
 
   it.each([
-    [null, "MemberTooOld"],
     [{ clients: "Accept" }, "PlainClientsAccepted"],
     [{ certificateExpiresMs: 1 }, "NoValidCertificate"],
     [{ problems: ["tls.pem is damaged."] }, "FileRejected"],

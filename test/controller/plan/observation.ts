@@ -217,7 +217,7 @@ function short(action: Action): string {
     case "resizeClaim":
       return `resizeClaim ${action.name} ${action.size}`;
     case "protect":
-      return `protect ${action.kind}/${action.name}`;
+      return `protect ${action.name}`;
     case "ownClaim":
       return `ownClaim ${action.name} ${action.owned}`;
     case "announceKey":

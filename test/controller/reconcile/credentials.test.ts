@@ -6,7 +6,6 @@ import { type AccessFile, parseAccessFile } from "../../../src/access/access-fil
 import { createCa, issueServerCertificate } from "../../../src/certificates/issue.ts";
 import { certificatesIn, joinPem } from "../../../src/certificates/pem.ts";
 import { type Files, filesOf, secretDataOf } from "../../../src/controller/credentials/files.ts";
-import { requiresTls } from "../../../src/controller/manifests/member-container.ts";
 import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import { APPS, CLUSTERS, CORE, Fixture } from "./fixture.ts";
 
@@ -37,7 +36,7 @@ describe("the credentials of a cluster", () => {
   const secure = (): unknown => fixture.cluster.status?.conditions?.find(({ type }) => type === "Secure");
   const mode = (): unknown => {
     const set = fixture.server.get(`${APPS}/statefulsets`, "x") as V1StatefulSet;
-    return [access().clients, requiresTls(set.spec?.template.spec)];
+    return [access().clients, set.spec?.template.spec?.containers[0]?.args?.includes("--secure")];
   };
 
   beforeEach(async () => {
@@ -55,14 +54,11 @@ describe("the credentials of a cluster", () => {
     expect(signers()).toEqual([true]);
   });
 
-  it("accept the plain clients of an earlier release, and keep Require once it was set", async () => {
-    setSpec({ security: { clients: "Accept" } });
-    await pass();
-    putSecret("x-key", { current: secret("x-key")["current"] ?? "" });
+  it("accept plain clients only while the spec says so", async () => {
     for (const [security, expected] of [
-      [{}, ["Accept", false]],
-      [{ clients: "Require" }, ["Require", true]],
+      [{ clients: "Accept" }, ["Accept", false]],
       [{}, ["Require", true]],
+      [{ clients: "Require" }, ["Require", true]],
     ] as const) {
       setSpec({ security });
       await pass();

@@ -1,4 +1,5 @@
 import type { KubernetesObject, V1Secret } from "@kubernetes/client-node";
+import { filesOf } from "../../../src/controller/credentials/files.ts";
 import { KubeClient } from "../../../src/controller/kube/client.ts";
 import type { EventText } from "../../../src/controller/kube/event-recorder.ts";
 import { memberLabels } from "../../../src/controller/manifests/labels.ts";
@@ -32,6 +33,8 @@ export class Fixture {
     this.server = server;
     this.members = members;
     this.client = new KubeClient(server.config);
+    for (const member of members)
+      member.readFile = (name) => filesOf(server.get(`${CORE}/secrets`, "x-key") ?? null)[name] ?? "";
   }
 
   static async start(replicas: number): Promise<Fixture> {

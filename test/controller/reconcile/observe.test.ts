@@ -27,23 +27,13 @@ describe("the observation of a cluster", () => {
     fixture.server.put(CLUSTERS, { ...fixture.cluster, status: { conditions } } as KubernetesObject);
   };
 
-  it("names the kept objects that have the labels of an earlier release, and a pass protects them", async () => {
+  it("names the claims that have the labels of their StatefulSet, and a pass protects them", async () => {
     const reconciler = await fixture.settle();
     expect((await observe()).exposed).toEqual([]);
-    const earlier = { ...claim("").metadata?.labels };
-    for (const [collection, name] of [
-      [`${CORE}/persistentvolumeclaims`, "data-x-1"],
-      [`${CORE}/configmaps`, "x-bootstrap"],
-      [`${CORE}/secrets`, "x-key"],
-    ] as const) {
-      const object = fixture.server.get(collection, name);
-      fixture.server.put(collection, { ...object, metadata: { ...object?.metadata, labels: earlier } });
-    }
-    expect((await observe()).exposed.map(({ kind, name }) => `${kind}/${name}`)).toEqual([
-      "PersistentVolumeClaim/data-x-1",
-      "ConfigMap/x-bootstrap",
-      "Secret/x-key",
-    ]);
+    const claims = `${CORE}/persistentvolumeclaims`;
+    const object = fixture.server.get(claims, "data-x-1");
+    fixture.server.put(claims, { ...object, metadata: { ...object?.metadata, ...claim("data-x-1").metadata } });
+    expect((await observe()).exposed.map(({ name }) => name)).toEqual(["data-x-1"]);
     await reconciler.pass("n/x");
     expect((await observe()).exposed).toEqual([]);
     const labels = fixture.server.get(`${CORE}/persistentvolumeclaims`, "data-x-1")?.metadata.labels;
@@ -64,14 +54,6 @@ describe("the observation of a cluster", () => {
     expect((await observe()).reports).toEqual(new Map([["StatefulSet/x", refusal]]));
     const asked = fixture.server.requests.filter(({ path }) => path === EVENTS).at(-1);
     expect(asked?.query.get("fieldSelector")).toBe("regarding.kind=StatefulSet,regarding.name=x");
-  });
-
-  it("works without permission to read events, which the Role of an earlier release lacks", async () => {
-    await fixture.settle();
-    fixture.server.remove(`${CORE}/pods`, "x-2");
-    unready(30);
-    fixture.server.fault = ({ path }) => (path === EVENTS ? { status: 403 } : null);
-    expect((await observe()).reports).toEqual(new Map());
   });
 
   it("quotes the last error of a member that crashed", async () => {

@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { KubeError } from "../../../src/controller/kube/kube-error.ts";
 import { OtherControllers } from "../../../src/controller/reconcile/other-controllers.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
@@ -14,12 +13,12 @@ interface Present {
 describe("a controller for all namespaces, asked who manages the clusters of the namespace shop", () => {
   const clock = new ManualClock();
   const own: Present = { in: "operators", manages: "*", year: 2025 };
-  const lease = ({ in: namespace, manages, year = 2020, silentMs = 0 }: Present): object => ({
+  const lease = ({ in: namespace, manages = namespace, year = 2020, silentMs = 0 }: Present): object => ({
     metadata: {
       namespace,
       name: "synod-controller",
       creationTimestamp: `${year}-01-01T00:00:00Z`,
-      annotations: manages === undefined ? {} : { "synod.dev/manages": manages },
+      annotations: { "synod.dev/manages": manages },
     },
     spec: { renewTime: new Date(clock.wallMs() - silentMs).toISOString() },
   });
@@ -31,7 +30,6 @@ describe("a controller for all namespaces, asked who manages the clusters of the
   it.each<[string, readonly Present[], string | null]>([
     ["it does itself if it is alone", [], null],
     ["the controller of that namespace", [{ in: "shop", manages: "shop" }], "shop"],
-    ["a controller of an earlier release in that namespace", [{ in: "shop" }], "shop"],
     ["a controller of that namespace that runs elsewhere", [{ in: "tools", manages: "shop" }], "tools"],
     ["not the controller of another namespace", [{ in: "bank", manages: "bank" }], null],
     ["an older controller for all namespaces", [{ in: "tools", manages: "*", year: 2024 }], "tools"],
@@ -56,11 +54,5 @@ describe("a controller for all namespaces, asked who manages the clusters of the
     present.push({ in: "shop" });
     clock.advance(5_000);
     expect(await controllers.managing("shop")).toBe("shop");
-  });
-
-  it("manages all clusters if it may not list Leases, as with the ClusterRole of an earlier release", async () => {
-    const client = { list: () => Promise.reject(new KubeError("forbidden", "no")) };
-    const controllers = new OtherControllers({ client, clock, own: { namespace: "operators", name: "x" } });
-    expect(await controllers.managing("shop")).toBeNull();
   });
 });

@@ -24,9 +24,7 @@ cluster, so `helm template` skips it.
 {{- if and (not .Values.cluster.takeOver) (.Capabilities.APIVersions.Has "synod.dev/v1alpha1/PaxosCluster") -}}
 {{- $metadata := get (lookup "synod.dev/v1alpha1" "PaxosCluster" .Release.Namespace $name | default dict) "metadata" | default dict -}}
 {{- $owner := get ($metadata.annotations | default dict) "synod.dev/release" -}}
-{{- $ofChart := false -}}
-{{- range $metadata.managedFields }}{{ if eq .manager "synod-chart" }}{{ $ofChart = true }}{{ end }}{{ end -}}
-{{- if and $metadata (ne $owner .Release.Name) (or $owner (not $ofChart)) -}}
+{{- if and $metadata (ne $owner .Release.Name) -}}
 {{- $whose := (ne $owner "") | ternary (printf "release %s" $owner) "no release" -}}
 {{- fail (printf "SYNOD_ERR_CLUSTER_TAKEN: PaxosCluster %s/%s already exists and belongs to %s. Choose another cluster.name, or set cluster.takeOver=true to take it over." .Release.Namespace $name $whose) -}}
 {{- end -}}
