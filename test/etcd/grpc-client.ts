@@ -65,7 +65,7 @@ export class GrpcClient {
   }
 }
 
-function frame(message: Uint8Array): Buffer {
+export function frame(message: Uint8Array): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(5), message]);
   bytes.writeUInt32BE(message.length, 1);
   return bytes;
