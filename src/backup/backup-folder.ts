@@ -7,8 +7,8 @@ import { NodeFileSystem } from "../storage/disk/file-system.ts";
 import type { BackupStore, StoredFile } from "./backup-store.ts";
 import { reading, writing } from "./local-files.ts";
 
-/** Matches a backup that is not complete or not checked yet. Earlier releases named it after its timestamp. */
-const STAGED = /^(synod-[0-9a-f-]{36}|[\dT-]{19}Z)\.backup\.tmp$/;
+/** Matches a backup that is not complete or not checked yet. */
+const STAGED = /^synod-[0-9a-f-]{36}\.backup\.tmp$/;
 /** A member aborts a backup after ten minutes, so a file that has not changed for this long is abandoned. */
 const LEFTOVER_AFTER_MS = 60 * 60_000;
 const READ_BYTES = 1024 * 1024;

@@ -1,14 +1,15 @@
 import { createHash } from "node:crypto";
+import { BACKUP_FORMAT } from "../codec/formats.ts";
 
 /**
  * A backup is one file:
  *
- *     first line    "synod backup 1"
+ *     first line    "synod backup", and `BACKUP_FORMAT`
  *     second line   `BackupFacts` as JSON
  *     state         as in a snapshot, see src/state/snapshot-format.ts
  *     last 32 bytes the SHA-256 of all bytes before them
  */
-export const FIRST_LINE = "synod backup 1\n";
+export const FIRST_LINE = `synod backup ${BACKUP_FORMAT}\n`;
 export const DIGEST_BYTES = 32;
 /** The maximum combined size of the first two lines. */
 export const MAX_HEAD_BYTES = 2 * 1024 * 1024;

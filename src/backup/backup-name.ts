@@ -1,7 +1,7 @@
 import { SynodError } from "../errors/synod-error.ts";
 
-/** The time, then the start of the digest. Earlier releases wrote names without the digest. */
-const NAME = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ(?:-([0-9a-f]{12}))?\.backup$/;
+/** The time, then the start of the digest. */
+const NAME = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ-([0-9a-f]{12})\.backup$/;
 const DIGEST_DIGITS = 12;
 
 /** The name of a scheduled backup. Names sort by `atMs`, in milliseconds since 1970. `digest` is in hex. */

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { DecodeError } from "../codec/byte-reader.ts";
+import { BACKUP_FORMAT } from "../codec/formats.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { StateRestorer } from "../state/restorer.ts";
 import type { StateMachine } from "../state/state-machine.ts";
@@ -7,6 +8,9 @@ import { type BackupFacts, DIGEST_BYTES, FIRST_LINE, MAX_HEAD_BYTES } from "./ba
 
 const NEW_LINE = 0x0a;
 const NOTHING = Buffer.alloc(0);
+const ANY_FIRST_LINE = /^synod backup (\d{1,9})\n/;
+const UNFINISHED_FIRST_LINE = /^synod backup \d{1,9}$/;
+const MAX_FIRST_LINE_BYTES = 32;
 
 /** A backup that was read completely, and the state in it. */
 export interface ReadBackup {
@@ -102,9 +106,11 @@ export class BackupReader {
 
 /** The facts, and the offset at which the state begins. Null if `head` does not have the first two lines yet. */
 function parseHead(head: Buffer): { readonly facts: BackupFacts; readonly end: number } | null {
-  const begins = head.subarray(0, FIRST_LINE.length).toString("latin1");
-  if (/^synod backup [2-9]/.test(begins)) throw badBackup("a newer release of synod wrote it");
-  if (!FIRST_LINE.startsWith(begins)) throw badBackup("it does not begin like one");
+  const begins = head.subarray(0, MAX_FIRST_LINE_BYTES).toString("latin1");
+  if (UNFINISHED_FIRST_LINE.test(begins) || FIRST_LINE.startsWith(begins)) return null;
+  const format = ANY_FIRST_LINE.exec(begins)?.[1];
+  if (format === undefined) throw badBackup("it does not begin like one");
+  if (!begins.startsWith(FIRST_LINE)) throw otherFormat(format);
   const end = head.indexOf(NEW_LINE, FIRST_LINE.length) + 1;
   if ((end === 0 && head.length > MAX_HEAD_BYTES) || end > MAX_HEAD_BYTES) throw badBackup("its head is too long");
   return end === 0 ? null : { facts: readFacts(head.subarray(FIRST_LINE.length, end).toString("utf8")), end };
@@ -137,6 +143,14 @@ function restoring<T>(work: () => T): T {
     if (error instanceof DecodeError) throw badBackup(error.message);
     throw error;
   }
+}
+
+function otherFormat(format: string): SynodError {
+  return new SynodError(
+    "SYNOD_ERR_BAD_BACKUP",
+    `This backup has format ${format}, and this release of synod reads only format ${BACKUP_FORMAT}. Nothing was changed. Use the release that wrote it.`,
+    { format },
+  );
 }
 
 function badBackup(why: string): SynodError {

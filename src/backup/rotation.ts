@@ -13,7 +13,8 @@ export interface Rotated {
  * look newer.
  *
  * The last backup of each other cluster stays too. A lost cluster may be created again without a restore, for example
- * by a GitOps tool. Backups of that empty cluster must not push out the only copy of the data.
+ * by a GitOps tool. Backups of that empty cluster must not push out the only copy of the data. A backup of another
+ * format always stays, because this release cannot tell whose it is.
  */
 export async function keepNewest(
   store: BackupStore,
@@ -32,12 +33,12 @@ export async function keepNewest(
   return { deleted: old.length - spared.length, spared };
 }
 
-/** Null if the file does not begin like a backup. */
+/** Null if the file does not begin like a backup. A backup of another format counts as a cluster of its own. */
 async function clusterOf(store: BackupStore, name: string): Promise<string | null> {
   try {
     return (await store.read(name, readFactsOnly)).cluster;
   } catch (error) {
-    if (error instanceof SynodError && error.code === "SYNOD_ERR_BAD_BACKUP") return null;
-    throw error;
+    if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_BAD_BACKUP") throw error;
+    return error.details?.["format"] === undefined ? null : name;
   }
 }

@@ -1,3 +1,4 @@
+import { createInterface } from "node:readline/promises";
 import { Command } from "commander";
 import { SynodError } from "../errors/synod-error.ts";
 import { requestTo } from "../dev-cluster/link-token.ts";
@@ -88,7 +89,7 @@ async function up(flags: UpFlags): Promise<void> {
   // Also stop when the terminal or pipe is closed.
   process.stdout.on("error", () => stop.abort());
   const { runDevSession } = await import("../dev-cluster/dev-session.ts");
-  await runDevSession({
+  const options = {
     nodes: flags.nodes,
     folder: flags.data,
     fresh: flags.fresh === true,
@@ -99,7 +100,24 @@ async function up(flags: UpFlags): Promise<void> {
     terminal: process.stdout,
     stop: stop.signal,
     flags: flags.data === DEFAULT_DEV_FOLDER ? "" : ` --data ${flags.data}`,
-  });
+  };
+  try {
+    await runDevSession(options);
+  } catch (error) {
+    if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_VERSION") throw error;
+    const problem = `Another release of synod wrote the cluster in ${flags.data}, and this one cannot read it.`;
+    if (!(await agrees(`${problem} Delete its data and start anew?`, stop.signal)))
+      throw new SynodError(error.code, `${problem} Nothing was changed. Add --fresh to delete it and start anew.`);
+    await runDevSession({ ...options, fresh: true });
+  }
+}
+
+/** Asks a question on the terminal. Without a terminal, or after Ctrl-C, the answer is no. */
+async function agrees(question: string, signal: AbortSignal): Promise<boolean> {
+  if (!process.stdin.isTTY || !process.stdout.isTTY) return false;
+  using lines = createInterface({ input: process.stdin, output: process.stdout });
+  const answer = await lines.question(`${question} [y/N] `, { signal }).catch(() => "");
+  return /^y(es)?$/i.test(answer.trim());
 }
 
 async function list({ data }: { data: string }): Promise<void> {

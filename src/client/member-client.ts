@@ -63,12 +63,8 @@ export class MemberClient {
   }
 
   async identity(): Promise<MemberIdentity> {
-    const {
-      name,
-      id,
-      cluster,
-      newestStateVersion = 1,
-    } = await this.#read<Partial<Record<keyof MemberIdentity, unknown>>>("/v1/bootstrap");
+    const { name, id, cluster, newestStateVersion } =
+      await this.#read<Partial<Record<keyof MemberIdentity, unknown>>>("/v1/bootstrap");
     const wellFormed =
       typeof name === "string" &&
       typeof id === "string" &&

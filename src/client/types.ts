@@ -67,7 +67,7 @@ export interface MemberIdentity {
   readonly id: MemberId;
   /** Null until the member is bootstrapped. */
   readonly cluster: string | null;
-  /** The newest version of the state that the member understands. Releases that do not report it understand only 1. */
+  /** The newest version of the state that the member understands. */
   readonly newestStateVersion: number;
 }
 

@@ -5,3 +5,10 @@
  * The object is not frozen, because test/next-release adds a version to it.
  */
 export const STATE_VERSIONS: { readonly first: number; readonly newest: number } = { first: 1, newest: 1 };
+
+/**
+ * The format of a data folder, and of a backup. All others are refused. Until a release is tagged, formats change in
+ * place: raise both numbers whenever the same bytes would get another meaning.
+ */
+export const FOLDER_FORMAT = 4;
+export const BACKUP_FORMAT = 2;

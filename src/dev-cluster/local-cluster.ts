@@ -9,6 +9,7 @@ import { drawClusterId } from "../bootstrap/cluster-id.ts";
 import { defaultFetch } from "../client/fetch-with.ts";
 import { bootstrapCluster } from "../bootstrap/bootstrap-cluster.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
+import { requireKnownFormat } from "../storage/folder/identity-file.ts";
 import { ChildNode } from "./child-node.ts";
 import { credentialsIn, openKeyFolder, secureKeyFolder } from "./dev-credentials.ts";
 import { DevFolder, type DevNode, type DevSettings, MAX_NODES } from "./dev-folder.ts";
@@ -107,8 +108,8 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
 
   /**
    * Locks the folder, kills processes that a killed manager left behind, and assigns an address to every node. Starts
-   * no node. Throws `SYNOD_ERR_FOLDER_LOCKED` if another manager uses the folder, and the errors of
-   * `DevFolder.settings`.
+   * no node. Throws `SYNOD_ERR_FOLDER_LOCKED` if another manager uses the folder, `SYNOD_ERR_VERSION` if this release
+   * cannot read its data, and the errors of `DevFolder.settings`.
    */
   async open(): Promise<void> {
     this.#requireNotEnding();
@@ -118,6 +119,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
         this.#report(`killed process ${pid}, left over from an earlier run`);
       if (this.#options.fresh === true) this.#folder.clear();
       const settings = this.#folder.settings(this.#options.nodes);
+      for (const { name } of settings.nodes) await requireKnownFormat(this.#files, this.#folder.dataOf(name));
       if (this.#options.keyless !== true) {
         this.#folder.ensureKey();
         if (this.#options.secure === true) await secureKeyFolder(this.#folder.keyFolder, this.#host);

@@ -194,7 +194,7 @@ export const ERRORS = {
   SYNOD_ERR_FOLDER_LOCKED: final(409, "Another process is using this data folder. Stop it first."),
   SYNOD_ERR_VERSION: final(
     409,
-    "This release of synod is too old for the data folder or the cluster. Nothing was changed. Use the release that the other members run.",
+    "This release of synod does not know the format of the data folder, or the state version of the cluster. Nothing was changed. Use the release that wrote the data.",
   ),
   SYNOD_ERR_CORRUPT: final(500, "Data on disk is corrupt: its checksum does not match."),
   SYNOD_ERR_DISK: final(500, "The disk reported an error."),

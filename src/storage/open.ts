@@ -17,7 +17,7 @@ import {
   TEMPORARY_SUFFIX,
 } from "./folder/folder-layout.ts";
 import { loadBootstrap } from "./folder/bootstrap-file.ts";
-import { drawMemberId, loadIdentity } from "./folder/identity-file.ts";
+import { drawMemberId, loadIdentity, requireKnownFormat } from "./folder/identity-file.ts";
 import type { FileSystem, Storage, StorageListener } from "./interface.ts";
 import { LogWriter } from "./log/log-writer.ts";
 import { recoverLog } from "./recovery/recover-log.ts";
@@ -56,7 +56,7 @@ const DEFAULTS = { segmentBytes: 8 * 1024 * 1024, maxBatchBytes: 1024 * 1024, ma
  * log continues in a new segment. Throws:
  *
  * - `SYNOD_ERR_FOLDER_LOCKED` while another process uses the folder
- * - `SYNOD_ERR_VERSION` when a later release has used the folder in a way that this one does not support
+ * - `SYNOD_ERR_VERSION` when the folder has another format, or a state version that this release does not know
  * - `SYNOD_ERR_CORRUPT` when data that was once durable is damaged, and `SYNOD_ERR_FENCED` on every later attempt
  * - `SYNOD_ERR_NO_SPACE` when the disk has no space for a log segment
  * - `SYNOD_ERR_DISK` for all other disk errors
@@ -79,6 +79,7 @@ export async function openStorage(open: OpenStorage): Promise<Storage> {
 /** A member with damaged data never votes again, even if the next start reads valid data (rule 14, corrupt disk). */
 async function openUnlessFenced(open: OpenStorage, unlock: () => Promise<void>): Promise<Storage> {
   const { fileSystem, folder } = open;
+  await requireKnownFormat(fileSystem, folder);
   await finishSwap(fileSystem, folder);
   const earlier = await readFence(fileSystem, folder);
   if (earlier !== null) throw fenceError(earlier);

@@ -34,7 +34,7 @@ it("requires the cluster's key", async () => {
   const { url } = await startKeyedApi(ring);
   expect(await errorOf(fetch(`${url}/v1/backup`))).toMatchObject({ status: 401 });
   const answer = await fetchWith({ keys: ring })(`${url}/v1/backup`);
-  expect([answer.status, (await answer.text()).startsWith("synod backup 1\n")]).toEqual([200, true]);
+  expect([answer.status, (await answer.text()).startsWith("synod backup ")]).toEqual([200, true]);
 });
 
 it("writes one backup at a time, and frees it when the client leaves", async () => {

@@ -53,7 +53,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
   });
 
   it("prunes only after a good upload, and never prints the secret", async () => {
-    const old = "2020-01-01T00-00-00Z.backup";
+    const old = "2020-01-01T00-00-00Z-0123456789ab.backup";
     for (const name of [old, `other/${old}`]) await bucket().add(name, staged());
     const rotate = ["backup", "rotate", bucket().locate(""), "--keep", "1", ...(await serveBackup(BACKUP))];
     server.faults = { PUT: ["keep half"] };
@@ -67,7 +67,7 @@ describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio
   });
 
   it("keeps the last backup of an earlier cluster", async () => {
-    const old = "2020-01-01T00-00-00Z.backup";
+    const old = "2020-01-01T00-00-00Z-0123456789ab.backup";
     await bucket().add(old, staged(sampleBackup({ cluster: "lost" })));
     const { output } = await synod([
       "backup",

@@ -10,7 +10,7 @@ import { mountable, SmallDisk } from "../process/small-disk.ts";
 import { sampleBackup, serveBackup } from "./backup-source.ts";
 
 const BACKUP = sampleBackup();
-const OLD = "2020-01-01T00-00-00Z.backup";
+const OLD = "2020-01-01T00-00-00Z-0123456789ab.backup";
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
@@ -75,9 +75,4 @@ it("restores neither the data without its access rules, nor the rules onto exist
   expect(await synod([...restore, key])).toEqual({ code: 0, output: expect.stringContaining("a:1 --secure") });
   expect((await synod([...restore, otherKey])).output).toMatch(/^SYNOD_ERR_ALREADY_BOOTSTRAPPED/);
   expect([readdirSync(key), readdirSync(otherKey)]).toEqual([["access.json"], []]);
-});
-
-it("restores a backup of the previous release in a scratch member (check 39)", async () => {
-  const { facts } = await checkBackup(join(import.meta.dirname, "previous-release.backup"), {});
-  expect(facts).toMatchObject({ keys: 2, release: "0.1.0" });
 });

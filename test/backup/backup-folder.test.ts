@@ -27,8 +27,6 @@ describe("a folder of backups", () => {
 
   it("keeps the newest backups, and all files that are not backups", async () => {
     await writeFile(join(folder, "by-hand.backup"), "");
-    // Earlier releases wrote names without a digest.
-    await writeFile(join(folder, "2026-01-01T00-00-00Z.backup"), "");
     for (let hour = 0; hour < 5; hour++) await save(NOON_MS + hour * HOUR_MS, 3);
     expect((await readdir(folder)).sort()).toEqual([
       "2026-01-02T14-00-00Z-0123456789ab.backup",
@@ -36,6 +34,13 @@ describe("a folder of backups", () => {
       "2026-01-02T16-00-00Z-0123456789ab.backup",
       "by-hand.backup",
     ]);
+  });
+
+  it("never deletes a backup of another format", async () => {
+    const names = [1, 2].map((hour) => backupName(NOON_MS - hour * HOUR_MS, "0123456789abcdef"));
+    for (const name of names) await writeFile(join(folder, name), "synod backup 1\n{}\n");
+    await save(NOON_MS, 1);
+    expect(await readdir(folder)).toEqual(expect.arrayContaining(names));
   });
 
   it("keeps the backup that was just saved, although the clock was set back", async () => {

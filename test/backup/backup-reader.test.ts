@@ -1,7 +1,8 @@
 import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { type BackupFacts, backupBytes, MAX_HEAD_BYTES } from "../../src/backup/backup-format.ts";
+import { type BackupFacts, backupBytes, FIRST_LINE, MAX_HEAD_BYTES } from "../../src/backup/backup-format.ts";
 import { BackupReader, type ReadBackup } from "../../src/backup/backup-reader.ts";
+import { BACKUP_FORMAT } from "../../src/codec/formats.ts";
 import { emptyState, StateMachine } from "../../src/state/state-machine.ts";
 import { contents, del, Machine, put } from "../state/helpers.ts";
 
@@ -54,7 +55,7 @@ describe("a backup", () => {
 
   it("is refused at once if the file is something else, however long it is", () => {
     expect(() => new BackupReader().push(new Uint8Array(1_000))).toThrow("does not begin like one");
-    const endless = Buffer.from(`synod backup 1\n${"x".repeat(MAX_HEAD_BYTES)}`);
+    const endless = Buffer.from(`${FIRST_LINE}${"x".repeat(MAX_HEAD_BYTES)}`);
     expect(() => new BackupReader().push(endless)).toThrow("head is too long");
   });
 
@@ -68,8 +69,14 @@ describe("a backup", () => {
     expect(read(bytesOf({ ...FACTS, rules })).facts.rules).toEqual(rules);
   });
 
-  it("is refused with the reason if a newer release wrote it (check 39)", () => {
-    expect(() => read(Buffer.from("synod backup 2\n"))).toThrow("a newer release of synod wrote it");
+  it.each([1, BACKUP_FORMAT + 1, BACKUP_FORMAT * 10])("is refused if it has format %i (check 39)", (format) => {
+    const reader = new BackupReader();
+    expect(() => {
+      for (const byte of Buffer.from(`synod backup ${format}\n`)) reader.push(Uint8Array.of(byte));
+    }).toThrow(`This backup has format ${format}, and this release of synod reads only format ${BACKUP_FORMAT}.`);
+  });
+
+  it("is refused if its state has a later version (check 39)", () => {
     const newer = new StateMachine(undefined, emptyState(2));
     const parts = Array.from(backupBytes(FACTS, newer.snapshot().chunks()), (part) => Buffer.from(part));
     expect(() => read(Buffer.concat(parts))).toThrow("the state has version 2, which this release does not know");

@@ -84,8 +84,7 @@ interface FakeMember {
   id: string;
   bootstrap: BootstrapRecord | null;
   down?: boolean;
-  /** Undefined for a release that does not report it. */
-  newestStateVersion?: number | undefined;
+  newestStateVersion: number;
   /** Ids of the peers that it cannot connect to. */
   unreachable?: readonly string[];
 }
@@ -97,7 +96,7 @@ function members(count: number): FakeMember[] {
     name: `n${index + 1}`,
     id: digits(String(index + 1)),
     bootstrap: null,
-    newestStateVersion: 2,
+    newestStateVersion: 1,
   }));
 }
 

@@ -1,6 +1,10 @@
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { requestTo } from "../../src/dev-cluster/link-token.ts";
+import { NodeFileSystem } from "../../src/storage/disk/file-system.ts";
+import { writeSealed } from "../../src/storage/folder/sealed-document.ts";
+import { synod } from "../process/separate-members.ts";
 import { type ClusterFile, clusterFile, isAlive, isListening, Program, Scratch } from "./harness.ts";
 
 const scratch = new Scratch();
@@ -55,6 +59,18 @@ describe("synod dev as a process", () => {
       await expectNothingLeft(before);
     },
   );
+
+  it("refuses a cluster of another format, keeps it, and names the flag that starts anew", async () => {
+    const folder = scratch.folder();
+    writeFileSync(join(folder, "dev.json"), JSON.stringify({ nodes: [{ name: "n1" }], bootstrapped: true }));
+    mkdirSync(join(folder, "n1"));
+    await writeSealed(new NodeFileSystem(), join(folder, "n1/identity.json"), { format: 1 });
+    expect(await synod(["dev", "--data", folder])).toEqual({
+      code: 1,
+      output: expect.stringMatching(/^SYNOD_ERR_VERSION: .* Add --fresh/) as string,
+    });
+    expect(readdirSync(join(folder, "n1"))).toEqual(["identity.json"]);
+  });
 
   it("can be stopped while it is starting", async () => {
     const folder = scratch.folder();

@@ -1,12 +1,12 @@
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { asArgoCd, everythingIn, superfluous } from "../support/argo-cd.ts";
 import { render } from "../chart/helm.ts";
 import { imageValues } from "./support/helm.ts";
+import { prepareNextImage } from "./support/images.ts";
 import { Keys } from "./support/keys.ts";
 import { LoadRun } from "./support/load-run.ts";
 import { withMemberUrl } from "./support/member-connection.ts";
 import { PaxosUnderTest } from "./support/paxos-under-test.ts";
-import { type PreviousRelease, preparePreviousRelease } from "./support/previous-release.ts";
 import { Release } from "./support/release.ts";
 import { scene } from "./support/scene.ts";
 import { until } from "./support/until.ts";
@@ -18,25 +18,25 @@ const LONGEST_PAUSE_MS = 2_000;
 /** The leader raises the state version within seconds after the last member was updated. */
 const RAISE_BOUND_MS = 20_000;
 const HOLD = "SYNOD_HOLD_STATE_VERSION";
+/** The cluster serves plain clients until the second test. */
+const security = { clients: "Accept" };
 
-describe("upgrading a cluster from the previous version", () => {
+describe("upgrading a cluster to the next release", () => {
   const here = scene("upgrade");
   /** Null if no image can be built for this cluster. */
-  let previous: PreviousRelease | null = null;
+  let next: string | null = null;
 
   beforeAll(async () => {
-    const { node } = here().target;
-    previous = node === null ? null : await preparePreviousRelease(node);
+    const { target, images } = here();
+    next = target.node === null ? null : await prepareNextImage(target.node, images.synod);
   }, 600_000);
-
-  afterAll(() => previous?.remove());
 
   test("keeps the data, serves writes throughout, and allows new requests once no member can roll back", async ({
     skip,
   }) => {
-    if (previous === null) return skip("cannot build an image of the previous version for this cluster");
+    if (next === null) return skip("cannot build an image of the next release for this cluster");
     const { place, images } = here();
-    const release = await Release.install(place, { image: previous.image, chart: previous.chart });
+    const release = await Release.install(place, { image: images.synod, values: { cluster: { security } } });
     const { cluster } = release;
     await cluster.untilFullStrength(START_BOUND_MS);
     const clusterId = cluster.resource.status?.clusterId;
@@ -45,29 +45,28 @@ describe("upgrading a cluster from the previous version", () => {
     const load = await LoadRun.start(place.api, {
       name: "load",
       namespace: place.namespace,
-      // Applications are updated after the cluster: members of the old release do not know the reads of a new client.
-      image: previous.image,
+      image: images.synod,
       cluster: null,
       endpoints: cluster.addresses(3),
       seed: 11,
     });
 
     const fromNs = load.nowNs();
-    const values = imageValues(images.synod) as Readonly<Record<string, unknown>>;
-    await release.upgrade({ ...values, cluster: { holdStateVersion: 1 } });
+    const values = imageValues(next) as Readonly<Record<string, unknown>>;
+    await release.upgrade({ ...values, cluster: { security, holdStateVersion: 1 } });
     await cluster.view.until("every pod runs the new image", ROLL_BOUND_MS, () =>
-      cluster.pods.every(({ spec }) => spec?.containers[0]?.image === images.synod) ? null : "some do not",
+      cluster.pods.every(({ spec }) => spec?.containers[0]?.image === next) ? null : "some do not",
     );
     await cluster.untilFullStrength(ROLL_BOUND_MS);
-    expect(await keys.grantLease()).toBe("SYNOD_ERR_UPDATING");
-    await release.upgrade(values);
+    expect(await keys.useNewCommand()).toBe("SYNOD_ERR_UPDATING");
+    await release.upgrade({ ...values, cluster: { security } });
     await cluster.view.until("every pod may raise the state version", ROLL_BOUND_MS, () =>
       cluster.pods.every(({ spec }) => spec?.containers[0]?.env?.every(({ name }) => name !== HOLD) === true)
         ? null
         : "some do not",
     );
     await cluster.untilFullStrength(ROLL_BOUND_MS);
-    await until("a lease is granted", RAISE_BOUND_MS, () => keys.grantLease());
+    await until("the new command works", RAISE_BOUND_MS, () => keys.useNewCommand());
 
     await load.requireGapWithin(LONGEST_PAUSE_MS, fromNs);
     expect((await load.end()).writes).toBeGreaterThan(100);
@@ -81,10 +80,10 @@ describe("upgrading a cluster from the previous version", () => {
     expect(superfluous(release.name, synced, everythingIn(place.namespace))).toEqual([]);
   });
 
-  test("then requires TLS and tokens without a failed request, and keeps the previous version out", async ({
+  test("then requires TLS and tokens without a failed request, and keeps the previous release out", async ({
     skip,
   }) => {
-    if (previous === null) return skip("cannot build an image of the previous version for this cluster");
+    if (next === null) return skip("cannot build an image of the next release for this cluster");
     const { place, images } = here();
     const { api, view, namespace } = place;
     const cluster = new PaxosUnderTest(api, view, namespace, "synod");
@@ -97,12 +96,12 @@ describe("upgrading a cluster from the previous version", () => {
     await cluster.untilFullStrength(ROLL_BOUND_MS);
     expect([await plainRead(), cluster.condition("Secure")?.status]).toEqual([426, "True"]);
 
-    await cluster.patchSpec({ image: previous.image });
+    await cluster.patchSpec({ image: images.synod });
     await view.until("the condition Degraded says why the rollback stops", ROLL_BOUND_MS, () => {
       const { message = "" } = cluster.condition("Degraded") ?? {};
-      return message.includes("cannot authenticate clients") ? null : message;
+      return message.includes("has state version 2") ? null : message;
     });
-    expect(cluster.pods.filter(({ spec }) => spec?.containers[0]?.image === images.synod)).toHaveLength(2);
+    expect(cluster.pods.filter(({ spec }) => spec?.containers[0]?.image === next)).toHaveLength(2);
     await load.end();
     expect(load.operations.filter(({ outcome }) => outcome !== "ok")).toEqual([]);
   });

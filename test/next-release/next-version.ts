@@ -1,6 +1,8 @@
 import { STATE_VERSIONS } from "../../src/codec/formats.ts";
+import { Member } from "../../src/node/member.ts";
 import { CommandFields } from "../../src/state/command-fields.ts";
 import { BY_CODE, COMMANDS } from "../../src/state/command-table.ts";
+import { decodeCommand } from "../../src/state/commands.ts";
 
 /** The code of the command that the next version adds. It does what a put does. */
 const NEXT_PUT = 200;
@@ -25,6 +27,22 @@ export function addNextVersion(): () => void {
     Object.assign(STATE_VERSIONS, { newest });
     BY_CODE[NEXT_PUT] = undefined;
     CommandFields.prototype.parse = parse;
+  };
+}
+
+/**
+ * Makes all members of this process use the new command for the puts that `chooses` picks by their key. Returns a
+ * function that undoes it.
+ */
+export function useNextPut(chooses: (key: string) => boolean): () => void {
+  const write = Reflect.get(Member.prototype, "write");
+  Member.prototype.write = function (bytes, ...rest) {
+    const command = bytes[0] === COMMANDS.put.code ? decodeCommand(bytes) : null;
+    const isChosen = command?.type === "put" && chooses(Buffer.from(command.key).toString());
+    write.call(this, isChosen ? asNextPut(bytes) : bytes, ...rest);
+  };
+  return () => {
+    Member.prototype.write = write;
   };
 }
 

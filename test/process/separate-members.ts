@@ -90,11 +90,13 @@ export class SeparateMembers {
     if (code !== 0) throw new Error(output);
   }
 
-  /** Stops all members gracefully. */
-  async stop(): Promise<void> {
-    const running = [...this.#running.values()];
-    this.#running.clear();
-    this.#urls.clear();
+  /** Stops members gracefully, by default all of them. */
+  async stop(names: readonly string[] = [...this.#running.keys()]): Promise<void> {
+    const running = names.flatMap((name) => this.#running.get(name) ?? []);
+    for (const name of names) {
+      this.#running.delete(name);
+      this.#urls.delete(name);
+    }
     for (const { child } of running) child.kill("SIGTERM");
     await Promise.all(running.map(({ ended }) => ended));
   }

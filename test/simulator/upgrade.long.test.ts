@@ -1,9 +1,10 @@
-import { describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { DecodeError } from "../../src/codec/byte-reader.ts";
 import { crc32 } from "../../src/codec/crc32.ts";
 import { PEER_CODEC, type PeerCodec } from "../../src/node/peers/peer-codec.ts";
 import { drainPromises } from "../../src/testing/simulator/drain-promises.ts";
 import { simulate, type SimulationReport } from "../../src/testing/simulator/simulation.ts";
+import { addNextVersion, NEXT_VERSION, useNextPut } from "../next-release/next-version.ts";
 
 const SEEDS = 12;
 const FIRST_SEED = 4_000;
@@ -61,11 +62,14 @@ describe("a rolling update to a release with another message format", () => {
   });
 });
 
-describe("a rolling update from a release that knows only version 1 of the state", () => {
+describe("a rolling update to a release with the next version of the state", () => {
+  beforeAll(() => addNextVersion());
+  beforeAll(() => useNextPut((key) => key === "k1"));
+
   it("raises the state once all members understand the next version, and then none can roll back", async () => {
-    const reports = await updates({ ...PEER_CODEC, newest: 1 }, PEER_CODEC);
+    const reports = await updates(PEER_CODEC, { ...PEER_CODEC, newest: NEXT_VERSION });
     // A member that is gone for good blocks the new state version until it is removed.
-    expect(reports.filter(({ stateVersion }) => stateVersion === 2).length).toBeGreaterThan(SEEDS / 2);
+    expect(reports.filter(({ stateVersion }) => stateVersion === NEXT_VERSION).length).toBeGreaterThan(SEEDS / 2);
     expect(reports.some(({ reached }) => reached.has("effect refusedFolder"))).toBe(true);
   });
 });

@@ -33,7 +33,7 @@ describe("the check of a snapshot that arrives", () => {
   test("refuses a format that this release does not know, before anything else is read", () => {
     const newer = bytes.slice();
     newer[9] = 99;
-    expect(() => check([newer.subarray(0, 100)])).toThrow("snapshot format 99");
+    expect(() => check([newer.subarray(0, 200)])).toThrow("the state has version 99");
     expect(() => check([bytes.subarray(60)])).toThrow();
   });
 });

@@ -61,10 +61,6 @@ it("accepts one of two different bootstrap records that arrive at the same time"
 
 describe("the state version of a folder", () => {
   beforeAll(() => addNextVersion());
-  const identityOf = (disk: SimulatedDisk) => disk.fileSystem().readFile(`${FOLDER}/identity.json`);
-  const format = async (disk: SimulatedDisk): Promise<unknown> =>
-    (JSON.parse(new TextDecoder().decode((await identityOf(disk)) ?? undefined)) as { readonly format: unknown })
-      .format;
 
   it("starts at 1, rises durably, and never falls", async () => {
     const disk = new SimulatedDisk();
@@ -74,7 +70,7 @@ describe("the state version of a folder", () => {
     await storage.admitState(1);
     disk.losePower(0);
     const again = (await Boot.start(disk)).storage;
-    expect([again.stateVersion, again.identity, await format(disk)]).toEqual([2, storage.identity, 2]);
+    expect([again.stateVersion, again.identity]).toEqual([2, storage.identity]);
   });
 
   it("that is too new for the release is refused, and the folder is not fenced", async () => {

@@ -27,7 +27,6 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
       { name: "POD_NAME", valueFrom: { fieldRef: { apiVersion: "v1", fieldPath: "metadata.name" } } },
       // For commands that run with `kubectl exec`.
       { name: "SYNOD_KEY_FOLDER", value: KEY_MOUNT.mountPath },
-      // An environment variable, not a flag: the previous release would not recognize the flag and would fail to start.
       ...(spec.holdStateVersion === undefined
         ? []
         : [{ name: "SYNOD_HOLD_STATE_VERSION", value: String(spec.holdStateVersion) }]),

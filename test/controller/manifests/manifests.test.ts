@@ -91,7 +91,7 @@ describe("the StatefulSet", () => {
     expect(env).toContainEqual({ name: "SYNOD_ALLOW_HOST", value: "kv.example.com,synod.test" });
   });
 
-  it("passes the state version to hold in a way that an older release ignores", () => {
+  it("passes the state version to hold in the environment", () => {
     const { env, args } = podOf({ holdStateVersion: 1 }).container;
     expect(env).toContainEqual({ name: "SYNOD_HOLD_STATE_VERSION", value: "1" });
     expect(args).toEqual(podOf().container.args);

@@ -1,6 +1,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { compiledPreload } from "../../next-release/compiled.ts";
 import { type ClusterTool, REPOSITORY } from "./cluster-tool.ts";
 
 /** References of the images that the tests install. The nodes have them or can pull them. */
@@ -21,6 +22,7 @@ export interface BrokenImages {
 const REPOSITORY_NAME = "localhost/synod";
 const SYNOD = `${REPOSITORY_NAME}:e2e`;
 const SECOND = `${REPOSITORY_NAME}:e2e-second`;
+const NEXT = `${REPOSITORY_NAME}:e2e-next`;
 const CRASHING = `${REPOSITORY_NAME}:e2e-crashing`;
 const NEVER_READY = `${REPOSITORY_NAME}:e2e-never-ready`;
 
@@ -55,10 +57,29 @@ export async function prepareBrokenImages(node: ClusterTool, synod: string): Pro
   return { crashing: CRASHING, neverReady: NEVER_READY };
 }
 
-async function buildFrom(node: ClusterTool, image: string, dockerfile: string): Promise<void> {
+/** Builds an image of the next release on top of one of this release; see test/next-release. */
+export async function prepareNextImage(node: ClusterTool, synod: string): Promise<string> {
+  const files = compiledPreload();
+  const folder = "/opt/synod/test/next-release";
+  const steps = [
+    `FROM ${synod}`,
+    `COPY ${Object.keys(files).join(" ")} ${folder}/`,
+    `ENV NODE_OPTIONS=--import=${folder}/preload.js`,
+  ];
+  await buildFrom(node, NEXT, `${steps.join("\n")}\n`, files);
+  return NEXT;
+}
+
+async function buildFrom(
+  node: ClusterTool,
+  image: string,
+  dockerfile: string,
+  files: Readonly<Record<string, string>> = {},
+): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), "synod-e2e-image-"));
   try {
     await writeFile(join(folder, "Dockerfile"), dockerfile);
+    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
     await node.build(image, folder);
   } finally {
     await rm(folder, { recursive: true });

@@ -21,11 +21,13 @@ export class Keys {
     return (await this.#synod("kv", "get", key)).trim();
   }
 
-  /** Asks for a lease, which needs version 2 of the state. Resolves with the error code, or null on success. */
-  grantLease(): Promise<string | null> {
-    const headers = { "content-type": "application/json" };
-    const call = { method: "POST", headers, body: Buffer.from('{"ttlMs": 60000}'), timeoutMs: 30_000 } as const;
-    return this.#cluster.ask(`${this.#cluster.name}-0`, "/v1/leases", call).then(
+  /**
+   * Writes a key for which the next release uses its new command; see test/next-release. Resolves with the error code,
+   * or null on success.
+   */
+  useNewCommand(): Promise<string | null> {
+    const call = { method: "PUT", body: Buffer.from("value"), timeoutMs: 30_000 } as const;
+    return this.#cluster.ask(`${this.#cluster.name}-0`, "/v1/kv/next/key", call).then(
       () => null,
       ({ code }: SynodError) => code,
     );
