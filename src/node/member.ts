@@ -494,7 +494,7 @@ export class Member {
     const moreToApply = this.#applier.run();
     this.#reads.release();
     this.#watches.changed();
-    this.#forwardedWrites.flush();
+    if (this.#writes.isPacing) this.#forwardedWrites.flush();
     this.#parts.links.flush();
     this.#leaderTimers.update();
     if (moreWrites || moreToApply) this.#schedule();
@@ -707,7 +707,8 @@ export class Member {
       nowMs: () => this.#clock.nowMs(),
       applied: (proposalId: number, results: readonly Result[]) => {
         this.#parts.observer.applied?.(results);
-        if (this.#writes.applied(proposalId, results)) this.#schedule();
+        this.#writes.applied(proposalId, results);
+        if (this.#writes.isPacing) this.#schedule();
       },
       compacting: () => this.#watches.changed(),
       checkpoint: (slot, checksum) => this.#agreement.applied(slot, checksum),
@@ -903,7 +904,6 @@ export class Member {
     this.#stopped = true;
     this.#stopTicks();
     this.#writes.stop();
-    this.#forwardedWrites.flush();
     this.#memberRequests.stop();
     this.#reads.stop(new SynodError("SYNOD_ERR_STOPPING"));
     this.#watches.endAll(new SynodError("SYNOD_ERR_STOPPING"));

@@ -55,7 +55,7 @@ export class ForwardedWrites {
     });
   }
 
-  /** Sends the outcomes that are known so far. Call it at the end of each turn. */
+  /** Sends the outcomes that are known so far, because the rest of their batches may take long. */
   flush(): void {
     for (const reply of this.#unsent) this.#send(reply);
   }
@@ -72,6 +72,6 @@ export class ForwardedWrites {
     this.#unsent.delete(reply);
     reply.answers = [];
     reply.bytes = 0;
-    this.#port.send(peer, { type: "forwarded", id, answers });
+    this.#port.send(peer, { type: "forwarded", id, answers: answers.sort((a, b) => a.index - b.index) });
   }
 }

@@ -212,6 +212,11 @@ export class WriteRouter {
     return { held: this.#held, waiting: this.#waiting.length };
   }
 
+  /** Whether expensive writes wait for their turn. They are first in the queue, because the others have passed them. */
+  get isPacing(): boolean {
+    return (this.#waiting[0]?.weight ?? 0) > 0;
+  }
+
   /** Whether `route` has writes to send and a member that may accept them. */
   get routable(): boolean {
     return (
@@ -487,16 +492,15 @@ export class WriteRouter {
     this.#disordered = true;
   }
 
-  /** The batch was applied, with one result per command. Returns true if writes may have waited for that. */
-  applied(proposalId: number, resultsOfCommands: readonly Result[]): boolean {
+  /** The batch was applied, with one result per command. */
+  applied(proposalId: number, resultsOfCommands: readonly Result[]): void {
     const batch = this.#close(proposalId);
-    if (batch === undefined) return false;
+    if (batch === undefined) return;
     const results = separateResults(resultsOfCommands);
     assert(results.length === batch.writes.length + batch.prefix, "every write has exactly one result");
     if (batch.writes.length > 0)
       this.#port.ended("chosen", batch.writes.length, (this.#port.nowMs() - batch.startedAtMs) / 1_000);
     batch.writes.forEach((write, index) => this.#answer(write, results[index + batch.prefix] as Result));
-    return (this.#waiting[0]?.weight ?? 0) > 0;
   }
 
   /** The core reports that the batch was not chosen, or that its outcome is unknown. */

@@ -123,8 +123,9 @@ export class Clients {
   }
 
   /** Starts this many additional clients that use transactions, leases and a lock. */
-  startCoordinators(count: number, random: SeededRandom): void {
+  startCoordinators(count: number, revokes: boolean, random: SeededRandom): void {
     const port = {
+      revokes,
       random,
       journal: this.journal,
       nowMs: () => this.#world.nowMs,

@@ -52,6 +52,8 @@ export interface Plan {
   readonly sessions: number;
   /** Additional clients that use transactions, leases and a lock. */
   readonly coordinators: number;
+  /** Whether those clients revoke some of their leases, and reuse the ids. */
+  readonly revokes: boolean;
   readonly keys: number;
   /** Mean pause of a client between two operations. */
   readonly pauseMs: number;
@@ -105,6 +107,9 @@ export const FIRST_THRIFTY_SEED = 798_000_000;
 /** From this seed on, most runs evict entries from memory, so that peers get them from the disk. */
 export const FIRST_EVICTING_SEED = 798_100_000;
 
+/** From this seed on, clients revoke leases and reuse their ids. */
+export const FIRST_REVOKING_SEED = 798_200_000;
+
 export const NO_NETWORK_FAULTS: NetworkFaults = {
   latencyMs: 0.2,
   jitterMs: 1,
@@ -130,6 +135,7 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
     clients: random.pick([2, 4, 8, 16]),
     sessions: 0,
     coordinators: 0,
+    revokes: seed >= FIRST_REVOKING_SEED,
     keys: random.integer(1, 4),
     sessionPauseMs: 60,
     timeoutMs: random.pick([300, 2_000, 10_000]),

@@ -211,7 +211,11 @@ class Simulation {
     for (const machine of this.#active()) machine.start();
     this.#clients.start();
     this.#clients.startSessions(this.#plan.sessions, this.#sessionRandom);
-    this.#clients.startCoordinators(this.#plan.coordinators, new SeededRandom(this.#options.seed ^ 0x5be0cd19));
+    this.#clients.startCoordinators(
+      this.#plan.coordinators,
+      this.#plan.revokes,
+      new SeededRandom(this.#options.seed ^ 0x5be0cd19),
+    );
     this.#faults.start();
     if (this.#options.update !== undefined) this.#updateOneByOne();
     await this.#world.run(this.#plan.faultPhaseMs);

@@ -60,7 +60,7 @@ describe("a batch of forwarded writes", () => {
         leader.take(7, commands);
         for (const command of order) leader.finish(command);
         leader.writes.flush();
-        expect(leader.messages).toEqual([[7, ...order.map((command) => [command, written(command)])]]);
+        expect(leader.messages).toEqual([[7, ...commands.map((command) => [command, written(command)])]]);
       }),
     );
   });

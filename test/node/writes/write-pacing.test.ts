@@ -21,15 +21,16 @@ function submit(world: WriteWorld, ...keys: string[]): void {
   world.router.route();
 }
 
-function applyLast(world: WriteWorld): boolean {
-  return world.router.applied(world.lastId, world.sent.at(-1)?.commands.map(() => WRITTEN) ?? []);
+function applyLast(world: WriteWorld): void {
+  world.router.applied(world.lastId, world.sent.at(-1)?.commands.map(() => WRITTEN) ?? []);
 }
 
 describe("a leader with expensive writes", () => {
   it("proposes one heavy write at a time, and lets the others overtake", () => {
     const world = leader();
     submit(world, "heavy", "heavy", "light", "free", "heavy");
-    expect(applyLast(world)).toBe(true);
+    expect(world.router.isPacing).toBe(true);
+    applyLast(world);
     submit(world, "free");
     expect(world.sentKeys).toEqual([
       ["heavy", "light", "free"],

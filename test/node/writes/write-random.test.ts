@@ -100,7 +100,7 @@ class Play {
         const batch = this.#batch(step.pick, true);
         if (batch === undefined || this.#over.has(batch)) return;
         this.#over.add(batch);
-        return void world.router.applied(
+        return world.router.applied(
           batch.id,
           batch.commands.map(() => WRITTEN),
         );

@@ -134,7 +134,7 @@ export const CLIENTS: readonly Plant[] = [
       {
         file: "node/writes/write-router.ts",
         replace: '    assert(results.length === batch.writes.length + batch.prefix, "each command has one result");\n',
-        by: "    if (results.length !== batch.writes.length + batch.prefix) return false;\n",
+        by: "    if (results.length !== batch.writes.length + batch.prefix) return;\n",
       },
     ],
   },

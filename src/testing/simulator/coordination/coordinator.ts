@@ -11,6 +11,8 @@ import type { Journal } from "./journal.ts";
 export interface CoordinatorPort {
   readonly random: SeededRandom;
   readonly journal: Journal;
+  /** Whether to revoke some leases. */
+  readonly revokes: boolean;
   nowMs(): number;
   stopped(): boolean;
   after(ms: number, task: () => void): void;
@@ -64,11 +66,13 @@ export class Coordinator {
     return this.#count * 100 + this.#number;
   }
 
-  #live(id: LeaseId = BigInt(this.#unique())): void {
+  #live(reusedId?: LeaseId): void {
     const { random } = this.#port;
+    const number = this.#unique();
+    const id = reusedId ?? BigInt(number);
     const ttlMs = random.pick([300, 1_000, MAX_TTL_MS]);
     const nonce = this.#unique();
-    const retry = { kind: "key", key: `lease ${nonce}` } as const;
+    const retry = { kind: "key", key: `lease ${number}` } as const;
     this.#renew({ type: "grantLease", id, ttlMs, nonce, retry }, { lease: id, ttlMs, revoked: false }, (granted) => {
       if (!granted) return this.#pause(() => this.#live());
       const untilMs = this.#port.nowMs() + random.exponential(3 * ttlMs);
@@ -80,7 +84,7 @@ export class Coordinator {
 
   /** A late copy of the revoke must not end the next lease with this id (rule 22, exactly once). */
   #end(session: Session): void {
-    if (!this.#port.random.chance(0.3)) return this.#live();
+    if (!this.#port.revokes || !this.#port.random.chance(0.3)) return this.#live();
     session.revoked = true;
     const retry = { kind: "key", key: `revoke ${this.#unique()}` } as const;
     this.#write({ type: "revokeLease", id: session.lease, retry }, (result) =>
