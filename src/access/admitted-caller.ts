@@ -23,6 +23,7 @@ const MAX_LOGGED_KEY_BYTES = 128;
 export class AdmittedCaller implements Caller, Authority {
   readonly principal: Principal;
   readonly service: Service;
+  readonly identity: string | null;
   readonly scope: string | null;
   readonly #host: CallerHost;
   readonly #address: string | undefined;
@@ -34,6 +35,7 @@ export class AdmittedCaller implements Caller, Authority {
 
   constructor(host: CallerHost, principal: Principal, address: string | undefined) {
     this.principal = principal;
+    this.identity = principal.kind === "anonymous" ? null : nameOf(principal);
     this.scope = "name" in principal ? nameOf(principal) : null;
     this.#host = host;
     this.#address = address;

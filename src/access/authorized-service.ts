@@ -21,6 +21,7 @@ import type {
 } from "../api/service.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { MemberId } from "../paxos/ids.ts";
+import type { Job } from "../scheduler/job.ts";
 import { isClientCommand, RETRY_KEY, traitsOf } from "../state/command-table.ts";
 import { decodeCommand, encodeCommand } from "../state/commands.ts";
 import { oneKey } from "../state/key-range.ts";
@@ -31,7 +32,7 @@ import { type Denial, judgeCommand, judgeQuery, judgeRange, NO_SESSIONS } from "
 import type { KeySet, Rights } from "./rights.ts";
 
 /** What `AuthorizedService` needs to know about its caller. */
-export interface Authority extends Omit<Caller, "service"> {
+export interface Authority extends Omit<Caller, "service" | "identity"> {
   /** The rights at this moment. */
   readonly rights: Rights;
   /** Separates this caller's idempotency keys from those of other callers. Null leaves the keys unchanged. */
@@ -93,15 +94,20 @@ export class AuthorizedService implements Service {
     return encodeCommand({ ...command, retry: { kind: "key", key } });
   }
 
-  read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void): void {
+  read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void {
     const { rights } = this.#caller;
     const denial = rights.write.isAll ? null : judgeQuery(rights, query);
     if (denial !== null) return done(this.#caller.deny(denial));
-    if (query.type !== "lease" || rights.read.isAll) return this.#service.read(query, consistency, done);
-    this.#service.read(query, consistency, (outcome) => {
-      const isForeign = !(outcome instanceof SynodError) && hasForeignKeys(outcome, rights.read);
-      done(isForeign ? this.#caller.deny(FOREIGN_LEASE) : outcome);
-    });
+    if (query.type !== "lease" || rights.read.isAll) return this.#service.read(query, consistency, done, job);
+    this.#service.read(
+      query,
+      consistency,
+      (outcome) => {
+        const isForeign = !(outcome instanceof SynodError) && hasForeignKeys(outcome, rights.read);
+        done(isForeign ? this.#caller.deny(FOREIGN_LEASE) : outcome);
+      },
+      job,
+    );
   }
 
   watch(request: WatchRequest, reader: WatchReader): Watch {

@@ -1,6 +1,7 @@
 import type { ServerResponse } from "node:http";
-import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
+import { setTimeout as pause } from "node:timers/promises";
 import { SynodError } from "../errors/synod-error.ts";
+import { type Lane, laneOf } from "../scheduler/lane.ts";
 import type { Route } from "./routes.ts";
 import type { Service } from "./service.ts";
 
@@ -42,7 +43,9 @@ export class BackupStream {
           const { bytes, release } = await this.#service.backup();
           reply.hijack();
           const forget = request.caller.onRevoked(() => reply.raw.destroy());
-          await this.#send(reply.raw, bytes).finally(release).finally(forget);
+          await this.#send(reply.raw, bytes[Symbol.iterator](), laneOf(request.socket))
+            .finally(release)
+            .finally(forget);
         } finally {
           this.#running = false;
         }
@@ -54,7 +57,7 @@ export class BackupStream {
    * If the client is too slow or the backup fails, the connection is dropped. The backup is then missing its trailer,
    * so it cannot be mistaken for a complete one.
    */
-  async #send(response: ServerResponse, bytes: Iterable<Uint8Array>): Promise<void> {
+  async #send(response: ServerResponse, parts: Iterator<Uint8Array>, lane: Lane): Promise<void> {
     const { chunkMs, backupMs } = this.#times;
     const cut = (): void => void response.destroy();
     const end = setTimeout(cut, backupMs);
@@ -62,19 +65,22 @@ export class BackupStream {
     response.writeHead(200, { "content-type": "application/octet-stream" });
     try {
       let dueMs = performance.now();
-      for (const part of bytes) {
+      for (;;) {
+        const next = await lane.call(() => parts.next());
+        if (next.done === true) break;
+        const part = next.value;
         chunk.refresh();
         if (!(await written(response, part))) return;
         const nowMs = performance.now();
         dueMs = Math.max(dueMs, nowMs - CATCH_UP_MS) + part.length / BYTES_PER_MS;
-        // Always yield. Otherwise a fast client would keep the member from doing anything else until the backup ends.
-        await (dueMs > nowMs ? pause(dueMs - nowMs) : nextTurn());
+        if (dueMs > nowMs) await pause(dueMs - nowMs);
       }
       response.end();
     } catch (error) {
       response.destroy();
       throw error;
     } finally {
+      parts.return?.();
       clearTimeout(end);
       clearTimeout(chunk);
     }

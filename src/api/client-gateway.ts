@@ -4,6 +4,7 @@ import { WebSocketServer } from "ws";
 import { MAX_MESSAGE_BYTES } from "../client/protocol.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { badRequest } from "../input/checks.ts";
+import { laneOf } from "../scheduler/lane.ts";
 import type { ClientMemory } from "./client-memory.ts";
 import { ClientLink, type LinkHost } from "./client-link.ts";
 import { type Caller, revokedError } from "./gatekeeper.ts";
@@ -47,7 +48,13 @@ export class ClientGateway implements LinkHost {
   /** Accepts a client's WebSocket handshake. An invalid one gets an error response. */
   accept(request: IncomingMessage, socket: Duplex, head: Buffer, caller: Caller): void {
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
-      const link = new ClientLink(webSocket, this.#memory.of(request.socket), this, caller.service);
+      const link = new ClientLink(
+        webSocket,
+        this.#memory.of(request.socket),
+        this,
+        caller.service,
+        laneOf(request.socket),
+      );
       // Run before the WebSocket's own listener, which may complete a message with these bytes.
       socket.prependListener("data", (bytes: Buffer) => link.received(bytes.length));
       this.#links.add(link);

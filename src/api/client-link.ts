@@ -13,6 +13,8 @@ import {
   writeWatchingReply,
 } from "../client/replies.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { Job } from "../scheduler/job.ts";
+import type { Lane } from "../scheduler/lane.ts";
 import { isClientCommand } from "../state/command-table.ts";
 import { validateCommand } from "../state/commands.ts";
 import { checkRange } from "../state/transactions/check.ts";
@@ -40,6 +42,13 @@ const MAX_REFUSED = 4096;
 const GOING_AWAY = 1001;
 const PROTOCOL_ERROR = 1002;
 
+interface Message {
+  readonly reader: ByteReader;
+  /** The bytes that `Holding` has counted for it. */
+  readonly heldBytes: number;
+  refusals: number;
+}
+
 /** The part of `ClientGateway` that its links use. */
 export interface LinkHost {
   /** Arranges one call of `link.flush` at the end of this turn of the event loop. */
@@ -56,7 +65,10 @@ export class ClientLink {
   readonly #holding: Holding;
   readonly #host: LinkHost;
   readonly #service: Service;
+  readonly #lane: Lane;
   readonly #watches: LinkWatches;
+  /** The messages whose requests have not all been started. The socket is paused while they wait for their turn. */
+  readonly #unread: Message[] = [];
   #batch = new ByteWriter(BATCH_BYTES);
   /** Bytes of a message that has not arrived completely. */
   #incoming = 0;
@@ -69,13 +81,17 @@ export class ClientLink {
   #closing = false;
   #answered = true;
 
-  constructor(socket: WebSocket, holding: Holding, host: LinkHost, service: Service) {
+  constructor(socket: WebSocket, holding: Holding, host: LinkHost, service: Service, lane: Lane) {
+    this.#lane = lane;
     this.#service = service;
     this.#socket = socket;
     this.#holding = holding;
     this.#host = host;
-    this.#watches = new LinkWatches(service, this.#watchOutput());
-    socket.on("close", () => this.#watches.closeAll(null));
+    this.#watches = new LinkWatches(service, this.#watchOutput(), lane);
+    socket.on("close", () => {
+      this.#closing = true;
+      this.#watches.closeAll(null);
+    });
     socket.on("message", (data: Buffer, isBinary) => this.#receive(data, isBinary));
     socket.on("pong", () => (this.#answered = true));
     // Each "error" is followed by "close", which cleans up.
@@ -96,7 +112,7 @@ export class ClientLink {
   flush(): void {
     this.#flushScheduled = false;
     this.#watches.flush();
-    const last = this.#outstanding === 0 && !this.#closing ? this.#stopping : null;
+    const last = this.#outstanding === 0 && this.#watches.size === 0 && !this.#closing ? this.#stopping : null;
     if (last !== null) writeErrorReply(this.#batch, CONNECTION_ID, last);
     if (this.#batch.length > 0) this.#send();
     if (last !== null) this.#close(GOING_AWAY, "stopping");
@@ -117,21 +133,35 @@ export class ClientLink {
   }
 
   #receive(data: Buffer, isBinary: boolean): void {
-    this.#holding.add(-this.#incoming);
+    if (!isBinary && !this.#closing) this.#fail("it is text, not binary");
+    const isFirst = this.#unread.push({ reader: new ByteReader(data), heldBytes: this.#incoming, refusals: 0 }) === 1;
     this.#incoming = 0;
-    if (this.#closing) return;
-    if (!isBinary) return this.#fail("it is text, not binary");
-    const reader = new ByteReader(data);
-    let refusals = 0;
+    // The first request never waits, so a lease renewal on a quiet connection is not behind anybody.
+    if (isFirst && this.#readNext()) this.#lane.repeat(() => this.#readNext());
+    if (this.#unread.length > 0) this.#socket.pause();
+  }
+
+  /** Starts one request. Returns whether there are more. */
+  #readNext(): boolean {
+    const message = this.#unread[0] as Message;
+    const { reader } = message;
     try {
-      while (reader.remaining > 0 && !this.#closing) {
-        if (!this.#serve(readRequest(reader))) refusals += 1;
-        if (refusals > MAX_REFUSED) this.#fail(`it has more than ${MAX_REFUSED} requests above the limit`);
-      }
+      if (reader.remaining > 0 && !this.#closing && !this.#serve(readRequest(reader))) message.refusals += 1;
+      if (message.refusals > MAX_REFUSED) this.#fail(`it has more than ${MAX_REFUSED} requests above the limit`);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#fail(error.message);
     }
+    if (reader.remaining > 0 && !this.#closing) return true;
+    this.#holding.add(-message.heldBytes);
+    this.#unread.shift();
+    this.#resumeReading();
+    return this.#unread.length > 0;
+  }
+
+  #resumeReading(): void {
+    const socket = this.#socket;
+    if (socket.isPaused && this.#unread.length === 0 && socket.bufferedAmount < RESUME_BYTES) socket.resume();
   }
 
   /** Returns false if the request was refused because too many are outstanding. */
@@ -166,7 +196,7 @@ export class ClientLink {
     } else if (request.op === "read") {
       checkQuery(request.query);
       this.#outstanding += 1;
-      service.read(request.query, request.consistency, (outcome) => this.#readEnded(id, outcome));
+      service.read(request.query, request.consistency, (outcome) => this.#readEnded(id, outcome), new Job(this.#lane));
     } else if (request.op === "watch") {
       checkRange(request.watch);
       this.#watches.open(id, request.watch);
@@ -256,7 +286,7 @@ export class ClientLink {
   }
 
   #resumeWhenSent(): void {
-    if (this.#socket.isPaused && this.#socket.bufferedAmount < RESUME_BYTES) this.#socket.resume();
+    this.#resumeReading();
     if (this.#unsentBytes() < this.#host.watchBytes / 2) this.#watches.resume();
   }
 

@@ -8,6 +8,8 @@ import { refusalError } from "../client/refusal.ts";
 import { transactionCheck } from "../client/transaction-request.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { integer, object } from "../input/checks.ts";
+import { Job } from "../scheduler/job.ts";
+import { laneOf } from "../scheduler/lane.ts";
 import { type Command, encodeCommand, type RetryToken, validateCommand } from "../state/commands.ts";
 import type { LeaseStatus } from "../state/queries.ts";
 import type { LeaseId } from "../state/records.ts";
@@ -42,7 +44,7 @@ export function coordinationRoutes(): readonly Route[] {
       access: "client",
       head: true,
       query: ["consistency"],
-      handler: (request, _reply, parameters) => listLeases(request.caller.service, parameters),
+      handler: (request, _reply, parameters) => listLeases(request, parameters),
     },
     {
       method: "POST",
@@ -56,7 +58,7 @@ export function coordinationRoutes(): readonly Route[] {
       access: "client",
       head: true,
       query: ["consistency"],
-      handler: (request, _reply, parameters) => readLease(request.caller.service, request, parameters),
+      handler: (request, _reply, parameters) => readLease(request, parameters),
     },
     {
       method: "POST",
@@ -121,13 +123,13 @@ function tokenOf(request: FastifyRequest): RetryToken & { readonly kind: "key" }
   return given.kind === "key" ? given : { kind: "key", key: randomUUID() };
 }
 
-async function listLeases(service: Service, parameters: QueryParameters): Promise<object> {
-  const { revision, leases, more } = await read(service, { type: "leases" }, parameters);
+async function listLeases(request: FastifyRequest, parameters: QueryParameters): Promise<object> {
+  const { revision, leases, more } = await read(request, { type: "leases" }, parameters);
   return { revision, leases: leases.map(leaseDocument), more };
 }
 
-async function readLease(service: Service, request: FastifyRequest, parameters: QueryParameters): Promise<object> {
-  const answer = await read(service, { type: "lease", id: leaseOf(request), keys: true }, parameters);
+async function readLease(request: FastifyRequest, parameters: QueryParameters): Promise<object> {
+  const answer = await read(request, { type: "lease", id: leaseOf(request), keys: true }, parameters);
   if (answer.lease === null) throw new SynodError("SYNOD_ERR_NO_SUCH_LEASE");
   return {
     revision: answer.revision,
@@ -163,14 +165,15 @@ function write<T extends Result["type"]>(
 }
 
 function read<T extends Query["type"]>(
-  service: Service,
+  { caller, socket }: FastifyRequest,
   query: Query & { readonly type: T },
   parameters: QueryParameters,
 ): Promise<QueryResult & { readonly type: T }> {
   return new Promise((resolve, reject) => {
-    service.read(query, parameters.consistency(), (outcome) => {
+    const done = (outcome: QueryResult | SynodError): void => {
       if (outcome instanceof SynodError) reject(outcome);
       else resolve(outcome as QueryResult & { readonly type: T });
-    });
+    };
+    caller.service.read(query, parameters.consistency(), done, new Job(laneOf(socket)));
   });
 }

@@ -14,6 +14,8 @@ export type Need = "client" | "backup" | "clusterKey";
 export interface Caller {
   /** The member, limited to this caller's rights. */
   readonly service: Service;
+  /** Callers with the same identity share their turns. Null if the caller has none. */
+  readonly identity: string | null;
   /** Throws a `SynodError` unless the caller has this right. `action` names the request in the log. */
   require(need: Need, action: string): void;
   /** Calls `end` once, when the caller's token expires or its rights change. Returns a function that cancels this. */
@@ -37,7 +39,7 @@ export interface Gatekeeper {
 
 /** Lets everybody do everything. */
 export function openGate(service: Service): Gatekeeper {
-  const caller: Caller = { service, require: () => {}, onRevoked: () => () => {} };
+  const caller: Caller = { service, identity: null, require: () => {}, onRevoked: () => () => {} };
   return {
     certificate: null,
     admit: () => caller,

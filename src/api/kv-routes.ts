@@ -12,6 +12,8 @@ import { DEFAULT_RANGE_LIMIT } from "../client/protocol.ts";
 import { badRequest } from "../input/checks.ts";
 import { refusalError } from "../client/refusal.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { Job } from "../scheduler/job.ts";
+import { laneOf } from "../scheduler/lane.ts";
 import { type Command, encodeCommand, type RetryToken, validateCommand } from "../state/commands.ts";
 import { keysWithPrefix, rangeAfter } from "../state/key-range.ts";
 import { getQuery } from "../state/queries.ts";
@@ -161,13 +163,14 @@ function read(
   answer: (reply: FastifyReply, result: RangeResult) => void,
 ): void {
   checkQuery(query);
-  service.read(query, parameters.consistency(), (outcome) => {
+  const respond = (outcome: QueryResult | SynodError): void => {
     if (reply.raw.destroyed) return;
     if (outcome instanceof SynodError) return sendError(reply, outcome);
     // Refuse an oversized result before serializing it to JSON, which costs much more than the read itself.
     if (!holding.admits(answerBytes(outcome))) sendError(reply, noRoom());
     else answer(reply, outcome as QueryResult & { readonly type: "range" });
-  });
+  };
+  service.read(query, parameters.consistency(), respond, new Job(laneOf(reply.request.socket)));
 }
 
 function answerKey(reply: FastifyReply, { items, revision }: RangeResult): void {

@@ -4,6 +4,7 @@ import { badRequest } from "../input/checks.ts";
 import { type WatchOptions, writeChanges } from "../client/watch-messages.ts";
 import type { ChangeBatch, HistoryPosition } from "../client/watch-types.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import type { Lane } from "../scheduler/lane.ts";
 import type { Service, Watch } from "./service.ts";
 
 /** The part of a `ClientLink` that its watches use. */
@@ -22,15 +23,24 @@ export interface WatchOutput {
 export class LinkWatches {
   readonly #service: Service;
   readonly #output: WatchOutput;
+  readonly #lane: Lane;
   readonly #open = new Map<number, Watch>();
   /** The next message, and the watches that get it. */
   #changes: Uint8Array | null = null;
   #ids: number[] = [];
-  #hasPaused = false;
+  /** The watches that wait for the send buffer to drain, the longest-waiting first. */
+  readonly #paused = new Set<number>();
+  #isResuming = false;
+  #isClosing = false;
 
-  constructor(service: Service, output: WatchOutput) {
+  constructor(service: Service, output: WatchOutput, lane: Lane) {
+    this.#lane = lane;
     this.#service = service;
     this.#output = output;
+  }
+
+  get size(): number {
+    return this.#open.size;
   }
 
   /** Throws a `SynodError` if the watch is refused at once. */
@@ -51,15 +61,17 @@ export class LinkWatches {
     // The pending changes may be for this watch, too.
     this.flush();
     this.#open.get(id)?.close();
+    this.#paused.delete(id);
     return this.#open.delete(id);
   }
 
-  /** Ends all watches. If `error` is given, it is sent to the client. */
+  /** Ends all watches, which can take several turns. If `error` is given, it is sent to the client. */
   closeAll(error: SynodError | null): void {
-    for (const id of [...this.#open.keys()]) {
+    this.#isClosing = true;
+    this.#lane.each(this.#open.keys(), (id) => {
       this.close(id);
       if (error !== null) this.#ended(id, error);
-    }
+    });
   }
 
   /** Flushes the changes that were held back so that more watches could share them. */
@@ -74,14 +86,22 @@ export class LinkWatches {
 
   /** Continues the watches that had to wait. */
   resume(): void {
-    if (!this.#hasPaused) return;
-    this.#hasPaused = false;
-    for (const watch of this.#open.values()) watch.resume();
+    if (this.#paused.size === 0 || this.#isResuming) return;
+    this.#isResuming = true;
+    const ids = this.#paused.values();
+    this.#lane.repeat(() => {
+      const id = this.#output.isFull() ? undefined : ids.next().value;
+      if (id === undefined) return (this.#isResuming = false);
+      this.#paused.delete(id);
+      this.#open.get(id)?.resume();
+      return true;
+    });
   }
 
   #take(id: number, batch: ChangeBatch, withPrevious: boolean): boolean {
+    if (this.#isClosing) return false;
     if (this.#output.isFull()) {
-      this.#hasPaused = true;
+      this.#paused.add(id);
       return false;
     }
     const changes = encode(batch, withPrevious);
@@ -94,6 +114,7 @@ export class LinkWatches {
 
   #ended(id: number, error: SynodError): void {
     this.#open.delete(id);
+    this.#paused.delete(id);
     this.flush();
     this.#output.ended(id, error);
   }

@@ -15,6 +15,7 @@ import { listenOptions } from "../client/host-port.ts";
 import { CLIENT_PATH } from "../client/protocol.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { badRequest } from "../input/checks.ts";
+import { laneOf } from "../scheduler/lane.ts";
 import { acceptTls } from "./accept-tls.ts";
 import { BackupStream, type BackupTimes } from "./backup-stream.ts";
 import { ClientGateway } from "./client-gateway.ts";
@@ -344,6 +345,7 @@ class ApiServer implements Api {
       // A stream that started now would miss the event that ends it.
       if (this.#closed !== null || request.socket.destroyed) return next(new SynodError("SYNOD_ERR_STOPPING"));
       this.#connections.admitted(request.socket);
+      if (caller.identity !== null) laneOf(request.socket).identify(caller.identity);
       next(caller);
     };
     let caller;

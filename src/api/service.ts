@@ -12,6 +12,7 @@ import type {
 import type { ChangeBatch, HistoryPosition, WatchQuery } from "../client/watch-types.ts";
 import type { SynodError } from "../errors/synod-error.ts";
 import type { MemberId } from "../paxos/ids.ts";
+import type { Job } from "../scheduler/job.ts";
 import type { FrozenKeyspace } from "../state/keyspace.ts";
 import type { Result } from "../state/results.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
@@ -153,7 +154,8 @@ export interface Service {
   /** `command` comes from `encodeCommand` and has passed `validateCommand`. It can be a view into a larger buffer. */
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void;
 
-  read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void): void;
+  /** The read runs in the turns of `job`. A read for a client must name one; others share the member's own lane. */
+  read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void;
 
   /**
    * Begins a watch. Throws a `SynodError` if this member cannot serve it, and `SYNOD_ERR_COMPACTED` if the history does

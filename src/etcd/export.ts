@@ -1,9 +1,9 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
 import type Long from "long";
 import type { Backup } from "../api/service.ts";
 import { hashKeys } from "../etcd-snapshot/hash.ts";
 import { ETCD_STORAGE_VERSION } from "../etcd-snapshot/records.ts";
 import { writeSnapshot } from "../etcd-snapshot/write-snapshot.ts";
+import type { Job } from "../scheduler/job.ts";
 import type { Steps } from "../state/steps.ts";
 import { etcdError } from "./errors.ts";
 import { fail, type Method, serverStream, unary } from "./method.ts";
@@ -13,8 +13,6 @@ import type { Store } from "./store.ts";
 /** An export keeps the member from freeing deleted keys, so we limit the number and duration of exports. */
 const MAX_EXPORTS = 2;
 const EXPORT_MS = 10 * 60_000;
-/** How long an export works before it lets the event loop run (rule 26, bounded work). */
-const TURN_MS = 2;
 
 /** The methods that read all keys with their history. The caller must be allowed to back up or read all keys. */
 export const EXPORT_METHODS: readonly Method[] = [
@@ -31,10 +29,10 @@ async function* snapshot(_request: unknown, store: Store): AsyncIterable<object>
   const job = await Export.start(store);
   const { size, chunks } = await job.run(writeSnapshot(job.backup.keyspace));
   let remaining = size;
-  for (const blob of chunks) {
-    remaining -= blob.length;
-    yield { remaining_bytes: remaining, blob, version: ETCD_STORAGE_VERSION };
-    await job.pause();
+  const blobs = chunks[Symbol.iterator]();
+  for (let next = await job.next(blobs); next.done !== true; next = await job.next(blobs)) {
+    remaining -= next.value.length;
+    yield { remaining_bytes: remaining, blob: next.value, version: ETCD_STORAGE_VERSION };
   }
 }
 
@@ -56,6 +54,7 @@ async function hash(wanted: number, store: Store): Promise<object> {
 /** A frozen state that one call reads. It is released when the call is over or its time is up. */
 class Export {
   readonly backup: Backup;
+  readonly #job: Job;
   #ended = false;
 
   /** Throws "too many requests" if the member runs too many exports. */
@@ -69,6 +68,7 @@ class Export {
 
   private constructor(store: Store, backup: Backup) {
     this.backup = backup;
+    this.#job = store.job;
     store.member.exports += 1;
     const end = (): void => {
       if (this.#ended) return;
@@ -85,21 +85,19 @@ class Export {
     store.signal.addEventListener("abort", end);
   }
 
-  async run<T>(steps: Steps<T>): Promise<T> {
-    for (;;) {
-      await this.pause();
-      const until = performance.now() + TURN_MS;
-      do {
-        const step = steps.next();
-        if (step.done === true) return step.value;
-      } while (performance.now() < until);
-    }
+  run<T>(steps: Steps<T>): Promise<T> {
+    return this.#job.compute({ next: () => this.#step(steps) });
   }
 
-  /** Yields to other work. Throws if the frozen state may no longer be read. */
-  async pause(): Promise<void> {
-    await nextTurn();
+  /** Takes the next item in the call's turn. */
+  next<T>(items: Iterator<T>): Promise<IteratorResult<T>> {
+    return this.#job.lane.call(() => this.#step(items));
+  }
+
+  /** Throws if the frozen state may no longer be read. */
+  #step<T, Result>(steps: Iterator<T, Result, undefined>): IteratorResult<T, Result> {
     if (this.#ended) throw etcdError("request timed out");
     this.backup.checkMemory();
+    return steps.next();
   }
 }

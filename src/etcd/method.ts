@@ -150,7 +150,13 @@ class OneRequest<Request> implements Stream<Request> {
   request(request: Request): void {
     if (this.#started) return;
     this.#started = true;
-    this.#run(request, this.#store).catch((error: unknown) => fail(this.#store, error));
+    const store = this.#store;
+    // A slow client can keep the call open long after this, but must not keep its seat.
+    const failed = (error: unknown): void => {
+      store.job.end();
+      fail(store, error);
+    };
+    this.#run(request, store).then(() => store.job.end(), failed);
   }
 
   halfClosed(): void {

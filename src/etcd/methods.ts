@@ -1,18 +1,20 @@
 import type { Socket } from "node:net";
 import type { Service } from "../api/service.ts";
 import { type Call, type CallHandler, type CallListener, Code } from "../grpc/call.ts";
+import { laneOf } from "../scheduler/lane.ts";
 import { restricted } from "./auth/admit.ts";
 import { AUTH_METHODS } from "./auth/methods.ts";
 import { CLUSTER_METHODS } from "./cluster.ts";
 import { ELECTION_METHODS } from "./concurrency/election.ts";
 import { LOCK_METHODS } from "./concurrency/lock.ts";
-import { EtcdError, etcdError } from "./errors.ts";
+import { EtcdError, etcdError, hasCode } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { EXPORT_METHODS } from "./export.ts";
 import { KV_METHODS } from "./kv/methods.ts";
 import { LEASE_METHODS } from "./lease.ts";
 import { MAINTENANCE_METHODS } from "./maintenance.ts";
 import { fail, type Method } from "./method.ts";
+import { commonNameOf } from "./port/common-name.ts";
 import { Store } from "./store.ts";
 import { WATCH_METHOD } from "./watch/watch-stream.ts";
 
@@ -39,14 +41,27 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
       if (method === undefined) throw new EtcdError(Code.unimplemented, `unknown method ${call.path}`);
       if (!member.hasLeader && requiresLeader(call)) throw etcdError("no leader");
       const store = new Store(member, serviceFor(call.socket), call);
+      identifyLane(store);
       const listener = method.serve(store);
       if (method.streams && requiresLeader(call)) member.leaderMonitor.guard(call, store.signal);
       return listener;
     } catch (error) {
+      if (hasCode(error, "SYNOD_ERR_UNAUTHENTICATED") || hasCode(error, "SYNOD_ERR_TLS_REQUIRED"))
+        laneOf(call.socket).markAsStranger();
       fail({ call, member }, error);
       return IGNORE;
     }
   };
+}
+
+/** A connection takes its turns as its etcd user, or else as the name in its certificate. */
+function identifyLane({ member, identity, call, job: { lane } }: Store): void {
+  const { enabled } = member.auth.users;
+  const user = enabled ? identity.caller.user : "";
+  const name = commonNameOf(call.socket);
+  if (user !== "") lane.identify(`user:${user}`);
+  else if (name !== null) lane.identify(`commonName:${name}`);
+  else if (enabled) lane.markAsStranger();
 }
 
 function requiresLeader(call: Call): boolean {

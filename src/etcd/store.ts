@@ -1,6 +1,8 @@
 import type { Consistency, Query, QueryResult, Service, Watch, WatchReader, WatchRequest } from "../api/service.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { type Call, Code } from "../grpc/call.ts";
+import { Job } from "../scheduler/job.ts";
+import { laneOf } from "../scheduler/lane.ts";
 import type { COMMANDS } from "../state/command-table.ts";
 import { type Command, encodeCommand, NO_RETRY } from "../state/commands.ts";
 import type { Result } from "../state/results.ts";
@@ -23,6 +25,8 @@ export class Store {
   readonly service: Service;
   readonly call: Call;
   readonly identity: Identity;
+  /** All reads and other long work of the call run in this job's turns. */
+  readonly job: Job;
   #ending: AbortController | null = null;
   #closed = false;
   #reservedBytes = 0;
@@ -32,6 +36,7 @@ export class Store {
     this.service = service;
     this.call = call;
     this.identity = new Identity(member, call);
+    this.job = new Job(laneOf(call.socket));
   }
 
   /** Aborted when the call is over. */
@@ -74,12 +79,13 @@ export class Store {
   /** Checks the rights again, because the read may have waited for entries that revoke them. */
   #read<Q extends Query>(query: Q, consistency: Consistency): Promise<AnswerTo<Q>> {
     return new Promise((resolve, reject) => {
-      this.service.read(query, consistency, (outcome) => {
+      const done = (outcome: QueryResult | SynodError): void => {
         if (outcome instanceof SynodError) return reject(outcome);
         const reason = this.identity.checkResult(query, outcome);
         if (reason === null) resolve(outcome as AnswerTo<Q>);
         else reject(new AuthError(reason));
-      });
+      };
+      this.service.read(query, consistency, done, this.job);
     });
   }
 
@@ -101,6 +107,7 @@ export class Store {
 
   close(): void {
     this.#closed = true;
+    this.job.end();
     this.member.reservedBytes -= this.#reservedBytes;
     this.#reservedBytes = 0;
     this.#ending?.abort(canceled());

@@ -1,4 +1,6 @@
 import type { Socket } from "node:net";
+import { laneOf } from "../scheduler/lane.ts";
+import { scheduler } from "../scheduler/scheduler.ts";
 import { type Call, type CallHandler, type CallListener, Code } from "./call.ts";
 import { DEFAULT_WINDOW, NO_BYTES } from "./http2/frames.ts";
 import type { Stream, StreamListener } from "./http2/stream.ts";
@@ -46,6 +48,8 @@ export class ServerCall implements Call, StreamListener {
   #delivering = false;
   #responded = false;
   #paused = false;
+  /** Whether further messages wait for the connection's next turn. */
+  #yields = false;
   #halfClosed = false;
   #over = false;
 
@@ -159,7 +163,7 @@ export class ServerCall implements Call, StreamListener {
   }
 
   get #waits(): boolean {
-    return this.#paused || this.#inflation !== undefined;
+    return this.#paused || this.#yields || this.#inflation !== undefined;
   }
 
   /** Delivers whole messages, and returns the position after the last one. */
@@ -179,9 +183,18 @@ export class ServerCall implements Call, StreamListener {
       if (bytes[at] === PLAIN) this.#listener?.message(message);
       else this.#inflate(message);
       at = next;
+      if (at < end && !scheduler.hasTime()) this.#yield();
     }
     this.#delivering = false;
     return at;
+  }
+
+  #yield(): void {
+    this.#yields = true;
+    laneOf(this.socket).defer(() => {
+      this.#yields = false;
+      this.received(NO_BYTES, 0, 0);
+    });
   }
 
   #inflate(bytes: Buffer): void {

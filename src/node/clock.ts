@@ -1,4 +1,5 @@
 import { randomBytes, randomInt } from "node:crypto";
+import { Lane } from "../scheduler/lane.ts";
 
 /** The source of time and randomness for a member, injected so that a simulator can control both. */
 export interface NodeClock {
@@ -8,17 +9,22 @@ export interface NodeClock {
   random(): number;
   /** Runs `task` after all inputs that are already waiting, never synchronously. */
   defer(task: () => void): void;
+  /** Like `defer`, for the work of watches, which takes turns with that of clients. The default is `defer`. */
+  deferWatches?(task: () => void): void;
   /** Runs `task` after a delay that is shorter than a tick. Without this method, its work waits for the next tick. */
   soon?(delayMs: number, task: () => void): void;
   /** Runs `task` every `periodMs` until the returned function is called. */
   every(periodMs: number, task: () => void): () => void;
 }
 
+const WATCHES_LANE = new Lane("watches");
+
 /** The machine's clocks and randomness. */
 export const systemClock: NodeClock = {
   nowMs: () => performance.now(),
   random: () => randomInt(0x1_0000_0000) / 0x1_0000_0000,
   defer: (task) => void setImmediate(task),
+  deferWatches: (task) => WATCHES_LANE.defer(task),
   soon: (delayMs, task) => void setTimeout(task, delayMs),
   every(periodMs, task) {
     const timer = setInterval(task, periodMs);

@@ -153,7 +153,7 @@ export class Member {
     this.#watches = new WatchHub({
       nowMs: () => clock.nowMs(),
       random: () => clock.random(),
-      defer: (task) => clock.defer(task),
+      defer: (task) => (clock.deferWatches === undefined ? clock.defer(task) : clock.deferWatches(task)),
       source: () => this.#applier.state,
       ended: ({ code }) => parts.observer.watchEnded?.(code),
     });

@@ -29,13 +29,15 @@ import { ZERO_BALLOT } from "../paxos/ballot.ts";
 import { allMembers, type Configuration, type MemberInfo } from "../paxos/configuration.ts";
 import type { MemberId } from "../paxos/ids.ts";
 import type { PaxosEvent } from "../paxos/interface.ts";
+import { Job } from "../scheduler/job.ts";
+import { Lane } from "../scheduler/lane.ts";
 import { type Fence, fenceError } from "../storage/folder/fence-file.ts";
 import type { BootstrapRecord, MemberFolder } from "../storage/interface.ts";
 import { isNoSpace } from "../storage/errors.ts";
 import type { LinkStatus } from "../transport/link-status.ts";
 import { leaderNews, memberName, nameBallot, nameEvent } from "./event-names.ts";
 import { checkNamed } from "./members/bootstrap-check.ts";
-import { AnswersInTurns } from "./reads/answer-in-turns.ts";
+import { answerInTurns } from "./reads/answer-in-turns.ts";
 import { takeBackup } from "./reads/take-backup.ts";
 import { findUnreachable } from "./members/meet-peers.ts";
 import { MembershipService } from "./members/membership-service.ts";
@@ -88,7 +90,7 @@ export class NodeService implements Service {
   readonly peerClocks: PeerClocks;
   readonly #options: NodeServiceOptions;
   readonly #storage: MemberFolder;
-  readonly #answers = new AnswersInTurns();
+  readonly #ownLane = new Lane("member");
   #member: Member | null = null;
   #fence: Fence | null = null;
   #links: () => LinkStatus[] = () => [];
@@ -183,13 +185,13 @@ export class NodeService implements Service {
     return lost === null ? error : new SynodError(error.code, `${error.message} ${lost}`, error.details);
   }
 
-  read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void): void {
+  read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void {
     const member = this.#member;
     if (member === null) return done(this.#noMember());
     const finish = (error: SynodError | null): void => {
       this.memberMetrics.readsEnded(consistency, error === null ? "ok" : "failed");
       if (error !== null) done(this.#explain(error));
-      else this.#answers.answer(() => member.state, query, done);
+      else answerInTurns(job ?? new Job(this.#ownLane), () => member.state, query, done);
     };
     // A lagging member may not have reached this revision yet.
     const mayLag = query.type === "range" && query.revision > member.state.revision;

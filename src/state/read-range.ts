@@ -1,4 +1,5 @@
 import { LIMITS } from "../errors/limits.ts";
+import { firstInOrder } from "./first-in-order.ts";
 import { compareKeys, isOneKey, keyAfter } from "./key-range.ts";
 import type { RangeItem, RangeOrder, RangeQuery, RangeResult, RevisionFilter } from "./records.ts";
 import { KEYS_PER_STEP, type Steps } from "./steps.ts";
@@ -45,10 +46,10 @@ export function* readRange(
     bytes += sizeOf(passing);
     found.push(...passing);
     if (order === undefined && (found.length > limit || bytes > maxBytes)) break;
-    if (order !== undefined && found.length > 2 * limit + KEYS_PER_STEP) found = best(found, order, limit);
+    if (order !== undefined && found.length > 2 * limit + KEYS_PER_STEP) found = yield* best(found, order, limit);
     yield;
   }
-  const sorted = order === undefined ? found : best(found, order, limit);
+  const sorted = order === undefined ? found : yield* best(found, order, limit);
   const items = cut(sorted, limit, maxBytes);
   return { items: only === "keys" ? items.map(withoutValue) : items, more: items.length < total, count };
 }
@@ -71,8 +72,10 @@ function* readPages(store: KeyStore, query: PageQuery, first: Page): Generator<r
 }
 
 /** The first `limit` items in this order. Ties stay in key order. */
-export function best(items: readonly RangeItem[], order: RangeOrder, limit: number): RangeItem[] {
-  return items.toSorted((a, b) => compareBy(a, b, order)).slice(0, limit);
+export function best(items: readonly RangeItem[], order: RangeOrder, limit: number): Steps<RangeItem[]> {
+  const { by } = order;
+  const costOf = (item: RangeItem): number => 1 + (by === "key" || by === "value" ? item[by].length >> 4 : 0);
+  return firstInOrder(items, limit, (a, b) => compareBy(a, b, order), costOf);
 }
 
 /**
@@ -106,7 +109,8 @@ function passes({ modRevision, createRevision }: RangeItem, filter: RevisionFilt
 }
 
 function compareBy(left: RangeItem, right: RangeItem, { by, descending }: RangeOrder): number {
-  const [a, b] = descending ? [right, left] : [left, right];
+  const a = descending ? right : left;
+  const b = descending ? left : right;
   if (by === "key") return compareKeys(a.key, b.key);
   return by === "value" ? compareKeys(a.value, b.value) : a[by] - b[by];
 }

@@ -6,6 +6,7 @@ import { readReply, type Reply } from "../../src/client/replies.ts";
 import type { WatchOptions } from "../../src/client/watch-messages.ts";
 import { ByteReader } from "../../src/codec/byte-reader.ts";
 import { ByteWriter } from "../../src/codec/byte-writer.ts";
+import { Lane } from "../../src/scheduler/lane.ts";
 import { ALL_KEYS, ONE_KEY } from "../../src/state/key-range.ts";
 import { LinkWatches } from "../../src/api/link-watches.ts";
 import type { WatchReader } from "../../src/api/service.ts";
@@ -134,13 +135,17 @@ it("a watch that ends gets the pending shared changes, but no later ones", () =>
     const from = { revision: 2, skip: 0 };
     return { from, position: () => from, resume: () => {}, close: () => {} };
   };
-  const watches = new LinkWatches(service, {
-    isFull: () => false,
-    begun: () => {},
-    changes: (ids) => sent.push(ids),
-    ended: () => {},
-    schedule: () => {},
-  });
+  const watches = new LinkWatches(
+    service,
+    {
+      isFull: () => false,
+      begun: () => {},
+      changes: (ids) => sent.push(ids),
+      ended: () => {},
+      schedule: () => {},
+    },
+    new Lane("client"),
+  );
   for (const id of [1, 2]) watches.open(id, EVERYTHING);
   const batch = { next: { revision: 3, skip: 0 }, changes: [] };
   for (const reader of readers) reader.take(batch);

@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { issueClientCertificate } from "../../src/certificates/issue.ts";
 import { MAX_QUEUED_PASSWORDS, Passwords } from "../../src/etcd/auth/passwords.ts";
+import { Job } from "../../src/scheduler/job.ts";
+import { Lane } from "../../src/scheduler/lane.ts";
 import { ACCESS, ca, FILES, SecureCluster } from "../access/secure-cluster.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../process/cluster.ts";
 import { get, metric, put } from "../process/http.ts";
@@ -252,11 +254,12 @@ test("the common name of a client certificate is the user, within the access rul
 
 test("the queue of passwords is bounded, and skips calls that are over", async () => {
   const passwords = new Passwords();
-  const queued = Array.from({ length: MAX_QUEUED_PASSWORDS + 1 }, () =>
-    passwords.hash("x", AbortSignal.abort(new Error("over"))).catch((error: Error) => error.message),
+  const job = new Job(new Lane("client"));
+  const queued = Array.from({ length: MAX_QUEUED_PASSWORDS + 2 }, () =>
+    passwords.hash("x", { job, signal: AbortSignal.abort(new Error("over")) }).catch((error: Error) => error.message),
   );
   expect((await Promise.all(queued)).slice(-2)).toEqual(["over", "etcdserver: too many requests"]);
-  const { signal } = new AbortController();
-  expect(await passwords.matches("x", await passwords.hash("x", signal), signal)).toBe(true);
-  expect(await passwords.matches("", "", signal)).toBe(false);
+  const asker = { job, signal: new AbortController().signal };
+  expect(await passwords.matches("x", await passwords.hash("x", asker), asker)).toBe(true);
+  expect(await passwords.matches("", "", asker)).toBe(false);
 });

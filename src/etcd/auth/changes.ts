@@ -31,7 +31,7 @@ export function checkName(name: string): void {
 
 export async function addUser({ name, password, options }: UserAddRequest, store: Store): Promise<UserChange> {
   checkName(name);
-  const passwordHash = options?.no_password === true ? "" : await store.member.passwords.hash(password, store.signal);
+  const passwordHash = options?.no_password === true ? "" : await store.member.passwords.hash(password, store);
   return { kind: "addUser", user: name, passwordHash };
 }
 
@@ -42,7 +42,7 @@ export async function changePassword({ name, password }: PasswordRequest, store:
   return {
     kind: "changePassword",
     user: name,
-    passwordHash: await store.member.passwords.hash(password, store.signal),
+    passwordHash: await store.member.passwords.hash(password, store),
   };
 }
 

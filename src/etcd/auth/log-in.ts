@@ -17,7 +17,7 @@ export async function logIn({ name, password }: PasswordRequest, store: Store): 
   if (!users.enabled) throw new AuthError("notEnabled");
   const caller = { user: name, revision: users.revision };
   const stored = users.user(name)?.passwordHash ?? "";
-  if (!(await member.passwords.matches(password, stored, store.signal))) throw new AuthError("wrongPassword");
+  if (!(await member.passwords.matches(password, stored, store))) throw new AuthError("wrongPassword");
   const token = randomBytes(TOKEN_BYTES).toString("base64url");
   const change = { kind: "logIn", tokenHash: hashToken(token), expiresAtMs: Date.now() + TOKEN_LIFETIME_MS } as const;
   await store.write({ type: "changeUsers", change }, caller);

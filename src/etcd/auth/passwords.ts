@@ -1,5 +1,7 @@
 import { randomBytes, scrypt, timingSafeEqual } from "node:crypto";
 import { Code } from "../../grpc/call.ts";
+import type { Job } from "../../scheduler/job.ts";
+import { type Leave, Seats } from "../../scheduler/seats.ts";
 import { EtcdError, etcdError } from "../errors.ts";
 
 /** The same work as Node's default, in half the memory (8 MiB). Changing the parameters requires a new `SCHEME`. */
@@ -10,34 +12,43 @@ const HASH_BYTES = 32;
 const MAX_PASSWORD_BYTES = 1_024;
 export const MAX_QUEUED_PASSWORDS = 256;
 
+/** The call that needs a hash. A `Store` is one. */
+interface Asker {
+  readonly job: Job;
+  readonly signal: AbortSignal;
+}
+
 /**
  * Hashes passwords in the thread pool, one at a time. The log's disk writes use the same pool, so a flood of logins
- * must not fill it. Both methods reject if the queue is full, or if `signal` aborts before their turn.
+ * must not fill it. Connections take turns. Both methods reject if too many calls wait, or if the call is over before
+ * its turn.
  */
 export class Passwords {
-  #last: Promise<unknown> = Promise.resolve();
-  #queued = 0;
+  readonly #seats = new Seats(1, MAX_QUEUED_PASSWORDS);
 
-  async hash(password: string, signal: AbortSignal): Promise<string> {
+  async hash(password: string, asker: Asker): Promise<string> {
     const salt = randomBytes(SALT_BYTES).toString("base64");
-    return `${SCHEME}:${salt}:${(await this.#derive(password, salt, signal)).toString("base64")}`;
+    return `${SCHEME}:${salt}:${(await this.#derive(password, salt, asker)).toString("base64")}`;
   }
 
   /** An empty `stored` matches nothing but takes just as long, so timing does not reveal which users exist. */
-  async matches(password: string, stored: string, signal: AbortSignal): Promise<boolean> {
+  async matches(password: string, stored: string, asker: Asker): Promise<boolean> {
     const [scheme, salt = "", hash = ""] = stored.split(":");
-    const actual = await this.#derive(password, salt, signal);
+    const actual = await this.#derive(password, salt, asker);
     return scheme === SCHEME && timingSafeEqual(actual, Buffer.from(hash, "base64"));
   }
 
-  #derive(password: string, salt: string, signal: AbortSignal): Promise<Buffer> {
+  async #derive(password: string, salt: string, { job, signal }: Asker): Promise<Buffer> {
     if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES)
       throw new EtcdError(Code.invalidArgument, `A password can have at most ${MAX_PASSWORD_BYTES} bytes.`);
-    if (this.#queued >= MAX_QUEUED_PASSWORDS) throw etcdError("too many requests");
-    this.#queued += 1;
-    const derived = this.#last.then(() => derive(password, salt, signal)).finally(() => (this.#queued -= 1));
-    this.#last = derived.catch(() => {});
-    return derived;
+    const leave = await new Promise<Leave>((resolve, reject) => {
+      if (!this.#seats.request(job.lane, resolve)) reject(etcdError("too many requests"));
+    });
+    try {
+      return await derive(password, salt, signal);
+    } finally {
+      leave();
+    }
   }
 }
 

@@ -9,7 +9,7 @@ import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from ".
 import type { Store } from "../store.ts";
 import { isReadOnly, runReadOnly } from "./read-only.ts";
 import { type RangeOperation, toDelete, toPut, toRange, toTransaction } from "./requests.ts";
-import { responseOfAnySize, transactionResponse } from "./responses.ts";
+import { responseOfAnySize } from "./responses.ts";
 import { only, transact } from "./transact.ts";
 import { isCutShort, readWholeRange } from "./whole-range.ts";
 
@@ -23,12 +23,13 @@ export const KV_METHODS: readonly Method[] = [
 
 async function range(request: RangeRequest, store: Store): Promise<object> {
   const query = toRange(request);
+  store.job.keepSeat();
   let result = await (request.serializable ? readSerializable(store, query) : store.read(query));
   if (isCutShort(query, result)) {
     const revision = query.revision === 0 ? result.revision : query.revision;
     result = { ...result, ...(await readWholeRange(store, { ...query, revision }, result.items)) };
   }
-  return responseOfAnySize(store.member.header(result.revision), query, result);
+  return responseOfAnySize(store.job, store.member.header(result.revision), query, result);
 }
 
 /** Works without a quorum. If there is a quorum, the read sees every write that this member has acknowledged. */
@@ -53,16 +54,24 @@ function deleteRange(request: DeleteRangeRequest, store: Store): Promise<object>
 }
 
 async function run(store: Store, operation: Operation): Promise<object> {
+  store.job.keepSeat();
   const { revision, results } = await transact(store, only(operation));
-  return responseOfAnySize(store.member.header(revision), operation, results[0] as OperationResult);
+  return responseOfAnySize(store.job, store.member.header(revision), operation, results[0] as OperationResult);
 }
 
 async function txn(request: TxnRequest, store: Store): Promise<object> {
   const transaction = toTransaction(request);
+  store.job.keepSeat();
   const result = await (isReadOnly(transaction)
     ? runReadOnly(store, transaction, isSerializable(request))
     : transact(store, transaction));
-  return transactionResponse(store.member.header(result.revision), transaction, result);
+  const header = store.member.header(result.revision);
+  return responseOfAnySize(
+    store.job,
+    header,
+    { ...transaction, type: "transaction" },
+    { ...result, type: "transaction" },
+  );
 }
 
 function isSerializable({ success, failure }: TxnRequest): boolean {

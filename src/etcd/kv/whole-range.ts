@@ -24,7 +24,7 @@ export async function readWholeRange(
   if (order === undefined || only === "count") return readPages(store, query, known);
   const fields = only === "keys" && order.by !== "value" ? { only } : {};
   const all = await readPages(store, { ...unsorted, ...fields, limit: 0 }, []);
-  const items = best(all.items, order, query.limit === 0 ? Infinity : query.limit);
+  const items = await store.job.compute(best(all.items, order, query.limit === 0 ? Infinity : query.limit));
   return { items: only === "keys" ? items.map(withoutValue) : items, more: items.length < all.items.length };
 }
 

@@ -18,6 +18,8 @@ const FRAGMENT = encode(WATCH_RESPONSE, { fragment: true });
 
 /** The stream that a watch belongs to. */
 export interface WatchOwner {
+  /** Whether the call is over. Its watches are closed in the next turns. */
+  readonly isClosed: boolean;
   /** Called when a watch has to wait for the client to read more. */
   stalled(watch: EtcdWatch): void;
   ended(watch: EtcdWatch, error: SynodError): void;
@@ -63,7 +65,7 @@ export class EtcdWatch implements WatchReader, Holder {
   }
 
   take({ next, changes }: ChangeBatch): boolean {
-    if (this.#evicted) return false;
+    if (this.#evicted || this.#owner.isClosed) return false;
     const last = changes[changes.length - 1];
     if (last !== undefined && !this.#wantsNoEvents) {
       if (this.congested) {

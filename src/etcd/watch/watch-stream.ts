@@ -20,10 +20,12 @@ export const WATCH_METHOD: Method = duplexStream(
 
 /** The watches of one call. They continue after the client has sent its last request. */
 class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
+  isClosed = false;
   readonly #store: Store;
   readonly #watches = new Map<bigint, EtcdWatch>();
   readonly #stalled = new Set<EtcdWatch>();
   #nextId = 0n;
+  #isNotifying = false;
   #progressTimer: NodeJS.Timeout | undefined;
   /** Whether a request waits for the member to catch up. The call is paused meanwhile, so requests stay in order. */
   #waits = false;
@@ -40,14 +42,16 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
   }
 
   drained(): void {
-    for (const watch of this.#stalled) watch.source.resume();
+    const stalled = [...this.#stalled];
     this.#stalled.clear();
+    this.#store.job.lane.each(stalled, (watch) => watch.source.resume());
     this.#regulate();
   }
 
   closed(): void {
     clearInterval(this.#progressTimer);
-    for (const watch of this.#watches.values()) this.#remove(watch);
+    this.isClosed = true;
+    this.#store.job.lane.each(this.#watches.values(), (watch) => this.#remove(watch));
   }
 
   stalled(watch: EtcdWatch): void {
@@ -128,9 +132,15 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
   }
 
   #notifyIdle(): void {
-    if (this.#store.call.congested) return;
-    const revision = this.#store.member.host.revision();
-    for (const watch of this.#watches.values()) watch.notifyIfIdle(revision);
+    const { call, member, job } = this.#store;
+    if (call.congested || this.#isNotifying) return;
+    this.#isNotifying = true;
+    const watches = this.#watches.values();
+    job.lane.repeat(() => {
+      const { value: watch } = watches.next();
+      watch?.notifyIfIdle(member.host.revision());
+      return (this.#isNotifying = watch !== undefined);
+    });
   }
 
   /** Cancels one watch, or ends the whole stream if the client should try another member. */

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { laneOf } from "../../scheduler/lane.ts";
 import type { Account } from "../memory.ts";
 import { FloodGuard } from "./flood-guard.ts";
 import { FrameReader } from "./frame-reader.ts";
@@ -24,6 +25,9 @@ const RECEIVE_WINDOW = 16 * 1024 * 1024;
 export const CONNECTION_BYTES = 8 * 1024;
 /** We stop reading from a client that leaves this much unread. DATA frames alone never reach this limit. */
 const MAX_OUTPUT_BYTES = 768 * 1024;
+
+/** Enough for one call with its acknowledgements. */
+const FRAMES_PER_STEP = 4;
 
 const PREFACE_SECONDS = 10;
 const PING_AFTER_SECONDS = 30;
@@ -59,6 +63,9 @@ export class Connection implements StreamHost {
   readonly #reader = new FrameReader((frame, paddedBytes) => this.#receive(frame, paddedBytes));
   readonly #decoder = new HeaderDecoder();
   readonly #flood = new FloodGuard();
+  /** The socket is paused while these chunks wait for their turn. The first is read up to `#readTo`. */
+  readonly #unread: Buffer[] = [];
+  #readTo = 0;
   #state: "new" | "open" | "closed" = "new";
   #lastStreamId = 0;
   /** The last stream that we serve, once a GOAWAY has named it. */
@@ -200,7 +207,7 @@ export class Connection implements StreamHost {
 
   #written(): void {
     this.#writeSeconds = 0;
-    if (this.socket.isPaused()) this.socket.resume();
+    if (this.socket.isPaused() && this.#unread.length === 0) this.socket.resume();
     if (this.output.length > 0 || this.#canSend) this.flushSoon();
   }
 
@@ -215,17 +222,32 @@ export class Connection implements StreamHost {
 
   #read(chunk: Buffer): void {
     if (this.#state === "closed") return;
+    this.account.charge(chunk.length);
+    // The first frames never wait, so a lease renewal on a quiet connection is not behind anybody.
+    if (this.#unread.push(chunk) === 1 && this.#readSome()) laneOf(this.socket).repeat(() => this.#readSome());
+    if (this.#unread.length > 0) this.socket.pause();
+  }
+
+  /** Reads a few frames. Returns whether there are more. */
+  #readSome(): boolean {
+    const chunk = this.#unread[0] as Buffer;
     const buffered = this.#reader.bufferedBytes;
     try {
-      this.#reader.read(chunk);
+      if (this.#state !== "closed") this.#readTo = this.#reader.read(chunk, this.#readTo, FRAMES_PER_STEP);
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error;
       this.goAway(error.code, error.message);
     }
     this.account.charge(this.#reader.bufferedBytes - buffered);
-    if (this.output.length > MAX_OUTPUT_BYTES) this.socket.pause();
     if (this.#canSend) this.flushSoon();
+    if (this.#readTo < chunk.length && this.#state !== "closed") return true;
+    this.#readTo = 0;
+    this.#unread.shift();
+    this.account.charge(-chunk.length);
+    if (this.output.length > MAX_OUTPUT_BYTES) this.socket.pause();
+    else if (this.#unread.length === 0 && this.socket.isPaused()) this.socket.resume();
     this.#host.checkMemory();
+    return this.#unread.length > 0;
   }
 
   #receive(frame: Frame, paddedBytes: number): void {

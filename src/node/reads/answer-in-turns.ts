@@ -1,65 +1,33 @@
-import { SynodError } from "../../errors/synod-error.ts";
+import { answerBytes } from "../../api/query-bounds.ts";
+import type { SynodError } from "../../errors/synod-error.ts";
+import type { Job } from "../../scheduler/job.ts";
+import { scheduler } from "../../scheduler/scheduler.ts";
 import type { Query, QueryResult } from "../../state/queries.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import type { Steps } from "../../state/steps.ts";
 
-/** Time budget per turn of the event loop, for one read and for all reads together (rule 26). */
-const BUDGET_MS = 2;
-const TURN_BUDGET_MS = 8;
+/** Roughly what it takes to encode and send a response, in milliseconds. That often happens after the read's turn. */
+const MS_PER_ANSWER = 0.004;
+const MS_PER_ITEM = 0.001;
+const MS_PER_BYTE = 2e-6;
+/** A list of this size counts as one step, so that a few large values make a read expensive, as many small ones do. */
+const BYTES_PER_STEP = 256 * 1024;
 
-type Done = (outcome: QueryResult | SynodError) => void;
-
-/**
- * Answers queries. A query that scans many keys is spread over several turns of the event loop, and so is a burst of
- * queries: a client can send thousands at once, and heartbeats must not wait for their responses.
- */
-export class AnswersInTurns {
-  /** When this turn's time budget for reads runs out; 0 before the turn's first read. */
-  #untilMs = 0;
-  #waiting: (() => void)[] = [];
-
-  answer(state: () => StateMachine, query: Query, done: Done): void {
-    const run = (): void => continueAnswer(state().answerInSteps(query), done);
-    if (this.#untilMs === 0) this.#beginTurn();
-    if (this.#waiting.length > 0 || performance.now() >= this.#untilMs) this.#waiting.push(run);
-    else run();
-  }
-
-  #beginTurn(): void {
-    this.#untilMs = performance.now() + TURN_BUDGET_MS;
-    setImmediate(() => {
-      this.#untilMs = 0;
-      if (this.#waiting.length > 0) this.#runWaiting();
-    });
-  }
-
-  #runWaiting(): void {
-    this.#beginTurn();
-    const waiting = this.#waiting;
-    let next = 0;
-    while (next < waiting.length && performance.now() < this.#untilMs) waiting[next++]?.();
-    this.#waiting = waiting.slice(next);
-  }
+/** Answers a query in the turns of its job. `state` is called when the read begins, which may be much later. */
+export function answerInTurns(
+  job: Job,
+  state: () => StateMachine,
+  query: Query,
+  done: (outcome: QueryResult | SynodError) => void,
+): void {
+  job.read(() => weighed(state().answerInSteps(query)), done);
 }
 
-function continueAnswer(steps: Steps<QueryResult>, done: Done): void {
-  const outcome = run(steps);
-  if (outcome === null) setImmediate(() => continueAnswer(steps, done));
-  else done(outcome);
-}
-
-/** Returns null if time runs out before the result is complete. */
-function run(steps: Steps<QueryResult>): QueryResult | SynodError | null {
-  try {
-    let step = steps.next();
-    if (step.done === true) return step.value;
-    for (const untilMs = performance.now() + BUDGET_MS; performance.now() < untilMs;) {
-      step = steps.next();
-      if (step.done === true) return step.value;
-    }
-    return null;
-  } catch (error) {
-    if (error instanceof SynodError) return error;
-    throw error;
-  }
+function* weighed(steps: Steps<QueryResult>): Steps<QueryResult> {
+  const result = yield* steps;
+  const bytes = answerBytes(result);
+  const items = (result.type === "range" ? result.items : result.type === "lease" ? result.keys : result.leases).length;
+  if (items > 1 || result.more) for (let left = bytes; left > BYTES_PER_STEP; left -= BYTES_PER_STEP) yield;
+  scheduler.anticipate(MS_PER_ANSWER + items * MS_PER_ITEM + bytes * MS_PER_BYTE);
+  return result;
 }

@@ -1,15 +1,18 @@
 import { expect, it } from "vitest";
-import { AnswersInTurns } from "../../../src/node/reads/answer-in-turns.ts";
+import { answerInTurns } from "../../../src/node/reads/answer-in-turns.ts";
+import { Job } from "../../../src/scheduler/job.ts";
+import { Lane } from "../../../src/scheduler/lane.ts";
 import { getQuery } from "../../../src/state/queries.ts";
 import { StateMachine } from "../../../src/state/state-machine.ts";
 
 it("many reads that arrive together yield the event loop, and are answered in order", async () => {
-  const answers = new AnswersInTurns();
+  const lane = new Lane("client");
   const state = new StateMachine();
   const answered: number[] = [];
   const done = Promise.withResolvers<void>();
   for (let read = 0; read < 100; read++) {
-    answers.answer(
+    answerInTurns(
+      new Job(lane),
       () => state,
       getQuery(Buffer.from("a")),
       () => {

@@ -1,0 +1,108 @@
+import { SynodError } from "../errors/synod-error.ts";
+import type { Lane } from "./lane.ts";
+import { type Leave, Seats } from "./seats.ts";
+
+/** How many expensive reads run at once, and how many more may wait. A waiting read holds only its request. */
+export const MAX_RUNNING_READS = 4;
+export const MAX_WAITING_READS = 8_192;
+/** A read that ends within this many steps is cheap, and needs no seat. */
+const CHEAP_STEPS = 3;
+
+const READ_SEATS = new Seats(MAX_RUNNING_READS, MAX_WAITING_READS);
+const GONE = new SynodError("SYNOD_ERR_BUSY", "The member dropped the read, because its client has gone.");
+const CROWDED = new SynodError("SYNOD_ERR_BUSY", "Too many expensive reads are waiting on this member. Send fewer.");
+
+/** Work in steps of well under a millisecond. */
+type Steps<T> = Iterator<void, T, undefined>;
+
+/** The work for one request. It runs in its connection's lane, and is dropped when the client has gone. */
+export class Job {
+  readonly lane: Lane;
+  #leave: Leave | null = null;
+  #keepsSeat = false;
+  #hasEnded = false;
+
+  constructor(lane: Lane) {
+    this.lane = lane;
+  }
+
+  /** For a request that collects the results of several reads, one after the other. It must call `end`. */
+  keepSeat(): void {
+    this.#keepsSeat = true;
+  }
+
+  /** Drops the remaining work, and frees the seat. */
+  end(): void {
+    this.#hasEnded = true;
+    this.#leaveSeat();
+  }
+
+  /**
+   * Runs a read, and calls `done` once. A read that proves expensive while no seat is free is thrown away, and `begin`
+   * is called again when it has one. It fails with the `SynodError` that a step throws, or with `SYNOD_ERR_BUSY` if too
+   * many reads wait or the client has gone.
+   */
+  read<T>(begin: () => Steps<T>, done: (outcome: T | SynodError) => void): void {
+    let steps: Steps<T> | null = null;
+    const finish = (outcome: T | SynodError): false => {
+      if (!this.#keepsSeat || this.#isGone) this.#leaveSeat();
+      done(outcome);
+      return false;
+    };
+    const seated = (leave: Leave): void => {
+      this.#leaveSeat();
+      this.#leave = leave;
+      this.lane.defer(() => this.lane.repeat(step));
+    };
+    const step = (): boolean => {
+      if (this.#isGone) return finish(GONE);
+      steps ??= begin();
+      const next = advance(steps, this.#leave === null ? CHEAP_STEPS : 1);
+      if (next.done === true) return finish(next.value);
+      this.#leave ??= READ_SEATS.take(this.lane);
+      if (this.#leave !== null) return true;
+      steps = null;
+      return READ_SEATS.request(this.lane, seated) ? false : finish(CROWDED);
+    };
+    this.lane.repeat(step);
+  }
+
+  /** Runs work that needs no seat, because something else bounds its memory. Rejects if the client has gone. */
+  compute<T>(steps: Steps<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.lane.repeat(() => {
+        try {
+          if (this.#isGone) throw GONE;
+          const next = steps.next();
+          if (next.done !== true) return true;
+          resolve(next.value);
+        } catch (error) {
+          reject(error);
+        }
+        return false;
+      });
+    });
+  }
+
+  get #isGone(): boolean {
+    return this.#hasEnded || this.lane.isClosed;
+  }
+
+  #leaveSeat(): void {
+    const leave = this.#leave;
+    this.#leave = null;
+    leave?.();
+  }
+}
+
+/** Runs at most `count` steps. */
+function advance<T>(steps: Steps<T>, count: number): IteratorResult<void, T | SynodError> {
+  try {
+    let next = steps.next();
+    for (let left = count - 1; left > 0 && next.done !== true; left--) next = steps.next();
+    return next;
+  } catch (error) {
+    if (error instanceof SynodError) return { done: true, value: error };
+    throw error;
+  }
+}
