@@ -39,6 +39,9 @@ const COPIED_BYTES = 16 * 1024;
 /** The connection is closed if one message has more refused requests than this. */
 const MAX_REFUSED = 4096;
 
+/** This many requests of a message are started together. */
+const REQUESTS_PER_STEP = 8;
+
 const GOING_AWAY = 1001;
 const PROTOCOL_ERROR = 1002;
 
@@ -136,18 +139,20 @@ export class ClientLink {
     if (!isBinary && !this.#closing) this.#fail("it is text, not binary");
     const isFirst = this.#unread.push({ reader: new ByteReader(data), heldBytes: this.#incoming, refusals: 0 }) === 1;
     this.#incoming = 0;
-    // The first request never waits, so a lease renewal on a quiet connection is not behind anybody.
+    // The first requests never wait, so a lease renewal on a quiet connection is not behind anybody.
     if (isFirst && this.#readNext()) this.#lane.repeat(() => this.#readNext());
     if (this.#unread.length > 0) this.#socket.pause();
   }
 
-  /** Starts one request. Returns whether there are more. */
+  /** Starts a few requests. Returns whether there are more. */
   #readNext(): boolean {
     const message = this.#unread[0] as Message;
     const { reader } = message;
     try {
-      if (reader.remaining > 0 && !this.#closing && !this.#serve(readRequest(reader))) message.refusals += 1;
-      if (message.refusals > MAX_REFUSED) this.#fail(`it has more than ${MAX_REFUSED} requests above the limit`);
+      for (let left = REQUESTS_PER_STEP; left > 0 && reader.remaining > 0 && !this.#closing; left--) {
+        if (!this.#serve(readRequest(reader))) message.refusals += 1;
+        if (message.refusals > MAX_REFUSED) this.#fail(`it has more than ${MAX_REFUSED} requests above the limit`);
+      }
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#fail(error.message);

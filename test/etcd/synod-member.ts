@@ -3,9 +3,9 @@ import { findPorts } from "../../src/dev-cluster/ports.ts";
 import type { SeparateMembers } from "../process/separate-members.ts";
 
 /** Starts the member `a` with an etcd port, and returns the URL of that port. */
-export async function startWithEtcdPort(members: SeparateMembers): Promise<string> {
+export async function startWithEtcdPort(members: SeparateMembers, env: Record<string, string> = {}): Promise<string> {
   const [port, etcdPort] = (await findPorts("127.0.0.1", [null, null])) as [number, number];
-  await members.start(["a"], { ports: [port], flags: ["--etcd-listen", `127.0.0.1:${etcdPort}`] });
+  await members.start(["a"], { ports: [port], flags: ["--etcd-listen", `127.0.0.1:${etcdPort}`], env });
   return `http://127.0.0.1:${etcdPort}`;
 }
 

@@ -1,0 +1,159 @@
+import { once } from "node:events";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { WebSocket } from "ws";
+import { CLIENT_PATH, writeReadRequest, writeStatusRequest, writeWatchRequest } from "../../src/client/protocol.ts";
+import { ByteWriter } from "../../src/codec/byte-writer.ts";
+import { keysWithPrefix } from "../../src/state/key-range.ts";
+import { getQuery } from "../../src/state/queries.ts";
+import { Gateway } from "../etcd/gateway.ts";
+import { GrpcClient, type Reply } from "../etcd/grpc-client.ts";
+import { startWithEtcdPort, untilHealthy } from "../etcd/synod-member.ts";
+import { SeparateMembers } from "./separate-members.ts";
+
+const KEYS = Number(process.env["SYNOD_TURNS_KEYS"] ?? 20_000);
+/** The goal is 50 ms of CPU time. The rest allows for garbage collection, and for cores that others use too. */
+const MAX_TURN_MS = Number(process.env["SYNOD_TURNS_MS"] ?? 200);
+
+const bytes = (text: string): Buffer => Buffer.from(text);
+const times = <T>(length: number, make: (index: number) => T): T[] => Array.from({ length }, (_, index) => make(index));
+const SMALL = { key: bytes("m/"), range_end: bytes("m0") };
+const LARGE = { key: bytes("large/"), range_end: bytes("large0") };
+const DESCEND = 2;
+
+let members: SeparateMembers;
+let url: string;
+let client: GrpcClient;
+
+beforeAll(async () => {
+  members = await SeparateMembers.create();
+  url = await startWithEtcdPort(members, { NODE_OPTIONS: `--import ${import.meta.resolve("./turn-meter.ts")}` });
+  await members.bootstrap();
+  await untilHealthy(url);
+  client = new GrpcClient(url);
+  const lease = (await client.call("Lease/LeaseGrant", { ID: 1, TTL: 3_600 })).ID;
+  for (let first = 0; first < KEYS; first += 100) {
+    const put = (index: number): object => ({
+      key: bytes(`m/${index}`),
+      value: bytes(`${(index * 7_919) % KEYS}`),
+      lease,
+    });
+    await client.call("KV/Txn", { success: times(100, (index) => ({ request_put: put(first + index) })) });
+  }
+  for (let index = 0; index < 40; index++)
+    await client.call("KV/Put", { key: bytes(`large/${index}`), value: Buffer.alloc(300_000, "x") });
+});
+
+afterAll(async () => {
+  client.close();
+  await members.remove();
+});
+
+/** Sends a request many times at once, on a connection of its own. */
+async function burst(count: number, method: string, request: object): Promise<Reply[]> {
+  const other = new GrpcClient(url);
+  return Promise.all(times(count, () => other.call(method, request))).finally(() => other.close());
+}
+
+/** Sends one WebSocket message with many requests, and closes the connection when the last has been started. */
+async function packed(count: number, write: (writer: ByteWriter, id: number) => void): Promise<void> {
+  const socket = new WebSocket(`${members.urls[0]}${CLIENT_PATH}`);
+  await once(socket, "open");
+  const writer = new ByteWriter();
+  for (let id = 1; id <= count; id++) write(writer, id);
+  socket.send(writer.finish());
+  // The member answers a text message by closing the connection.
+  await once(socket, "message");
+  socket.send("end");
+  await once(socket, "close");
+}
+
+async function manyWatches(rangeEnd: (index: number) => string): Promise<void> {
+  const other = new GrpcClient(url);
+  const watch = other.open("Watch/Watch");
+  const count = 20_000;
+  for (let index = 0; index < count; index++)
+    watch.send({ create_request: { key: bytes("w"), range_end: bytes(rangeEnd(index)) } });
+  for (let index = 0; index < count; index++) expect((await watch.next()).canceled).toBeUndefined();
+  await client.call("KV/Put", { key: bytes("w1") });
+  for (let index = 0; index < count; index++) expect((await watch.next()).events).toHaveLength(1);
+  other.close();
+  await expect
+    .poll(async () => (await fetch(`${members.urls[0]}/metrics`)).text(), { timeout: 60_000 })
+    .toMatch(/^synod_watches(\{.*\})? 0$/m);
+}
+
+const SORT_TARGETS = ["key", "version", "create", "mod", "value"];
+const compare = { ...SMALL, target: 0, result: 1, version: 0 };
+
+const WORK: Record<string, () => Promise<unknown>> = {
+  "whole ranges": () => burst(5, "KV/Range", SMALL),
+  "ranges of large values": () => burst(8, "KV/Range", LARGE),
+  ...Object.fromEntries(
+    SORT_TARGETS.map((name, sort_target) => [
+      `ranges sorted by ${name}`,
+      () => burst(2, "KV/Range", { ...SMALL, sort_order: DESCEND, sort_target }),
+    ]),
+  ),
+  "a sort of large, equal values": () =>
+    burst(2, "KV/Range", { ...LARGE, sort_order: DESCEND, sort_target: 4, limit: 30, keys_only: true }),
+  "filtered ranges": () => burst(50, "KV/Range", { ...SMALL, min_mod_revision: 1e9 }),
+  "counts at an old revision": () => burst(200, "KV/Range", { ...SMALL, count_only: true, revision: 50 }),
+  "ranges at an old revision": () => burst(200, "KV/Range", { ...SMALL, limit: 1, revision: 1 }),
+  "reads of a large value": () => burst(100, "KV/Range", { key: bytes("large/0") }),
+  "a transaction with many compares": () => burst(1, "KV/Txn", { compare: times(32, () => compare) }),
+  "a transaction with many ranges": () => burst(1, "KV/Txn", { success: times(5, () => ({ request_range: SMALL })) }),
+  "lists of a lease's keys": () => burst(20, "Lease/LeaseTimeToLive", { ID: 1, keys: true }),
+  hashes: () => burst(2, "Maintenance/HashKV", {}),
+  "a large response of the gateway": () =>
+    new Gateway(url).call("kv/txn", {
+      success: times(5, () => ({ request_range: { key: btoa("m/"), range_end: btoa("m0") } })),
+    }),
+  "large values through the gateway": () =>
+    new Gateway(url).call("kv/range", { key: btoa("large/"), range_end: btoa("large0") }),
+  "ranges over HTTP": () =>
+    Promise.all(times(20, async () => (await fetch(`${members.urls[0]}/v1/kv?prefix=m/&limit=10000`)).text())),
+  "a message with 4,000 status requests": () => packed(4_000, writeStatusRequest),
+  "a message with 100,000 status requests": () => packed(100_000, writeStatusRequest),
+  "a message with 4,000 reads": () =>
+    packed(4_000, (writer, id) => writeReadRequest(writer, id, getQuery(bytes("large/0")), "local")),
+  "a message with 4,000 ranges": () =>
+    packed(4_000, (writer, id) => {
+      writeReadRequest(
+        writer,
+        id,
+        { type: "range", ...keysWithPrefix(bytes("m/")), revision: 0, limit: 10_000 },
+        "local",
+      );
+    }),
+  "a message with 10,000 watches": () =>
+    packed(10_000, (writer, id) =>
+      writeWatchRequest(writer, id, { start: bytes("w"), end: bytes(`x${id}`), from: null, previous: false }),
+    ),
+  "watches of one range": () => manyWatches(() => "x"),
+  "watches with the same start": () => manyWatches((index) => `x${index}`),
+};
+
+test.each(Object.entries(WORK))("no turn of the event loop is long: %s", async (_, work) => {
+  const before = members.logOf("a").length;
+  await work();
+  await client.call("KV/Put", { key: bytes("after") });
+  const turns = [
+    ...members
+      .logOf("a")
+      .slice(before)
+      .matchAll(/"turnMs":(\d+)/g),
+  ].map(([, ms]) => Number(ms));
+  expect(Math.max(0, ...turns)).toBeLessThan(MAX_TURN_MS);
+});
+
+test("200 sorted ranges are all answered, and another connection's range does not wait for them", async () => {
+  const sorted = { ...SMALL, sort_order: DESCEND, sort_target: 4, limit: 10 };
+  const attacker = new GrpcClient(url);
+  let answered = 0;
+  const flood = times(200, () => attacker.call("KV/Range", sorted).finally(() => (answered += 1)));
+  await Promise.race(flood);
+  expect((await client.call("KV/Range", sorted)).kvs).toHaveLength(10);
+  expect(answered).toBeLessThan(100);
+  for (const { kvs } of await Promise.all(flood)) expect(kvs).toHaveLength(10);
+  attacker.close();
+});
