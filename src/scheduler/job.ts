@@ -1,14 +1,13 @@
+import { LIMITS } from "../errors/limits.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Lane } from "./lane.ts";
 import { type Leave, Seats } from "./seats.ts";
 
-/** How many expensive reads run at once, and how many more may wait. A waiting read holds only its request. */
-export const MAX_RUNNING_READS = 4;
-export const MAX_WAITING_READS = 8_192;
 /** A read that ends within this many steps is cheap, and needs no seat. */
 const CHEAP_STEPS = 3;
 
-const READ_SEATS = new Seats(MAX_RUNNING_READS, MAX_WAITING_READS);
+/** A read that waits for a seat holds only its request. */
+const READ_SEATS = new Seats(LIMITS.runningReads.value, LIMITS.waitingReads.value);
 const GONE = new SynodError("SYNOD_ERR_BUSY", "The member dropped the read, because its client has gone.");
 const CROWDED = new SynodError("SYNOD_ERR_BUSY", "Too many expensive reads are waiting on this member. Send fewer.");
 

@@ -7,7 +7,7 @@ import { keysWithPrefix } from "../../src/state/key-range.ts";
 import { getQuery } from "../../src/state/queries.ts";
 import { Gateway } from "../etcd/gateway.ts";
 import { GrpcClient, type Reply } from "../etcd/grpc-client.ts";
-import { startWithEtcdPort, untilHealthy } from "../etcd/synod-member.ts";
+import { startWithEtcdPort } from "../etcd/synod-member.ts";
 import { SeparateMembers } from "./separate-members.ts";
 
 const KEYS = Number(process.env["SYNOD_TURNS_KEYS"] ?? 20_000);
@@ -28,7 +28,6 @@ beforeAll(async () => {
   members = await SeparateMembers.create();
   url = await startWithEtcdPort(members, { NODE_OPTIONS: `--import ${import.meta.resolve("./turn-meter.ts")}` });
   await members.bootstrap();
-  await untilHealthy(url);
   client = new GrpcClient(url);
   const lease = (await client.call("Lease/LeaseGrant", { ID: 1, TTL: 3_600 })).ID;
   for (let first = 0; first < KEYS; first += 100) {

@@ -1,10 +1,13 @@
 import { expect, test } from "vitest";
+import { LIMITS } from "../../src/errors/limits.ts";
 import { SynodError } from "../../src/errors/synod-error.ts";
-import { Job, MAX_RUNNING_READS, MAX_WAITING_READS } from "../../src/scheduler/job.ts";
+import { Job } from "../../src/scheduler/job.ts";
 import { Lane } from "../../src/scheduler/lane.ts";
 import { scheduler, STRANGERS } from "../../src/scheduler/scheduler.ts";
 import type { Steps } from "../../src/state/steps.ts";
 
+const MAX_RUNNING_READS = LIMITS.runningReads.value;
+const MAX_WAITING_READS = LIMITS.waitingReads.value;
 const EXPENSIVE = 40;
 
 /** Reads that take a tenth of a millisecond for each step. */

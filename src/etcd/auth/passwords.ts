@@ -1,4 +1,5 @@
 import { randomBytes, scrypt, timingSafeEqual } from "node:crypto";
+import { LIMITS } from "../../errors/limits.ts";
 import { Code } from "../../grpc/call.ts";
 import type { Job } from "../../scheduler/job.ts";
 import { type Leave, Seats } from "../../scheduler/seats.ts";
@@ -10,7 +11,7 @@ const SCHEME = "scrypt1";
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
 const MAX_PASSWORD_BYTES = 1_024;
-export const MAX_QUEUED_PASSWORDS = 256;
+export const MAX_QUEUED_PASSWORDS = LIMITS.waitingPasswords.value;
 
 /** The call that needs a hash. A `Store` is one. */
 interface Asker {
