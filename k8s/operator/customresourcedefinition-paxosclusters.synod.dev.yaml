@@ -1505,31 +1505,36 @@ spec:
                   properties:
                     access:
                       type: array
-                      description: Who may do what. Rules add up, and everything else is refused. By default, all ServiceAccounts of this namespace and all etcd.clients may read and write all keys.
+                      description: Who may do what. Rules add up, and everything else is refused. By default, all ServiceAccounts of this namespace and all etcd.clients may read and write all keys. A rule with an unknown field or a null value grants nothing, and the condition Degraded names it.
                       maxItems: 256
                       x-kubernetes-list-type: atomic
                       items:
                         type: object
+                        x-kubernetes-preserve-unknown-fields: true
                         required:
                           - may
                         properties:
                           serviceAccount:
                             type: string
+                            nullable: true
                             minLength: 1
                             maxLength: 253
                             description: A ServiceAccount. Without it, the rule is for all of the namespace.
                           namespace:
                             type: string
+                            nullable: true
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                             description: The namespace of the ServiceAccount. By default, this one.
                           commonName:
                             type: string
+                            nullable: true
                             minLength: 1
                             maxLength: 64
                             description: The name in a client certificate, such as one of etcd.clients.
                           prefix:
                             type: string
+                            nullable: true
                             maxLength: 1024
                             description: The rule covers the keys that start with this text. By default, all keys.
                           may:
@@ -1745,26 +1750,31 @@ spec:
                   x-kubernetes-list-type: atomic
                   items:
                     type: object
+                    x-kubernetes-preserve-unknown-fields: true
                     required:
                       - may
                     properties:
                       serviceAccount:
                         type: string
+                        nullable: true
                         minLength: 1
                         maxLength: 253
                         description: A ServiceAccount. Without it, the rule is for all of the namespace.
                       namespace:
                         type: string
+                        nullable: true
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         description: The namespace of the ServiceAccount. By default, this one.
                       commonName:
                         type: string
+                        nullable: true
                         minLength: 1
                         maxLength: 64
                         description: The name in a client certificate, such as one of etcd.clients.
                       prefix:
                         type: string
+                        nullable: true
                         maxLength: 1024
                         description: The rule covers the keys that start with this text. By default, all keys.
                       may:

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { RULE_FIELDS } from "../../src/controller/resource/access.ts";
 import type {
   BackupSpec,
   Condition,
@@ -19,6 +20,7 @@ interface Schema {
   readonly type?: string;
   readonly description?: string;
   readonly default?: unknown;
+  readonly nullable?: boolean;
   readonly pattern?: string;
   readonly additionalProperties?: Schema;
   readonly required?: readonly string[];
@@ -137,6 +139,14 @@ describe.skipIf(!HAS_HELM)("the PaxosCluster CRD (needs helm)", () => {
     expect(Object.keys(at("status", "conditions").items?.properties ?? {}).sort()).toEqual(
       Object.keys(CONDITION).sort(),
     );
+  });
+
+  it("keeps everything in an access rule that Kubernetes would drop, because the rule would then grant more", () => {
+    const rule = at("spec", "security", "access").items;
+    expect(rule).toMatchObject({ "x-kubernetes-preserve-unknown-fields": true });
+    expect(Object.keys(rule?.properties ?? {}).sort()).toEqual(Object.keys(RULE_FIELDS).sort());
+    const optional = Object.entries(rule?.properties ?? {}).filter(([name]) => !rule?.required?.includes(name));
+    expect(optional.filter(([, field]) => field.nullable !== true)).toEqual([]);
   });
 
   it("describes every field", () => {

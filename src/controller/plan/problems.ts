@@ -1,5 +1,6 @@
 import { asSentence } from "../../errors/synod-error.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
+import { faultOf } from "../resource/access.ts";
 import { namesOf, podName } from "../resource/names.ts";
 import { podOrdinalOf, votersOf } from "./configured-members.ts";
 import { explainFailure } from "./explain-failure.ts";
@@ -47,6 +48,7 @@ export function problemsOf(situation: Situation): readonly Remark[] {
     ...missingPods(situation),
     ...failingPods(situation),
     rejectedObject(situation),
+    invalidRules(situation),
     heldBackVolumes(situation),
     throttledMembers(situation),
   ].filter((problem) => problem !== null);
@@ -55,6 +57,14 @@ export function problemsOf(situation: Situation): readonly Remark[] {
 /** Reports a bootstrap record or key Secret that somebody has overwritten with invalid content. */
 function unusableObjects({ observed }: Situation): readonly Remark[] {
   return observed.unusable.map((message) => ({ reason: "ObjectUnusable", message }));
+}
+
+function invalidRules({ observed }: Situation): Remark | null {
+  const faults = (observed.cluster.spec.security?.access ?? []).map(faultOf);
+  const index = faults.findIndex((fault) => fault !== null);
+  if (index < 0) return null;
+  const message = `The rule spec.security.access[${index}] ${faults[index]}, so it grants nothing. Correct the rule.`;
+  return { reason: "AccessRuleInvalid", message };
 }
 
 /**

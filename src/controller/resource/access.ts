@@ -2,6 +2,29 @@ import type { AccessRule } from "../../access/access-file.ts";
 import { namesOf } from "./names.ts";
 import type { AccessRuleSpec, PaxosCluster } from "./paxos-cluster.ts";
 
+/** The fields that a rule may have. */
+export const RULE_FIELDS: Readonly<Record<keyof AccessRuleSpec, true>> = {
+  serviceAccount: true,
+  namespace: true,
+  commonName: true,
+  prefix: true,
+  may: true,
+};
+const MAX_SHOWN_CHARS = 64;
+
+/**
+ * Why a rule grants nothing, as the end of a sentence about it. Null for a good rule. The CRD keeps unknown fields and
+ * null values, because a rule that loses its `prefix` would cover all keys.
+ */
+export function faultOf(rule: AccessRuleSpec): string | null {
+  for (const [name, value] of Object.entries(rule)) {
+    const shown = JSON.stringify(name.slice(0, MAX_SHOWN_CHARS));
+    if (!Object.hasOwn(RULE_FIELDS, name)) return `has the unknown field ${shown}`;
+    if (value === null) return `has no value for ${shown}`;
+  }
+  return null;
+}
+
 /** The access rules from the spec, or else from the restored backup. Undefined if the defaults apply. */
 export function declaredAccess({ spec, status }: PaxosCluster): readonly AccessRuleSpec[] | undefined {
   return spec.security?.access ?? status?.restoredAccess;
@@ -14,7 +37,8 @@ export function clientRules(cluster: PaxosCluster): readonly AccessRule[] {
     { namespace: metadata.namespace, may: "write" },
     ...(spec.etcd?.clients ?? []).map((commonName) => ({ commonName, may: "write" }) as const),
   ];
-  return (declaredAccess(cluster) ?? defaults).map(({ commonName, namespace = metadata.namespace, ...rest }) =>
+  const rules = (declaredAccess(cluster) ?? defaults).filter((rule) => faultOf(rule) === null);
+  return rules.map(({ commonName, namespace = metadata.namespace, ...rest }) =>
     commonName === undefined ? { namespace, ...rest } : { commonName, ...rest },
   );
 }

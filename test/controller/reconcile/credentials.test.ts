@@ -6,7 +6,7 @@ import { type AccessFile, parseAccessFile } from "../../../src/access/access-fil
 import { createCa, issueServerCertificate } from "../../../src/certificates/issue.ts";
 import { certificatesIn, joinPem } from "../../../src/certificates/pem.ts";
 import { type Files, filesOf, secretDataOf } from "../../../src/controller/credentials/files.ts";
-import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
+import type { AccessRuleSpec, PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import { APPS, CLUSTERS, CORE, Fixture } from "./fixture.ts";
 
 const SECRETS = `${CORE}/secrets`;
@@ -64,6 +64,29 @@ describe("the credentials of a cluster", () => {
       await pass();
       expect(mode()).toEqual(expected);
     }
+  });
+
+  it.each([
+    ["a misspelled prefix", { serviceAccount: "app", prefx: "a/" }, 'access[1] has the unknown field "prefx"'],
+    ["a misspelled account", { namespace: "n", serviceaccount: "app" }, 'unknown field "serviceaccount"'],
+    ["a field of access.json", { namespace: "n", token: "app" }, 'unknown field "token"'],
+    ["a name that every object has", { namespace: "n", constructor: "a" }, 'unknown field "constructor"'],
+    ["a prefix without a value", { serviceAccount: "app", prefix: null }, 'no value for "prefix"'],
+    ["an account without a value", { namespace: "n", serviceAccount: null }, 'no value for "serviceAccount"'],
+  ])("leave out a rule with %s, and the cluster is degraded until it is corrected", async (_, fields, problem) => {
+    const reconciler = await fixture.settle();
+    const [good, bad] = [{ namespace: "shop", may: "read" } as const, { ...fields, may: "write" } as AccessRuleSpec];
+    const degradedWith = async (...rules: AccessRuleSpec[]): Promise<unknown> => {
+      setSpec({ security: { access: rules } });
+      await reconciler.pass("n/x");
+      return fixture.cluster.status?.conditions?.find(({ type }) => type === "Degraded");
+    };
+    const message = expect.stringContaining(problem) as string;
+    expect(await degradedWith(good, bad)).toMatchObject({ status: "True", reason: "AccessRuleInvalid", message });
+    expect(access().rules).toEqual([good]);
+    await degradedWith(bad);
+    expect(access().rules).toEqual([]);
+    expect(await degradedWith(good)).toMatchObject({ status: "False" });
   });
 
   it("cover the Services and the largest cluster, and no IP address", () => {

@@ -245,7 +245,7 @@ properties:
         type: array
         description: >-
           Who may do what. Rules add up, and everything else is refused. By default, all ServiceAccounts of this namespace and all etcd.clients may
-          read and write all keys.
+          read and write all keys. A rule with an unknown field or a null value grants nothing, and the condition Degraded names it.
         maxItems: 256
         x-kubernetes-list-type: atomic
         items:
@@ -362,14 +362,16 @@ properties:
   caConfigMap: {type: string, minLength: 1, maxLength: 253, description: "A ConfigMap with the key ca.crt, for a server with a private CA."}
 {{- end }}
 
+{{/* Kubernetes drops unknown fields and null values by default. A rule would then grant more than it says, so the controller must see them. */}}
 {{- define "synod.schema.accessRule" -}}
 type: object
+x-kubernetes-preserve-unknown-fields: true
 required: [may]
 properties:
-  serviceAccount: {type: string, minLength: 1, maxLength: 253, description: "A ServiceAccount. Without it, the rule is for all of the namespace."}
-  namespace: {type: string, maxLength: 63, pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$', description: "The namespace of the ServiceAccount. By default, this one."}
-  commonName: {type: string, minLength: 1, maxLength: 64, description: "The name in a client certificate, such as one of etcd.clients."}
-  prefix: {type: string, maxLength: 1024, description: "The rule covers the keys that start with this text. By default, all keys."}
+  serviceAccount: {type: string, nullable: true, minLength: 1, maxLength: 253, description: "A ServiceAccount. Without it, the rule is for all of the namespace."}
+  namespace: {type: string, nullable: true, maxLength: 63, pattern: '^[a-z0-9]([-a-z0-9]*[a-z0-9])?$', description: "The namespace of the ServiceAccount. By default, this one."}
+  commonName: {type: string, nullable: true, minLength: 1, maxLength: 64, description: "The name in a client certificate, such as one of etcd.clients."}
+  prefix: {type: string, nullable: true, maxLength: 1024, description: "The rule covers the keys that start with this text. By default, all keys."}
   may: {type: string, enum: [read, write, backup], description: "The right. write includes read, and backup allows a copy of all keys."}
 x-kubernetes-validations:
   - rule: has(self.commonName) != (has(self.serviceAccount) || has(self.__namespace__))
