@@ -1,4 +1,4 @@
-import { lstat, readFile } from "node:fs/promises";
+import { constants, lstat, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { SynodError } from "../errors/synod-error.ts";
 import { type Key, parseKey } from "./key.ts";
@@ -49,6 +49,24 @@ async function readKey(path: string): Promise<Key | null> {
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read the key: ${message}`);
   }
   return parseKey(text, path);
+}
+
+/** The paths of the cluster keys in a key folder. */
+export function keyPaths(folder: string): readonly string[] {
+  return [CURRENT, PREVIOUS].map((name) => join(folder, name));
+}
+
+/** A warning for each of these key files that every user can read. Skips files that do not exist. */
+export async function warningsAboutKeys(paths: readonly (string | undefined)[]): Promise<string[]> {
+  // Windows has no such modes.
+  if (process.platform === "win32") return [];
+  const warnings: string[] = [];
+  for (const path of paths.filter((given) => given !== undefined)) {
+    const mode = (await stat(path).catch(() => null))?.mode ?? 0;
+    if ((mode & constants.S_IROTH) !== 0)
+      warnings.push(`Every user of this machine can read ${path}, which holds a key. Protect it with chmod 600.`);
+  }
+  return warnings;
 }
 
 export interface KeyFolderPort {

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { createReadStream, existsSync } from "node:fs";
-import { mkdir, readdir, rename, rm, stat } from "node:fs/promises";
+import { readdir, rename, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { SynodError } from "../errors/synod-error.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
@@ -43,7 +43,7 @@ export class BackupFolder implements BackupStore {
    */
   stage(): Promise<string> {
     return writing(this.#folder, async () => {
-      await mkdir(this.#folder, { recursive: true });
+      await new NodeFileSystem().makeFolder(this.#folder);
       for (const name of (await readdir(this.#folder)).filter((each) => STAGED.test(each))) {
         // Another backup may finish and rename its file meanwhile.
         const file = await stat(this.locate(name)).catch(() => null);

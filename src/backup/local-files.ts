@@ -1,18 +1,15 @@
 import { open } from "node:fs/promises";
 import { SynodError } from "../errors/synod-error.ts";
+import { privateMode } from "../storage/disk/private-mode.ts";
 import { isNoSpace } from "../storage/errors.ts";
 
 /** One large sync at the end would stall the log of a member on the same disk. */
 const SYNC_BYTES = 1024 * 1024;
-/**
- * A backup contains all the data. The group can read it, because pods that share a volume may run as different users.
- */
-const FILE_MODE = 0o640;
 
 /** Writes a new file durably. Throws `SYNOD_ERR_NO_SPACE`, `SYNOD_ERR_DISK`, and any error from `parts`. */
 export function writeParts(path: string, parts: AsyncIterable<Uint8Array>): Promise<void> {
   return writing(path, async () => {
-    const file = await open(path, "wx", FILE_MODE);
+    const file = await open(path, "wx", await privateMode("file", path));
     try {
       let unsynced = 0;
       for await (const part of parts) {

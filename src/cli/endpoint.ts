@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { SecurityFiles } from "../access/security-files.ts";
-import { readCallKeys } from "../auth/key-folder.ts";
+import { keyPaths, readCallKeys, warningsAboutKeys } from "../auth/key-folder.ts";
 import type { KeyRing } from "../auth/key-ring.ts";
 import { defaultCredentials } from "../client/credentials.ts";
 import { defaultFetch } from "../client/fetch-with.ts";
@@ -40,11 +40,19 @@ export async function callKeys(flags: KeyFlags, endpoint: string | undefined): P
   return givenKeys({ keyFolder });
 }
 
-/** The keys specified by the flags or SYNOD_KEY_FOLDER, or null. */
-export function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
+/** A command may read its keys twice. */
+const warned = new Set<string>();
+
+/** The keys specified by the flags or SYNOD_KEY_FOLDER, or null. Warns if other users can read them. */
+export async function givenKeys(flags: KeyFlags): Promise<KeyRing | null> {
   const variable = flags.keyFile === undefined ? process.env["SYNOD_KEY_FOLDER"] : undefined;
   const keyFolder = flags.keyFolder ?? (variable || undefined);
-  return readCallKeys(keyFolder === undefined ? flags : { ...flags, keyFolder });
+  const keys = await readCallKeys(keyFolder === undefined ? flags : { ...flags, keyFolder });
+  for (const warning of await warningsAboutKeys(keyFolder === undefined ? [flags.keyFile] : keyPaths(keyFolder))) {
+    if (!warned.has(warning)) process.stderr.write(`warning: ${warning}\n`);
+    warned.add(warning);
+  }
+  return keys;
 }
 
 /** Whether these endpoints target a local cluster that serves no anonymous clients, as with `synod dev --secure`. */

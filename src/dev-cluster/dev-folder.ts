@@ -195,7 +195,7 @@ function makeFolder(path: string): void {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return;
   if (dirname(path) !== path) makeFolder(dirname(path));
   try {
-    mkdirSync(path);
+    mkdirSync(path, 0o700);
   } catch (error) {
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot create the folder ${path}: ${(error as Error).message}`);
   }

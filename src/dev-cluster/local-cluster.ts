@@ -423,7 +423,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
 
   #changed(): void {
     // Only the owner may read the token in the link.
-    writeJson(this.#folder.clusterFile, { manager: this.#managerLink, nodes: this.list() }, 0o600);
+    writeJson(this.#folder.clusterFile, { manager: this.#managerLink, nodes: this.list() });
     this.emit("change");
   }
 

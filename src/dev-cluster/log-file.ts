@@ -20,7 +20,7 @@ export class LogFile {
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
     }
-    this.#file = openSync(this.#path, "w");
+    this.#file = openSync(this.#path, "w", 0o600);
     this.#bytes = 0;
   }
 

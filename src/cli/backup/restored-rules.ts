@@ -18,7 +18,7 @@ const MAX_MESSAGE_BYTES = 4_096;
  */
 export async function writeRules(file: string, { rules }: Pick<BackupFacts, "rules">): Promise<void> {
   const message = gzipSync(JSON.stringify(rules ?? null), { level: 9 }).toString("base64");
-  if (message.length <= MAX_MESSAGE_BYTES) return writing(file, () => writeFile(file, message));
+  if (message.length <= MAX_MESSAGE_BYTES) return writing(file, () => writeFile(file, message, { mode: 0o600 }));
   throw new SynodError(
     "SYNOD_ERR_BAD_REQUEST",
     "The backup has too many access rules to pass to the controller. Nothing was changed. Set spec.security.access.",

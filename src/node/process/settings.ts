@@ -1,5 +1,7 @@
+import { join } from "node:path";
+import { TLS_FILE } from "../../access/access-file.ts";
 import { SecurityFiles } from "../../access/security-files.ts";
-import { readKeyFolder } from "../../auth/key-folder.ts";
+import { keyPaths, readKeyFolder, warningsAboutKeys } from "../../auth/key-folder.ts";
 import { KeyRing } from "../../auth/key-ring.ts";
 import { type HostPort, parseListen } from "../../client/host-port.ts";
 import { SynodError } from "../../errors/synod-error.ts";
@@ -16,6 +18,8 @@ export interface Settings {
   /** Null when the cluster has no keys. */
   readonly keys: KeyRing | null;
   readonly security: SecurityFiles;
+  /** One sentence for each key file that other users can read. */
+  readonly warnings: readonly string[];
   readonly memory: MemoryPlan;
   /** How long history is kept, in milliseconds. */
   readonly keepHistoryMs: number;
@@ -27,6 +31,7 @@ export async function readSettings(options: {
   readonly timings?: Partial<Timings>;
   readonly keyFolder?: string;
   readonly secure?: boolean;
+  readonly etcdKeyFile?: string;
   readonly memoryMib?: number;
   readonly historyMinutes?: number;
 }): Promise<Settings> {
@@ -36,10 +41,13 @@ export async function readSettings(options: {
   if (options.secure === true && keys === null)
     throw invalid("A secure member needs a key folder: --key-folder FOLDER.");
   const security = await SecurityFiles.read(options.keyFolder, options.secure);
+  const { keyFolder, etcdKeyFile } = options;
+  const inFolder = keyFolder === undefined ? [] : [...keyPaths(keyFolder), join(keyFolder, TLS_FILE)];
+  const warnings = await warningsAboutKeys([...inFolder, etcdKeyFile]);
   const memory = planProcessMemory(options.memoryMib === undefined ? undefined : checkMemory(options.memoryMib));
   const { historyMinutes } = options;
   const keepHistoryMs = historyMinutes === undefined ? DEFAULT_KEEP_HISTORY_MS : checkHistory(historyMinutes);
-  return { address, timings, keys, security, memory, keepHistoryMs };
+  return { address, timings, keys, security, warnings, memory, keepHistoryMs };
 }
 
 const MIN_MEMORY_MIB = 192;

@@ -105,6 +105,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const output = new LogOutput();
   const log = pino({ name: "synod", level: options.logLevel ?? "info", base: { memberName: options.name } }, output);
   const settings = await readSettings(options);
+  for (const warning of settings.warnings) log.warn(warning);
   const disk = new DeferredListener();
   const limits = new LimitReports(log, () => systemClock.nowMs());
   const fileSystem = options.fileSystem ?? new NodeFileSystem(() => limits.report("files"));

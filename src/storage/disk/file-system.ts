@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { DiskThread } from "./disk-thread.ts";
 import { twoStepWriter } from "./two-step-writer.ts";
 import { lockFolder } from "./folder-lock.ts";
+import { privateMode } from "./private-mode.ts";
 import { whenFilesAreFree } from "./wait-for-files.ts";
 import type { DurableWriter, FileHandle, FileSystem } from "../interface.ts";
 
@@ -20,14 +21,14 @@ export class NodeFileSystem implements FileSystem {
 
   async makeFolder(path: string): Promise<void> {
     try {
-      await mkdir(path);
+      await mkdir(path, await privateMode("folder", path));
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code === "EEXIST" && (await stat(path)).isDirectory()) return;
       if (code !== "ENOENT" || dirname(path) === path) throw error;
       // Do not use `recursive`: mkdir then loops forever on file systems that report ENOENT although the parent exists.
       await this.makeFolder(dirname(path));
-      await mkdir(path);
+      await mkdir(path, await privateMode("folder", path));
     }
     await this.syncFolder(dirname(path));
   }
@@ -85,9 +86,10 @@ export class NodeFileSystem implements FileSystem {
   }
 }
 
-function openHandle(path: string, mode: keyof typeof OPEN_FLAGS): Promise<FileHandle> {
+async function openHandle(path: string, mode: keyof typeof OPEN_FLAGS): Promise<FileHandle> {
+  const permissions = mode === "create" ? await privateMode("file", path) : undefined;
   return new Promise((resolve, reject) => {
-    open(path, OPEN_FLAGS[mode], 0o644, (error, fd) =>
+    open(path, OPEN_FLAGS[mode], permissions, (error, fd) =>
       error === null ? resolve(new NodeFileHandle(fd)) : reject(error),
     );
   });

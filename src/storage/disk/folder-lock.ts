@@ -51,7 +51,7 @@ function hasLocks(path: string, tryLock: TryLock): boolean {
  */
 const lockFile: TryLock = (path) => {
   // Open the file ourselves first, because SQLite does not report why it cannot open one.
-  closeSync(openSync(path, "a"));
+  closeSync(openSync(path, "a", 0o600));
   const database = openDatabase(path);
   try {
     // Keep the journal in memory. The transaction creates the database and would otherwise write a journal file first.
