@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { type Call, type CallListener, Code } from "../../src/grpc/call.ts";
 import { GrpcServer } from "../../src/grpc/server.ts";
+import { Ledger } from "../../src/ledger/ledger.ts";
 
 const EMPTY = new Uint8Array();
 /** A TTL of 100 s. Without one, the client reports that its lease is gone. */
@@ -18,7 +19,7 @@ function serve(call: Call): CallListener {
 
 /** Starts a gRPC server in this process that responds at once. */
 export async function startEchoServer(): Promise<{ readonly url: string; close(): Promise<void> }> {
-  const grpc = new GrpcServer(serve, { maxMessageBytes: 2 ** 21, maxBufferedBytes: 2 ** 26 });
+  const grpc = new GrpcServer(serve, { maxMessageBytes: 2 ** 21, ledger: new Ledger(2 ** 28) });
   const listener = createServer((socket) => grpc.accept(socket));
   await once(listener.listen(0, "127.0.0.1"), "listening");
   return {

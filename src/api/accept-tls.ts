@@ -1,6 +1,7 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { createServer, type Server as TlsServer } from "node:tls";
+import { takeListener } from "../ledger/http-server.ts";
 import type { Credentials } from "./self-signed.ts";
 
 /** The first byte of every TLS connection. HTTP begins with a letter. */
@@ -32,13 +33,6 @@ export function acceptTls(server: Server, credentials: Credentials, events?: Tls
       else readHttp(socket);
     });
   });
-}
-
-/** Takes over the connections of `server`. Returns a function that hands a connection to Node's usual HTTP handling. */
-export function takeListener(server: Server): (socket: Socket) => void {
-  const listeners = server.listeners("connection");
-  server.removeAllListeners("connection");
-  return (socket) => listeners.forEach((listener) => listener.call(server, socket));
 }
 
 class Handshakes {

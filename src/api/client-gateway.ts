@@ -4,8 +4,9 @@ import { WebSocketServer } from "ws";
 import { MAX_MESSAGE_BYTES } from "../client/protocol.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { badRequest } from "../input/checks.ts";
+import type { Ledger } from "../ledger/ledger.ts";
+import { answerPings, BOUNDED_WEBSOCKET } from "../ledger/websocket.ts";
 import { laneOf } from "../scheduler/lane.ts";
-import type { ClientMemory } from "./client-memory.ts";
 import { ClientLink, type LinkHost } from "./client-link.ts";
 import { type Caller, revokedError } from "./gatekeeper.ts";
 import { refuseSocket } from "./http-errors.ts";
@@ -19,8 +20,9 @@ const WATCHES_BUDGET_MS = 4;
  * for one slot, go out together at the end of that turn.
  */
 export class ClientGateway implements LinkHost {
-  readonly #memory: ClientMemory;
+  readonly #ledger: Ledger;
   readonly #server = new WebSocketServer({
+    ...BOUNDED_WEBSOCKET,
     noServer: true,
     clientTracking: false,
     perMessageDeflate: false,
@@ -33,8 +35,8 @@ export class ClientGateway implements LinkHost {
   readonly #watching = new Set<ClientLink>();
   #stopping = false;
 
-  constructor(memory: ClientMemory, probeMs: number) {
-    this.#memory = memory;
+  constructor(ledger: Ledger, probeMs: number) {
+    this.#ledger = ledger;
     this.#server.on("wsClientError", ({ message }, socket) => {
       refuseSocket(socket, badRequest(`The WebSocket handshake is invalid: ${message}.`));
     });
@@ -50,13 +52,14 @@ export class ClientGateway implements LinkHost {
     this.#server.handleUpgrade(request, socket, head, (webSocket) => {
       const link = new ClientLink(
         webSocket,
-        this.#memory.of(request.socket),
+        this.#ledger.of(request.socket),
         this,
         caller.service,
         laneOf(request.socket),
       );
       // Run before the WebSocket's own listener, which may complete a message with these bytes.
       socket.prependListener("data", (bytes: Buffer) => link.received(bytes.length));
+      answerPings(webSocket);
       this.#links.add(link);
       webSocket.once(
         "close",
@@ -77,7 +80,7 @@ export class ClientGateway implements LinkHost {
   }
 
   get watchBytes(): number {
-    return Math.min(MAX_LINK_WATCH_BYTES, this.#memory.answerBytes / this.#links.size);
+    return Math.min(MAX_LINK_WATCH_BYTES, (this.#ledger.limit - this.#ledger.kept) / 2 / this.#links.size);
   }
 
   /** Refuses new requests, answers the outstanding ones, and closes each connection after its last response. */

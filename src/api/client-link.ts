@@ -13,17 +13,20 @@ import {
   writeWatchingReply,
 } from "../client/replies.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { type Account, CHUNK_BYTES } from "../ledger/ledger.ts";
 import { Job } from "../scheduler/job.ts";
 import type { Lane } from "../scheduler/lane.ts";
 import { isClientCommand } from "../state/command-table.ts";
 import { validateCommand } from "../state/commands.ts";
 import { checkRange } from "../state/transactions/check.ts";
-import type { Holding } from "./client-memory.ts";
 import { LinkWatches, type WatchOutput } from "./link-watches.ts";
 import { answerBytes, checkQuery } from "./query-bounds.ts";
 import type { QueryResult, Service, WriteOutcome } from "./service.ts";
 
 const BATCH_BYTES = 4096;
+/** What a link adds to its connection, and the objects of one outstanding request. */
+const LINK_BYTES = 8 * 1024;
+const REQUEST_BYTES = 1024;
 /** Replies of this many bytes are sent at once, without waiting for the end of the turn. */
 const FULL_BATCH_BYTES = 256 * 1024;
 /** Stop reading requests while more than `PAUSE_BYTES` are unsent. Resume when fewer than `RESUME_BYTES` are. */
@@ -46,8 +49,9 @@ const GOING_AWAY = 1001;
 const PROTOCOL_ERROR = 1002;
 
 interface Message {
+  readonly data: Buffer;
   readonly reader: ByteReader;
-  /** The bytes that `Holding` has counted for it. */
+  /** The bytes that the account has counted for it. */
   readonly heldBytes: number;
   refusals: number;
 }
@@ -65,7 +69,7 @@ export interface LinkHost {
 /** The server's end of one client connection. Its messages are described in `src/client/protocol.ts`. */
 export class ClientLink {
   readonly #socket: WebSocket;
-  readonly #holding: Holding;
+  readonly #account: Account;
   readonly #host: LinkHost;
   readonly #service: Service;
   readonly #lane: Lane;
@@ -75,7 +79,8 @@ export class ClientLink {
   #batch = new ByteWriter(BATCH_BYTES);
   /** Bytes of a message that has not arrived completely. */
   #incoming = 0;
-  /** The part of `#batch` that `#holding` has already counted. */
+  #lastChunk = 0;
+  /** The part of `#batch` that `#account` has already counted. */
   #counted = 0;
   #flushScheduled = false;
   #outstanding = 0;
@@ -84,13 +89,14 @@ export class ClientLink {
   #closing = false;
   #answered = true;
 
-  constructor(socket: WebSocket, holding: Holding, host: LinkHost, service: Service, lane: Lane) {
+  constructor(socket: WebSocket, account: Account, host: LinkHost, service: Service, lane: Lane) {
     this.#lane = lane;
     this.#service = service;
     this.#socket = socket;
-    this.#holding = holding;
+    this.#account = account;
     this.#host = host;
-    this.#watches = new LinkWatches(service, this.#watchOutput(), lane);
+    account.keep(LINK_BYTES);
+    this.#watches = new LinkWatches(account, service, this.#watchOutput(), lane);
     socket.on("close", () => {
       this.#closing = true;
       this.#watches.closeAll(null);
@@ -107,8 +113,9 @@ export class ClientLink {
 
   /** Called for each chunk of incoming bytes, before any message that the chunk completes is handled. */
   received(bytes: number): void {
-    this.#incoming += bytes;
-    this.#holding.add(bytes);
+    this.#lastChunk = bytes + CHUNK_BYTES;
+    this.#incoming += this.#lastChunk;
+    this.#account.charge(this.#lastChunk);
   }
 
   /** Sends the replies of this turn. */
@@ -137,8 +144,12 @@ export class ClientLink {
 
   #receive(data: Buffer, isBinary: boolean): void {
     if (!isBinary && !this.#closing) this.#fail("it is text, not binary");
-    const isFirst = this.#unread.push({ reader: new ByteReader(data), heldBytes: this.#incoming, refusals: 0 }) === 1;
-    this.#incoming = 0;
+    // The last chunk may have the beginning of the next message.
+    const rest = Math.max(0, Math.min(this.#incoming - data.length, this.#lastChunk));
+    const heldBytes = this.#incoming - rest + CHUNK_BYTES;
+    const isFirst = this.#unread.push({ data, reader: new ByteReader(data), heldBytes, refusals: 0 }) === 1;
+    this.#incoming = rest;
+    this.#account.charge(CHUNK_BYTES);
     // The first requests never wait, so a lease renewal on a quiet connection is not behind anybody.
     if (isFirst && this.#readNext()) this.#lane.repeat(() => this.#readNext());
     if (this.#unread.length > 0) this.#socket.pause();
@@ -150,7 +161,7 @@ export class ClientLink {
     const { reader } = message;
     try {
       for (let left = REQUESTS_PER_STEP; left > 0 && reader.remaining > 0 && !this.#closing; left--) {
-        if (!this.#serve(readRequest(reader))) message.refusals += 1;
+        if (!this.#serve(readRequest(reader), message.data)) message.refusals += 1;
         if (message.refusals > MAX_REFUSED) this.#fail(`it has more than ${MAX_REFUSED} requests above the limit`);
       }
     } catch (error) {
@@ -158,7 +169,7 @@ export class ClientLink {
       this.#fail(error.message);
     }
     if (reader.remaining > 0 && !this.#closing) return true;
-    this.#holding.add(-message.heldBytes);
+    this.#account.charge(-message.heldBytes);
     this.#unread.shift();
     this.#resumeReading();
     return this.#unread.length > 0;
@@ -170,7 +181,7 @@ export class ClientLink {
   }
 
   /** Returns false if the request was refused because too many are outstanding. */
-  #serve(request: Request): boolean {
+  #serve(request: Request, message: Buffer): boolean {
     if (this.#stopping !== null) {
       this.#replyError(request.id, this.#stopping);
       return true;
@@ -181,7 +192,7 @@ export class ClientLink {
       return false;
     }
     try {
-      this.#start(request);
+      this.#start(request, message);
     } catch (error) {
       if (!(error instanceof SynodError)) throw error;
       this.#replyError(request.id, error);
@@ -190,18 +201,23 @@ export class ClientLink {
   }
 
   /** Throws a `SynodError` for an invalid request, which then does not count as outstanding. */
-  #start(request: Request): void {
+  #start(request: Request, message: Buffer): void {
     const { id } = request;
     const service = this.#service;
     if (request.op === "write") {
       validateCommand(request.command);
       if (!isClientCommand(request.command)) throw badRequest("Clients cannot send this command. Only the leader can.");
-      this.#outstanding += 1;
-      service.write(request.command, (outcome) => this.#writeEnded(id, outcome));
+      this.#begin(message);
+      service.write(request.command, (outcome) => this.#writeEnded(id, message, outcome));
     } else if (request.op === "read") {
       checkQuery(request.query);
-      this.#outstanding += 1;
-      service.read(request.query, request.consistency, (outcome) => this.#readEnded(id, outcome), new Job(this.#lane));
+      this.#begin(message);
+      service.read(
+        request.query,
+        request.consistency,
+        (outcome) => this.#readEnded(id, message, outcome),
+        new Job(this.#lane),
+      );
     } else if (request.op === "watch") {
       checkRange(request.watch);
       this.#watches.open(id, request.watch);
@@ -213,6 +229,21 @@ export class ClientLink {
       writeStatusReply(this.#batch, id, service.status());
       this.#schedule();
     }
+  }
+
+  /** An outstanding request has views into its message. */
+  #begin(message: Buffer): void {
+    this.#outstanding += 1;
+    this.#account.charge(REQUEST_BYTES);
+    this.#account.hold(message);
+  }
+
+  /** Returns false if nobody is left to read the reply. */
+  #end(message: Buffer): boolean {
+    this.#outstanding -= 1;
+    this.#account.charge(-REQUEST_BYTES);
+    this.#account.release(message);
+    return !this.#account.isClosed;
   }
 
   #watchOutput(): WatchOutput {
@@ -233,17 +264,17 @@ export class ClientLink {
     };
   }
 
-  #writeEnded(id: number, outcome: WriteOutcome): void {
-    this.#outstanding -= 1;
+  #writeEnded(id: number, message: Buffer, outcome: WriteOutcome): void {
+    if (!this.#end(message)) return;
     if (outcome instanceof SynodError) return this.#replyError(id, outcome);
     writeResultReply(this.#batch, id, outcome);
     this.#schedule();
   }
 
-  #readEnded(id: number, outcome: QueryResult | SynodError): void {
-    this.#outstanding -= 1;
+  #readEnded(id: number, message: Buffer, outcome: QueryResult | SynodError): void {
+    if (!this.#end(message)) return;
     if (outcome instanceof SynodError) return this.#replyError(id, outcome);
-    if (this.#unsentBytes() > MAX_UNSENT_BYTES || !this.#holding.admits(answerBytes(outcome))) {
+    if (this.#unsentBytes() > MAX_UNSENT_BYTES || !this.#account.admits(answerBytes(outcome))) {
       return this.#replyError(
         id,
         new SynodError("SYNOD_ERR_BUSY", "The client does not read its replies fast enough."),
@@ -260,7 +291,7 @@ export class ClientLink {
 
   /** Sends a full batch at once, because one more reply could make it too large for a message. */
   #schedule(): void {
-    this.#holding.add(this.#batch.length - this.#counted);
+    this.#account.charge(this.#batch.length - this.#counted);
     this.#counted = this.#batch.length;
     if (this.#batch.length >= FULL_BATCH_BYTES) this.#send();
     if (this.#flushScheduled) return;
@@ -274,20 +305,27 @@ export class ClientLink {
     // There can be thousands of links, so none keeps a large buffer.
     if (bytes.length > FULL_BATCH_BYTES) this.#batch = new ByteWriter(BATCH_BYTES);
     else this.#batch.reset();
-    this.#holding.add(-this.#counted);
+    this.#account.charge(-this.#counted);
     this.#counted = 0;
     if (this.#socket.readyState !== this.#socket.OPEN) return;
-    this.#socket.send(bytes, { fin: tail === null }, this.#sending(bytes));
-    if (tail !== null) this.#socket.send(tail, this.#sending(tail));
+    this.#sendFragment(bytes, tail === null);
+    if (tail !== null) this.#sendFragment(tail, true);
     if (this.#socket.bufferedAmount > PAUSE_BYTES) this.#socket.pause();
   }
 
-  #sending(bytes: Uint8Array): () => void {
-    const release = this.#holding.hold(bytes);
-    return () => {
-      release();
+  /** Bytes that the operating system takes at once do not count. */
+  #sendFragment(bytes: Uint8Array, fin: boolean): void {
+    this.#socket.send(bytes, { fin }, () => {
+      if (isHeld) {
+        this.#account.charge(-CHUNK_BYTES);
+        this.#account.release(bytes);
+      }
       this.#resumeWhenSent();
-    };
+    });
+    const isHeld = this.#socket.bufferedAmount > 0;
+    if (!isHeld) return;
+    this.#account.charge(CHUNK_BYTES);
+    this.#account.hold(bytes);
   }
 
   #resumeWhenSent(): void {

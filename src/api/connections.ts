@@ -1,13 +1,13 @@
 import type { Socket } from "node:net";
+import type { Ledger } from "../ledger/ledger.ts";
 
 /**
  * Slots that clients cannot use: they are for probes, peers, and connections that have not identified themselves yet.
  */
 const RESERVED = 128;
-/** The maximum number of pipelined requests on one connection. */
-const MAX_PIPELINED = 64;
-/** A TLS connection uses 50 KB of memory during its handshake. */
-const MAX_TLS_STRANGERS = 256;
+/** What TLS adds to a connection, and what it needs on top of that during the handshake. */
+const TLS_BYTES = 32 * 1024;
+const HANDSHAKE_BYTES = 24 * 1024;
 
 type Phase = "silent" | "idle" | "busy";
 
@@ -27,18 +27,18 @@ interface Entry {
  * or peers.
  */
 export class Connections {
+  readonly #ledger: Ledger;
   readonly #limit: number;
   readonly #onLimit: () => void;
   readonly #entries = new Map<Socket, Entry>();
   /** Both sets are ordered by when the connections started waiting, oldest first. */
   readonly #waiting = { silent: new Set<Socket>(), idle: new Set<Socket>() };
-  /** The TLS connections without an admitted request, oldest first, with their IP addresses. */
-  readonly #strangers = new Map<Socket, string | undefined>();
   /** The underlying connection of each decrypted socket. */
   readonly #below = new WeakMap<Socket, Socket>();
 
   /** `onLimit` is called for each connection that is closed or refused because of the limit. */
-  constructor(limit: number, onLimit: () => void) {
+  constructor(ledger: Ledger, limit: number, onLimit: () => void) {
+    this.#ledger = ledger;
     this.#limit = limit;
     this.#onLimit = onLimit;
   }
@@ -48,6 +48,8 @@ export class Connections {
     this.#entries.set(socket, { phase: "silent", requests: 0, sinceMs: performance.now() });
     this.#waiting.silent.add(socket);
     socket.once("close", () => this.#forget(socket));
+    this.#ledger.of(socket);
+    this.#makeRoomInLedger();
     if (this.#entries.size <= this.#limit) return;
     this.#onLimit();
     const [longest = socket] = this.#waiting.silent.size > 1 ? this.#waiting.silent : this.#waiting.idle;
@@ -55,24 +57,9 @@ export class Connections {
     longest.destroy();
   }
 
-  /**
-   * Called when a connection starts TLS. If too many TLS connections are not yet admitted, closes the oldest one from
-   * the address that has the most. This way, a flood from a few addresses cannot abort other clients' handshakes.
-   */
+  /** Called when a connection starts TLS. */
   beginsTls(socket: Socket): void {
-    if (!this.isSilent(socket)) return;
-    this.#strangers.set(socket, socket.remoteAddress);
-    if (this.#strangers.size <= MAX_TLS_STRANGERS) return;
-    this.#onLimit();
-    const byAddress = Map.groupBy(this.#strangers.keys(), (stranger) => this.#strangers.get(stranger));
-    const [oldest = socket] = [...byAddress.values()].reduce((most, next) => (next.length > most.length ? next : most));
-    this.#forget(oldest);
-    oldest.destroy();
-  }
-
-  /** The connection belongs to an admitted client, or the transport has taken it over. */
-  admitted(requestSocket: Socket): void {
-    this.#strangers.delete(this.#connection(requestSocket));
+    this.#ledger.of(socket).keep(TLS_BYTES + HANDSHAKE_BYTES);
   }
 
   /** Counts the connection as idle while it serves a public request, so that it does not use up a client slot. */
@@ -85,6 +72,8 @@ export class Connections {
   /** From now on, requests on this connection arrive on the `secure` socket. */
   secured(socket: Socket, secure: Socket): void {
     this.#below.set(secure, socket);
+    this.#ledger.secured(socket, secure);
+    this.#ledger.of(socket).keep(-HANDSHAKE_BYTES);
   }
 
   /** Closes the connections from which no complete request has arrived for this long. */
@@ -96,14 +85,13 @@ export class Connections {
     }
   }
 
-  /** A request has arrived. Returns false if the connection has too many unanswered ones, and must be closed. */
-  began(requestSocket: Socket): boolean {
+  /** A request has arrived. */
+  began(requestSocket: Socket): void {
     const socket = this.#connection(requestSocket);
     const entry = this.#entries.get(socket);
-    if (entry === undefined) return false;
+    if (entry === undefined) return;
     entry.requests += 1;
     this.#enter(socket, entry, "busy");
-    return entry.requests <= MAX_PIPELINED;
   }
 
   /** A request was answered. */
@@ -132,6 +120,17 @@ export class Connections {
     for (const socket of this.#entries.keys()) socket.destroy();
   }
 
+  #makeRoomInLedger(): void {
+    for (const socket of this.#waiting.idle) {
+      if (!this.#ledger.crowded) return;
+      const account = this.#ledger.of(socket);
+      if (account.isStranger) continue;
+      this.#onLimit();
+      this.#forget(socket);
+      account.evict();
+    }
+  }
+
   #connection(requestSocket: Socket): Socket {
     return this.#below.get(requestSocket) ?? requestSocket;
   }
@@ -147,6 +146,5 @@ export class Connections {
     this.#entries.delete(socket);
     this.#waiting.silent.delete(socket);
     this.#waiting.idle.delete(socket);
-    this.#strangers.delete(socket);
   }
 }

@@ -1,5 +1,4 @@
 import type { ServerResponse } from "node:http";
-import type { Holding } from "./client-memory.ts";
 import type { Service, ServiceEvent } from "./service.ts";
 
 const MAX_QUEUED_BYTES = 512 * 1024;
@@ -11,20 +10,17 @@ const MAX_QUEUED_BYTES = 512 * 1024;
  */
 export class EventStream {
   readonly #response: ServerResponse;
-  readonly #holding: Holding;
   readonly #stopFollowing: () => void;
   #expectedId: number | null;
 
   /** `afterId` is the id of the last event that the reader has seen. `onEnd` is called once. */
   constructor(
     response: ServerResponse,
-    holding: Holding,
     service: Service,
     afterId: number | undefined,
     onEnd: (stream: EventStream) => void,
   ) {
     this.#response = response;
-    this.#holding = holding;
     this.#expectedId = afterId === undefined ? null : afterId + 1;
     response.writeHead(200, {
       "content-type": "text/event-stream; charset=utf-8",
@@ -66,6 +62,6 @@ export class EventStream {
   #write(text: string): void {
     if (this.#response.destroyed || this.#response.writableEnded) return;
     if (this.#response.writableLength > MAX_QUEUED_BYTES) this.#response.destroy();
-    else this.#response.write(text, this.#holding.hold(text));
+    else this.#response.write(text);
   }
 }

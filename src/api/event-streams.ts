@@ -1,5 +1,4 @@
 import { SynodError } from "../errors/synod-error.ts";
-import type { ClientMemory } from "./client-memory.ts";
 import { EventStream } from "./event-stream.ts";
 import { parseInteger } from "./request-fields.ts";
 import type { Route } from "./routes.ts";
@@ -8,12 +7,10 @@ const MAX_STREAMS = 256;
 
 /** The open `GET /v1/events` streams. A single timer sends the heartbeats for all of them. */
 export class EventStreams {
-  readonly #memory: ClientMemory;
   readonly #streams = new Set<EventStream>();
   readonly #heartbeat: NodeJS.Timeout;
 
-  constructor(memory: ClientMemory, heartbeatMs: number) {
-    this.#memory = memory;
+  constructor(heartbeatMs: number) {
     this.#heartbeat = setInterval(() => this.#beat(), heartbeatMs).unref();
   }
 
@@ -33,9 +30,8 @@ export class EventStreams {
           throw new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_STREAMS} event streams.`);
         }
         reply.hijack();
-        const holding = this.#memory.of(request.raw.socket);
         const onEnd = (stream: EventStream): void => void this.#streams.delete(stream);
-        const stream = new EventStream(reply.raw, holding, request.caller.service, afterId, onEnd);
+        const stream = new EventStream(reply.raw, request.caller.service, afterId, onEnd);
         this.#streams.add(stream);
         reply.raw.once(
           "close",

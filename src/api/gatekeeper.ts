@@ -14,7 +14,7 @@ export type Need = "client" | "backup" | "clusterKey";
 export interface Caller {
   /** The member, limited to this caller's rights. */
   readonly service: Service;
-  /** Callers with the same identity share their turns. Null if the caller has none. */
+  /** Callers with the same identity share their turns and their memory. Null if the caller has none. */
   readonly identity: string | null;
   /** Throws a `SynodError` unless the caller has this right. `action` names the request in the log. */
   require(need: Need, action: string): void;

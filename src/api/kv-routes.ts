@@ -156,7 +156,7 @@ type RangeRead = Query & { readonly type: "range" };
 
 function read(
   service: Service,
-  { holding }: FastifyRequest,
+  { account }: FastifyRequest,
   reply: FastifyReply,
   query: RangeRead,
   parameters: QueryParameters,
@@ -167,7 +167,7 @@ function read(
     if (reply.raw.destroyed) return;
     if (outcome instanceof SynodError) return sendError(reply, outcome);
     // Refuse an oversized result before serializing it to JSON, which costs much more than the read itself.
-    if (!holding.admits(answerBytes(outcome))) sendError(reply, noRoom());
+    if (!account.admits(answerBytes(outcome))) sendError(reply, noRoom());
     else answer(reply, outcome as QueryResult & { readonly type: "range" });
   };
   service.read(query, parameters.consistency(), respond, new Job(laneOf(reply.request.socket)));

@@ -4,7 +4,9 @@ import { badRequest } from "../input/checks.ts";
 import { type WatchOptions, writeChanges } from "../client/watch-messages.ts";
 import type { ChangeBatch, HistoryPosition } from "../client/watch-types.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import type { Account } from "../ledger/ledger.ts";
 import type { Lane } from "../scheduler/lane.ts";
+import { chargedWatch } from "./charged-watch.ts";
 import type { Service, Watch } from "./service.ts";
 
 /** The part of a `ClientLink` that its watches use. */
@@ -21,6 +23,7 @@ export interface WatchOutput {
 
 /** The watches of one client connection. Those that get the same changes at the same time share one message. */
 export class LinkWatches {
+  readonly #account: Account;
   readonly #service: Service;
   readonly #output: WatchOutput;
   readonly #lane: Lane;
@@ -33,8 +36,9 @@ export class LinkWatches {
   #isResuming = false;
   #isClosing = false;
 
-  constructor(service: Service, output: WatchOutput, lane: Lane) {
+  constructor(account: Account, service: Service, output: WatchOutput, lane: Lane) {
     this.#lane = lane;
+    this.#account = account;
     this.#service = service;
     this.#output = output;
   }
@@ -48,8 +52,10 @@ export class LinkWatches {
     if (this.#open.has(id)) throw badRequest("Another watch on this connection has the same id.");
     if (this.#open.size >= MAX_WATCHES)
       throw new SynodError("SYNOD_ERR_BUSY", `This connection already has ${MAX_WATCHES} watches.`);
-    const watch = this.#service.watch(options, {
-      take: (batch) => this.#take(id, batch, options.previous),
+    // The reader must not keep `options`, whose keys are views into the message.
+    const { previous } = options;
+    const watch = chargedWatch(this.#account, this.#service, options, {
+      take: (batch) => this.#take(id, batch, previous),
       ended: (error) => this.#ended(id, error),
     });
     this.#open.set(id, watch);

@@ -1,11 +1,4 @@
-import {
-  createServer,
-  type IncomingMessage,
-  type RequestListener,
-  type Server,
-  type ServerOptions,
-  type ServerResponse,
-} from "node:http";
+import type { IncomingMessage, RequestListener, Server, ServerOptions, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
@@ -15,17 +8,18 @@ import { listenOptions } from "../client/host-port.ts";
 import { CLIENT_PATH } from "../client/protocol.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { badRequest } from "../input/checks.ts";
+import { createCountedServer } from "../ledger/http-server.ts";
+import { CHUNK_BYTES, Ledger } from "../ledger/ledger.ts";
 import { laneOf } from "../scheduler/lane.ts";
 import { acceptTls } from "./accept-tls.ts";
 import { BackupStream, type BackupTimes } from "./backup-stream.ts";
 import { ClientGateway } from "./client-gateway.ts";
-import { ClientMemory } from "./client-memory.ts";
 import { Connections } from "./connections.ts";
 import { EventStreams } from "./event-streams.ts";
 import { type Caller, type Gatekeeper, openGate } from "./gatekeeper.ts";
 import { refuseSocket, sendError, toSynodError } from "./http-errors.ts";
 import { coordinationRoutes } from "./coordination-routes.ts";
-import { countMemory } from "./http-memory.ts";
+import { refuseWithoutRoom } from "./http-memory.ts";
 import { acceptAnyBody, kvRoutes } from "./kv-routes.ts";
 import { acceptJsonBody } from "./json-body.ts";
 import { memberRoutes, probeRoutes } from "./member-routes.ts";
@@ -52,9 +46,7 @@ const SILENT_FACTOR = 1.2;
 const REQUEST_TIMEOUT_MS = 60_000;
 const KEEP_ALIVE_TIMEOUT_MS = 65_000;
 const DEFAULT_MAX_CONNECTIONS = 10_000;
-const DEFAULT_MAX_CLIENT_BYTES = 64 * 1024 * 1024;
-/** The limit for unread responses to public routes and to refused requests. */
-const MAX_STRANGER_BYTES = 4 * 1024 * 1024;
+const DEFAULT_LEDGER_BYTES = 128 * 1024 * 1024;
 const TOO_MANY_CONNECTIONS =
   "Clients have reached their connection limit on this member. The request was not executed. Ask another member, and close connections that you no longer need.";
 const NO_HTTPS = "This member has no certificate for clients. Use http://, or put tls.pem into its key folder.";
@@ -65,11 +57,11 @@ const DEFAULT_CLIENT_PROBE_MS = 30_000;
 export interface ApiOptions {
   /**
    * Accepts the WebSocket handshakes of peers at `path`, and owns their sockets from then on. `close` destroys any that
-   * are still open.
+   * are still open. A connection is a stranger's until `accept` calls `linked`.
    */
   readonly peers?: {
     readonly path: string;
-    readonly accept: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
+    readonly accept: (request: IncomingMessage, socket: Duplex, head: Buffer, linked: () => void) => void;
   };
   /** If set, the port also accepts TLS. These credentials are used for peers until the gate has a certificate. */
   readonly credentials?: Credentials;
@@ -84,10 +76,10 @@ export interface ApiOptions {
   readonly maxConnections?: number;
   /** Whether requests may address this member by the name in this `Host` header. If absent, every name is allowed. */
   readonly allowsHost?: (header: string | undefined) => boolean;
-  /** Called whenever clients are refused or disconnected because of a limit. */
-  readonly onLimit?: (limit: "connections" | "memory") => void;
-  /** The limit for unread responses and unfinished requests of all clients together, in bytes. */
-  readonly maxClientBytes?: number;
+  /** Called whenever clients are refused or disconnected because of `maxConnections`. */
+  readonly onLimit?: () => void;
+  /** Counts and limits the memory that clients hold. */
+  readonly ledger?: Ledger;
   /** How long `close` waits for outstanding responses. */
   readonly closeGraceMs?: number;
   readonly eventHeartbeatMs?: number;
@@ -139,21 +131,19 @@ class ApiServer implements Api {
   readonly #streams: EventStreams;
   readonly #watches: WatchStreams;
   readonly #connections: Connections;
-  readonly #memory: ClientMemory;
+  readonly #ledger: Ledger;
   readonly #closeSilent: NodeJS.Timeout;
   #closed: Promise<void> | null = null;
 
   constructor(service: Service, options: ApiOptions) {
     this.#options = options;
     this.#gate = options.gate ?? openGate(service);
-    this.#memory = new ClientMemory(options.maxClientBytes ?? DEFAULT_MAX_CLIENT_BYTES, () =>
-      options.onLimit?.("memory"),
-    );
-    this.#gateway = new ClientGateway(this.#memory, options.clientProbeMs ?? DEFAULT_CLIENT_PROBE_MS);
-    this.#streams = new EventStreams(this.#memory, options.eventHeartbeatMs ?? DEFAULT_EVENT_HEARTBEAT_MS);
-    this.#watches = new WatchStreams(this.#memory, options.watchHeartbeatMs);
-    this.#connections = new Connections(options.maxConnections ?? DEFAULT_MAX_CONNECTIONS, () =>
-      options.onLimit?.("connections"),
+    this.#ledger = options.ledger ?? new Ledger(DEFAULT_LEDGER_BYTES);
+    this.#gateway = new ClientGateway(this.#ledger, options.clientProbeMs ?? DEFAULT_CLIENT_PROBE_MS);
+    this.#streams = new EventStreams(options.eventHeartbeatMs ?? DEFAULT_EVENT_HEARTBEAT_MS);
+    this.#watches = new WatchStreams(options.watchHeartbeatMs);
+    this.#connections = new Connections(this.#ledger, options.maxConnections ?? DEFAULT_MAX_CONNECTIONS, () =>
+      options.onLimit?.(),
     );
     this.#app = this.#createApp();
     this.server = this.#app.server;
@@ -235,7 +225,7 @@ class ApiServer implements Api {
       probe: true,
       handler: ({ socket, headers }, reply) => {
         const proof = this.#gate.proveKey(socket, String(headers[PROOF_HEADER]));
-        this.#connections.admitted(socket);
+        this.#ledger.of(socket).admit("clusterKey");
         void reply.code(204).header(PROOF_HEADER, proof).send();
       },
     };
@@ -250,7 +240,9 @@ class ApiServer implements Api {
       routerOptions: { maxParamLength: MAX_URL_PART_LENGTH, querystringParser: () => ({}) },
       serverFactory: (handler) => {
         const options = serverOptions(this.#headersTimeoutMs);
-        const server = createServer(options, (request, response) => this.#handle(request, response, handler));
+        const server = createCountedServer(this.#ledger, options, (request, response) =>
+          this.#handle(request, response, handler),
+        );
         const { credentials } = this.#options;
         if (credentials !== undefined) {
           acceptTls(server, credentials, {
@@ -267,14 +259,10 @@ class ApiServer implements Api {
     });
   }
 
-  /**
-   * Dispatches a request, unless its connection has too many outstanding. Even after the connection is destroyed, the
-   * parser delivers the requests that it has already read.
-   */
   #handle(request: IncomingMessage, response: ServerResponse, handler: RequestListener): void {
     const { socket } = request;
     useOriginForm(request);
-    if (!this.#connections.began(socket)) return void socket.destroy();
+    this.#connections.began(socket);
     response.once("close", () => this.#connections.ended(socket));
     handler(request, response);
   }
@@ -296,8 +284,7 @@ class ApiServer implements Api {
       }
       this.#guard(request, reply, done);
     });
-    const strangers = new ClientMemory(MAX_STRANGER_BYTES, () => this.#options.onLimit?.("memory"));
-    countMemory(this.#app, this.#memory, strangers);
+    refuseWithoutRoom(this.#app, this.#ledger);
     this.#app.addHook("onSend", (_request, reply, payload, done) => {
       if (this.#closed !== null) void reply.header("connection", "close");
       done(null, payload);
@@ -344,9 +331,9 @@ class ApiServer implements Api {
     const admitted = (caller: Caller): void => {
       // A stream that started now would miss the event that ends it.
       if (this.#closed !== null || request.socket.destroyed) return next(new SynodError("SYNOD_ERR_STOPPING"));
-      this.#connections.admitted(request.socket);
       if (caller.identity !== null) laneOf(request.socket).identify(caller.identity);
-      next(caller);
+      const hasRoom = this.#ledger.of(request.socket).admit(caller.identity);
+      next(hasRoom ? caller : new SynodError("SYNOD_ERR_BUSY", TOO_MANY_CONNECTIONS));
     };
     let caller;
     try {
@@ -389,8 +376,12 @@ class ApiServer implements Api {
     // Peers may address this member by a name that it does not know. Browsers always send an origin here, and peers
     // never do.
     if (peers !== undefined && path === peers.path && request.headers.origin === undefined) {
-      this.#connections.admitted(request.socket);
-      return peers.accept(request, socket, head);
+      const account = this.#ledger.of(request.socket);
+      const count = (bytes: Buffer): void => account.charge(bytes.length + CHUNK_BYTES);
+      return peers.accept(request, socket.prependListener("data", count), head, () => {
+        socket.off("data", count);
+        account.close();
+      });
     }
     refuseSocket(socket, new SynodError("SYNOD_ERR_NO_ROUTE"));
   }

@@ -1,7 +1,8 @@
 import type { ServerResponse } from "node:http";
 import type { ChangeBatch, HistoryPosition } from "../client/watch-types.ts";
 import type { SynodError } from "../errors/synod-error.ts";
-import type { Holding } from "./client-memory.ts";
+import type { Account } from "../ledger/ledger.ts";
+import { chargedWatch } from "./charged-watch.ts";
 import type { Service, Watch, WatchReader, WatchRequest } from "./service.ts";
 import { encodeBatch, errorText, progressText, type WatchFormat } from "./watch-documents.ts";
 
@@ -18,7 +19,6 @@ export class WatchStream implements WatchReader {
   readonly #response: ServerResponse;
   readonly #options: WatchStreamOptions;
   readonly #watch: Watch;
-  readonly #holding: Holding;
   #next: HistoryPosition;
   /** Whether something was written since the last heartbeat. */
   #isActive = true;
@@ -26,15 +26,14 @@ export class WatchStream implements WatchReader {
   /** Throws a `SynodError`, and writes nothing, if the member refuses the watch. `onEnd` is called once. */
   constructor(
     response: ServerResponse,
-    holding: Holding,
+    account: Account,
     service: Service,
     options: WatchStreamOptions,
     onEnd: () => void,
   ) {
     this.#response = response;
-    this.#holding = holding;
     this.#options = options;
-    this.#watch = service.watch(options, this);
+    this.#watch = chargedWatch(account, service, options, this);
     this.#next = this.#watch.from;
     response.on("drain", () => this.#watch.resume());
     response.once("close", () => {
@@ -60,7 +59,7 @@ export class WatchStream implements WatchReader {
     if (batch.changes.length === 0) return true;
     this.#isActive = true;
     const documents = encodeBatch(batch, this.#options.format, this.#options.previous);
-    this.#response.write(documents, this.#holding.hold(documents));
+    this.#response.write(documents);
     return true;
   }
 

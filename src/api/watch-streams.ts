@@ -4,7 +4,6 @@ import { badRequest } from "../input/checks.ts";
 import { keysWithPrefix, type KeyRange, oneKey } from "../state/key-range.ts";
 import { checkRange } from "../state/transactions/check.ts";
 import { parseInteger, type QueryParameters } from "./request-fields.ts";
-import type { ClientMemory } from "./client-memory.ts";
 import type { Route } from "./routes.ts";
 import { WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
 
@@ -13,12 +12,10 @@ const HEARTBEAT_MS = 5000;
 
 /** The open responses to `GET /v1/watch`. A single timer sends the heartbeats for all of them. */
 export class WatchStreams {
-  readonly #memory: ClientMemory;
   readonly #streams = new Set<WatchStream>();
   readonly #heartbeat: NodeJS.Timeout;
 
-  constructor(memory: ClientMemory, heartbeatMs = HEARTBEAT_MS) {
-    this.#memory = memory;
+  constructor(heartbeatMs = HEARTBEAT_MS) {
     this.#heartbeat = setInterval(() => this.#beat(), heartbeatMs).unref();
   }
 
@@ -32,8 +29,7 @@ export class WatchStreams {
         const options = optionsOf(request, parameters);
         if (this.#streams.size >= MAX_STREAMS)
           throw new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_STREAMS} watches over HTTP.`);
-        const holding = this.#memory.of(request.raw.socket);
-        const stream = new WatchStream(reply.raw, holding, request.caller.service, options, () =>
+        const stream = new WatchStream(reply.raw, request.account, request.caller.service, options, () =>
           this.#streams.delete(stream),
         );
         this.#streams.add(stream);

@@ -1,7 +1,9 @@
-import { createServer, type ServerResponse } from "node:http";
+import type { ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { listenError, listenOptions } from "../client/host-port.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { createCountedServer } from "../ledger/http-server.ts";
+import { Ledger, SMALL_SERVER_BYTES } from "../ledger/ledger.ts";
 
 export interface HealthServerOptions {
   readonly host: string;
@@ -21,7 +23,7 @@ export interface HealthServer {
  * listen on the given address.
  */
 export async function serveHealth({ host, port, notReady, metrics }: HealthServerOptions): Promise<HealthServer> {
-  const server = createServer((request, response) => {
+  const server = createCountedServer(new Ledger(SMALL_SERVER_BYTES), {}, (request, response) => {
     const path = (request.url ?? "").split("?", 1)[0];
     if (path === "/healthz") return answer(response, 200, { live: true });
     if (path === "/readyz") {

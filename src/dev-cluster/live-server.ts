@@ -3,9 +3,14 @@ import { HostNames } from "../api/host-names.ts";
 import { sendError, toSynodError } from "../api/http-errors.ts";
 import { isCrossOrigin } from "../api/request-fields.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { createCountedServer } from "../ledger/http-server.ts";
+import { Ledger, SMALL_SERVER_BYTES } from "../ledger/ledger.ts";
 import { LinkToken } from "./link-token.ts";
 import { LivePage, type LivePageOptions } from "./live-page.ts";
 import type { LiveNodes } from "./local-node.ts";
+
+/** Longer than clients keep an idle connection, so that none is closed just as a request arrives. */
+const KEEP_ALIVE_MS = 72_000;
 
 export interface LiveServerOptions extends LivePageOptions {
   /** Adds the routes through which the page controls the nodes. */
@@ -23,7 +28,11 @@ export interface LiveServer {
  * use it.
  */
 export async function serveLive(nodes: LiveNodes, options: LiveServerOptions): Promise<LiveServer> {
-  const app = Fastify({ forceCloseConnections: true });
+  const app = Fastify({
+    forceCloseConnections: true,
+    serverFactory: (handler) =>
+      createCountedServer(new Ledger(SMALL_SERVER_BYTES), { keepAliveTimeout: KEEP_ALIVE_MS }, handler),
+  });
   app.setErrorHandler((error, _request, reply) => {
     sendError(reply, toSynodError(error) ?? new SynodError("SYNOD_ERR_INTERNAL", String(error)));
   });

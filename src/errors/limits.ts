@@ -54,6 +54,9 @@ const REQUEST = {
   totalConditions: count(1_024, "Conditions in all branches of a transaction", "SYNOD_ERR_TRANSACTION"),
   ttlMs: time(30 * DAY, "The TTL of a lease, except on the etcd port", "SYNOD_ERR_TTL"),
   listedLeases: count(10_000, "Leases, or keys of a lease, in one answer", "The answer says that there is more."),
+  pipelinedRequests: count(64, "Unanswered requests on one HTTP connection", "The connection is closed."),
+  smallChunks: count(1_024, "Chunks of a body, plus one for every 64 bytes", "The connection is closed."),
+  messageFragments: count(64, "Fragments of a WebSocket message", "The connection is closed."),
 };
 
 /** The limits on what waits in one member. */

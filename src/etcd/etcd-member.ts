@@ -10,12 +10,9 @@ import { hasCode } from "./errors.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
 import { shortId } from "./proto/integers.ts";
 import { WriteSession } from "./write-session.ts";
-import { HeldEvents } from "./watch/held-events.ts";
 
 /** The etcd release whose API we implement. Kubernetes and Patroni use it to decide which features to enable. */
 export const ETCD_VERSION = "3.6.8";
-
-const MAX_HELD_EVENT_BYTES = 128 * 1024 * 1024;
 
 /** What etcd's API needs from the member's process. */
 export interface EtcdHost {
@@ -35,8 +32,6 @@ export interface EtcdHost {
   /** How often idle watches get a progress notification, in milliseconds. */
   readonly progressMs: number;
   readonly electionTimeoutMs: number;
-  /** The total memory limit for responses larger than 1 MiB, in bytes. */
-  readonly largeResponseBytes: number;
 }
 
 export interface ResponseHeader {
@@ -52,11 +47,8 @@ export class EtcdMember {
   readonly id: Long;
   readonly passwords = new Passwords();
   readonly watches: WatchGuard = new WatchGuard(this);
-  readonly heldEvents: HeldEvents;
   readonly leaderMonitor: LeaderMonitor;
   readonly #unfollow: () => void;
-  /** How much of `host.largeResponseBytes` is in use. */
-  reservedBytes = 0;
   /** The number of snapshots and hashes in progress. */
   exports = 0;
   /** Whether `catchUp` has succeeded since the member started. Until then, its state can be hours old. */
@@ -72,7 +64,6 @@ export class EtcdMember {
   constructor(host: EtcdHost) {
     this.host = host;
     this.id = shortId(host.service.identity().id);
-    this.heldEvents = new HeldEvents(Math.min(host.largeResponseBytes / 2, MAX_HELD_EVENT_BYTES));
     this.leaderMonitor = new LeaderMonitor(this, host.electionTimeoutMs);
     this.#unfollow = host.service.events(() => (this.#stale = true));
   }

@@ -39,6 +39,7 @@ export function unary<Request>(signature: Signature, handler: Handler<Request>):
   const method = define<Request>(signature, false, (store) => new OneRequest(store, respond));
   function respond(request: Request, store: Store): Promise<void> {
     return handler(request, store).then((response) => {
+      store.release();
       if (Array.isArray(response)) store.call.send(...(response as Uint8Array[]));
       else store.call.send(encode(method.response, response));
       store.call.end(Code.ok);

@@ -1,3 +1,4 @@
+import { chargedWatch } from "../api/charged-watch.ts";
 import type { Consistency, Query, QueryResult, Service, Watch, WatchReader, WatchRequest } from "../api/service.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { type Call, Code } from "../grpc/call.ts";
@@ -90,26 +91,34 @@ export class Store {
   }
 
   watch(request: WatchRequest, reader: WatchReader): Watch {
-    return this.member.watches.watch(this.service, this.identity, request, reader);
+    const guarded: Pick<Service, "watch"> = {
+      watch: (...watch) => this.member.watches.watch(this.service, this.identity, ...watch),
+    };
+    return chargedWatch(this.call.account, guarded, request, reader);
   }
 
-  /** Reserves memory for a large response until the call is over. Throws if there is none left. */
+  /** Reserves memory for a large response until it is sent. Throws if there is none left. */
   reserve(bytes: number): void {
     if (this.#closed) throw canceled();
-    if (this.member.reservedBytes + bytes > this.member.host.largeResponseBytes)
+    if (!this.call.account.admits(bytes))
       throw new EtcdError(
         Code.resourceExhausted,
         "The member has no memory left for a response of this size. Read the range in pages, with a limit.",
       );
     this.#reservedBytes += bytes;
-    this.member.reservedBytes += bytes;
+    this.call.account.charge(bytes);
+  }
+
+  /** Releases what `reserve` took. */
+  release(): void {
+    this.call.account.charge(-this.#reservedBytes);
+    this.#reservedBytes = 0;
   }
 
   close(): void {
     this.#closed = true;
     this.job.end();
-    this.member.reservedBytes -= this.#reservedBytes;
-    this.#reservedBytes = 0;
+    this.release();
     this.#ending?.abort(canceled());
   }
 }

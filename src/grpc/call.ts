@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import type { Account } from "../ledger/ledger.ts";
 
 /** The status codes of gRPC. */
 export const Code = {
@@ -29,6 +30,8 @@ export interface Call {
   readonly path: string;
   /** The client's connection. With TLS, it is a `TLSSocket`. */
   readonly socket: Socket;
+  /** The memory account of that connection. */
+  readonly account: Account;
   /** True while too much data is waiting to be sent. The listener's `drained` is called when that clears. */
   readonly congested: boolean;
   /** The value of a request header. `name` is in lower case. */

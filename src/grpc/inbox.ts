@@ -1,5 +1,5 @@
 import { NO_BYTES } from "./http2/frames.ts";
-import type { Account } from "./memory.ts";
+import type { Account } from "../ledger/ledger.ts";
 
 /** The bytes of a call that are not delivered yet: `bytes` from `start` to `end`. They are never overwritten. */
 export class Inbox {

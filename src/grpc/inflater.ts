@@ -1,6 +1,6 @@
 import { gunzip } from "node:zlib";
 import { Code } from "./call.ts";
-import type { Budget } from "./memory.ts";
+import type { Account } from "../ledger/ledger.ts";
 
 export interface Refusal {
   readonly code: Code;
@@ -9,6 +9,7 @@ export interface Refusal {
 
 /** A request message that was compressed with gzip. */
 export interface Inflation {
+  readonly account: Account;
   readonly bytes: Buffer;
   done(outcome: Buffer | Refusal): void;
 }
@@ -18,13 +19,11 @@ export interface Inflation {
  * could otherwise stall the server and fill its memory.
  */
 export class Inflater {
-  readonly #budget: Budget;
   readonly #maxBytes: number;
   readonly #waiting = new Set<Inflation>();
   #busy = false;
 
-  constructor(budget: Budget, maxBytes: number) {
-    this.#budget = budget;
+  constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
@@ -43,15 +42,16 @@ export class Inflater {
     this.#busy = inflation !== undefined;
     if (inflation === undefined) return;
     gunzip(inflation.bytes, { maxOutputLength: this.#maxBytes }, (error, bytes) => {
-      if (this.#waiting.delete(inflation)) inflation.done(error === null ? this.#admit(bytes) : this.#explain(error));
+      if (this.#waiting.delete(inflation))
+        inflation.done(error === null ? this.#admit(inflation, bytes) : this.#explain(error));
       this.#runNext();
     });
   }
 
-  #admit(bytes: Buffer): Buffer | Refusal {
-    if (!this.#budget.fits(bytes.length))
+  #admit({ account }: Inflation, bytes: Buffer): Buffer | Refusal {
+    if (!account.admits(bytes.length))
       return { code: Code.unavailable, message: "The server has no memory for this request. Try again." };
-    // A small result is a view into a chunk of 16 KiB, which the budget would not see.
+    // A small result is a view into a chunk of 16 KiB.
     return Buffer.from(bytes);
   }
 

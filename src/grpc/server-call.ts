@@ -6,7 +6,7 @@ import { DEFAULT_WINDOW, NO_BYTES } from "./http2/frames.ts";
 import type { Stream, StreamListener } from "./http2/stream.ts";
 import { Inbox } from "./inbox.ts";
 import type { Inflater, Inflation, Refusal } from "./inflater.ts";
-import type { Pin } from "./memory.ts";
+import type { Account } from "../ledger/ledger.ts";
 import { encodeStatus, RESPONSE_HEADERS } from "./status.ts";
 import type { Upload, Uploads } from "./uploads.ts";
 
@@ -43,7 +43,7 @@ export class ServerCall implements Call, StreamListener {
   /** The message that is being inflated. Later messages wait for it. */
   #inflation: Inflation | undefined;
   /** We assume that the handler keeps the latest message until it responds. */
-  #pin: Pin | undefined;
+  #pin: Buffer | undefined;
   #delivered = false;
   #delivering = false;
   #responded = false;
@@ -67,6 +67,10 @@ export class ServerCall implements Call, StreamListener {
 
   get socket(): Socket {
     return this.#stream.host.socket;
+  }
+
+  get account(): Account {
+    return this.#stream.host.account;
   }
 
   get congested(): boolean {
@@ -123,8 +127,7 @@ export class ServerCall implements Call, StreamListener {
       inbox.skipTo(this.#deliver(inbox.bytes, inbox.start, inbox.end));
     } else {
       const rest = this.#deliver(bytes, start, end);
-      if (rest < end && !this.#over)
-        (this.#inbox ??= new Inbox(this.#stream.host.account)).append(bytes, rest, end, this.#expected);
+      if (rest < end && !this.#over) (this.#inbox ??= new Inbox(this.account)).append(bytes, rest, end, this.#expected);
     }
     if (this.#over || this.#waits) return;
     if (this.#stream.requestEnded) this.#endRequest();
@@ -178,7 +181,7 @@ export class ServerCall implements Call, StreamListener {
       this.#delivered = true;
       this.#endUpload();
       this.#unpin();
-      this.#pin = this.#stream.host.account.pin(bytes);
+      this.account.hold((this.#pin = bytes));
       const message = bytes.subarray(at + PREFIX_BYTES, next);
       if (bytes[at] === PLAIN) this.#listener?.message(message);
       else this.#inflate(message);
@@ -198,14 +201,14 @@ export class ServerCall implements Call, StreamListener {
   }
 
   #inflate(bytes: Buffer): void {
-    this.#inflation = { bytes, done: (outcome) => this.#inflated(outcome) };
+    this.#inflation = { account: this.account, bytes, done: (outcome) => this.#inflated(outcome) };
     this.#context.inflater.add(this.#inflation);
   }
 
   #inflated(outcome: Buffer | Refusal): void {
     if (!Buffer.isBuffer(outcome)) return this.end(outcome.code, outcome.message);
     this.#unpin();
-    this.#pin = this.#stream.host.account.pin(outcome);
+    this.account.hold((this.#pin = outcome));
     this.#inflation = undefined;
     this.#delivering = true;
     this.#listener?.message(outcome);
@@ -240,7 +243,7 @@ export class ServerCall implements Call, StreamListener {
   #queueUpload(): void {
     this.#uploadWaits = true;
     this.#upload = {
-      account: this.#stream.host.account,
+      account: this.account,
       bytes: this.#expected,
       start: () => {
         this.#uploadWaits = false;
@@ -258,7 +261,7 @@ export class ServerCall implements Call, StreamListener {
   }
 
   #unpin(): void {
-    if (this.#pin !== undefined) this.#stream.host.account.unpin(this.#pin);
+    if (this.#pin !== undefined) this.account.release(this.#pin);
     this.#pin = undefined;
   }
 }

@@ -1,13 +1,13 @@
 import type { Socket } from "node:net";
 import { type Cancel, systemClock, type Timers } from "../clock/clock.ts";
 import { type CallHandler, Code } from "./call.ts";
-import { Connection, CONNECTION_BYTES, type ConnectionHost } from "./http2/connection.ts";
+import { Connection, type ConnectionHost } from "./http2/connection.ts";
 import type { Stream } from "./http2/stream.ts";
 import { Inflater } from "./inflater.ts";
-import { Account, Budget } from "./memory.ts";
+import type { Ledger } from "../ledger/ledger.ts";
 import { isGrpc, refuseRequest } from "./not-grpc.ts";
 import { ServerCall } from "./server-call.ts";
-import { evictSlowReader, shed } from "./shedding.ts";
+import { evictSlowReader } from "./slow-readers.ts";
 import { encodeStatus } from "./status.ts";
 import { Uploads } from "./uploads.ts";
 
@@ -20,17 +20,14 @@ const NO_MEMORY = encodeStatus(Code.unavailable, "The server had no memory for t
 export interface GrpcLimits {
   /** A larger request message ends its call with RESOURCE_EXHAUSTED. */
   readonly maxMessageBytes: number;
-  /**
-   * The memory limit for all connections and calls. One response at a time may exceed it. It should be large enough for
-   * several messages.
-   */
-  readonly maxBufferedBytes: number;
+  /** Counts the memory of connections and calls. Its limit should be large enough for several messages. */
+  readonly ledger: Ledger;
 }
 
 /** Serves gRPC on sockets that the caller has accepted. */
 export class GrpcServer {
   readonly #timers: Timers;
-  readonly #budget: Budget;
+  readonly #ledger: Ledger;
   readonly #uploads: Uploads;
   readonly #host: ConnectionHost;
   readonly #connections = new Set<Connection>();
@@ -43,19 +40,18 @@ export class GrpcServer {
 
   /** `timers` drive the timeouts of connections and calls. */
   constructor(handler: CallHandler, limits: GrpcLimits, timers: Timers = systemClock) {
-    const budget = new Budget(limits.maxBufferedBytes);
+    const { ledger } = limits;
     this.#timers = timers;
-    this.#budget = budget;
-    this.#uploads = new Uploads(budget);
+    this.#ledger = ledger;
+    this.#uploads = new Uploads(ledger);
     const context = {
       handler,
       maxMessageBytes: limits.maxMessageBytes,
       uploads: this.#uploads,
-      inflater: new Inflater(budget, limits.maxMessageBytes),
+      inflater: new Inflater(limits.maxMessageBytes),
       refused: this.#refused,
     };
     this.#host = {
-      admits: ({ account }) => budget.fits(0) || account.used < budget.limit / 2 / this.#connections.size,
       serve: (stream) => (isGrpc(stream.head) ? new ServerCall(stream, context) : refuseRequest(stream)),
       flushSoon: (connection) => {
         if (this.#toFlush.push(connection) === 1) setImmediate(() => this.#flush());
@@ -64,28 +60,18 @@ export class GrpcServer {
         if (this.#owingPongs.size === 0) setTimeout(() => this.#flushPongs(), PONG_DELAY_MS);
         this.#owingPongs.add(connection);
       },
-      checkMemory: () => this.#checkMemory(),
       closed: (connection) => this.#forget(connection),
     };
   }
 
-  /** The memory that counts against `maxBufferedBytes` now. */
-  get bufferedBytes(): number {
-    return this.#budget.used;
-  }
-
-  /**
-   * Takes over a TCP or TLS socket, which may be paused. Its HTTP/2 preface must still be unread. Closes the socket if
-   * there are too many connections.
-   */
+  /** Takes over a TCP or TLS socket, which may be paused. Its HTTP/2 preface must still be unread. */
   accept(socket: Socket): void {
-    // Without this limit, a flood of idle connections would push out the busy ones, which hold more memory.
-    const full = this.#connections.size * CONNECTION_BYTES >= this.#budget.limit / 2;
-    if (this.#closing || full || socket.destroyed) {
+    const account = this.#ledger.of(socket);
+    if (this.#closing || socket.destroyed) {
       socket.destroy();
       return;
     }
-    this.#connections.add(new Connection(this.#host, socket, new Account(this.#budget)));
+    this.#connections.add(new Connection(this.#host, socket, account));
     this.#cancelTick ??= this.#timers.schedule(TICK_MS, () => this.#tick());
   }
 
@@ -123,9 +109,7 @@ export class GrpcServer {
     const connections = this.#toFlush;
     this.#toFlush = [];
     for (const connection of connections) connection.flush();
-    if (this.#refused.size > 0 && !this.#budget.tight && this.#budget.overdrawnBy === undefined) this.#endRefused();
-    // Check on the next tick, when the writes that completed immediately have freed their buffers.
-    if (this.#budget.used > this.#budget.limit) process.nextTick(() => this.#checkMemory());
+    if (this.#refused.size > 0 && !this.#ledger.tight && this.#ledger.overdrawnBy === undefined) this.#endRefused();
   }
 
   /** Clients retry immediately, so we delay refusals until memory is available or until the next tick. */
@@ -139,16 +123,11 @@ export class GrpcServer {
     this.#owingPongs.clear();
   }
 
-  #checkMemory(): void {
-    if (this.#budget.used > this.#budget.limit) shed(this.#connections, this.#budget);
-  }
-
   #tick(): void {
     this.#cancelTick = this.#timers.schedule(TICK_MS, () => this.#tick());
     for (const connection of this.#connections) connection.tick();
     this.#uploads.tick();
-    if (this.#budget.starved) evictSlowReader(this.#connections, this.#budget);
-    this.#budget.starved = false;
+    if (this.#refused.size > 0) evictSlowReader(this.#connections, this.#ledger);
     this.#endRefused();
   }
 }

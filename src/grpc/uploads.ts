@@ -1,4 +1,4 @@
-import type { Account, Budget } from "./memory.ts";
+import type { Account, Ledger } from "../ledger/ledger.ts";
 
 /** A request message that is larger than its stream's window. */
 export interface Upload {
@@ -9,17 +9,17 @@ export interface Upload {
 }
 
 /**
- * Lets only as many large messages arrive at once as the budget has room for. Clients interleave their streams, so
+ * Lets only as many large messages arrive at once as the ledger has room for. Clients interleave their streams, so
  * otherwise the memory would fill up with partial messages. Connections take turns.
  */
 export class Uploads {
-  readonly #budget: Budget;
+  readonly #ledger: Ledger;
   readonly #waiting = new Map<Account, Set<Upload>>();
   readonly #running = new Set<Upload>();
   #reservedBytes = 0;
 
-  constructor(budget: Budget) {
-    this.#budget = budget;
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger;
   }
 
   add(upload: Upload): void {
@@ -45,8 +45,7 @@ export class Uploads {
   #startMore(): void {
     for (const [account, queue] of this.#waiting) {
       const upload = queue.values().next().value as Upload;
-      const needed = this.#budget.used + this.#reservedBytes + upload.bytes;
-      if (this.#running.size > 0 && needed > this.#budget.limit / 2) return;
+      if (this.#running.size > 0 && this.#reservedBytes + upload.bytes > this.#ledger.slack) return;
       queue.delete(upload);
       this.#waiting.delete(account);
       if (queue.size > 0) this.#waiting.set(account, queue);

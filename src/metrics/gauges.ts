@@ -41,6 +41,10 @@ const NUMBERS: Readonly<Record<NumberField, readonly [name: string, help: string
     "synod_state_version",
     "The version of the state, or 0 before the bootstrap. It rises once every member understands the next one.",
   ],
+  clientBytes: ["synod_client_bytes", "The memory that clients hold on all ports."],
+  clientKeptBytes: ["synod_client_kept_bytes", "The part of that memory that open connections and watches take."],
+  strangerBytes: ["synod_client_stranger_bytes", "The part of that memory that callers hold before they are admitted."],
+  clientLimitBytes: ["synod_client_limit_bytes", "The most memory that clients may hold."],
   watches: ["synod_watches", "The number of open watches."],
   watchLag: ["synod_watch_lag_revisions", "The number of revisions that the slowest watch is behind."],
   watchLagSeconds: [

@@ -52,6 +52,11 @@ export interface MemberSample extends StateCounts {
   readonly revision: number;
   /** The version of the state, 0 before the bootstrap. */
   readonly stateVersion: number;
+  /** The memory that clients hold, two parts of it, and its limit. */
+  readonly clientBytes: number;
+  readonly clientKeptBytes: number;
+  readonly strangerBytes: number;
+  readonly clientLimitBytes: number;
   readonly watches: number;
   /** How many revisions the slowest watch is behind. */
   readonly watchLag: number;

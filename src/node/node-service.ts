@@ -43,6 +43,7 @@ import { findUnreachable } from "./members/meet-peers.ts";
 import { MembershipService } from "./members/membership-service.ts";
 import type { Member } from "./member.ts";
 import { explainLostVoters } from "./health/lost-voters.ts";
+import type { Ledger } from "../ledger/ledger.ts";
 import type { CpuThrottling } from "./health/cpu-throttling.ts";
 import { PeerClocks } from "./peers/peer-clocks.ts";
 import { sampleMember } from "./health/member-sample.ts";
@@ -64,6 +65,7 @@ export interface NodeServiceOptions {
   /** The access rules in force, which go into backups. Undefined if the member has none. */
   accessRules(): readonly unknown[] | undefined;
   readonly cpu: Pick<CpuThrottling, "share">;
+  readonly ledger: Ledger;
   /** Sends an HTTP request to another member. */
   readonly fetch: Fetch;
   /** The URL at which this member serves etcd's API, or null. */
@@ -374,6 +376,7 @@ export class NodeService implements Service {
       ready: this.readiness().ready,
       version: this.#options.version,
       cpuThrottled: this.#options.cpu.share,
+      ledger: this.#options.ledger,
     });
   }
 }

@@ -36,6 +36,7 @@ export interface ConnectionOptions {
   readonly limits: TransportLimits;
   readonly clock: Timers;
   readonly events: ConnectionEvents;
+  readonly onOpen?: (() => void) | undefined;
 }
 
 /**
@@ -49,6 +50,7 @@ export class Connection {
   readonly #socket: Socket;
   readonly #limits: TransportLimits;
   readonly #events: ConnectionEvents;
+  readonly #onOpen: (() => void) | undefined;
   readonly #queue: SendQueue;
   readonly #assembler: MessageAssembler;
   readonly #cancelHandshake: Cancel;
@@ -68,6 +70,7 @@ export class Connection {
     this.#socket = socket;
     this.#limits = limits;
     this.#events = options.events;
+    this.#onOpen = options.onOpen;
     this.#proof = options.proof;
     this.#queue = new SendQueue(limits.frameBytes);
     this.#assembler = new MessageAssembler(limits.messageBytes);
@@ -104,6 +107,7 @@ export class Connection {
     assert(this.#phase === "greeting", "a connection is opened only once, after the proofs");
     this.#phase = "up";
     this.#counters = counters;
+    this.#onOpen?.();
     this.#cancelHandshake();
   }
 

@@ -130,15 +130,15 @@ export class Transport {
 
   /**
    * Handles an upgrade request for `PEER_PATH` from the member's HTTP server. Never throws. The transport owns the
-   * socket from here on.
+   * socket from here on. It calls `linked` if the connection becomes a link.
    */
-  handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+  handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer, linked?: () => void): void {
     socket.on("error", () => {});
     if (this.#state !== "started" || !this.#hasRoomFor(request.socket.remoteAddress)) {
       socket.destroy();
       return;
     }
-    this.#ws.accept(request, socket, head, (ws) => this.#connection(ws, socket as Socket, null).begin());
+    this.#ws.accept(request, socket, head, (ws) => this.#connection(ws, socket as Socket, null, linked).begin());
   }
 
   /**
@@ -254,7 +254,7 @@ export class Transport {
   }
 
   /** Wraps a new connection. `dialled` is the peer that we dialed; null for an inbound connection. */
-  #connection(ws: WebSocket, socket: Socket, dialled: Peer | null): Connection {
+  #connection(ws: WebSocket, socket: Socket, dialled: Peer | null, onOpen?: () => void): Connection {
     const dialledByUs = dialled !== null;
     const keys = this.#options.keys ?? null;
     const proof = keys === null ? null : new LinkProof(keys, dialledByUs, channelId(socket));
@@ -266,6 +266,7 @@ export class Transport {
       limits: this.#limits,
       clock: this.#clock,
       events: this.#events,
+      onOpen,
     });
     this.#connections.set(connection, dialled);
     return connection;

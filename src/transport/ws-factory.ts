@@ -1,6 +1,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocket, WebSocketServer } from "ws";
+import { answerPings, BOUNDED_WEBSOCKET } from "../ledger/websocket.ts";
 import type { TransportLimits } from "./limits.ts";
 import type { NameLookup } from "./name-lookup.ts";
 
@@ -18,7 +19,12 @@ export class WsFactory {
   constructor(limits: TransportLimits, names: NameLookup) {
     this.#names = names;
     this.#common = { perMessageDeflate: false, maxPayload: limits.frameBytes, closeTimeout: limits.closeTimeoutMs };
-    this.#server = new WebSocketServer({ ...this.#common, noServer: true, clientTracking: false });
+    this.#server = new WebSocketServer({
+      ...this.#common,
+      ...BOUNDED_WEBSOCKET,
+      noServer: true,
+      clientTracking: false,
+    });
   }
 
   /** Opens a WebSocket to `url`. */
@@ -33,7 +39,10 @@ export class WsFactory {
 
   /** Responds to an upgrade request. `opened` is called only if the request is valid. */
   accept(request: IncomingMessage, socket: Duplex, head: Buffer, opened: (ws: WebSocket) => void): void {
-    this.#server.handleUpgrade(request, socket, head, (ws) => opened(this.#track(ws)));
+    this.#server.handleUpgrade(request, socket, head, (ws) => {
+      answerPings(ws);
+      opened(this.#track(ws));
+    });
   }
 
   /**

@@ -9,6 +9,7 @@ import { describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { selfSigned } from "../../src/api/self-signed.ts";
 import type { ApiOptions } from "../../src/api/server.ts";
+import { Ledger } from "../../src/ledger/ledger.ts";
 import { connectionCount, eventually, rawSocket, type Running, startApi } from "./fixture.ts";
 
 const CREDENTIALS = selfSigned();
@@ -82,8 +83,8 @@ describe("a member's port", () => {
   });
 
   it("closes the oldest of too many unfinished handshakes, so that peers get through", async () => {
-    const limits: string[] = [];
-    const { api, port, url } = await startTlsApi({ onLimit: (limit) => void limits.push(limit) });
+    let limits = 0;
+    const { api, port, url } = await startTlsApi({ ledger: new Ledger(64 * 1024 * 1024, () => limits++) });
     const half: Socket[] = [];
     for (let number = 0; number < 300; number++) {
       const socket = await rawSocket(port);
@@ -93,7 +94,7 @@ describe("a member's port", () => {
     await eventually(async () => (await connectionCount(api)) === 256, "256 are left");
     expect(half[0]?.closed).toBe(true);
     expect(half.at(-1)?.closed).toBe(false);
-    expect(new Set(limits)).toEqual(new Set(["connections"]));
+    expect(limits).toBe(300 - 256);
     expect(await dial(port, PEERS)).toContain("400");
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
   });

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import type { Socket } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
+import { Ledger } from "../../src/ledger/ledger.ts";
 import { errorOf, eventually, rawExchange, rawSocket, startApi } from "./fixture.ts";
 
 /** Half of these connections are for clients with a request or a WebSocket. */
@@ -17,15 +18,15 @@ async function openWebSocket(endpoint: string): Promise<WebSocket> {
 
 describe("a member's port at its limit of connections", () => {
   it("closes the connections that were silent for longest, so that everybody else is served", async () => {
-    const limits: string[] = [];
-    const { port, url } = await startApi({ maxConnections: LIMIT, onLimit: (limit) => void limits.push(limit) });
+    let limits = 0;
+    const { port, url } = await startApi({ maxConnections: LIMIT, onLimit: () => limits++ });
     const silent: Socket[] = [];
     for (let number = 0; number < 3 * LIMIT; number++) silent.push(await rawSocket(port));
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
     expect((await fetch(`${url}/v1/kv/a`, { method: "PUT", body: "v" })).status).toBe(200);
     await eventually(() => silent.filter(({ closed }) => closed).length > LIMIT, "the first ones are closed");
     expect(silent.at(-1)?.closed).toBe(false);
-    expect(new Set(limits)).toEqual(new Set(["connections"]));
+    expect(limits).toBeGreaterThan(LIMIT);
   });
 
   it("closes idle connections before it refuses anybody", async () => {
@@ -52,6 +53,17 @@ describe("a member's port at its limit of connections", () => {
     for (const probe of ["healthz", "readyz", "metrics"]) expect((await fetch(`${url}/${probe}`)).status).toBe(200);
     await rawExchange(port, "GET /peer HTTP/1.1\r\nHost: x\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n");
     expect(peers).toEqual(["accepted"]);
+  });
+
+  it("closes idle connections, and then refuses clients, when connections fill the ledger", async () => {
+    const { port, url, endpoint } = await startApi({ ledger: new Ledger(1024 * 1024) });
+    const idle = await rawSocket(port);
+    idle.write("GET /v1/status HTTP/1.1\r\nHost: x\r\n\r\n");
+    await once(idle, "data");
+    for (let number = 0; number < 48; number++) await openWebSocket(endpoint);
+    await eventually(() => idle.closed, "the idle one is closed");
+    await expect(openWebSocket(endpoint)).rejects.toThrow("503");
+    expect((await fetch(`${url}/readyz`)).status).toBe(200);
   });
 
   it("closes a connection that does not finish its headers in time", async () => {

@@ -1,3 +1,4 @@
+import { Socket } from "node:net";
 import { once } from "node:events";
 import { describe, expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
@@ -8,6 +9,7 @@ import { ByteReader } from "../../src/codec/byte-reader.ts";
 import { ByteWriter } from "../../src/codec/byte-writer.ts";
 import { Lane } from "../../src/scheduler/lane.ts";
 import { ALL_KEYS, ONE_KEY } from "../../src/state/key-range.ts";
+import { Ledger } from "../../src/ledger/ledger.ts";
 import { LinkWatches } from "../../src/api/link-watches.ts";
 import type { WatchReader } from "../../src/api/service.ts";
 import { FakeService } from "./fake-service.ts";
@@ -136,6 +138,7 @@ it("a watch that ends gets the pending shared changes, but no later ones", () =>
     return { from, position: () => from, resume: () => {}, close: () => {} };
   };
   const watches = new LinkWatches(
+    new Ledger(2 ** 30).of(new Socket()),
     service,
     {
       isFull: () => false,

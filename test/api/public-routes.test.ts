@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { Ledger } from "../../src/ledger/ledger.ts";
 import { rawExchange, startApi } from "./fixture.ts";
 
 it.each(["content-length: 1000", "transfer-encoding: chunked"])(
@@ -10,8 +11,8 @@ it.each(["content-length: 1000", "transfer-encoding: chunked"])(
   },
 );
 
-it("responses to strangers have their own memory limit, apart from that of clients", async () => {
-  const { url, service } = await startApi({ maxClientBytes: 1024 });
+it("responses to strangers may use only a small part of the memory for clients", async () => {
+  const { url, service } = await startApi({ ledger: new Ledger(16 * 1024 * 1024) });
   const statusWith = async (bytes: number): Promise<number> => {
     service.metrics = async () => ({ contentType: "text/plain", text: "#".repeat(bytes) });
     const response = await fetch(`${url}/metrics`);

@@ -116,8 +116,11 @@ describe("an upgrade", () => {
       peers: {
         path: PEER_PATH,
         accept: (request, socket, head) => {
-          taken.push(request.url ?? "", head.toString());
-          socket.end("taken");
+          socket.unshift(head);
+          socket.once("data", (bytes: Buffer) => {
+            taken.push(request.url ?? "", bytes.toString());
+            socket.end("taken");
+          });
         },
       },
     });

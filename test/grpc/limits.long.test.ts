@@ -126,7 +126,7 @@ describe("timeouts", () => {
     const { call } = await server.call(0);
     call.send(Buffer.alloc(100 * MIB));
     await until(() => call.socket.writableLength > 0);
-    expect(server.grpc.bufferedBytes).toBeLessThan(2 * MIB);
+    expect(server.ledger.used).toBeLessThan(2 * MIB);
     await server.grpc.close();
     expect(call.socket.destroyed).toBe(true);
   });
@@ -181,17 +181,18 @@ describe("memory", () => {
     await client.exchange(...frames());
     expect(client.received(FrameType.reset)[0]?.payload).toEqual(uint32(ErrorCode.refusedStream));
     expect(client.socket.closed).toBe(false);
-    expect(server.grpc.bufferedBytes).toBeLessThanOrEqual(BUDGET);
+    expect(server.ledger.used).toBeLessThanOrEqual(BUDGET);
     await expectEcho(server.connect());
   });
 
-  it("refuses new connections before idle ones fill the budget", async () => {
+  it("closes idle connections of strangers before they fill the budget", async () => {
     const server = await TestServer.start();
     const honest = server.connect();
     await expectEcho(honest);
     const idle = Array.from({ length: 1100 }, () => new Socket());
     for (const socket of idle) server.grpc.accept(socket);
-    expect(idle.filter(({ destroyed }) => !destroyed)).toHaveLength(511);
+    // Strangers get a quarter, and a connection takes 9 KiB with its first frames.
+    expect(idle.filter(({ destroyed }) => !destroyed)).toHaveLength(Math.floor(BUDGET / 4 / (9 * 1024)));
     for (const socket of idle) socket.destroy();
     await expectEcho(honest);
   });

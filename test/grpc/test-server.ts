@@ -10,6 +10,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, vi } from "vitest";
 import { type Call, type CallListener, Code } from "../../src/grpc/call.ts";
 import { GrpcServer } from "../../src/grpc/server.ts";
+import { Ledger } from "../../src/ledger/ledger.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
 export const MIB = 1024 * 1024;
@@ -32,9 +33,10 @@ export interface SeenCall {
 /** `/echo` returns each message, `/discard` none, and `/refuse` ends at once. The test responds to other calls. */
 export class TestServer {
   readonly clock = new ManualClock();
+  readonly ledger = new Ledger(BUDGET);
   readonly grpc = new GrpcServer(
     (call) => this.#serve(call),
-    { maxMessageBytes: MIB, maxBufferedBytes: BUDGET },
+    { maxMessageBytes: MIB, ledger: this.ledger },
     this.clock,
   );
   readonly calls: SeenCall[] = [];
@@ -53,7 +55,7 @@ export class TestServer {
     onTestFinished(async () => {
       listener.close();
       await server.grpc.close();
-      expect(server.grpc.bufferedBytes).toBe(0);
+      expect(server.ledger.used).toBe(0);
       expect(server.clock.pending).toBe(0);
       expect(server.calls.filter(({ events }) => events.indexOf("closed") !== Math.max(0, events.length - 1))).toEqual(
         [],
@@ -74,6 +76,7 @@ export class TestServer {
   }
 
   #serve(call: Call): CallListener {
+    call.account.admit(null);
     const events: string[] = [];
     const echo = call.path === "/echo";
     this.calls.push({ call, events });

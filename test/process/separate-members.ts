@@ -1,3 +1,4 @@
+import { existsSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -59,6 +60,12 @@ export class SeparateMembers {
   /** Everything that a running member has printed. */
   logOf(name: string): string {
     return this.#running.get(name)?.output ?? "";
+  }
+
+  /** The most memory that a running member has used so far, in MiB. NaN if it has crashed. */
+  peakMibOf(name: string): number {
+    const path = `/proc/${this.#running.get(name)?.child.pid}/status`;
+    return Number(/^VmHWM:\s+(\d+) kB$/m.exec(existsSync(path) ? readFileSync(path, "utf8") : "")?.[1]) / 1024;
   }
 
   /** Starts members, each at a free port unless `ports` has one. Resolves when all listen. */

@@ -1,13 +1,14 @@
-import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { listenError, listenOptions, parseListen } from "../../client/host-port.ts";
+import { createCountedServer } from "../../ledger/http-server.ts";
+import { Ledger, SMALL_SERVER_BYTES } from "../../ledger/ledger.ts";
 
 /** Responds to `GET /` with JSON. Rejects with `SYNOD_ERR_BAD_REQUEST` if it cannot listen on `address`. */
 export async function serveStatus(
   address: string,
   status: () => object,
 ): Promise<{ readonly url: string; readonly close: () => void }> {
-  const server = createServer((request, response) => {
+  const server = createCountedServer(new Ledger(SMALL_SERVER_BYTES), {}, (request, response) => {
     const found = request.url === "/";
     const allowed = request.method === "GET" || request.method === "HEAD";
     response.writeHead(!found ? 404 : allowed ? 200 : 405, { "content-type": "application/json" });

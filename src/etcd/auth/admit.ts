@@ -1,4 +1,5 @@
-import type { CallListener } from "../../grpc/call.ts";
+import { type CallListener, Code } from "../../grpc/call.ts";
+import { EtcdError } from "../errors.ts";
 import { fail, type Method } from "../method.ts";
 import type { Store } from "../store.ts";
 import { AuthError, type Reason } from "./auth-error.ts";
@@ -41,6 +42,7 @@ export function restricted(method: Method): Method {
   const serveNow = (store: Store): CallListener => {
     const reason = check(store, audience);
     if (reason !== null) throw new AuthError(reason);
+    admitConnection(store);
     return method.serve(store);
   };
   const serve = (store: Store): CallListener => {
@@ -58,6 +60,13 @@ export function restricted(method: Method): Method {
     return inDoubt && member.hasLeader ? new WaitingCall(store, serveNow, member.catchUp()) : serveNow(store);
   };
   return { ...method, serve };
+}
+
+/** While authentication is enabled, a connection is a stranger's until one of its calls has a valid user. */
+function admitConnection({ call, member, identity }: Store): void {
+  if (!call.account.isStranger || typeof identity.rights === "string") return;
+  if (!call.account.admit(member.auth.users.enabled ? `user:${identity.caller.user}` : null))
+    throw new EtcdError(Code.unavailable, "The member has no memory for more connections. Use another member.");
 }
 
 function check({ identity }: Store, audience: Audience): Reason | null {

@@ -1,17 +1,20 @@
 import { constants } from "node:crypto";
 import { once } from "node:events";
-import { createServer as createHttpServer, type Server as HttpServer } from "node:http";
+import type { Server as HttpServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket } from "node:tls";
-import { otherEnd, takeListener } from "../../api/accept-tls.ts";
+import { otherEnd } from "../../api/accept-tls.ts";
 import { Connections } from "../../api/connections.ts";
 import type { Service } from "../../api/service.ts";
 import { type HostPort, listenError, listenOptions } from "../../client/host-port.ts";
 import { GrpcServer } from "../../grpc/server.ts";
+import { createCountedServer, takeListener } from "../../ledger/http-server.ts";
+import type { Ledger } from "../../ledger/ledger.ts";
 import { type EtcdHost, EtcdMember } from "../etcd-member.ts";
 import { MAX_MESSAGE_BYTES } from "../method.ts";
 import { handleCalls } from "../methods.ts";
-import { Gateway, type GatewayOptions } from "./gateway.ts";
+import { commonNameOf } from "./common-name.ts";
+import { Gateway } from "./gateway.ts";
 import { isSameTls, type PortTls } from "./tls-files.ts";
 
 /** HTTP/2 connections start with these bytes. No HTTP/1.1 method does. */
@@ -22,7 +25,8 @@ const SWEEP_MS = 1_000;
 const IDLE_HTTP_MS = 10 * 60_000;
 const TCP_KEEPALIVE_MS = 30_000;
 
-export interface EtcdPortOptions extends GatewayOptions {
+export interface EtcdPortOptions {
+  readonly ledger: Ledger;
   /** The settings for the next connection. Null means plain TCP. `closed` means that the port serves nobody. */
   tls(): PortTls | "closed" | null;
   /**
@@ -51,23 +55,19 @@ export class EtcdPort {
   constructor(host: EtcdHost, options: EtcdPortOptions) {
     this.#options = options;
     this.#member = new EtcdMember(host);
-    this.#connections = new Connections(options.maxConnections, () => options.onLimit());
-    const handler = handleCalls(this.#member, (socket) => {
-      const service = options.serviceFor(socket);
-      this.#connections.admitted(socket);
-      return service;
-    });
-    const { maxBufferedBytes } = options;
-    this.#grpc = new GrpcServer(handler, { maxMessageBytes: MAX_MESSAGE_BYTES, maxBufferedBytes });
-    this.#gateway = new Gateway(this.#member, handler, options);
+    const { ledger } = options;
+    this.#connections = new Connections(ledger, options.maxConnections, () => options.onLimit());
+    const handler = handleCalls(this.#member, (socket) => options.serviceFor(socket));
+    this.#grpc = new GrpcServer(handler, { maxMessageBytes: MAX_MESSAGE_BYTES, ledger });
+    this.#gateway = new Gateway(this.#member, handler);
     // No request timeout, because a streaming request stays open as long as its stream.
     const timeouts = { requestTimeout: 0, headersTimeout: SILENT_MS, keepAliveTimeout: IDLE_HTTP_MS };
     const tcp = { keepAlive: true, keepAliveInitialDelay: TCP_KEEPALIVE_MS };
-    this.#server = createHttpServer({ ...timeouts, ...tcp }, (request, response) => {
+    this.#server = createCountedServer(ledger, { ...timeouts, ...tcp }, (request, response) => {
       const { socket } = request;
-      if (!this.#connections.began(socket)) return void socket.destroy();
+      this.#connections.began(socket);
       response.once("close", () => this.#connections.ended(socket));
-      this.#gateway.serve(request, response);
+      this.#gateway.serve(request, response, ledger.of(socket));
     });
     this.#readHttp = takeListener(this.#server);
     this.#server.on("connection", (socket: Socket) => this.#accept(socket));
@@ -139,7 +139,8 @@ export class EtcdPort {
     const socket = this.#encrypted.get(otherEnd(secure));
     if (socket === undefined) return void secure.destroy();
     this.#connections.secured(socket, secure);
-    if (secure.authorized) this.#connections.admitted(secure);
+    const name = commonNameOf(secure);
+    if (name !== null && !this.#options.ledger.of(secure).admit(`commonName:${name}`)) return void secure.destroy();
     this.#route(secure);
   }
 

@@ -1,6 +1,8 @@
-import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
+import { type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { type Call, type CallHandler, type CallListener, Code } from "../../grpc/call.ts";
+import type { CountedRequest } from "../../ledger/http-messages.ts";
+import type { Account } from "../../ledger/ledger.ts";
 import { type EtcdError, etcdError } from "../errors.ts";
 import { MAX_MESSAGE_BYTES, type Method } from "../method.ts";
 import { fromJson, JsonSplitter, toJson } from "./json.ts";
@@ -11,30 +13,32 @@ const HTTP_STATUS = [200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400,
 const MAX_JSON_LENGTH = 2 * MAX_MESSAGE_BYTES;
 /** Converting a response to JSON blocks the event loop, for about 100 ms at this size. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+/** As with gRPC, a response of this size is never refused. */
+const SMALL_RESPONSE_BYTES = 16 * 1024;
+const BASE64_GROWTH = 4 / 3;
 
 /** Adapts a JSON gateway request to the interface of a gRPC call. */
 export class GatewayCall implements Call {
   readonly path: string;
   readonly socket: Socket;
+  readonly account: Account;
   readonly #method: Method;
-  readonly #request: IncomingMessage;
+  readonly #request: CountedRequest;
   readonly #response: ServerResponse;
   readonly #splitter = new JsonSplitter();
-  readonly #grew: () => void;
   #listener: CallListener | undefined;
   #body: "open" | "ended" | "delivered" = "open";
   #hasRequest = false;
   #paused = false;
   #over = false;
 
-  /** `grew` is called when `bufferedBytes` may have grown. */
-  constructor(method: Method, request: IncomingMessage, response: ServerResponse, grew: () => void) {
+  constructor(method: Method, request: CountedRequest, response: ServerResponse, account: Account) {
     this.path = method.path;
     this.socket = request.socket;
     this.#method = method;
     this.#request = request;
     this.#response = response;
-    this.#grew = grew;
+    this.account = account;
   }
 
   start(handler: CallHandler): void {
@@ -59,10 +63,6 @@ export class GatewayCall implements Call {
     return this.#response.writableNeedDrain;
   }
 
-  get bufferedBytes(): number {
-    return this.#splitter.length + this.#response.writableLength;
-  }
-
   metadata(name: string): string | undefined {
     const value = this.#request.headers[name === "authorization" ? name : `grpc-metadata-${name}`];
     return typeof value === "string" ? value : undefined;
@@ -70,12 +70,14 @@ export class GatewayCall implements Call {
 
   send(...parts: Uint8Array[]): void {
     if (this.#over) return;
-    if (parts.reduce((bytes, part) => bytes + part.length, 0) > MAX_RESPONSE_BYTES)
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    if (bytes > MAX_RESPONSE_BYTES)
       return this.end(Code.resourceExhausted, "The request was executed, but its response exceeds 16 MiB. Use gRPC.");
+    if (bytes > SMALL_RESPONSE_BYTES && !this.account.admits(bytes * BASE64_GROWTH))
+      return this.end(Code.unavailable, "The server had no memory for this response. Try again.");
     const json = toJson(this.#method.response, Buffer.concat(parts));
     if (this.#method.streams) this.#response.write(`{"result":${json}}\n`);
     else this.#finish(json);
-    this.#grew();
   }
 
   /** Errors include the fields of both etcd 3.5 and 3.6, because each format has clients that rely on it. */
@@ -113,7 +115,6 @@ export class GatewayCall implements Call {
     this.#splitter.push(text);
     this.#deliverAll();
     if (this.#splitter.length > MAX_JSON_LENGTH) this.#fail(etcdError("request is too large"));
-    this.#grew();
   }
 
   /** Delivers requests, and then the end of the body, until the call is paused. */
@@ -141,6 +142,8 @@ export class GatewayCall implements Call {
     // Ignore trailing text. An error would wrongly imply that the first request was not executed.
     if (this.#hasRequest && !this.#method.streams) return;
     this.#hasRequest = true;
+    if (this.#method.streams)
+      this.#request.countOnly(json.length + this.#splitter.length + this.#request.readableLength);
     try {
       this.#listener?.message(fromJson(this.#method.request, json));
     } catch (error) {

@@ -12,7 +12,6 @@ import { encode } from "../proto/schema.ts";
 import { Filter, type WatchCreateRequest } from "../proto/watch.ts";
 import type { Store } from "../store.ts";
 import { encodeEvents, encodeHeader, WATCH_RESPONSE } from "./events.ts";
-import type { Holder } from "./held-events.ts";
 
 const FRAGMENT = encode(WATCH_RESPONSE, { fragment: true });
 
@@ -26,7 +25,7 @@ export interface WatchOwner {
 }
 
 /** One watch of a stream: turns batches of changes into etcd's responses. */
-export class EtcdWatch implements WatchReader, Holder {
+export class EtcdWatch implements WatchReader {
   readonly id: Long;
   readonly source: Watch;
   /** Protobuf merges concatenated messages, so each field of a response can be encoded alone. */
@@ -42,6 +41,9 @@ export class EtcdWatch implements WatchReader, Holder {
   /** Encoded events buffered until `#heldRevision` is complete. etcd never splits a revision. */
   #held: Uint8Array[] = [];
   #heldRevision = 0;
+  /** The part of `#held` that the ledger had room for. The rest uses its overdraft. */
+  #charged: Uint8Array[] | null = null;
+  #overdraws = false;
   #idle = true;
   #evicted = false;
 
@@ -60,16 +62,14 @@ export class EtcdWatch implements WatchReader, Holder {
     this.source = store.watch(toWatchRequest(store, request), this);
   }
 
-  get congested(): boolean {
-    return this.#store.call.congested;
-  }
-
   take({ next, changes }: ChangeBatch): boolean {
     if (this.#evicted || this.#owner.isClosed) return false;
     const last = changes[changes.length - 1];
     if (last !== undefined && !this.#wantsNoEvents) {
-      if (this.congested) {
-        this.#owner.stalled(this);
+      if (this.#store.call.congested) {
+        // A slow reader must not keep the overdraft from others.
+        if (this.#overdraws) this.#evict();
+        else this.#owner.stalled(this);
         return false;
       }
       const events = encodeEvents(withoutPreviousAt(this.#compactRevision, changes), this.#withPrevious);
@@ -80,7 +80,7 @@ export class EtcdWatch implements WatchReader, Holder {
       }
       this.#held.push(events);
       this.#heldRevision = last.revision;
-      if (last.revision >= next.revision) this.#store.member.heldEvents.add(this, events);
+      if (last.revision >= next.revision) this.#charge(events);
     }
     if (this.#held.length > 0 && this.#heldRevision < next.revision) this.#sendHeld(next.revision - 1);
     return true;
@@ -90,17 +90,9 @@ export class EtcdWatch implements WatchReader, Holder {
     this.#owner.ended(this, error);
   }
 
-  /** Ends the whole stream, so that the client resumes after the last revision that it has received. */
-  evict(): void {
-    this.#evicted = true;
-    this.#held = [];
-    // Deferred, because the member is still iterating over its watches.
-    queueMicrotask(() => this.#store.call.end(Code.unavailable, "The member has no memory for these events now."));
-  }
-
   close(): void {
     this.source.close();
-    this.#store.member.heldEvents.release(this);
+    this.#release();
   }
 
   /** Whether the client was sent all changes up to `revision`, and the watch starts at or before `revision + 1`. */
@@ -115,9 +107,39 @@ export class EtcdWatch implements WatchReader, Holder {
     this.#idle = true;
   }
 
+  /** One watch at a time may exceed the ledger, because it could never get past a huge revision otherwise. */
+  #charge(events: Uint8Array): void {
+    const { account } = this.#store.call;
+    if (this.#overdraws) return;
+    if (account.admits(events.length)) {
+      (this.#charged ??= []).push(events);
+      account.hold(events);
+    } else if (account.ledger.overdrawnBy === undefined) {
+      account.ledger.overdrawnBy = account;
+      this.#overdraws = true;
+    } else this.#evict();
+  }
+
+  #release(): void {
+    const { account } = this.#store.call;
+    for (const events of this.#charged ?? []) account.release(events);
+    if (this.#overdraws) account.ledger.overdrawnBy = undefined;
+    this.#charged = null;
+    this.#overdraws = false;
+  }
+
+  /** Ends the whole stream, so that the client resumes after the last revision that it has received. */
+  #evict(): void {
+    this.#evicted = true;
+    this.#held = [];
+    this.#release();
+    // Deferred, because the member is still iterating over its watches.
+    queueMicrotask(() => this.#store.call.end(Code.unavailable, "The member has no memory for these events now."));
+  }
+
   #sendHeld(revision: number): void {
-    const { call, member } = this.#store;
-    member.heldEvents.release(this);
+    const { call } = this.#store;
+    this.#release();
     const held = this.#held;
     this.#held = [];
     this.#idle = false;
@@ -140,9 +162,7 @@ function withoutPreviousAt(revision: number, changes: readonly Change[]): readon
 
 function toWatchRequest({ member }: Store, request: WatchCreateRequest): WatchRequest {
   if (request.start_revision.isNegative()) throw etcdError("mvcc: required revision has been compacted");
-  // Copy the keys, or the watch would keep the whole network buffer alive.
-  const start = request.key.length === 0 ? ALL_KEYS.start : new Uint8Array(request.key);
-  const range = { start, end: new Uint8Array(request.range_end) };
+  const range = { start: request.key.length === 0 ? ALL_KEYS.start : request.key, end: request.range_end };
   checkRange(range);
   if (!isOneKey(range) && !isToTheEnd(range) && compareKeys(range.start, range.end) >= 0)
     throw new EtcdError(Code.unknown, "mvcc: watcher range is empty");

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
+import type { Account } from "../../ledger/ledger.ts";
 import { laneOf } from "../../scheduler/lane.ts";
-import type { Account } from "../memory.ts";
 import { FloodGuard } from "./flood-guard.ts";
 import { FrameReader } from "./frame-reader.ts";
 import {
@@ -21,8 +21,8 @@ import { Stream, type StreamHost, type StreamListener } from "./stream.ts";
 
 /** The stream windows already bound memory, so the connection window is simply large enough not to throttle them. */
 const RECEIVE_WINDOW = 16 * 1024 * 1024;
-/** The estimated memory use of the socket and the header table. */
-export const CONNECTION_BYTES = 8 * 1024;
+/** Above this share of the ledger, a greedy connection loses its unfinished requests, before it would be closed. */
+const NEARLY_FULL = 7 / 8;
 /** We stop reading from a client that leaves this much unread. DATA frames alone never reach this limit. */
 const MAX_OUTPUT_BYTES = 768 * 1024;
 
@@ -37,14 +37,11 @@ const LINGER_SECONDS = 2;
 
 /** The server, as a connection sees it. */
 export interface ConnectionHost {
-  /** Whether there is memory for another stream. */
-  admits(connection: Connection): boolean;
   serve(stream: Stream): StreamListener;
   /** Calls `flush` at the end of this turn of the event loop. */
   flushSoon(connection: Connection): void;
   /** Calls `flush` within a few milliseconds. */
   flushLater(connection: Connection): void;
-  checkMemory(): void;
   closed(connection: Connection): void;
 }
 
@@ -83,7 +80,6 @@ export class Connection implements StreamHost {
     this.socket = socket;
     this.account = account;
     this.output = new Output(socket, account, () => this.#written());
-    account.charge(CONNECTION_BYTES);
     this.#control(FrameType.settings, 0, SERVER_SETTINGS);
     this.sendWindowUpdate(0, RECEIVE_WINDOW - DEFAULT_WINDOW);
     socket.setNoDelay(true);
@@ -246,8 +242,18 @@ export class Connection implements StreamHost {
     this.account.charge(-chunk.length);
     if (this.output.length > MAX_OUTPUT_BYTES) this.socket.pause();
     else if (this.#unread.length === 0 && this.socket.isPaused()) this.socket.resume();
-    this.#host.checkMemory();
+    if (this.account.ledger.used > this.account.ledger.limit * NEARLY_FULL) this.#refuseUnfinished();
     return this.#unread.length > 0;
+  }
+
+  /** Clients can safely retry these requests. */
+  #refuseUnfinished(): void {
+    this.output.shrink();
+    for (const stream of this.streams.values()) {
+      if (!stream.listener?.refusable) continue;
+      if (this.account.admits(0)) return;
+      stream.reset(ErrorCode.refusedStream);
+    }
   }
 
   #receive(frame: Frame, paddedBytes: number): void {
@@ -299,7 +305,7 @@ export class Connection implements StreamHost {
     this.#lastStreamId = streamId;
     const head = requestHead(fields);
     if (head === undefined) return this.#refuse(streamId, ErrorCode.protocol);
-    if (this.#finalStreamId !== undefined || this.streams.size >= MAX_STREAMS || !this.#host.admits(this))
+    if (this.#finalStreamId !== undefined || this.streams.size >= MAX_STREAMS || !this.account.admits(0))
       return this.#refuse(streamId, ErrorCode.refusedStream);
     const stream = new Stream(this, streamId, head, last);
     this.streams.set(streamId, stream);

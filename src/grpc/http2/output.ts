@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Account } from "../memory.ts";
+import type { Account } from "../../ledger/ledger.ts";
 import { Flag, FRAME_HEADER_BYTES, FrameType, NO_BYTES } from "./frames.ts";
 
 const MIN_BUFFER_BYTES = 1024;
@@ -28,7 +28,7 @@ export class Output {
     this.#account = account;
     this.#written = () => {
       this.#writing = false;
-      if (account.budget.tight) this.shrink();
+      if (account.ledger.tight) this.shrink();
       written();
     };
   }
@@ -38,7 +38,7 @@ export class Output {
   }
 
   get full(): boolean {
-    return this.length >= FULL_BYTES_IF_TIGHT && (this.length >= FULL_BYTES || this.#account.budget.tight);
+    return this.length >= FULL_BYTES_IF_TIGHT && (this.length >= FULL_BYTES || this.#account.ledger.tight);
   }
 
   /** Starts a frame. The caller must then add exactly `length` bytes. */

@@ -1,4 +1,4 @@
-import type { Account } from "../memory.ts";
+import type { Account } from "../../ledger/ledger.ts";
 import { MAX_FRAME_BYTES } from "./frames.ts";
 import type { Output } from "./output.ts";
 
@@ -7,7 +7,7 @@ const PART_OVERHEAD_BYTES = 96;
 
 interface Entry {
   readonly parts: readonly Uint8Array[];
-  /** The bytes charged to the account. It is 0 for the one response that is allowed to exceed the budget. */
+  /** The bytes charged to the account. It is 0 for the one response that is allowed to exceed the ledger. */
   readonly cost: number;
   readonly queuedAt: number;
   next: Entry | undefined;
@@ -32,18 +32,16 @@ export class SendQueue {
     return this.#first?.queuedAt;
   }
 
-  /** Adds a message of `bytes` bytes. No part may be empty. Returns false if the budget has no room. */
+  /** Adds a message of `bytes` bytes. No part may be empty. Returns false if the ledger has no room. */
   push(parts: readonly Uint8Array[], bytes: number, now: number): boolean {
-    const { budget } = this.#account;
+    const { ledger } = this.#account;
     let cost = bytes + parts.length * PART_OVERHEAD_BYTES;
-    if (bytes > MAX_FRAME_BYTES && (!budget.fits(cost) || cost > budget.limit / 2)) {
-      if (budget.overdrawnBy === undefined) {
-        budget.overdrawnBy = this.#account;
+    if (bytes > MAX_FRAME_BYTES) {
+      const fits = this.#account.admits(cost);
+      if (ledger.overdrawnBy === undefined && (!fits || cost > ledger.limit / 2)) {
+        ledger.overdrawnBy = this.#account;
         cost = 0;
-      } else if (!budget.fits(cost)) {
-        budget.starved = true;
-        return false;
-      }
+      } else if (!fits) return false;
     }
     const entry: Entry = { parts, cost, queuedAt: now, next: undefined };
     if (this.#last === undefined) this.#first = entry;
@@ -75,7 +73,7 @@ export class SendQueue {
   }
 
   #remove(first: Entry): void {
-    if (first.cost === 0) this.#account.budget.overdrawnBy = undefined;
+    if (first.cost === 0) this.#account.ledger.overdrawnBy = undefined;
     this.#account.charge(-first.cost);
     this.#part = 0;
     this.#first = first.next;

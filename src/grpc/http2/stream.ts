@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Account } from "../memory.ts";
+import type { Account } from "../../ledger/ledger.ts";
 import { DEFAULT_WINDOW, ErrorCode, Flag, MAX_FRAME_BYTES, MAX_WINDOW } from "./frames.ts";
 import type { RequestHead } from "./header-fields.ts";
 import type { Output } from "./output.ts";
@@ -133,7 +133,7 @@ export class Stream {
       this.#queue ??= new SendQueue(host.account);
       const filled = [new Uint8Array(prefix), ...parts].filter((part) => part.length > 0);
       if (!this.#queue.push(filled, bytes, host.age)) return false;
-      this.#congested ||= this.#queue.bytes >= CONGESTED_BYTES || host.account.budget.tight;
+      this.#congested ||= this.#queue.bytes >= CONGESTED_BYTES || host.account.ledger.tight;
       this.#awaitTurn();
     }
     host.flushSoon();

@@ -8,7 +8,7 @@ const MESSAGES: Readonly<Record<ClientLimit, string>> = {
   connections:
     "clients have reached this member's connection limit; silent and idle ones are closed, and new requests refused",
   memory:
-    "clients have reached their memory limit with responses that they do not read or requests that they do not finish; the largest are closed",
+    "clients have reached their memory limit with connections, watches, unfinished requests or unread responses; the client that holds the most is refused or closed",
   files:
     "too many open files; the log waits until one is closed. Raise the limit of open files, or close client connections",
 };

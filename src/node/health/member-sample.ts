@@ -1,3 +1,4 @@
+import type { Ledger } from "../../ledger/ledger.ts";
 import type { MemberSample, PeerSample } from "../../metrics/sample.ts";
 import { allMembers, type Configuration, quorumSize } from "../../paxos/configuration.ts";
 import type { MemberProgress } from "../../paxos/leader.ts";
@@ -17,6 +18,7 @@ export interface SampleSources {
   readonly ready: boolean;
   readonly version: string;
   readonly cpuThrottled: number;
+  readonly ledger: Ledger;
 }
 
 /** Collects what the metrics report about a member. */
@@ -31,6 +33,10 @@ export function sampleMember(sources: SampleSources): MemberSample {
     cluster: storage.bootstrap?.cluster ?? "",
     ready: sources.ready,
     cpuThrottled: sources.cpuThrottled,
+    clientBytes: sources.ledger.used,
+    clientKeptBytes: sources.ledger.kept,
+    strangerBytes: sources.ledger.strangers.used,
+    clientLimitBytes: sources.ledger.limit,
     fence: fence?.kind ?? null,
     diverged: member?.refusal?.code === "SYNOD_ERR_DIVERGED",
     voters: voters.length,

@@ -9,14 +9,14 @@ const PROCESS_BYTES = 128 * MIB;
 const MIN_REST_BYTES = 32 * MIB;
 
 /**
- * Shares of the remaining memory. The log can grow beyond its share while a snapshot is being written, and garbage
- * needs room, too. So 1/24 is left as a reserve.
+ * Shares of the remaining memory. They add up to 1 without the share of writes, because the clients' share already
+ * counts the requests of waiting writes.
  */
 const STATE_SHARE = 10 / 16;
 const LOG_SHARE = 1 / 8;
 const WANTED_LOG_SHARE = 1 / 12;
 const WRITES_SHARE = 1 / 16;
-const CLIENTS_SHARE = 1 / 16;
+const CLIENTS_SHARE = 1 / 6;
 /** The share of the quota that history may use. */
 const HISTORY_SHARE = 1 / 4;
 
@@ -26,9 +26,10 @@ const MAX_LOG_BYTES = 512 * MIB;
 const MAX_WRITES_BYTES = 64 * MIB;
 /** Room for a few of the largest requests. */
 const MIN_WRITES_BYTES = 8 * MIB;
-const MAX_CLIENTS_BYTES = 256 * MIB;
+/** A response must stay below gRPC's limit of 2 GiB. */
+const MAX_CLIENTS_BYTES = 2_048 * MIB;
 /** The largest response fits in half of this. */
-const MIN_CLIENTS_BYTES = 8 * MIB;
+const MIN_CLIENTS_BYTES = 16 * MIB;
 
 /** How a member divides the memory that its process may use. All in bytes. */
 export interface MemoryPlan {
@@ -47,7 +48,7 @@ export interface MemoryPlan {
   readonly wantedLogBytes: number;
   /** The budget for client writes that are waiting for a response. */
   readonly writesBytes: number;
-  /** The budget for unread responses and partly received requests. */
+  /** The limit of the ledger, which counts connections, requests, watches and responses on all ports. */
   readonly clientsBytes: number;
 }
 

@@ -19,9 +19,6 @@ import { PeerUrls } from "./peer-urls.ts";
 const DEFAULT_PROGRESS_MS = 5_000;
 const MIN_PROGRESS_MS = 100;
 const MAX_PROGRESS_MS = 3_600_000;
-/** The share of the process's memory that large responses may use, and gRPC's size limit for a single response. */
-const LARGE_RESPONSE_SHARE = 1 / 8;
-const MAX_RESPONSE_BYTES = 2 ** 31 - 1;
 
 export interface EtcdOptions {
   /** host:port on which to serve etcd's API. Without it, the member does not serve that API. */
@@ -36,7 +33,7 @@ export interface EtcdOptions {
   readonly etcdProgressMs?: number;
 }
 
-export interface EtcdParts extends Pick<EtcdPortOptions, "maxConnections" | "onLimit"> {
+export interface EtcdParts extends Pick<EtcdPortOptions, "ledger" | "maxConnections" | "onLimit"> {
   readonly service: NodeService;
   readonly gate: Gate;
   readonly memory: MemoryPlan;
@@ -61,7 +58,6 @@ export class EtcdEndpoint {
     this.#parts = parts;
     this.#port = new EtcdPort(this.#host(), {
       ...parts,
-      maxBufferedBytes: parts.memory.clientsBytes,
       tls: () => this.#tls(),
       serviceFor: (socket) => this.#serviceFor(socket),
     });
@@ -131,7 +127,6 @@ export class EtcdEndpoint {
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
       progressMs,
       electionTimeoutMs,
-      largeResponseBytes: Math.min(memory.processBytes * LARGE_RESPONSE_SHARE, MAX_RESPONSE_BYTES),
     };
   }
 }

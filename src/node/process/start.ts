@@ -36,6 +36,7 @@ import type { EtcdEndpoint, EtcdOptions } from "./etcd-endpoint.ts";
 import { monitorFolder } from "./folder-monitor.ts";
 import { followAccess } from "./follow-access.ts";
 import { LogOutput } from "./log-output.ts";
+import { Ledger } from "../../ledger/ledger.ts";
 import { connectionLimit, openFilesLimit } from "../health/open-files.ts";
 import { DeferredListener, type Folder, openFolder } from "./open-folder.ts";
 import { createTransport, fetchByName } from "./peer-transport.ts";
@@ -141,6 +142,7 @@ class Node {
   readonly #reset = Promise.withResolvers<void>();
   readonly #service: NodeService;
   readonly #access: Gate;
+  readonly #ledger: Ledger;
   readonly #api: Api;
   /** Null until the member is bootstrapped. */
   #transport: Transport | null = null;
@@ -160,6 +162,7 @@ class Node {
     this.#addresses = new PeerAddresses(parts.options.peersFile, (address) =>
       relocation.correct(address, this.#ownAddress()),
     );
+    this.#ledger = new Ledger(parts.settings.memory.clientsBytes, () => parts.limits.report("memory"));
     this.#service = this.#createService();
     parts.limits.attach(this.#service.memberMetrics);
     this.#access = new Gate({
@@ -243,6 +246,7 @@ class Node {
       security: () => this.#access.status(),
       accessRules: () => this.#access.files.access?.rules,
       cpu: this.#cpu,
+      ledger: this.#ledger,
       fetch,
       etcdUrl: () => this.#etcd?.url ?? null,
       begin: (bootstrap) => this.#beginMember(bootstrap),
@@ -275,6 +279,7 @@ class Node {
       service: this.#service,
       gate: this.#access,
       memory: settings.memory,
+      ledger: this.#ledger,
       electionTimeoutMs: settings.timings.electionTimeoutMs,
       log: this.#log,
       ownAddress: () => this.#ownAddress(),
@@ -295,17 +300,17 @@ class Node {
       credentials: selfSigned(),
       peers: {
         path: PEER_PATH,
-        accept: (request, socket, head) => {
+        accept: (request, socket, head, linked) => {
           if (this.#transport === null) socket.destroy();
-          else this.#transport.handleUpgrade(request, socket, head);
+          else this.#transport.handleUpgrade(request, socket, head, linked);
         },
       },
       gate: this.#access,
       // Without a cluster there is no data to protect, and the member does not know its host names yet.
       allowsHost: (header) => this.#service.identity().cluster === null || names.allows(header),
-      maxClientBytes: this.#parts.settings.memory.clientsBytes,
+      ledger: this.#ledger,
       maxConnections: this.#maxConnections(),
-      onLimit: (limit) => this.#parts.limits.report(limit),
+      onLimit: () => this.#parts.limits.report("connections"),
       onFault: (error, request) => this.#log.error({ err: error, ...request }, "a request failed unexpectedly"),
     });
   }

@@ -17,8 +17,6 @@ export interface WatchHubPort {
   ended(error: SynodError): void;
 }
 
-/** A watch uses about 1 KiB of memory. */
-const MAX_WATCHES = 100_000;
 /** The time budget per turn of the event loop for delivering changes (rule 26, bounded work). */
 const LIVE_BUDGET_MS = 3;
 const HISTORY_BUDGET_MS = 1;
@@ -81,11 +79,9 @@ export class WatchHub {
 
   /**
    * Begins a watch. Without `from`, it begins with the next change. Throws `SYNOD_ERR_COMPACTED` if the history does
-   * not go back that far, and `SYNOD_ERR_BUSY` if there are too many watches.
+   * not go back that far.
    */
   watch(query: WatchRequest, reader: WatchReader): Watch {
-    if (this.#watchers.size >= MAX_WATCHES)
-      throw new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_WATCHES} watches.`);
     const from = query.from ?? this.#head();
     if (from.revision < this.#port.source().compactRevision) throw this.#compacted();
     const watcher = new Watcher({ ...query, from }, reader);

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { Ledger } from "../../../src/ledger/ledger.ts";
 import { sampleMember, type SampleSources } from "../../../src/node/health/member-sample.ts";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
 import { memberId, type Slot } from "../../../src/paxos/ids.ts";
@@ -86,6 +87,7 @@ function sources(fields: Partial<SampleSources> = {}): SampleSources {
     ready: true,
     version: "1.0.0",
     cpuThrottled: 0,
+    ledger: new Ledger(1024),
     ...fields,
   };
 }

@@ -1,0 +1,137 @@
+import { connect } from "node:http2";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { SynodClient } from "../../src/client/client.ts";
+import { encode, messageType } from "../../src/etcd/proto/schema.ts";
+import { Gateway } from "../etcd/gateway.ts";
+import { GrpcClient } from "../etcd/grpc-client.ts";
+import { message, open } from "../grpc/test-server.ts";
+import { until } from "./cluster.ts";
+import { call, metric, put } from "./http.ts";
+import { SeparateMembers } from "./separate-members.ts";
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const MEMORY_MIB = 512;
+const PATIENT = { timeout: 60_000 };
+
+let members: SeparateMembers;
+let url = "";
+let etcdUrl = "";
+
+beforeAll(async () => {
+  members = await SeparateMembers.create();
+  const flags = ["--etcd-listen", "127.0.0.1:0", "--memory-mib", `${MEMORY_MIB}`];
+  [url = ""] = await members.start(["a"], { flags });
+  await members.bootstrap();
+  etcdUrl = ((await (await fetch(`${url}/v1/status`)).json()) as { etcd: string }).etcd;
+  await until("the member is ready", async () => ((await call(`${url}/readyz`)).status === 200 ? null : "not yet"));
+});
+afterAll(() => members.remove());
+
+const limits = (): Promise<number> => metric(url, 'synod_limits_reached_total\\{limit="memory"\\}');
+
+function library(): SynodClient {
+  const client = new SynodClient({ endpoints: [url], session: false, timeoutMs: PATIENT.timeout });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+function grpc(): GrpcClient {
+  const client = new GrpcClient(etcdUrl);
+  onTestFinished(() => client.close());
+  return client;
+}
+
+const operations = (bytes: (text: string) => unknown): object => ({
+  success: [{ request_put: { key: bytes("other") } }, { request_range: { key: bytes("large") } }],
+});
+const then = [{ put: "other", value: "" }, { get: "large" }];
+
+/** For each door, a function that runs a transaction with a large result, and rejects if that fails. */
+const DOORS: Readonly<Record<string, () => () => Promise<unknown>>> = {
+  HTTP: () => async () => {
+    const answer = await call(`${url}/v1/transactions`, { method: "POST", body: JSON.stringify({ then }) });
+    expect(answer.status).toBe(200);
+  },
+  WebSocket: () => {
+    const client = library();
+    return () => client.transaction({ then });
+  },
+  gRPC: () => {
+    const client = grpc();
+    const request = operations((text) => Buffer.from(text));
+    return () => client.call("KV/Txn", request);
+  },
+  gateway: () => () => new Gateway(etcdUrl).call("kv/txn", operations(btoa)),
+};
+
+describe.each(Object.entries(DOORS))("a burst over %s", (_door, sender) => {
+  it.each([
+    [24, 1_000],
+    [250, 100],
+  ])("of %i transactions that each answer %i KiB reaches no limit", async (count, kib) => {
+    await put(url, "large", "x".repeat(kib * KIB));
+    const before = await limits();
+    await Promise.all(Array.from({ length: count }, sender()));
+    expect((await limits()) - before).toBe(0);
+  });
+});
+
+/** Each function opens watches on ranges of their own until one is refused, and resolves with their number. */
+const WATCHERS: Readonly<Record<string, (keyBytes: number) => Promise<number>>> = {
+  async gRPC(keyBytes) {
+    const stream = grpc().open("Watch/Watch");
+    for (let number = 0; ; number++) {
+      const key = `${number}`.padEnd(keyBytes - 1);
+      stream.send({ create_request: { key: Buffer.from(`${key}a`), range_end: Buffer.from(`${key}b`) } });
+      if (number % 100 < 99) continue;
+      const answers = await Promise.all(Array.from({ length: 100 }, () => stream.next()));
+      if (answers.some(({ cancel_reason }) => /too many requests/.test(cancel_reason))) return number;
+    }
+  },
+  async WebSocket(keyBytes) {
+    for (let number = 0; ;) {
+      const client = library();
+      const watches = Array.from({ length: 1_000 }, () => client.watch(`${number++}`.padEnd(keyBytes)));
+      const before = await limits();
+      for (const { begun } of watches) begun.catch(() => {});
+      await client.get("other");
+      if ((await limits()) > before) return number;
+    }
+  },
+};
+
+describe.each(Object.entries(WATCHERS))("watches over %s", (_door, watchUntilRefused) => {
+  it.each([
+    [16, 10_000],
+    [1_000, 4_000],
+  ])("with keys of %i bytes fill only their share of the ledger", async (keyBytes, atLeast) => {
+    await expect.poll(() => metric(url, "synod_watches"), PATIENT).toBe(0);
+    expect(await watchUntilRefused(keyBytes)).toBeGreaterThan(atLeast);
+    expect(await metric(url, "synod_client_kept_bytes")).toBeLessThanOrEqual(48 * MIB);
+    expect((await put(url, "large", "x".repeat(MIB))).status).toBe(200);
+    await library().watch("of a modest client").begun;
+    expect(members.peakMibOf("a")).toBeLessThan(MEMORY_MIB);
+  });
+});
+
+it("a watch gets a revision that is larger than the ledger, and then all memory is released", async () => {
+  const values = 66;
+  for (let number = 0; number < values; number++) await put(url, `huge/${number}`, "x".repeat(MIB));
+  const range = { key: Buffer.from("huge/"), range_end: Buffer.from("huge0") };
+  const session = connect(etcdUrl);
+  const watch = open(session, "/etcdserverpb.Watch/Watch");
+  let received = 0;
+  watch.on("data", (bytes: Buffer) => (received += bytes.length));
+  watch.write(
+    message(Buffer.from(encode(messageType("WatchRequest"), { create_request: { ...range, prev_kv: true } }))),
+  );
+  await expect.poll(() => received, PATIENT).toBeGreaterThan(0);
+  await grpc().call("KV/DeleteRange", range);
+  await expect.poll(() => received, PATIENT).toBeGreaterThan(values * MIB);
+  session.destroy();
+  const transient = async (): Promise<number> =>
+    (await metric(url, "synod_client_bytes")) - (await metric(url, "synod_client_kept_bytes"));
+  await expect.poll(transient, PATIENT).toBeLessThan(MIB);
+  expect(members.peakMibOf("a")).toBeLessThan(MEMORY_MIB);
+});

@@ -1,0 +1,70 @@
+import { connect, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { FrameType, PREFACE } from "../../src/grpc/http2/frames.ts";
+import { FILES, SecureCluster } from "../access/secure-cluster.ts";
+import { frame, repeat, request } from "../grpc/raw-client.ts";
+
+const MEMORY_MIB = 320;
+const HOST = "HTTP/1.1\r\nHost: localhost\r\n";
+const UPGRADE = `${HOST}Connection: upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${"A".repeat(22)}==\r\n\r\n`;
+const PINGS = "\x89\x80\0\0\0\0".repeat(100_000);
+const TINY_CHUNKS = `${HOST}Transfer-Encoding: chunked\r\n\r\n${"1\r\n \r\n".repeat(100_000)}`;
+const H2_CALLS = Buffer.concat([PREFACE, frame(FrameType.settings, 0, 0), repeat(2_000, (id) => [request(id)])]);
+
+/** What each connection sends, and how many connections there are. None of them reads, and none has credentials. */
+const FLOODS: readonly (readonly [what: string, connections: number, bytes: string])[] = [
+  ["pipelined requests for the page", 200, `GET / ${HOST}\r\n`.repeat(2_400)],
+  ["pipelined requests for metrics", 100, `GET /metrics ${HOST}\r\n`.repeat(1_400)],
+  ["pipelined requests for events", 100, `GET /v1/events ${HOST}\r\n`.repeat(1_400)],
+  ["pipelined requests that Node answers itself", 100, `GET / ${HOST}Expect: x\r\n\r\n`.repeat(1_400)],
+  ["values in tiny chunks", 20, `PUT /v1/kv/a ${TINY_CHUNKS}`],
+  ["pings on the path for clients", 10, `GET /v1/client ${UPGRADE}${PINGS}`],
+  ["pings on the path for peers", 10, `GET /v1/peer ${UPGRADE}${PINGS}`],
+  ["calls over HTTP/2", 50, H2_CALLS.toString("latin1")],
+];
+
+/** Resolves once the member has closed the connection, or the kernel has taken all bytes. */
+function sendOnly(port: number, tls: boolean, bytes: Buffer): Promise<Socket> {
+  const address = { host: "127.0.0.1", port };
+  const socket = tls ? connectTls({ ...address, rejectUnauthorized: false }) : connect(address);
+  onTestFinished(() => void socket.destroy());
+  return new Promise((resolve) => {
+    socket.on("error", () => {}).once("close", () => resolve(socket));
+    socket.once(tls ? "secureConnect" : "connect", () => socket.pause().write(bytes, () => resolve(socket)));
+  });
+}
+
+describe.each([
+  ["an open member", {}, false],
+  ["a member that requires credentials", { "tls.pem": FILES["tls.pem"], "access.json": FILES["access.json"] }, true],
+])("%s stays within its memory, and answers probes", (_member, files, secure) => {
+  let cluster: SecureCluster;
+  let doors: (readonly [port: number, tls: boolean])[];
+
+  beforeAll(async () => {
+    cluster = await SecureCluster.create(files);
+    const flags = ["--key-folder", cluster.keyFolder, "--etcd-listen", "127.0.0.1:0", "--memory-mib", `${MEMORY_MIB}`];
+    await cluster.members.start(["a"], { flags });
+    await cluster.bootstrap();
+    const port = Number(new URL(cluster.url).port);
+    const etcdPort = Number(new URL((await cluster.admin().status()).etcd ?? "").port);
+    doors = [
+      [port, secure],
+      [etcdPort, secure],
+    ];
+    if (secure) doors.push([port, false]);
+  });
+  afterAll(() => cluster.members.remove());
+
+  it.each(FLOODS)("while all its ports get %s", async (_what, connections, text) => {
+    const bytes = Buffer.from(text, "latin1");
+    for (const [port, tls] of doors) {
+      const sockets = await Promise.all(Array.from({ length: connections }, () => sendOnly(port, tls, bytes)));
+      for (let probe = 0; probe < 10; probe++) expect((await cluster.admin().status()).role).toBe("leader");
+      expect((await fetch(`${cluster.url}/readyz`, { headers: { connection: "close" } })).status).toBe(200);
+      for (const socket of sockets) socket.destroy();
+    }
+    expect(cluster.members.peakMibOf("a")).toBeLessThan(MEMORY_MIB);
+  });
+});
