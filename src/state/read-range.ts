@@ -3,7 +3,7 @@ import { firstInOrder } from "./first-in-order.ts";
 import { compareKeys, isOneKey, keyAfter } from "./key-range.ts";
 import type { RangeItem, RangeOrder, RangeQuery, RangeResult, RevisionFilter } from "./records.ts";
 import { KEYS_PER_STEP, type Steps } from "./steps.ts";
-import type { KeyStore, Page, PageQuery } from "./store/key-store.ts";
+import type { KeyStore, PageQuery } from "./store/key-store.ts";
 
 /**
  * The size limit of one response, in bytes of keys and values. The rest follows on another page. At least one item is
@@ -27,15 +27,15 @@ export function* readRange(
   const { filter, order, only } = query;
   if (isOneKey(query) && filter === undefined && only === undefined && maxBytes > 0)
     return readKey(store, query.start, revision);
-  if (only === "count") return { items: [], more: false, count: store.count(query, revision) };
+  if (only === "count") return { items: [], more: false, count: yield* store.countInSteps(query, revision) };
   const limit = Math.min(query.limit === 0 ? Infinity : query.limit, Math.ceil(maxBytes / ITEM_BYTES));
   // Sorting by value needs the values, even if they are not returned.
   const fields = only === "keys" && order?.by !== "value" ? ({ only } as const) : {};
   // Fetch one item beyond the limit to find out whether there are more.
   const pageSize = filter === undefined && order === undefined ? Math.min(limit + 1, KEYS_PER_STEP) : KEYS_PER_STEP;
   const range = { start: query.start, end: query.end, revision, limit: pageSize, ...fields };
-  const first = store.page(range);
-  const count = first.more ? store.count(query, revision) : first.items.length;
+  const first = readPage(store, range);
+  const count = first.next === null ? first.items.length : yield* store.countInSteps(query, revision);
   if (count === 0) return { items: [], more: false, count };
   let found: RangeItem[] = [];
   let total = 0;
@@ -60,14 +60,23 @@ function readKey(store: KeyStore, key: Uint8Array, revision: number): Omit<Range
   return record === null ? NOTHING : { items: [{ key, ...record }], more: false, count: 1 };
 }
 
+/** Some records, and the key at which the next page starts. Even an empty page can have a next one. */
+interface Page {
+  readonly items: readonly RangeItem[];
+  readonly next: Uint8Array | null;
+}
+
+function readPage(store: KeyStore, query: PageQuery): Page {
+  const pause = store.pauseAt(query, query.revision);
+  const { items, more } = store.page(pause === null ? query : { ...query, end: pause });
+  return { items, next: more ? keyAfter((items.at(-1) as RangeItem).key) : pause };
+}
+
 /** The records of a range in key order, at most `limit` at a time. `first` is the first page. */
 function* readPages(store: KeyStore, query: PageQuery, first: Page): Generator<readonly RangeItem[], void, undefined> {
-  let page = first;
-  for (;;) {
+  for (let page = first; ; page = readPage(store, { ...query, start: page.next })) {
     yield page.items;
-    const last = page.items.at(-1);
-    if (!page.more || last === undefined) return;
-    page = store.page({ ...query, start: keyAfter(last.key) });
+    if (page.next === null) return;
   }
 }
 

@@ -53,11 +53,6 @@ function knownNames(request: Type): ReadonlySet<string> {
   return names;
 }
 
-/** A response as etcd's gateway writes it: 64-bit integers as strings, bytes as base64, and no zero values. */
-export function toJson(type: Type, bytes: Uint8Array): string {
-  return JSON.stringify(type.toObject(type.decode(bytes), { longs: String, enums: String, bytes: String }));
-}
-
 /** Keeps the text of a number that JavaScript would round. Clients send lease ids as JSON numbers. */
 function keepExact(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
   if (typeof value !== "number") return value;

@@ -11,6 +11,7 @@ import {
   type RangeItem,
 } from "../records.ts";
 import type { StateTable } from "../state-table.ts";
+import { finish, type Steps } from "../steps.ts";
 import { FrozenStore } from "./frozen-store.ts";
 import { History } from "./history.ts";
 import { KeyCursor } from "./key-cursor.ts";
@@ -18,6 +19,9 @@ import { hashOf, KeyHints } from "./key-hints.ts";
 import { DEFAULT_TREE_OPTIONS, KeyTree, type TreeOptions } from "./key-tree.ts";
 import { VERSION_RECORD, VersionBlock } from "./version-block.ts";
 import { type NewVersion, Versions, type VersionsOptions } from "./versions.ts";
+
+/** How many keys or changes one step may look at without returning them. */
+const VISITS_PER_STEP = 2_048;
 
 /**
  * The memory overhead per key, in bytes, excluding its versions: its entries in the columns, the tree and the hints.
@@ -145,14 +149,46 @@ export class KeyStore implements StateTable {
    */
   count(range: KeyRange, revision = this.#revision): number {
     if (isOneKey(range)) return this.#find(range.start, revision) === 0 ? 0 : 1;
-    const end = isToTheEnd(range) ? this.#tree.existing : this.#tree.rank(range.end);
-    const newest = Math.max(0, end - this.#tree.rank(range.start));
-    if (this.#isNewest(revision)) return newest;
-    const since = this.#history.since(revision + 1);
-    if (this.#history.end - since <= newest) return newest - this.#growth(range, since);
-    let count = 0;
-    for (const _ of this.#addresses(range, revision)) count += 1;
+    return this.#isNewest(revision) ? this.#countNewest(range) : finish(this.countInSteps(range, revision));
+  }
+
+  /** Like `count`. The store may change between the steps. The result is meaningless if `revision` is compacted. */
+  *countInSteps(range: KeyRange, revision: number): Steps<number> {
+    if (isOneKey(range) || this.#isNewest(revision)) return this.count(range, revision);
+    const [since, end] = [this.#history.since(revision + 1), this.#history.end];
+    let count = this.#countNewest(range);
+    if (end - since > count) return yield* this.#countEach(range, revision);
+    for (let from = since; from < end && revision >= this.compactRevision; from += VISITS_PER_STEP) {
+      count -= this.#growth(range, from, Math.min(end, from + VISITS_PER_STEP));
+      if (from + VISITS_PER_STEP < end) yield;
+    }
     return count;
+  }
+
+  /**
+   * A read of the past must visit every key that did not exist then. This returns the key at which it should pause, or
+   * null if it can read the whole range in one step.
+   */
+  pauseAt(range: KeyRange, revision: number): Uint8Array | null {
+    if (isOneKey(range) || this.#isNewest(revision)) return null;
+    const cursor = new KeyCursor(this.#tree, range.start);
+    let number = cursor.next();
+    for (let visits = 0; visits < VISITS_PER_STEP && number !== 0; visits++) number = cursor.next();
+    return number !== 0 && this.#isBeforeEnd(number, range) ? this.#versions.key(this.#versions.newest(number)) : null;
+  }
+
+  #countNewest(range: KeyRange): number {
+    const end = isToTheEnd(range) ? this.#tree.existing : this.#tree.rank(range.end);
+    return Math.max(0, end - this.#tree.rank(range.start));
+  }
+
+  *#countEach({ start, end }: KeyRange, revision: number): Steps<number> {
+    for (let count = 0; ; yield) {
+      const pause = this.pauseAt({ start, end }, revision);
+      for (const _ of this.#addresses({ start, end: pause ?? end }, revision)) count += 1;
+      if (pause === null) return count;
+      start = pause;
+    }
   }
 
   /**
@@ -411,10 +447,10 @@ export class KeyStore implements StateTable {
     return isToTheEnd(range) || this.#versions.compareKey(number, range.end, 0) < 0;
   }
 
-  /** The net number of keys that the changes since a position added to the range. */
-  #growth(range: KeyRange, since: number): number {
+  /** The net number of keys that the changes between two positions added to the range. */
+  #growth(range: KeyRange, since: number, end: number): number {
     let growth = 0;
-    for (let position = since; position < this.#history.end; position++) {
+    for (let position = since; position < end; position++) {
       if (!this.#history.changesCount(position)) continue;
       const at = this.#history.versionAt(position);
       if (includesKey(range, this.#versions.key(at))) growth += this.#versions.isDeletion(at) ? -1 : 1;
