@@ -1,6 +1,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import { API_ROWS } from "./etcd-api/rows.ts";
 import { KUBERNETES_LOADS } from "./kubernetes/loads.ts";
+import { ATTACKS } from "./neighbour/attacks.ts";
 import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, WORKLOADS } from "./workloads.ts";
 
 export interface BenchOptions {
@@ -21,6 +22,8 @@ export interface BenchOptions {
   readonly join: boolean;
   /** Measure how a backup of this many MiB affects writes; null to run the other measurements. */
   readonly backupMib: number | null;
+  /** Measure each attack on a well-behaved client for this many seconds; null to run the other measurements. */
+  readonly neighbourSeconds: number | null;
   /** Measure synod through etcd's API, instead of the other measurements. */
   readonly etcdApi: boolean;
   /** Measure a kube-apiserver on each system, instead of the other measurements. */
@@ -48,6 +51,7 @@ interface Flags {
   readonly stability?: number;
   readonly join?: true;
   readonly backup?: number;
+  readonly neighbour?: number;
   readonly etcdApi?: true;
   readonly kubernetes?: true;
   readonly objects?: number;
@@ -60,6 +64,7 @@ interface Flags {
 
 const IDS = [...WORKLOADS, ...TRIALS, ...LARGE_STORE_TRIALS, ...LEADER_FAILURES].map(({ id }) => id);
 const API_IDS = API_ROWS.map(({ id }) => id);
+const ATTACK_IDS = Object.keys(ATTACKS);
 const KUBERNETES_IDS = Object.keys(KUBERNETES_LOADS);
 
 export function parseOptions(argv: readonly string[]): BenchOptions {
@@ -88,6 +93,12 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
         .conflicts(["encrypted", "secure"]),
     )
     .option("--join", "measure instead how a joining member slows down writes (200 MiB of state)")
+    .addOption(
+      new Option("--neighbour [seconds]", `measure instead what attacks do to another client: ${ATTACK_IDS.join(", ")}`)
+        .preset("60")
+        .argParser(parsePositive)
+        .conflicts(["etcdApi", "kubernetes", "secure"]),
+    )
     .option("--etcd-api", `run etcd's tool against both systems instead; the ids are ${API_IDS.join(", ")}`)
     .addOption(
       new Option(
@@ -104,7 +115,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
   const flags = program.parse([...argv], { from: "user" }).opts<Flags>();
   const quick = flags.quick === true;
   const scale = flags.scale ?? (quick ? 0.25 : 1);
-  const ids = flags.etcdApi ? API_IDS : flags.kubernetes ? KUBERNETES_IDS : IDS;
+  const ids = flags.neighbour ? ATTACK_IDS : flags.etcdApi ? API_IDS : flags.kubernetes ? KUBERNETES_IDS : IDS;
   const unknown = flags.only?.find((id) => !ids.includes(id));
   if (unknown !== undefined) program.error(`There is no measurement "${unknown}". Choose from ${ids.join(", ")}.`);
   return {
@@ -118,6 +129,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     stabilityMinutes: flags.stability ?? null,
     backupMib: flags.backup ?? null,
     join: flags.join === true,
+    neighbourSeconds: flags.neighbour ?? null,
     etcdApi: flags.etcdApi === true,
     kubernetes: flags.kubernetes === true,
     objects: Math.ceil(flags.objects ?? 20_000 * scale),

@@ -7,6 +7,7 @@ import { runJoin } from "./join.ts";
 import { compareKubernetes } from "./kubernetes/compare.ts";
 import { LoadProcess } from "./load/process.ts";
 import { measureGaps, measureLargeStores, measureThroughput, measureTrials, progress } from "./measure.ts";
+import { measureNeighbours } from "./neighbour/measure.ts";
 import { parseOptions } from "./options.ts";
 import type { Results, TrialSeries } from "./report/results.ts";
 import { formatResults } from "./report/report.ts";
@@ -43,6 +44,7 @@ try {
   else if (options.backupMib !== null) say(await runBackup(await startSynod(), load, folder, options.backupMib));
   else if (options.stabilityMinutes !== null)
     say(await runStability(await startSynod(), load, options.stabilityMinutes));
+  else if (options.neighbourSeconds !== null) say(await compareNeighbours(options.neighbourSeconds));
   else if (options.etcdApi || options.kubernetes) say(await compareOnEtcdPort());
   else await compare();
 } finally {
@@ -53,7 +55,7 @@ try {
 async function startSynod(etcdLoad: EtcdLoad | null = null): Promise<SynodSystem> {
   await stopSystems();
   const clusters = mkdtempSync(join(folder, "clusters-"));
-  const etcdPort = options.etcdApi || options.kubernetes;
+  const etcdPort = options.etcdApi || options.kubernetes || options.neighbourSeconds !== null;
   const synod = new SynodSystem({ folder: join(clusters, "synod"), load, etcdPort, ...options });
   systems = etcdLoad === null ? [synod] : [synod, new EtcdSystem(join(clusters, "etcd"), etcdLoad)];
   for (const system of systems) await system.start();
@@ -65,6 +67,11 @@ async function compareSecure(): Promise<string> {
   const comparison = new SecureComparison(folder, load, etcdLoad);
   systems = comparison.systems;
   return comparison.run(options);
+}
+
+async function compareNeighbours(seconds: number): Promise<string> {
+  const etcdLoad = options.etcd && (await findEtcd()) ? await EtcdLoad.build(folder) : null;
+  return measureNeighbours(() => startSynod(etcdLoad).then(() => systems), options, seconds);
 }
 
 /** Measures synod and then etcd, unless the options leave etcd out. */
