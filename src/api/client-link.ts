@@ -15,7 +15,7 @@ import {
 import { SynodError } from "../errors/synod-error.ts";
 import { type Account, CHUNK_BYTES } from "../ledger/ledger.ts";
 import { Job } from "../scheduler/job.ts";
-import type { Lane } from "../scheduler/lane.ts";
+import { type Lane, SMALL_REQUEST_BYTES } from "../scheduler/lane.ts";
 import { isClientCommand } from "../state/command-table.ts";
 import { validateCommand } from "../state/commands.ts";
 import { checkRange } from "../state/transactions/check.ts";
@@ -150,8 +150,8 @@ export class ClientLink {
     const isFirst = this.#unread.push({ data, reader: new ByteReader(data), heldBytes, refusals: 0 }) === 1;
     this.#incoming = rest;
     this.#account.charge(CHUNK_BYTES);
-    // The first requests never wait, so a lease renewal on a quiet connection is not behind anybody.
-    if (isFirst && this.#readNext()) this.#lane.repeat(() => this.#readNext());
+    // A small message starts at once, so a lease renewal on a quiet connection is not behind anybody.
+    if (isFirst && (data.length > SMALL_REQUEST_BYTES || this.#readNext())) this.#lane.repeat(() => this.#readNext());
     if (this.#unread.length > 0) this.#socket.pause();
   }
 

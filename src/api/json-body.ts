@@ -5,6 +5,7 @@ import type { Notation } from "../client/transaction-request.ts";
 import { decodeBase64 } from "../input/base64.ts";
 import { badRequest, type Check, isPlainObject, object, text, wrong } from "../input/checks.ts";
 import { parseJson } from "../input/json.ts";
+import { laneOf, SMALL_REQUEST_BYTES } from "../scheduler/lane.ts";
 import { keyFromText } from "../state/key.ts";
 import type { LeaseId } from "../state/records.ts";
 
@@ -14,13 +15,17 @@ import type { LeaseId } from "../state/records.ts";
  */
 export function acceptJsonBody(app: FastifyInstance): void {
   ignoreContentType(app);
-  app.addContentTypeParser("*", { parseAs: "buffer" }, (_request, body, done) => {
-    try {
-      if (!isUtf8(body as Buffer)) throw badRequest('The body is not UTF-8. Write other bytes as {"base64": "…"}.');
-      done(null, body.length === 0 ? undefined : parseJson(body.toString()));
-    } catch (error) {
-      done(error as Error);
-    }
+  app.addContentTypeParser("*", { parseAs: "buffer" }, (request, body, done) => {
+    const parse = (): void => {
+      try {
+        if (!isUtf8(body as Buffer)) throw badRequest('The body is not UTF-8. Write other bytes as {"base64": "…"}.');
+        done(null, body.length === 0 ? undefined : parseJson(body.toString()));
+      } catch (error) {
+        done(error as Error);
+      }
+    };
+    if (body.length <= SMALL_REQUEST_BYTES) parse();
+    else laneOf(request.socket).defer(parse);
   });
 }
 

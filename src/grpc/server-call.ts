@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { laneOf } from "../scheduler/lane.ts";
+import { laneOf, SMALL_REQUEST_BYTES } from "../scheduler/lane.ts";
 import { scheduler } from "../scheduler/scheduler.ts";
 import { type Call, type CallHandler, type CallListener, Code } from "./call.ts";
 import { DEFAULT_WINDOW, NO_BYTES } from "./http2/frames.ts";
@@ -177,6 +177,10 @@ export class ServerCall implements Call, StreamListener {
       this.#readPrefix(bytes, at);
       const next = at + this.#expected;
       if (this.#over || next > end) break;
+      if ((at > start || this.#expected > SMALL_REQUEST_BYTES) && !scheduler.hasTime()) {
+        this.#yield();
+        break;
+      }
       this.#expected = this.#unfinishedSeconds = 0;
       this.#delivered = true;
       this.#endUpload();
@@ -186,7 +190,6 @@ export class ServerCall implements Call, StreamListener {
       if (bytes[at] === PLAIN) this.#listener?.message(message);
       else this.#inflate(message);
       at = next;
-      if (at < end && !scheduler.hasTime()) this.#yield();
     }
     this.#delivering = false;
     return at;

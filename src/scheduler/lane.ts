@@ -1,6 +1,9 @@
 import type { Socket } from "node:net";
 import { type Flow, type Party, scheduler, STRANGERS } from "./scheduler.ts";
 
+/** A request up to this size takes so little time to parse that it need not wait for a turn. */
+export const SMALL_REQUEST_BYTES = 4 * 1024;
+
 const lanes = new WeakMap<Socket, Lane>();
 
 /** The lane of a client's connection. Its party is the client's address until `identify` names another. */

@@ -12,7 +12,7 @@ import { SeparateMembers } from "./separate-members.ts";
 
 const KEYS = Number(process.env["SYNOD_TURNS_KEYS"] ?? 20_000);
 /** The goal is 50 ms of CPU time. The rest allows for garbage collection, and for cores that others use too. */
-const MAX_TURN_MS = Number(process.env["SYNOD_TURNS_MS"] ?? 500);
+const MAX_TURN_MS = Number(process.env["SYNOD_TURNS_MS"] ?? 150);
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 const times = <T>(length: number, make: (index: number) => T): T[] => Array.from({ length }, (_, index) => make(index));
@@ -109,6 +109,11 @@ const WORK: Record<string, () => Promise<unknown>> = {
     }),
   "large values through the gateway": () =>
     new Gateway(url).call("kv/range", { key: btoa("large/"), range_end: btoa("large0") }),
+  "a body with 20,000 requests for the gateway": async () => {
+    const body = '{"ID":1}'.repeat(20_000);
+    const text = await (await fetch(`${url}/v3/lease/keepalive`, { method: "POST", body })).text();
+    expect(text.match(/"TTL"/g)).toHaveLength(20_000);
+  },
   "ranges over HTTP": () =>
     Promise.all(times(20, async () => (await fetch(`${members.urls[0]}/v1/kv?prefix=m/&limit=10000`)).text())),
   "a message with 30,000 status requests": () => packed(30_000, writeStatusRequest),

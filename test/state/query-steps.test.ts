@@ -26,7 +26,10 @@ const SHAPES: Record<string, [Partial<RangeQuery>, (all: readonly RangeItem[]) =
   "a page": [{}, (all) => all],
   "a count": [{ only: "count" }, () => []],
   "a filter": [{ filter: NONE }, () => []],
-  "a sort": [{ order: { by: "value", descending: true } }, (all) => all.toSorted((a, b) => compareKeys(b.value, a.value))],
+  "a sort": [
+    { order: { by: "value", descending: true } },
+    (all) => all.toSorted((a, b) => compareKeys(b.value, a.value)),
+  ],
 };
 
 test.each(revisions.flatMap((revision) => Object.keys(SHAPES).map((shape) => [shape, revision] as const)))(

@@ -3,15 +3,18 @@ import type { Socket } from "node:net";
 import { type Call, type CallHandler, type CallListener, Code } from "../../grpc/call.ts";
 import type { CountedRequest } from "../../ledger/http-messages.ts";
 import type { Account } from "../../ledger/ledger.ts";
+import { laneOf, SMALL_REQUEST_BYTES } from "../../scheduler/lane.ts";
+import { scheduler } from "../../scheduler/scheduler.ts";
 import { type EtcdError, etcdError } from "../errors.ts";
 import { MAX_MESSAGE_BYTES, type Method } from "../method.ts";
-import { fromJson, JsonSplitter, toJson } from "./json.ts";
+import { JsonOutput } from "./json-output.ts";
+import { fromJson, JsonSplitter } from "./json.ts";
 
 /** The HTTP status for each gRPC code. */
 const HTTP_STATUS = [200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401];
 /** Base64 and field names make a request larger than its protobuf. */
 const MAX_JSON_LENGTH = 2 * MAX_MESSAGE_BYTES;
-/** Converting a response to JSON blocks the event loop, for about 100 ms at this size. */
+/** A response is held twice while it is converted to JSON, and tiny records grow to four times their size. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 /** As with gRPC, a response of this size is never refused. */
 const SMALL_RESPONSE_BYTES = 16 * 1024;
@@ -26,10 +29,13 @@ export class GatewayCall implements Call {
   readonly #request: CountedRequest;
   readonly #response: ServerResponse;
   readonly #splitter = new JsonSplitter();
+  readonly #output: JsonOutput;
   #listener: CallListener | undefined;
   #body: "open" | "ended" | "delivered" = "open";
   #hasRequest = false;
   #paused = false;
+  /** Whether further requests wait for the connection's next turn. */
+  #yields = false;
   #over = false;
 
   constructor(method: Method, request: CountedRequest, response: ServerResponse, account: Account) {
@@ -39,13 +45,13 @@ export class GatewayCall implements Call {
     this.#request = request;
     this.#response = response;
     this.account = account;
+    this.#output = new JsonOutput(response, account, () => this.#listener?.drained());
   }
 
   start(handler: CallHandler): void {
     this.#response.setHeader("content-type", "application/json");
     const listener = handler(this);
     this.#listener = listener;
-    this.#response.on("drain", () => listener.drained());
     this.#response.once("close", () => {
       this.#over = true;
       listener.closed();
@@ -60,7 +66,7 @@ export class GatewayCall implements Call {
   }
 
   get congested(): boolean {
-    return this.#response.writableNeedDrain;
+    return this.#output.congested;
   }
 
   metadata(name: string): string | undefined {
@@ -75,9 +81,9 @@ export class GatewayCall implements Call {
       return this.end(Code.resourceExhausted, "The request was executed, but its response exceeds 16 MiB. Use gRPC.");
     if (bytes > SMALL_RESPONSE_BYTES && !this.account.admits(bytes * BASE64_GROWTH))
       return this.end(Code.unavailable, "The server had no memory for this response. Try again.");
-    const json = toJson(this.#method.response, Buffer.concat(parts));
-    if (this.#method.streams) this.#response.write(`{"result":${json}}\n`);
-    else this.#finish(json);
+    if (this.#method.streams) return this.#output.write(this.#method.response, Buffer.concat(parts));
+    this.#stopReading();
+    this.#output.endWith(this.#method.response, Buffer.concat(parts));
   }
 
   /** Errors include the fields of both etcd 3.5 and 3.6, because each format has clients that rely on it. */
@@ -85,7 +91,7 @@ export class GatewayCall implements Call {
     if (this.#over) return;
     if (code === Code.ok) return this.#finish("");
     const status = HTTP_STATUS[code] ?? 500;
-    if (!this.#response.headersSent) this.#response.statusCode = status;
+    if (!this.#output.hasBegun) this.#response.statusCode = status;
     const inStream = { code, message, grpc_code: code, http_code: status, http_status: STATUS_CODES[status] };
     this.#finish(`${JSON.stringify(this.#method.streams ? { error: inStream } : { error: message, code, message })}\n`);
   }
@@ -98,15 +104,19 @@ export class GatewayCall implements Call {
   resume(): void {
     if (!this.#paused) return;
     this.#paused = false;
-    this.#request.resume();
+    if (!this.#yields) this.#request.resume();
     // Deferred, because the listener may be in the middle of a message.
     queueMicrotask(() => this.#deliverAll());
   }
 
   #finish(text: string): void {
+    this.#stopReading();
+    this.#output.end(text);
+  }
+
+  #stopReading(): void {
     this.#over = true;
     this.#splitter.rest();
-    this.#response.end(text);
     this.#request.resume();
   }
 
@@ -119,12 +129,24 @@ export class GatewayCall implements Call {
 
   /** Delivers requests, and then the end of the body, until the call is paused. */
   #deliverAll(): void {
-    while (!this.#paused && !this.#over) {
+    while (!this.#paused && !this.#yields && !this.#over) {
+      const { length } = this.#splitter;
+      if (length > (this.#hasRequest ? 0 : SMALL_REQUEST_BYTES) && !scheduler.hasTime()) return this.#yield();
       const json = this.#splitter.next() ?? this.#lastRequest();
       if (json !== null) this.#deliver(json);
       else if (this.#body === "ended") return this.#halfClose();
       else return;
     }
+  }
+
+  #yield(): void {
+    this.#yields = true;
+    this.#request.pause();
+    laneOf(this.socket).defer(() => {
+      this.#yields = false;
+      if (!this.#paused) this.#request.resume();
+      this.#deliverAll();
+    });
   }
 
   /** At the end of the body, text that is no object counts as a request too, and so does an empty body. */
