@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { parseMs } from "./values.ts";
+import { parseKubernetesName, parseMs } from "./values.ts";
 
 interface JobFlags {
   readonly namespace?: string;
@@ -22,15 +22,19 @@ export function applyClusterCommand(): Command {
 export function deleteClusterCommand(): Command {
   return job("delete-cluster")
     .description("delete a PaxosCluster and wait until it is gone; its volumes stay, unless its spec says otherwise")
-    .argument("<name>", "name of the PaxosCluster")
-    .option("--release <name>", "delete it only if it belongs to this Helm release")
-    .option("--job <name>", "delete it only if Helm created this Job, and not kubectl from rendered manifests")
+    .argument("<name>", "name of the PaxosCluster", parseKubernetesName)
+    .option("--release <name>", "delete it only if it belongs to this Helm release", parseKubernetesName)
+    .option(
+      "--job <name>",
+      "delete it only if Helm created this Job, and not kubectl from rendered manifests",
+      parseKubernetesName,
+    )
     .action(remove);
 }
 
 function job(name: string): Command {
   return new Command(name)
-    .option("--namespace <name>", "namespace of the cluster (default: the current namespace)")
+    .option("--namespace <name>", "namespace of the cluster (default: the current namespace)", parseKubernetesName)
     .option("--timeout <ms>", "how long to wait for each step", parseMs, 120_000);
 }
 

@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { runNodeProcess } from "../node/process/run.ts";
-import { LOG_LEVELS } from "./options.ts";
-import { parseAddress } from "./values.ts";
+import { logLevelOption } from "./options.ts";
+import { parseAddress, parseKubernetesName } from "./values.ts";
 
 /** Longer than any step that may be in progress. */
 const STOP_MS = 20_000;
@@ -20,17 +20,21 @@ export function controllerCommand(): Command {
   return new Command("controller")
     .description("run the Kubernetes operator, which manages PaxosClusters")
     .addOption(
-      new Option(
-        "--namespace <name>",
-        "manage the clusters of this namespace (default: the controller's own)",
-      ).conflicts("allNamespaces"),
+      new Option("--namespace <name>", "manage the clusters of this namespace (default: the controller's own)")
+        .argParser(parseKubernetesName)
+        .conflicts("allNamespaces"),
     )
     .option("--all-namespaces", "manage the clusters of all namespaces")
     .option("--listen <host:port>", "address for health checks and metrics", parseAddress, "[::]:7480")
-    .option("--lease-name <name>", "Lease that elects the one active controller", "synod-controller")
-    .option("--lease-namespace <name>", "namespace of the Lease (default: the controller's own)")
+    .option(
+      "--lease-name <name>",
+      "Lease that elects the one active controller",
+      parseKubernetesName,
+      "synod-controller",
+    )
+    .option("--lease-namespace <name>", "namespace of the Lease (default: the controller's own)", parseKubernetesName)
     .option("--identity <name>", "unique name of this process in the Lease (default: host name and a random suffix)")
-    .option("--log-level <level>", LOG_LEVELS, "info")
+    .addOption(logLevelOption())
     .action(run);
 }
 

@@ -11,11 +11,20 @@ export async function useCredentials(command: Command): Promise<void> {
   const credentials = defaultCredentials();
   if (credentials !== undefined) {
     const endpoints = flags.endpoint === undefined ? endpointsIn(credentials) : undefined;
-    if (endpoints !== undefined) command.setOptionValue("endpoint", parseEndpoints(endpoints));
+    if (endpoints !== undefined) command.setOptionValue("endpoint", readUrlFile(endpoints, command));
     return;
   }
   const keys = await callKeys(flags, flags.endpoint);
   const isGiven = (flags.keyFolder ?? flags.keyFile ?? process.env["SYNOD_KEY_FOLDER"]) !== undefined;
   // A local cluster needs its key for reads and writes only with `synod dev --secure`.
   if (keys !== null && (isGiven || (await isSecureLocalCluster(flags.endpoint)))) setDefaultCredentials({ keys });
+}
+
+/** Commander prints the errors of a parser only if it has called that parser itself. */
+function readUrlFile(text: string, command: Command): string {
+  try {
+    return parseEndpoints(text);
+  } catch (error) {
+    return command.error(`error: the file url in the credentials folder is invalid. ${(error as Error).message}`);
+  }
 }

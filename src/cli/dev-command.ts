@@ -6,7 +6,7 @@ import type { LocalNode } from "../dev-cluster/local-node.ts";
 import { NODE_ACTIONS, type NodeAction } from "../dev-cluster/node-actions.ts";
 import { readClusterFile } from "./endpoint.ts";
 import { type Call, exchange, requireOk } from "../client/http-call.ts";
-import { LOG_LEVELS } from "./options.ts";
+import { logLevelOption } from "./options.ts";
 import { requireDurableFolders } from "./platform.ts";
 import { formatTable } from "./table.ts";
 import { DEFAULT_DEV_FOLDER, parseNodeCount } from "./values.ts";
@@ -66,7 +66,7 @@ function upCommand(): Command {
     .option("--fresh", "delete the data of the last run first")
     .option("--secure", "require TLS and a token from clients, and create a CA and a token for that")
     .option("--talk", "print the address of the one-hour talk about Paxos")
-    .option("--log-level <level>", `level of the node logs in the folder: ${LOG_LEVELS}`, "info")
+    .addOption(logLevelOption("level of the node logs in the folder"))
     .allowExcessArguments()
     .action((flags: UpFlags, command: Command) => {
       const [word] = command.args;

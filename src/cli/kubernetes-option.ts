@@ -1,5 +1,6 @@
 import type { Command } from "commander";
 import { takesEndpoint } from "./early-endpoint.ts";
+import { parseKubernetesName } from "./values.ts";
 
 export interface KubernetesFlags {
   /** The name of a PaxosCluster. */
@@ -11,13 +12,21 @@ export interface KubernetesFlags {
 /** Adds the options that go with --kubernetes. */
 export function withKubernetesOptions(command: Command): Command {
   return command
-    .option("--namespace <name>", "namespace of that cluster (default: the current namespace)")
-    .option("--service-account <name>", "use a token of this ServiceAccount in that namespace (default: default)");
+    .option("--namespace <name>", "namespace of that cluster (default: the current namespace)", parseKubernetesName)
+    .option(
+      "--service-account <name>",
+      "use a token of this ServiceAccount in that namespace (default: default)",
+      parseKubernetesName,
+    );
 }
 
 /** Lets every command with --endpoint reach a cluster on Kubernetes, as in `synod --kubernetes demo kv get x`. */
 export function acceptKubernetes(program: Command, finished: AbortSignal | undefined): void {
-  program.option("--kubernetes <name>", "connect to this PaxosCluster; your kubeconfig requests the token");
+  program.option(
+    "--kubernetes <name>",
+    "connect to this PaxosCluster; your kubeconfig requests the token",
+    parseKubernetesName,
+  );
   withKubernetesOptions(program).hook("preAction", async (_program, command) => {
     const { kubernetes, ...flags } = program.opts<Partial<KubernetesFlags>>();
     if (kubernetes === undefined) {

@@ -3,13 +3,15 @@ import { Command, Option } from "commander";
 import { SynodError } from "../errors/synod-error.ts";
 import { chooseEndpoint } from "./endpoint.ts";
 import { type Call, send } from "../client/http-call.ts";
+import { leaseToText } from "../client/lease-text.ts";
 import { MAX_VALUE_BYTES } from "../client/numbers.ts";
 import { MAX_RANGE_LIMIT } from "../client/protocol.ts";
+import type { LeaseId } from "../client/types.ts";
 import { EXIT_CODES_HELP } from "./failure.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { requireNoTerminal, writeOutput } from "./output.ts";
 import { formatTable } from "./table.ts";
-import { parseCount, parsePositive } from "./values.ts";
+import { parseCount, parseIdempotencyKey, parseLease, parsePositive } from "./values.ts";
 
 /** Longer than the member's own timeout for finding a leader. */
 const CALL_MS = 30_000;
@@ -20,7 +22,7 @@ interface WriteFlags extends EndpointFlags {
   readonly idempotencyKey?: string;
   readonly lockKey?: string;
   readonly fencingToken?: number;
-  readonly lease?: string;
+  readonly lease?: LeaseId;
 }
 
 interface ReadFlags extends EndpointFlags {
@@ -36,7 +38,7 @@ export function kvCommand(): Command {
       .description("write a key; without a value, read it from standard input")
       .argument("<key>")
       .argument("[value]", "the value; - stands for standard input")
-      .option("--lease <id>", "delete the key when this lease ends")
+      .option("--lease <id>", "delete the key when this lease ends", parseLease)
       .action(put),
   );
   kv.addCommand(writeCommand("del").description("delete a key").argument("<key>").action(del));
@@ -64,7 +66,7 @@ function writeCommand(name: string): Command {
       "write only if the key has this revision; 0 means that it must not exist",
       parseCount,
     )
-    .option("--idempotency-key <key>", "unique id for this write, which makes it safe to repeat")
+    .option("--idempotency-key <key>", "unique id for this write, which makes it safe to repeat", parseIdempotencyKey)
     .addOption(
       new Option("--lock-key <key>", "write only while this lock is held; needs its --fencing-token").env(
         "SYNOD_LOCK_KEY",
@@ -196,7 +198,7 @@ async function writeCall(
   key: string,
 ): Promise<Omit<Call, "method">> {
   const url = new URL(keyPath(key), await chooseEndpoint(endpoint));
-  const conditions = { prevRevision, lockKey, fencingToken, lease };
+  const conditions = { prevRevision, lockKey, fencingToken, lease: lease === undefined ? lease : leaseToText(lease) };
   for (const [name, value] of Object.entries(conditions))
     if (value !== undefined) url.searchParams.set(name, String(value));
   const headers = idempotencyKey === undefined ? {} : { "idempotency-key": idempotencyKey };

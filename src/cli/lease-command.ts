@@ -1,11 +1,11 @@
-import { Command, InvalidArgumentError } from "commander";
+import { Command } from "commander";
 import { SynodClient } from "../client/client.ts";
-import { leaseFromText, leaseToText } from "../client/lease-text.ts";
+import { leaseToText } from "../client/lease-text.ts";
 import type { LeaseId } from "../client/types.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";
-import { parsePeriod, toMs } from "./values.ts";
+import { parseLease, parsePeriod, toMs } from "./values.ts";
 
 export function leaseCommand(): Command {
   const lease = new Command("lease").description("grant, renew, end and list leases");
@@ -49,12 +49,6 @@ async function list(client: SynodClient): Promise<string> {
     rows.push([leaseToText(id), String(ttlMs / 1_000), (remainingMs / 1_000).toFixed(1), names]);
   }
   return formatTable(["LEASE", "TTL", "LEFT", "KEYS"], rows);
-}
-
-function parseLease(text: string): LeaseId {
-  const id = leaseFromText(text);
-  if (id === null) throw new InvalidArgumentError("It must be a lease id: up to 16 hex digits.");
-  return id;
 }
 
 /** Runs `work` with a client and prints the result. */

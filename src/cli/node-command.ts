@@ -1,9 +1,9 @@
 import { Command, Option } from "commander";
 import type { EtcdOptions } from "../node/process/etcd-endpoint.ts";
 import { runNodeProcess } from "../node/process/run.ts";
-import { LOG_LEVELS } from "./options.ts";
+import { logLevelOption } from "./options.ts";
 import { requireDurableFolders } from "./platform.ts";
-import { parseAddress, parseCount, parseHostNames, parseMemberName } from "./values.ts";
+import { parseAddress, parseCount, parseHostNames, parseMemberName, parsePageUrl } from "./values.ts";
 
 interface NodeFlags extends EtcdOptions {
   readonly name: string;
@@ -11,7 +11,7 @@ interface NodeFlags extends EtcdOptions {
   readonly listen: string;
   readonly peersFile?: string;
   readonly keyFolder?: string;
-  readonly secure?: true;
+  readonly secure?: boolean;
   readonly allowHost?: readonly string[];
   readonly waitForFolder: number;
   readonly heartbeatMs?: number;
@@ -24,7 +24,7 @@ interface NodeFlags extends EtcdOptions {
 }
 
 export function nodeCommand(): Command {
-  return new Command("node")
+  const node = new Command("node")
     .description("run one member of a cluster")
     .requiredOption("--name <name>", "name of the member, unique in its cluster", parseMemberName)
     .requiredOption("--data <folder>", "data folder, created if missing")
@@ -75,14 +75,24 @@ export function nodeCommand(): Command {
     )
     .option("--history-minutes <minutes>", "how long to keep the history of keys (default: 10)", parseCount)
     .option("--etcd-listen <host:port>", "address on which to serve etcd's v3 API", parseAddress)
-    .option("--etcd-advertise <url>", "URL of that port for clients (default: the member's host with that port)")
+    .option(
+      "--etcd-advertise <url>",
+      "URL of that port for clients (default: the member's host with that port)",
+      parsePageUrl,
+    )
     .option("--etcd-cert-file <file>", "certificate for that port (default: tls.pem in the key folder)")
     .option("--etcd-key-file <file>", "private key of that certificate")
     .option("--etcd-trusted-ca-file <file>", "require client certificates from a CA in this file")
     .option("--etcd-progress-ms <ms>", "interval of progress notifications to idle watches (default: 5000)", parseCount)
-    .option("--log-level <level>", LOG_LEVELS, "info")
+    .addOption(logLevelOption())
     .option("--stop-with-parent", "stop when standard input closes")
     .action(runNode);
+  // Commander turns a flag on for any value of its variable, also for "false".
+  return node.on("optionEnv:secure", () => {
+    const value = process.env["SYNOD_SECURE"] ?? "";
+    if (!/^(true|1|false|0)$/i.test(value)) node.error("error: SYNOD_SECURE must be true, 1, false or 0");
+    node.setOptionValueWithSource("secure", /^(true|1)$/i.test(value), "env");
+  });
 }
 
 async function runNode({ stopWithParent, heartbeatMs, electionTimeoutMs, ...options }: NodeFlags): Promise<void> {

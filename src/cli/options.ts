@@ -26,4 +26,8 @@ export function withKeyOptions(command: Command): Command {
     .option("--key-file <file>", "file with the cluster's key, 64 hex digits");
 }
 
-export const LOG_LEVELS = "fatal, error, warn, info, debug, trace or silent";
+export function logLevelOption(what = "the least important messages to log"): Option {
+  return new Option("--log-level <level>", what)
+    .choices(["fatal", "error", "warn", "info", "debug", "trace", "silent"])
+    .default("info");
+}

@@ -6,13 +6,17 @@ import { changeOwnVariable } from "./run/environment.ts";
 /** Node.js substitutes this character for bytes that are not UTF-8. */
 const REPLACEMENT = "\uFFFD";
 
+/** Without these, a write has no guard, or a member is not secure. So their options refuse an empty value. */
+const NEVER_EMPTY = ["SYNOD_LOCK_KEY", "SYNOD_FENCING_TOKEN", "SYNOD_SECURE"];
+
 /**
  * Treats a variable such as `SYNOD_ENDPOINT=` as not set. Compose files and scripts pass unset variables as empty
  * strings.
  */
 export function forgetEmptyVariables(): void {
   for (const [name, value] of Object.entries(process.env))
-    if (name.startsWith("SYNOD_") && value === "") changeOwnVariable(name, undefined);
+    if (/^(SYNOD|ETCDCTL)_/.test(name) && value === "" && !NEVER_EMPTY.includes(name))
+      changeOwnVariable(name, undefined);
 }
 
 /**

@@ -21,6 +21,8 @@ import { nodeCommand } from "./node-command.ts";
 import { registerCommand } from "./register-command.ts";
 import { recoverCommand } from "./recover-command.ts";
 import { statusCommand } from "./status-command.ts";
+import { checkValues, refuseMisspelledVariables } from "./strict-values.ts";
+import { printable } from "./table.ts";
 import { viewCommand } from "./view/view-command.ts";
 import { watchCommand } from "./watch-command.ts";
 
@@ -65,8 +67,10 @@ export function buildProgram(finished?: AbortSignal): Command {
     for (const command of commands) program.addCommand(command.helpGroup(title));
   }
   program.commandsGroup("Help:");
+  program.hook("preAction", (_program, command) => refuseMisspelledVariables(command));
   prepare(program, "synod");
   acceptKubernetes(program, finished);
+  checkValues(program);
   return program;
 }
 
@@ -84,7 +88,12 @@ const MAX_OPTION_CHARS = 40;
 
 /** Appends a hint about what to do next to commander's error message. */
 function explain(text: string, command: Command, path: string): string {
-  return explainOption(text, command, path) ?? explainCommand(text, command) ?? text;
+  return explainOption(text, command, path) ?? explainCommand(text, command) ?? showInvalidValue(text);
+}
+
+/** A line break in a refused value would split the sentence, and hide what is wrong with it. */
+function showInvalidValue(text: string): string {
+  return text.includes(" is invalid") ? `${printable(text.trimEnd())}\n` : text;
 }
 
 /** A value that begins with a dash looks like an option. Says how to pass it. */

@@ -1,7 +1,10 @@
 import { InvalidArgumentError } from "commander";
+import { isIdempotencyKey } from "../api/retry-token.ts";
 import { splitEndpoints } from "../client/endpoint.ts";
 import { parseHostPort } from "../client/host-port.ts";
+import { leaseFromText } from "../client/lease-text.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../client/numbers.ts";
+import type { LeaseId } from "../client/types.ts";
 import { isNodeCount, MAX_NODES } from "../dev-cluster/dev-folder.ts";
 import { isMemberId, isMemberName } from "../paxos/ids.ts";
 
@@ -70,10 +73,19 @@ const MEMBER_PORT = 7400;
 /** The URL of a member, given as a URL, as host:port, or as a host alone. */
 export function parseUrl(text: string): string {
   const given = text.trim();
-  if (given.includes("://")) return readUrl(given).origin;
-  const url = readUrl(`http://${given}`);
+  if (given.includes("://")) return readOrigin(given).origin;
+  // A URL takes a number for an IP address.
+  if (/^\d+$/.test(given)) throw new InvalidArgumentError(`It needs a host, as in 127.0.0.1:${given}.`);
+  const url = readOrigin(`http://${given}`);
   if (!/:\d+\/?$/.test(given)) url.port = String(MEMBER_PORT);
   return url.origin;
+}
+
+/** Refuses the parts of a URL that calls would drop. */
+export function readOrigin(text: string): URL {
+  const url = readUrl(text);
+  if (url.href === `${url.origin}/`) return url;
+  throw new InvalidArgumentError("It must not have a path, a query, a user name or a password.");
 }
 
 function readUrl(text: string): URL {
@@ -123,6 +135,23 @@ export function parseMemberName(text: string): string {
   if (isMemberId(text))
     throw new InvalidArgumentError("It must not be 32 hex digits, because commands would mistake it for a member id.");
   return text;
+}
+
+export function parseLease(text: string): LeaseId {
+  const id = leaseFromText(text);
+  if (id === null) throw new InvalidArgumentError("It must be a lease id: up to 16 hex digits.");
+  return id;
+}
+
+export function parseIdempotencyKey(text: string): string {
+  if (isIdempotencyKey(text)) return text;
+  throw new InvalidArgumentError("It must be 1 to 256 printable ASCII characters, without a space at either end.");
+}
+
+/** The name of a Kubernetes object or namespace, or of a Helm release. */
+export function parseKubernetesName(text: string): string {
+  if (/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(text)) return text;
+  throw new InvalidArgumentError('It must be a name as Kubernetes allows it: lower-case letters, digits, "-" and ".".');
 }
 
 function parseWhole(text: string): number | null {

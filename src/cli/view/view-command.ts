@@ -1,11 +1,12 @@
 import { Command } from "commander";
 import { type KubernetesFlags, withKubernetesOptions } from "../kubernetes-option.ts";
+import { parseKubernetesName } from "../values.ts";
 
 /** Shows a cluster running on Kubernetes in a local browser. */
 export function viewCommand(): Command {
   const command = new Command("view")
     .description("watch a cluster on Kubernetes in a browser, with the rights of your kubeconfig")
-    .requiredOption("--kubernetes <name>", "name of the PaxosCluster");
+    .requiredOption("--kubernetes <name>", "name of the PaxosCluster", parseKubernetesName);
   return withKubernetesOptions(command).action(view);
 }
 

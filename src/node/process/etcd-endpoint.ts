@@ -5,7 +5,6 @@ import type { Gate } from "../../access/gate.ts";
 import type { Service } from "../../api/service.ts";
 import { parseHostPort, parseListen } from "../../client/host-port.ts";
 import type { Status } from "../../client/types.ts";
-import { SynodError } from "../../errors/synod-error.ts";
 import type { EtcdHost } from "../../etcd/etcd-member.ts";
 import { commonNameOf } from "../../etcd/port/common-name.ts";
 import { EtcdPort, type EtcdPortOptions } from "../../etcd/port/etcd-port.ts";
@@ -17,8 +16,6 @@ import { PeerUrls } from "./peer-urls.ts";
 
 /** The interval that kubeadm configures. etcd's own default is ten minutes. */
 const DEFAULT_PROGRESS_MS = 5_000;
-const MIN_PROGRESS_MS = 100;
-const MAX_PROGRESS_MS = 3_600_000;
 
 export interface EtcdOptions {
   /** host:port on which to serve etcd's API. Without it, the member does not serve that API. */
@@ -68,15 +65,11 @@ export class EtcdEndpoint {
     });
   }
 
-  /** Throws `SYNOD_ERR_BAD_REQUEST` if the options or the address cannot be used. */
+  /** Throws `SYNOD_ERR_BAD_REQUEST` if the files or the address cannot be used. */
   async listen(address: string): Promise<void> {
-    const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca, etcdAdvertise } = this.#options;
-    if (etcdAdvertise !== undefined && !/^https?:$/.test(URL.parse(etcdAdvertise)?.protocol ?? ""))
-      throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--etcd-advertise must start with http:// or https://.");
+    const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca } = this.#options;
     if (cert !== undefined && key !== undefined)
       this.#files = await followTlsFiles({ cert, key, ca }, (problem) => this.#parts.log.warn(problem));
-    else if ((cert ?? key ?? ca) !== undefined)
-      throw new SynodError("SYNOD_ERR_BAD_REQUEST", "TLS needs both --etcd-cert-file and --etcd-key-file.");
     this.#portNumber = await this.#port.listen(parseListen(address));
   }
 
@@ -115,8 +108,6 @@ export class EtcdEndpoint {
   #host(): EtcdHost {
     const { service, memory, electionTimeoutMs, log } = this.#parts;
     const { etcdProgressMs: progressMs = DEFAULT_PROGRESS_MS } = this.#options;
-    if (progressMs < MIN_PROGRESS_MS || progressMs > MAX_PROGRESS_MS)
-      throw new SynodError("SYNOD_ERR_BAD_REQUEST", "--etcd-progress-ms must be from 100 ms to one hour.");
     return {
       service,
       revision: () => service.member?.state.revision ?? 0,

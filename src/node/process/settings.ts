@@ -9,6 +9,7 @@ import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
 import { DEFAULT_KEEP_HISTORY_MS } from "../memory/history-keeper.ts";
 import type { MemoryPlan } from "../memory/memory-plan.ts";
 import { planProcessMemory } from "../memory/process-memory.ts";
+import type { EtcdOptions } from "./etcd-endpoint.ts";
 
 /** The options that need validation, checked and parsed. */
 export interface Settings {
@@ -26,16 +27,18 @@ export interface Settings {
 }
 
 /** Throws `SYNOD_ERR_BAD_REQUEST`. */
-export async function readSettings(options: {
-  readonly listen: string;
-  readonly timings?: Partial<Timings>;
-  readonly keyFolder?: string;
-  readonly secure?: boolean;
-  readonly etcdKeyFile?: string;
-  readonly memoryMib?: number;
-  readonly historyMinutes?: number;
-}): Promise<Settings> {
+export async function readSettings(
+  options: EtcdOptions & {
+    readonly listen: string;
+    readonly timings?: Partial<Timings>;
+    readonly keyFolder?: string;
+    readonly secure?: boolean;
+    readonly memoryMib?: number;
+    readonly historyMinutes?: number;
+  },
+): Promise<Settings> {
   const address = parseListen(options.listen);
+  checkEtcdOptions(options);
   const timings = checkTimings(options.timings ?? {});
   const keys = options.keyFolder === undefined ? null : new KeyRing(await readKeyFolder(options.keyFolder));
   if (options.secure === true && keys === null)
@@ -48,6 +51,19 @@ export async function readSettings(options: {
   const { historyMinutes } = options;
   const keepHistoryMs = historyMinutes === undefined ? DEFAULT_KEEP_HISTORY_MS : checkHistory(historyMinutes);
   return { address, timings, keys, security, warnings, memory, keepHistoryMs };
+}
+
+const MIN_PROGRESS_MS = 100;
+const MAX_PROGRESS_MS = 3_600_000;
+
+function checkEtcdOptions(options: EtcdOptions): void {
+  const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca, etcdProgressMs: progressMs } = options;
+  if (options.etcdListen === undefined && (cert ?? key ?? ca ?? progressMs ?? options.etcdAdvertise) !== undefined)
+    throw invalid("The options for the etcd port need --etcd-listen.");
+  if ((cert ?? key ?? ca) !== undefined && (cert === undefined || key === undefined))
+    throw invalid("TLS needs both --etcd-cert-file and --etcd-key-file.");
+  if (progressMs !== undefined && (progressMs < MIN_PROGRESS_MS || progressMs > MAX_PROGRESS_MS))
+    throw invalid("--etcd-progress-ms must be from 100 ms to one hour.");
 }
 
 const MIN_MEMORY_MIB = 192;

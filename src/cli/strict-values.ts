@@ -1,0 +1,65 @@
+import { type Argument, type Command, InvalidArgumentError, type Option } from "commander";
+import { editDistance } from "../input/nearest.ts";
+
+/** Options and arguments that take any text. An empty prefix is safe here, because no command deletes by prefix. */
+const ANY_TEXT: ReadonlySet<string> = new Set(["value", "prefix", "command"]);
+/** Those that take any text but the empty one. A line break separates endpoints. */
+const NON_EMPTY_TEXT: ReadonlySet<string> = new Set(["key", "lock-key", "password", "endpoint"]);
+
+/** The variables that users set. */
+export const VARIABLES = [
+  "SYNOD_ALLOW_HOST",
+  "SYNOD_CREDENTIALS",
+  "SYNOD_ENDPOINT",
+  "SYNOD_FENCING_TOKEN",
+  "SYNOD_HOLD_STATE_VERSION",
+  "SYNOD_KEY_FOLDER",
+  "SYNOD_LOCK_KEY",
+  "SYNOD_SECURE",
+];
+
+/** Adds the checks that all options and arguments of a command and its subcommands share, in front of their own parsers. */
+export function checkValues(command: Command): void {
+  const given = new Set<string>();
+  for (const option of command.options) {
+    if (option.required) checkFirst(option, true);
+    if (!option.required && !option.negate) continue;
+    command.on(`option:${option.name()}`, () => {
+      const name = option.attributeName();
+      if (given.has(name))
+        command.error(`error: option '${option.flags}' would replace an earlier value of that option`);
+      given.add(name);
+    });
+  }
+  for (const argument of command.registeredArguments) checkFirst(argument, false);
+  command.commands.forEach(checkValues);
+}
+
+function checkFirst(taker: Option | Argument, isOption: boolean): void {
+  const name = taker.name();
+  if (ANY_TEXT.has(name)) return;
+  const parse = taker.parseArg ?? ((text: string): unknown => text);
+  taker.argParser((text, earlier: unknown) => {
+    // An unset shell variable gives an empty value, which as a path means the current folder.
+    if (text === "") throw new InvalidArgumentError("It must not be empty.");
+    if (NON_EMPTY_TEXT.has(name)) return parse(text, earlier);
+    if (text.trim() === "" || /\p{Cc}/u.test(text))
+      throw new InvalidArgumentError("It must not be blank, or have a line break or another control character.");
+    // Without quotes, that variable gives no value at all, and the next option takes its place.
+    if (isOption && text.startsWith("--")) throw new InvalidArgumentError("It looks like an option, not like a value.");
+    return parse(text, earlier);
+  });
+}
+
+/**
+ * Refuses a variable such as SYNOD_ENDPOINTS, unless the one that was meant is set too. Other unknown names pass:
+ * Kubernetes sets SYNOD_PORT and more for a Service with that name.
+ */
+export function refuseMisspelledVariables(command: Command): void {
+  const unknown = Object.keys(process.env).filter((name) => name.startsWith("SYNOD") && !VARIABLES.includes(name));
+  for (const meant of VARIABLES.filter((name) => process.env[name] === undefined)) {
+    const typos = meant.length > "SYNOD_SECURE".length ? 2 : 1;
+    const name = unknown.find((each) => editDistance(each, meant) <= typos);
+    if (name !== undefined) command.error(`error: unknown environment variable ${name} (did you mean ${meant}?)`);
+  }
+}
