@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { lstat, readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fileFingerprint } from "./access-file.ts";
@@ -57,7 +58,10 @@ export class LastGoodFile<T> {
     const found = await stat(path);
     if (!found.isFile() || found.size > this.#maxBytes)
       throw new Error(`${this.#name} must be a file of at most ${this.#maxBytes / 1024} KiB.`);
-    return readFile(path, "utf8");
+    const bytes = await readFile(path);
+    // Decoding would replace the other bytes, so a prefix would name other keys.
+    if (this.#name.endsWith(".json") && !isUtf8(bytes)) throw new Error(`${this.#name} is not UTF-8.`);
+    return bytes.toString();
   }
 }
 

@@ -36,7 +36,9 @@ export async function writeRecord(files: RecordFiles, path: string, bootstrap: B
  * valid record; it is never overwritten.
  */
 export async function readRecord(files: RecordFiles, path: string): Promise<BootstrapRecord | null> {
-  const bytes = await files.readFile(path);
+  const bytes = await files.readFile(path).catch((error: Error) => {
+    throw new SynodError("SYNOD_ERR_DISK", `Cannot read the bootstrap record ${path}: ${error.message}`);
+  });
   if (bytes === null) return null;
   const bootstrap = parseRecord(new TextDecoder().decode(bytes));
   if (bootstrap === null)

@@ -3,7 +3,7 @@ import type { EtcdOptions } from "../node/process/etcd-endpoint.ts";
 import { runNodeProcess } from "../node/process/run.ts";
 import { logLevelOption } from "./options.ts";
 import { requireDurableFolders } from "./platform.ts";
-import { parseAddress, parseCount, parseHostNames, parseMemberName, parsePageUrl } from "./values.ts";
+import { parseAddress, parseCount, parseHostNames, parseMemberName, parsePageUrl, parsePositive } from "./values.ts";
 
 interface NodeFlags extends EtcdOptions {
   readonly name: string;
@@ -66,7 +66,7 @@ export function nodeCommand(): Command {
         "keep the state at this version after an update, so that the previous release can still be used",
       )
         .env("SYNOD_HOLD_STATE_VERSION")
-        .argParser(parseCount),
+        .argParser(parsePositive),
     )
     .option(
       "--memory-mib <MiB>",

@@ -18,7 +18,7 @@ export const VARIABLES = [
   "SYNOD_SECURE",
 ];
 
-/** Adds the checks that all options and arguments of a command and its subcommands share, in front of their own parsers. */
+/** Puts the shared checks in front of the parser of each option and argument, also in subcommands. */
 export function checkValues(command: Command): void {
   const given = new Set<string>();
   for (const option of command.options) {

@@ -49,6 +49,7 @@ const STATE = {
 
 /** The limits that a member checks when a request arrives. */
 const REQUEST = {
+  jsonParts: count(100_000, "Objects, lists, colons and commas in a JSON body", "SYNOD_ERR_BAD_REQUEST"),
   branchSteps: count(128, "Steps of a branch and those around it", "SYNOD_ERR_TRANSACTION"),
   totalSteps: count(1_024, "Steps in all branches of a transaction", "SYNOD_ERR_TRANSACTION"),
   totalConditions: count(1_024, "Conditions in all branches of a transaction", "SYNOD_ERR_TRANSACTION"),

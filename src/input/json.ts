@@ -1,10 +1,11 @@
+import { LIMITS } from "../errors/limits.ts";
 import { badRequest } from "./checks.ts";
 
 /**
  * The most objects, lists, colons and commas that one JSON document may have. Parsing millions of empty objects would
  * hold up the event loop (rule 26, bounded work).
  */
-export const MAX_JSON_PARTS = 100_000;
+export const MAX_JSON_PARTS = LIMITS.jsonParts.value;
 
 /** Like `JSON.parse`, but it refuses what `checkJsonText` refuses. Throws `SYNOD_ERR_BAD_REQUEST`. */
 export function parseJson(text: string): unknown {

@@ -1,5 +1,9 @@
-import { expect, it } from "vitest";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
 import { type AccessFile, parseAccessFile } from "../../src/access/access-file.ts";
+import { SecurityFiles } from "../../src/access/security-files.ts";
 import { mistakesIn, wrongJson } from "./mistakes.ts";
 
 const TOKEN = { name: "shop", sha256: "a".repeat(64) };
@@ -41,6 +45,14 @@ it.each(["prefix", "expires"])("a token cannot have the field %s, which would no
 it("access.json cannot have a field twice, or one token under two names", () => {
   expect(isAccepted('{"clients":"Require","rules":[],"clients":"Accept"}')).toBe(false);
   expect(isAccepted(JSON.stringify({ ...WHOLE, tokens: [TOKEN, { ...TOKEN, name: "admin" }] }))).toBe(false);
+});
+
+it("access.json in another encoding than UTF-8 grants nothing", async () => {
+  const folder = await mkdtemp(join(tmpdir(), "synod-access-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const rules = [{ token: "shop", prefix: "café/", may: "write" }];
+  await writeFile(join(folder, "access.json"), JSON.stringify({ ...WHOLE, rules }), "latin1");
+  expect((await SecurityFiles.read(folder)).access).toEqual({ clients: "Require", rules: [] });
 });
 
 it("a public key keeps all fields that the API server gave it", () => {

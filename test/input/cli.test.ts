@@ -161,6 +161,10 @@ it.each([
   expect(outcome).toEqual(secure === null ? expect.stringMatching(ONE_SENTENCE) : expect.objectContaining({ secure }));
 });
 
+it("a member refuses a number of bytes as its MiB of memory", async () => {
+  await expect(readSettings({ listen: "h:1", memoryMib: 512 * 1024 * 1024 })).rejects.toThrow("at most");
+});
+
 it.each([
   { etcdTrustedCaFile: "ca.crt" },
   { etcdListen: "h:1", etcdCertFile: "tls.crt" },

@@ -3,6 +3,9 @@ import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { type MemoryPlan, planMemory } from "./memory-plan.ts";
 
+/** 16 TiB. A larger `--memory-mib` is probably a number of bytes. */
+export const MAX_MEMORY_MIB = 16 * 1024 * 1024;
+
 /**
  * Plans how this process uses its memory. The total is `givenBytes` if set, otherwise the container's limit, or else
  * all of the machine's memory.

@@ -1,7 +1,7 @@
 import { flushCompileCache } from "node:module";
 import { parseArgs } from "node:util";
 import { planHeap } from "./memory-plan.ts";
-import { availableBytes } from "./process-memory.ts";
+import { availableBytes, MAX_MEMORY_MIB } from "./process-memory.ts";
 
 const MIB = 1024 * 1024;
 
@@ -19,7 +19,7 @@ export function sizeHeap(): void {
   const args = process.argv.slice(1);
   const options = { "memory-mib": { type: "string" } } as const;
   const mib = Number(parseArgs({ args, options, strict: false }).values["memory-mib"]);
-  const processBytes = Number.isSafeInteger(mib) ? mib * MIB : availableBytes();
+  const processBytes = Number.isSafeInteger(mib) && mib <= MAX_MEMORY_MIB ? mib * MIB : availableBytes();
   const flags = heapFlags(processBytes, [...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" "));
   if (flags.length === 0 || !canRestart(args)) return;
   flushCompileCache();

@@ -8,7 +8,7 @@ import { SynodError } from "../../errors/synod-error.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
 import { DEFAULT_KEEP_HISTORY_MS } from "../memory/history-keeper.ts";
 import type { MemoryPlan } from "../memory/memory-plan.ts";
-import { planProcessMemory } from "../memory/process-memory.ts";
+import { MAX_MEMORY_MIB, planProcessMemory } from "../memory/process-memory.ts";
 import type { EtcdOptions } from "./etcd-endpoint.ts";
 
 /** The options that need validation, checked and parsed. */
@@ -71,6 +71,7 @@ const MAX_HISTORY_MINUTES = 7 * 24 * 60;
 
 /** Returns the memory in bytes. */
 function checkMemory(mib: number): number {
+  if (mib > MAX_MEMORY_MIB) throw invalid(`A member can use at most ${MAX_MEMORY_MIB} MiB of memory, not ${mib}.`);
   if (Number.isSafeInteger(mib) && mib >= MIN_MEMORY_MIB) return mib * 1024 * 1024;
   throw invalid(`A member needs at least ${MIN_MEMORY_MIB} MiB of memory, not ${mib}.`);
 }
