@@ -51,7 +51,9 @@ const DAMAGES: Readonly<Record<string, (path: string, text: string) => Promise<u
 
 const root = await mkdtemp(join(tmpdir(), "synod-damaged-"));
 afterAll(() => rm(root, { recursive: true, force: true }));
-const logged = vi.spyOn(LogOutput.prototype, "write").mockImplementation(() => {});
+/** The spy's own record is cleared whenever a test begins, although others still run. */
+const logged: string[] = [];
+vi.spyOn(LogOutput.prototype, "write").mockImplementation((line) => void logged.push(line));
 let members = 0;
 
 /** A cluster of one member that serves both ports. */
@@ -102,8 +104,8 @@ class Member {
 
   /** The number of warnings about security files. */
   get warnings(): number {
-    const own = logged.mock.calls.filter(([line]) => line.includes(`"memberName":"${this.name}"`));
-    return own.filter(([line]) => /"level":40.*(key folder|TLS files)/.test(line)).length;
+    const own = logged.filter((line) => line.includes(`"memberName":"${this.name}"`));
+    return own.filter((line) => /"level":40.*(key folder|TLS files)/.test(line)).length;
   }
 
   /** The callers that the member serves. */

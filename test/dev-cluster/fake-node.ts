@@ -10,7 +10,12 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { parseArgs } from "node:util";
+import { acceptTls } from "../../src/api/accept-tls.ts";
+import { selfSigned } from "../../src/api/self-signed.ts";
+import { PROOF_PATH } from "../../src/auth/call-proof.ts";
+import { readCallKeys } from "../../src/auth/key-folder.ts";
 import { runNodeProcess } from "../../src/node/process/run.ts";
+import { answerProof } from "../support/answer-proof.ts";
 
 const { values } = parseArgs({
   strict: false,
@@ -19,12 +24,14 @@ const { values } = parseArgs({
     data: { type: "string" },
     listen: { type: "string" },
     "peers-file": { type: "string" },
+    "key-folder": { type: "string" },
     "stop-with-parent": { type: "boolean" },
   },
 });
 const name = String(values["name"]);
 const data = String(values["data"]);
 const [host = "", port = ""] = String(values["listen"]).split(":");
+const keys = await readCallKeys("key-folder" in values ? { keyFolder: String(values["key-folder"]) } : {});
 const identityFile = join(data, "identity.json");
 
 interface Identity {
@@ -141,7 +148,9 @@ async function answerMembership(request: IncomingMessage, response: ServerRespon
 
 async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
   const route = `${request.method} ${request.url}`;
-  if (route === "POST /v1/bootstrap") {
+  if (request.url === PROOF_PATH) {
+    answerProof(keys, request, response);
+  } else if (route === "POST /v1/bootstrap") {
     const body = JSON.parse((await buffer(request)).toString()) as { bootstrap: { cluster: string } };
     identity.cluster = body.bootstrap.cluster;
     save(identity);
@@ -171,6 +180,7 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
 await runNodeProcess(
   async () => {
     const server = createServer((request, response) => void answer(request, response));
+    acceptTls(server, selfSigned());
     await new Promise<void>((resolve) => server.listen(Number(port), host, resolve));
     lead();
     return {

@@ -3,17 +3,17 @@ import type { AddressInfo, Socket } from "node:net";
 import { ACCESS_FILE, CA_FILE, fileFingerprint, TLS_FILE } from "../../src/access/access-file.ts";
 import { acceptTls } from "../../src/api/accept-tls.ts";
 import { selfSigned } from "../../src/api/self-signed.ts";
-import { PROOF_HEADER, PROOF_PATH, proveKeys, provenKey } from "../../src/auth/call-proof.ts";
-import { channelId } from "../../src/auth/channel-id.ts";
+import { PROOF_PATH } from "../../src/auth/call-proof.ts";
 import type { KeyRing } from "../../src/auth/key-ring.ts";
 import type { Members, NamedBallot, SecurityStatus, Status } from "../../src/client/types.ts";
 import type { BootstrapBody } from "../../src/client/member-client.ts";
+import { answerProof } from "./answer-proof.ts";
 
 export interface MemberCall {
   readonly method: string;
   readonly path: string;
   /** The fingerprint of the key that the caller has proved. */
-  readonly key: string | undefined;
+  readonly key: string | null;
   readonly body: Record<string, unknown>;
 }
 
@@ -47,7 +47,7 @@ export class FakeMember {
   readonly #server: Server;
   readonly #streams = new Set<ServerResponse>();
   readonly #waiting = new Set<() => void>();
-  readonly #proven = new WeakMap<Socket, string>();
+  readonly #proven = new WeakMap<Socket, string | null>();
   #eventId = 0;
 
   constructor(name: string, memberId: string) {
@@ -95,7 +95,7 @@ export class FakeMember {
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method = "", url: path = "" } = request;
-    if (path === PROOF_PATH) return this.#prove(request, response);
+    if (path === PROOF_PATH) return void this.#proven.set(request.socket, answerProof(this.keys, request, response));
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk as Buffer);
     const text = Buffer.concat(chunks).toString("utf8");
@@ -108,22 +108,13 @@ export class FakeMember {
         {
           method,
           path,
-          key: this.#proven.get(request.socket),
+          key: this.#proven.get(request.socket) ?? null,
           body: text === "" ? {} : (JSON.parse(text) as Record<string, unknown>),
         },
         response,
       );
     for (const wake of [...this.#waiting]) wake();
     this.#waiting.clear();
-  }
-
-  #prove({ socket, headers }: IncomingMessage, response: ServerResponse): void {
-    const { keys } = this;
-    const channel = channelId(socket) as Uint8Array;
-    const key = keys === null ? null : provenKey(keys, "caller", channel, String(headers[PROOF_HEADER]));
-    if (keys === null || key === null) return answer(response, 401, { code: "SYNOD_ERR_UNAUTHORIZED" });
-    this.#proven.set(socket, key);
-    response.writeHead(204, { [PROOF_HEADER]: proveKeys(keys, "member", channel) }).end();
   }
 
   #change(call: MemberCall, response: ServerResponse): void {
