@@ -24,7 +24,7 @@ export class LastGoodFile<T> {
     this.#parse = parse;
   }
 
-  /** The file exists or existed, but never had good content. Whatever it should protect must stay closed. */
+  /** The file exists or existed, but never had good content. The member must then refuse what the file guards. */
   get isUnusable(): boolean {
     return this.existed && this.value === null;
   }

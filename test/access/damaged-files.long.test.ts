@@ -10,6 +10,8 @@ import { createCa, issueClientCertificate, issueServerCertificate } from "../../
 import { MemberClient } from "../../src/client/member-client.ts";
 import { LogOutput } from "../../src/node/process/log-output.ts";
 import { type NodeOptions, type RunningNode, startNode } from "../../src/node/process/start.ts";
+import { NodeFileSystem } from "../../src/storage/disk/file-system.ts";
+import { twoStepWriter } from "../../src/storage/disk/two-step-writer.ts";
 import { STEP_TIMEOUT_MS, until } from "../process/cluster.ts";
 import { ACCESS, ca, KEY, keys, TLS_PEM } from "./secure-cluster.ts";
 
@@ -56,6 +58,12 @@ const logged: string[] = [];
 vi.spyOn(LogOutput.prototype, "write").mockImplementation((line) => void logged.push(line));
 let members = 0;
 
+/** Small segments and no thread for the disk make a start cheap. */
+const SMALL_DISK = {
+  storage: { segmentBytes: 64 * 1024 },
+  fileSystem: Object.assign(new NodeFileSystem(), { durableWriter: () => twoStepWriter }),
+};
+
 /** A cluster of one member that serves both ports. */
 class Member {
   readonly name = `m${++members}`;
@@ -88,7 +96,7 @@ class Member {
           }
         : { keyFolder: this.#path("key") };
     const ports = { listen: "127.0.0.1:0", etcdListen: "127.0.0.1:0" };
-    this.#node = await startNode({ name: this.name, data: this.#path("data"), ...ports, ...security });
+    this.#node = await startNode({ name: this.name, data: this.#path("data"), ...ports, ...security, ...SMALL_DISK });
     return this.#node.url;
   }
 
@@ -148,10 +156,10 @@ function isServed(url: string, body?: string, certificate: object = {}): Promise
 }
 
 // Each case waits a second for the reload.
-vi.setConfig({ maxConcurrency: 18 });
+vi.setConfig({ maxConcurrency: TARGETS.length });
 
-describe.concurrent.each(Object.entries(DAMAGES))("a security file that is %s", (_, damage) => {
-  it.each(TARGETS)("admits nobody new, at a reload and at the start: %s", async (path, files) => {
+describe.each(Object.entries(DAMAGES))("a security file that is %s", (_, damage) => {
+  it.concurrent.each(TARGETS)("admits nobody new, at a reload and at the start: %s", async (path, files) => {
     const member = new Member(files);
     try {
       await member.create();
