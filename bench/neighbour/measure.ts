@@ -30,7 +30,7 @@ interface Outcome {
   readonly latenciesMs: readonly number[];
   readonly failures: number;
   readonly keptLock: boolean;
-  /** How far the term has risen. */
+  /** The rise of the term. */
   readonly elections: number;
   readonly lostMembers: number;
 }

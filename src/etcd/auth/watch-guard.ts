@@ -1,8 +1,9 @@
 import type { Service, Watch, WatchReader, WatchRequest } from "../../api/service.ts";
 import { SynodError } from "../../errors/synod-error.ts";
+import { Lane } from "../../scheduler/lane.ts";
 import type { AuthState, Identity } from "./identity.ts";
 
-/** The maximum delay before an idle watch ends after its user loses read permission, in milliseconds. */
+/** About the longest delay before an idle watch ends after its user loses read permission, in milliseconds. */
 const SWEEP_MS = 250;
 
 /** Ends watches whose user may no longer read their range. No event gets through after that. */
@@ -11,7 +12,9 @@ export class WatchGuard {
   /** One callback per watch. It rechecks the permission and ends the watch if necessary. */
   readonly #reviews = new Set<() => void>();
   readonly #timer = setInterval(() => this.#sweep(), SWEEP_MS).unref();
+  readonly #lane = new Lane("watches");
   #sweptAt = 0;
+  #isSweeping = false;
 
   constructor(member: { readonly auth: AuthState }) {
     this.#member = member;
@@ -63,8 +66,14 @@ export class WatchGuard {
   }
 
   #sweep(): void {
-    if (this.#stamp === this.#sweptAt) return;
+    if (this.#stamp === this.#sweptAt || this.#isSweeping) return;
     this.#sweptAt = this.#stamp;
-    for (const review of this.#reviews) review();
+    this.#isSweeping = true;
+    const reviews = this.#reviews.values();
+    this.#lane.repeat(() => {
+      const { value: review } = reviews.next();
+      review?.();
+      return (this.#isSweeping = review !== undefined);
+    });
   }
 }

@@ -4,7 +4,7 @@ import type { Account } from "../../ledger/ledger.ts";
 import { laneOf } from "../../scheduler/lane.ts";
 import { PIECE_BYTES, toJson, toJsonPieces } from "./json-pieces.ts";
 
-/** The body of one response of the gateway. It converts large messages in the connection's turns, and keeps the order. */
+/** The body of one response of the gateway. It converts large messages in turns, and keeps their order. */
 export class JsonOutput {
   readonly #response: ServerResponse;
   readonly #account: Account;
