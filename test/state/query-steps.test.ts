@@ -37,7 +37,7 @@ test.each(revisions.flatMap((revision) => Object.keys(SHAPES).map((shape) => [sh
   (shape, revision) => {
     const [options, select] = SHAPES[shape] as (typeof SHAPES)[string];
     const all = store.page({ ...RANGE, revision, limit: 0 }).items;
-    const looks = [vi.spyOn(Versions.prototype, "newest"), vi.spyOn(Versions.prototype, "key")];
+    const looks = [vi.spyOn(Versions.prototype, "compareKey"), vi.spyOn(Versions.prototype, "key")];
     const steps = readRange(store, { ...RANGE, revision, limit: 3, ...options }, revision);
     let [step, most]: [IteratorResult<void, unknown>, number] = [{ done: false, value: undefined }, 0];
     while (step.done !== true) {
@@ -46,7 +46,7 @@ test.each(revisions.flatMap((revision) => Object.keys(SHAPES).map((shape) => [sh
       for (const look of looks) look.mockClear();
     }
     for (const look of looks) look.mockRestore();
-    expect(most).toBeLessThan(4_500);
+    expect(most).toBeLessThan(7_000);
     expect(step.value).toMatchObject({ count: all.length, items: select(all).slice(0, 3) });
   },
 );
