@@ -3,6 +3,7 @@ import { SynodError } from "../errors/synod-error.ts";
 import {
   anyObject,
   type Check,
+  integer,
   listOf,
   matching,
   nonEmptyText,
@@ -29,7 +30,17 @@ export type Subject =
   | { readonly commonName: string };
 
 /** Grants a right on the keys that start with the UTF-8 bytes of `prefix`. Without a prefix, it covers all keys. */
-export type AccessRule = Subject & { readonly prefix?: string; readonly may: Right };
+export type AccessRule = Subject & RuleLimits & { readonly prefix?: string; readonly may: Right };
+
+/** Limits for each identity that a rule applies to. If several rules have a limit, all of them hold. */
+export interface RuleLimits {
+  /** The identity cannot make the keys under the prefix larger than this. Each key counts with 64 bytes more. */
+  readonly maxBytes?: number;
+  /** Its leases in the cluster. */
+  readonly maxLeases?: number;
+  /** Its watches on one member. */
+  readonly maxWatches?: number;
+}
 
 export interface StaticToken {
   readonly name: string;
@@ -56,7 +67,8 @@ export interface AccessFile {
 }
 
 const ruleFields = object<
-  Partial<Record<"namespace" | "serviceAccount" | "token" | "commonName" | "prefix", string>> & { may: Right }
+  Partial<Record<"namespace" | "serviceAccount" | "token" | "commonName" | "prefix", string>> &
+    RuleLimits & { may: Right }
 >(
   {
     namespace: nonEmptyText,
@@ -65,6 +77,9 @@ const ruleFields = object<
     commonName: nonEmptyText,
     prefix: text,
     may: oneOf("read", "write", "backup"),
+    maxBytes: integer,
+    maxLeases: integer,
+    maxWatches: integer,
   },
   ["may"],
 );

@@ -1,6 +1,7 @@
 import type { Caller, Need } from "../api/gatekeeper.ts";
 import type { Service } from "../api/service.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import type { Holdings } from "../state/owners/holdings.ts";
 import type { AuditEntry, AuditLog } from "./audit-log.ts";
 import { type Authority, AuthorizedService } from "./authorized-service.ts";
 import type { Denial } from "./judge.ts";
@@ -15,6 +16,8 @@ export interface CallerHost {
   policy: Policy;
   /** The callers that have a WebSocket, a watch or a stream open. */
   readonly connected: Set<AdmittedCaller>;
+  /** The number of watches of each identity. */
+  readonly watches: Holdings;
 }
 
 const MAX_LOGGED_KEY_BYTES = 128;
@@ -65,6 +68,10 @@ export class AdmittedCaller implements Caller, Authority {
       this.#host.audit.refused("forbidden", this.#entry(action));
       throw new SynodError("SYNOD_ERR_UNAUTHORIZED");
     }
+  }
+
+  get watches(): Holdings {
+    return this.#host.watches;
   }
 
   record(action: string): void {

@@ -22,13 +22,14 @@ import type {
 import { SynodError } from "../errors/synod-error.ts";
 import type { MemberId } from "../paxos/ids.ts";
 import type { Job } from "../scheduler/job.ts";
-import { isClientCommand, RETRY_KEY, traitsOf } from "../state/command-table.ts";
+import { COMMANDS, isClientCommand, RETRY_KEY, traitsOf } from "../state/command-table.ts";
 import { decodeCommand, encodeCommand } from "../state/commands.ts";
 import { oneKey } from "../state/key-range.ts";
-import type { LeaseId } from "../state/records.ts";
+import type { Holdings } from "../state/owners/holdings.ts";
+import { encodeOwner } from "../state/owners/owner.ts";
 import { withoutCaller } from "../state/users/caller.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
-import { type Denial, judgeCommand, judgeQuery, judgeRange, NO_SESSIONS } from "./judge.ts";
+import { type Denial, judgeCommand, judgeQuery, judgeRange } from "./judge.ts";
 import type { KeySet, Rights } from "./rights.ts";
 
 /** What `AuthorizedService` needs to know about its caller. */
@@ -37,6 +38,8 @@ export interface Authority extends Omit<Caller, "service" | "identity"> {
   readonly rights: Rights;
   /** Separates this caller's idempotency keys from those of other callers. Null leaves the keys unchanged. */
   readonly scope: string | null;
+  /** The number of watches that each identity has on this member. */
+  readonly watches: Holdings;
   /** Logs a denial and returns its error. */
   deny(denial: Denial): SynodError;
   /** Logs a privileged action that was allowed. */
@@ -44,7 +47,8 @@ export interface Authority extends Omit<Caller, "service" | "identity"> {
 }
 
 const EXPORT = "export all keys";
-const FOREIGN_LEASE: Denial = { action: "use a lease that has keys outside its prefixes, or over 10,000 keys" };
+const FOREIGN_LEASE: Denial = { action: "use a lease that another client has granted" };
+const FOREIGN_KEYS: Denial = { action: "read a lease that has keys outside its prefixes, or over 10,000 keys" };
 
 /**
  * The member's `Service`, restricted to one caller's rights. Every API calls this, so no route has to check keys
@@ -61,25 +65,23 @@ export class AuthorizedService implements Service {
 
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
     const { rights } = this.#caller;
-    if (rights.write.isAll) return this.#service.write(this.#scoped(command), done);
-    const leases = new Set<LeaseId>();
-    const decoded = decodeCommand(withoutCaller(command));
-    // A command from the etcd port uses the member's own session, which the etcd client cannot choose.
-    const namesSession = isClientCommand(command) && "retry" in decoded && decoded.retry.kind === "session";
-    const denial = namesSession ? NO_SESSIONS : judgeCommand(rights, decoded, leases);
+    if (rights.write.isAll) return this.#service.write(this.#owned(this.#scoped(command)), done);
+    const denial = judgeCommand(rights, decodeCommand(withoutCaller(command)));
     if (denial !== null) return done(this.#caller.deny(denial));
-    this.#writeWithLeases(this.#scoped(command), [...leases], done);
+    this.#service.write(this.#owned(this.#scoped(command)), (outcome) => {
+      const isForeign = "type" in outcome && outcome.type === "refused" && outcome.code === "SYNOD_ERR_FORBIDDEN";
+      done(isForeign ? this.#caller.deny(FOREIGN_LEASE) : outcome);
+    });
   }
 
-  /** Whoever controls a lease controls its keys. So each lease is read first, and its keys must be the caller's. */
-  #writeWithLeases(command: Uint8Array, leases: LeaseId[], done: (outcome: WriteOutcome) => void): void {
-    const id = leases.pop();
-    if (id === undefined) return this.#service.write(command, done);
-    this.#service.read({ type: "lease", id, keys: true }, "linearizable", (outcome) => {
-      if (outcome instanceof SynodError) done(outcome);
-      else if (hasForeignKeys(outcome, this.#caller.rights.write)) done(this.#caller.deny(FOREIGN_LEASE));
-      else this.#writeWithLeases(command, leases, done);
-    });
+  /** Puts the caller and its limits before a command, unless they cannot affect it. */
+  #owned(command: Uint8Array): Uint8Array {
+    const { scope: name, rights } = this.#caller;
+    const { write, maxLeases, quotas } = rights;
+    const traits = traitsOf(command);
+    const creates = traits === COMMANDS.grantLease || traits === COMMANDS.openSession;
+    if (name === null || (write.isAll && quotas.length === 0 && !creates)) return command;
+    return Buffer.concat([encodeOwner({ name, confined: !write.isAll, maxLeases, quotas }), command]);
   }
 
   /** Replaces an idempotency key with a hash of it and the caller. A prefix could make the key too long. */
@@ -104,7 +106,7 @@ export class AuthorizedService implements Service {
       consistency,
       (outcome) => {
         const isForeign = !(outcome instanceof SynodError) && hasForeignKeys(outcome, rights.read);
-        done(isForeign ? this.#caller.deny(FOREIGN_LEASE) : outcome);
+        done(isForeign ? this.#caller.deny(FOREIGN_KEYS) : outcome);
       },
       job,
     );
@@ -113,6 +115,9 @@ export class AuthorizedService implements Service {
   watch(request: WatchRequest, reader: WatchReader): Watch {
     const denial = judgeRange(this.#caller.rights, "read", request);
     if (denial !== null) throw this.#caller.deny(denial);
+    const { scope, rights, watches } = this.#caller;
+    const name = scope ?? "";
+    if (rights.maxWatches !== null && watches.of(name) >= rights.maxWatches) throw new SynodError("SYNOD_ERR_QUOTA");
     const watch = this.#service.watch(request, {
       take: (batch) => reader.take(batch),
       ended: (error) => {
@@ -120,10 +125,17 @@ export class AuthorizedService implements Service {
         reader.ended(error);
       },
     });
-    const forget = this.#caller.onRevoked(() => {
-      watch.close();
+    let open = true;
+    watches.add(name, 1);
+    const unsubscribe = this.#caller.onRevoked(() => {
+      close();
       reader.ended(revokedError());
     });
+    const forget = (): void => {
+      if (open) watches.add(name, -1);
+      open = false;
+      unsubscribe();
+    };
     const close = (): void => {
       forget();
       watch.close();

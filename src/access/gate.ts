@@ -9,6 +9,7 @@ import type { KeyRing } from "../auth/key-ring.ts";
 import type { CertifiedKey } from "../certificates/pem.ts";
 import type { SecurityStatus } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { Holdings } from "../state/owners/holdings.ts";
 import { AdmittedCaller, type CallerHost } from "./admitted-caller.ts";
 import { AuditLog, type AuditOutput } from "./audit-log.ts";
 import { Policy } from "./policy.ts";
@@ -44,7 +45,13 @@ export class Gate implements Gatekeeper {
     this.files = files;
     this.#keys = keys;
     this.#nowMs = nowMs;
-    this.#host = { service, audit: new AuditLog(output), policy: this.#loadPolicy(), connected: new Set() };
+    this.#host = {
+      service,
+      audit: new AuditLog(output),
+      policy: this.#loadPolicy(),
+      connected: new Set(),
+      watches: new Holdings(),
+    };
     files.onChange(() => {
       if (files.access === this.#host.policy.file) return;
       this.#host.policy = this.#loadPolicy();

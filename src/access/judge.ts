@@ -1,7 +1,6 @@
 import type { Command } from "../state/commands.ts";
 import { type KeyRange, oneKey } from "../state/key-range.ts";
 import type { Query } from "../state/queries.ts";
-import { type LeaseId, NO_LEASE } from "../state/records.ts";
 import type { Operation, Transaction } from "../state/transactions/transaction.ts";
 import type { Rights } from "./rights.ts";
 
@@ -12,32 +11,23 @@ export interface Denial {
 }
 
 /**
- * The state does not know who owns a session. A client that may use sessions can close any of them, or plant a result
- * in one. That is harmless only for callers who may write all keys anyway.
+ * Checks a command from a caller without write access to all keys. Null means allowed. Commands that are not listed
+ * here are denied. The state machine checks that the caller owns the leases and the session that it uses.
  */
-export const NO_SESSIONS: Denial = { action: "use sessions, which need write access to all keys" };
-
-/**
- * Checks a command from a caller without write access to all keys. Adds the leases that the command uses to `leases`.
- * Null means allowed, provided that the caller may also write the keys of those leases. Commands that are not listed
- * here are denied.
- */
-export function judgeCommand(rights: Rights, command: Command, leases: Set<LeaseId>): Denial | null {
+export function judgeCommand(rights: Rights, command: Command): Denial | null {
   switch (command.type) {
     case "put":
     case "delete":
       return judgeRange(rights, "write", oneKey(command.key));
     case "transaction":
       // Even a read-only transaction is written to the log, and can evict other clients' retry tokens from the state.
-      return judgeTransaction(rights, command.transaction, leases) ?? forWriters(rights, "run transactions");
+      return judgeTransaction(rights, command.transaction) ?? forWriters(rights, "run transactions");
     case "openSession":
     case "closeSession":
-      return NO_SESSIONS;
+      return forWriters(rights, "use sessions");
     case "grantLease":
-      return forWriters(rights, "use leases");
     case "renewLease":
     case "revokeLease":
-      leases.add(command.id);
       return forWriters(rights, "use leases");
     case "changeUsers":
       // Readers must log in too. Any other change could lock clients out of keys that this caller may not write.
@@ -66,24 +56,23 @@ function forWriters(rights: Rights, action: string): Denial | null {
 }
 
 /** Checks both branches, so that the verdict does not depend on the state. */
-function judgeTransaction(rights: Rights, transaction: Transaction, leases: Set<LeaseId>): Denial | null {
+function judgeTransaction(rights: Rights, transaction: Transaction): Denial | null {
   let denial: Denial | null = null;
   for (const compare of transaction.compares) denial ??= judgeRange(rights, "read", compare);
-  for (const step of [...transaction.success, ...transaction.failure]) denial ??= judgeStep(rights, step, leases);
+  for (const step of [...transaction.success, ...transaction.failure]) denial ??= judgeStep(rights, step);
   return denial;
 }
 
 /** Previous values need no check of their own, because `write` includes `read`. */
-function judgeStep(rights: Rights, step: Operation, leases: Set<LeaseId>): Denial | null {
+function judgeStep(rights: Rights, step: Operation): Denial | null {
   switch (step.type) {
     case "put":
-      if (step.lease !== null && step.lease !== NO_LEASE) leases.add(step.lease);
       return judgeRange(rights, "write", oneKey(step.key));
     case "delete":
       return judgeRange(rights, "write", step);
     case "range":
       return judgeRange(rights, "read", step);
     case "transaction":
-      return judgeTransaction(rights, step, leases);
+      return judgeTransaction(rights, step);
   }
 }

@@ -1,7 +1,8 @@
 import { compareKeys, includesKey, isOneKey, isToTheEnd, type KeyRange, keysWithPrefix } from "../state/key-range.ts";
-import type { Right } from "./access-file.ts";
+import type { ByteQuota } from "../state/owners/owner.ts";
+import type { Right, RuleLimits } from "./access-file.ts";
 
-interface Grant {
+interface Grant extends RuleLimits {
   readonly may: Right | "administer";
   readonly prefix?: string;
 }
@@ -32,6 +33,11 @@ function isInside(range: KeyRange, allowed: KeyRange): boolean {
   return compareKeys(range.start, allowed.start) >= 0 && compareKeys(range.end, allowed.end) <= 0;
 }
 
+function smallest(limits: readonly (number | undefined)[]): number | null {
+  const given = limits.filter((limit) => limit !== undefined);
+  return given.length === 0 ? null : given.reduce((one, other) => Math.min(one, other));
+}
+
 /** A principal's rights: the union of its rules. */
 export class Rights {
   static readonly NONE = new Rights([]);
@@ -43,6 +49,10 @@ export class Rights {
   readonly backup: boolean;
   /** May change members and leadership. No rule grants this. */
   readonly administer: boolean;
+  readonly quotas: readonly ByteQuota[];
+  /** Null means no limit. */
+  readonly maxLeases: number | null;
+  readonly maxWatches: number | null;
   readonly #grants: ReadonlySet<string>;
 
   constructor(grants: readonly Grant[]) {
@@ -50,6 +60,11 @@ export class Rights {
     this.write = new KeySet(grants.filter(({ may }) => may === "write"));
     this.backup = grants.some(({ may }) => may === "backup");
     this.administer = grants.some(({ may }) => may === "administer");
+    this.quotas = grants.flatMap(({ prefix = "", maxBytes }) =>
+      maxBytes === undefined ? [] : [{ prefix: Buffer.from(prefix), maxBytes }],
+    );
+    this.maxLeases = smallest(grants.map(({ maxLeases }) => maxLeases));
+    this.maxWatches = smallest(grants.map(({ maxWatches }) => maxWatches));
     this.#grants = new Set(grants.map(({ may, prefix = "" }) => `${may} ${prefix}`));
   }
 

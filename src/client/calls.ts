@@ -1,4 +1,3 @@
-import { randomUUID } from "node:crypto";
 import { SynodError } from "../errors/synod-error.ts";
 import { badRequest } from "../input/checks.ts";
 import { encodeCommand } from "../state/commands.ts";
@@ -73,8 +72,6 @@ export class Calls {
   readonly #unconnected = new Set<Subscription>();
   #session: Session | null = null;
   #openingSession = false;
-  /** Clients that may not write all keys get no session. Their writes use idempotency keys instead. */
-  #sessionDenied = false;
   #cancelOpening: () => void = () => {};
   #closed: Promise<void> | null = null;
 
@@ -160,7 +157,6 @@ export class Calls {
       this.#pump();
     });
     this.#operations.add(operation);
-    if (this.#sessionDenied && operation.wantsSequence) operation.useKey(randomUUID());
     if (this.#usesSession && operation.wantsSequence) this.#unnumbered.add(operation);
     else this.#waiting.add(operation);
     this.#pump();
@@ -202,21 +198,10 @@ export class Calls {
         this.#session = new Session(outcome.session);
         return this.#pump();
       }
-      if (outcome instanceof SynodError && outcome.code === "SYNOD_ERR_FORBIDDEN") return this.#useKeys();
       if (isDenial(outcome)) for (const operation of [...this.#unnumbered]) operation.deny(outcome);
       if (outcome instanceof SynodError && MEMBER_ERRORS.has(outcome.code)) this.#connector.abandon(connection);
       if (this.#closed === null) this.#cancelOpening = this.#clock.schedule(MAX_RETRY_MS, () => this.#pump());
     });
-  }
-
-  #useKeys(): void {
-    this.#sessionDenied = true;
-    for (const operation of this.#unnumbered) {
-      operation.useKey(randomUUID());
-      this.#waiting.add(operation);
-    }
-    this.#unnumbered.clear();
-    this.#pump();
   }
 
   #ended(operation: Operation, connection: ClientConnection, outcome: Answer | SynodError): void {
@@ -233,8 +218,7 @@ export class Calls {
   #attemptFailed(operation: Operation, connection: ClientConnection, error: SynodError): void {
     operation.attemptFailed(error);
     if (MEMBER_ERRORS.has(error.code)) this.#connector.abandon(connection);
-    const endsSession = error.code === "SYNOD_ERR_SESSION_EXPIRED" || error.code === "SYNOD_ERR_FORBIDDEN";
-    if (endsSession && operation.session === this.#session) this.#session = null;
+    if (error.code === "SYNOD_ERR_SESSION_EXPIRED" && operation.session === this.#session) this.#session = null;
     if (operation.settled) return;
     if (error.code === "SYNOD_ERR_FORBIDDEN") return operation.deny(error);
     if (!mayRepeat(operation, error)) return operation.settle(error);

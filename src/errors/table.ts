@@ -53,6 +53,10 @@ export const ERRORS = {
     507,
     "The members are out of disk space or memory. Nothing was changed. Deleting keys still works, and makes room.",
   ),
+  SYNOD_ERR_QUOTA: final(
+    507,
+    "An access rule limits the bytes, leases or watches of this client, and it has reached that limit. Nothing was changed.",
+  ),
 
   // Transactions, leases and history
   SYNOD_ERR_TRANSACTION: final(

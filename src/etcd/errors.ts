@@ -58,6 +58,7 @@ const TEXTS: Partial<Record<ErrorCode, Text>> = {
   SYNOD_ERR_COMPACTED: "mvcc: required revision has been compacted",
   SYNOD_ERR_FUTURE_REVISION: "mvcc: required revision is a future revision",
   SYNOD_ERR_NO_SPACE: "mvcc: database space exceeded",
+  SYNOD_ERR_QUOTA: "mvcc: database space exceeded",
   SYNOD_ERR_BUSY: "too many requests",
   SYNOD_ERR_TOO_MANY_LEASES: "too many requests",
   SYNOD_ERR_NO_SUCH_LEASE: "requested lease not found",

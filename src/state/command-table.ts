@@ -1,6 +1,6 @@
 import { STATE_VERSIONS } from "../codec/formats.ts";
 import type { Result } from "./results.ts";
-import { CALLER_CODE, commandStart } from "./users/caller.ts";
+import { commandStart } from "./users/caller.ts";
 
 /** The properties of a command type that other parts of synod need to know. */
 interface CommandTraits {
@@ -143,7 +143,7 @@ export const COMMANDS = {
     sender: "etcdPort",
     metric: "users",
   },
-  // Code 14 is `CALLER_CODE`.
+  // Code 14 is `CALLER_CODE`, and 15 is `OWNER_CODE`.
 } as const satisfies Record<string, CommandTraits>;
 
 export type CommandType = keyof typeof COMMANDS;
@@ -189,5 +189,5 @@ export function isRenewal(command: Uint8Array): boolean {
 
 /** Whether a client may send this encoded command. */
 export function isClientCommand(command: Uint8Array): boolean {
-  return command[0] !== CALLER_CODE && traitsOf(command)?.sender === "client";
+  return commandStart(command) === 0 && traitsOf(command)?.sender === "client";
 }

@@ -1,5 +1,6 @@
 import type { LeasedKeys } from "./leases/leased-keys.ts";
 import type { Lease, LeaseTable } from "./leases/lease-table.ts";
+import { PrefixSizes } from "./owners/prefix-sizes.ts";
 import { type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
 import { KEYS_PER_STEP, type Steps } from "./steps.ts";
 import type { FrozenStore } from "./store/frozen-store.ts";
@@ -16,11 +17,13 @@ export interface FrozenKeyspace {
 export class Keyspace {
   readonly store: KeyStore;
   readonly leases: LeaseTable;
+  readonly prefixSizes: PrefixSizes;
   readonly #leasedKeys: LeasedKeys;
 
   constructor(store: KeyStore, leases: LeaseTable, leasedKeys: LeasedKeys) {
     this.store = store;
     this.leases = leases;
+    this.prefixSizes = new PrefixSizes(store);
     this.#leasedKeys = leasedKeys;
   }
 
@@ -36,11 +39,13 @@ export class Keyspace {
   ): { readonly createRevision: number; readonly version: number } {
     this.#detach(key);
     if (lease !== NO_LEASE) this.#leasedKeys.add(lease, key);
+    this.prefixSizes.writing(key, value.length);
     return this.store.put(key, value, lease);
   }
 
   delete(key: Uint8Array): boolean {
     this.#detach(key);
+    this.prefixSizes.writing(key, null);
     return this.store.delete(key);
   }
 

@@ -11,6 +11,7 @@ import { type FrozenKeyspace, Keyspace } from "./keyspace.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
 import { continueAfter } from "./new-cluster-numbers.ts";
+import { NOBODY, type Owner, OWNER_CODE, ownerEnd, ownerOf } from "./owners/owner.ts";
 import type { Query, QueryResult } from "./queries.ts";
 import { type Change, type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
 import { refused, mixResult, type Result } from "./results.ts";
@@ -62,6 +63,10 @@ export class StateMachine {
   readonly #body = new Digest();
   /** The remaining steps of the current command, if it takes several. */
   #unfinished: Steps<Result> | null = null;
+  /** The owner of the current command. */
+  #owner: Owner = NOBODY;
+  /** Who the current command uses its session as. A command from the etcd port uses the member's own session. */
+  #sessionOwner: Owner = NOBODY;
   #slot: number;
   #version: number;
   #logTimeMs: number;
@@ -198,7 +203,8 @@ export class StateMachine {
     assert(slot >= this.#slot, () => `slots are applied in order: ${slot} after ${this.#slot}`);
     assert(this.#unfinished === null, "a command is applied to its end before the next one begins");
     this.#slot = slot;
-    const result = command[0] === CALLER_CODE ? this.#applyForCaller(command) : this.#applyPlain(command);
+    this.#owner = NOBODY;
+    const result = command[0] === OWNER_CODE ? this.#applyForOwner(command) : this.#applyCommand(command);
     if ("type" in result) return this.#finish(result);
     this.#unfinished = result;
     this.#tables.leasedKeys.begin();
@@ -276,7 +282,23 @@ export class StateMachine {
     return new StateMachine(this.limits, this.position, { ...createTables(this.limits, this.revision), users, tokens });
   }
 
-  #applyPlain(command: Uint8Array): Result | Steps<Result> {
+  #applyForOwner(bytes: Uint8Array): Result | Steps<Result> {
+    const command = bytes.subarray(ownerEnd(bytes));
+    try {
+      this.#owner = ownerOf(bytes);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      // The checksum uses the code of the command that was parsed last.
+      this.#parse(command);
+      return this.#refuseUndecodable(bytes);
+    }
+    return this.#applyCommand(command);
+  }
+
+  #applyCommand(command: Uint8Array): Result | Steps<Result> {
+    const hasCaller = command[0] === CALLER_CODE;
+    this.#sessionOwner = hasCaller ? NOBODY : this.#owner;
+    if (hasCaller) return this.#applyForCaller(command);
     return this.#parse(command) ? this.#applyParsed(command) : this.#refuseUndecodable(command);
   }
 
@@ -336,14 +358,16 @@ export class StateMachine {
     if (violation !== null) return refused(violation);
     switch (fields.code) {
       case COMMANDS.put.code:
+        if (this.#owner.quotas.length > 0) return this.#onceInSteps(command, this.#putWithinQuota(command));
+        return this.#once(command, () => this.#write(command));
       case COMMANDS.delete.code:
         return this.#once(command, () => this.#write(command));
       case COMMANDS.transaction.code:
         return this.#onceInSteps(command, this.#runTransaction(command));
       case COMMANDS.openSession.code:
-        return { type: "sessionOpened", session: this.#tables.sessions.open(this.#logTimeMs) };
+        return { type: "sessionOpened", session: this.#tables.sessions.open(this.#logTimeMs, this.#owner.name) };
       case COMMANDS.closeSession.code:
-        this.#tables.sessions.close(fields.session);
+        this.#tables.sessions.close(fields.session, this.#owner);
         return SESSION_CLOSED;
       case COMMANDS.advanceTime.code:
         return this.#advanceTime(fields.timeMs, command.subarray(fields.ballotStart));
@@ -367,7 +391,7 @@ export class StateMachine {
 
   /** Returns the original result for a retried write. Otherwise executes the write and records its result. */
   #once(command: Uint8Array, execute: () => Result): Result {
-    const answer = this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs);
+    const answer = this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs, this.#sessionOwner);
     if (answer !== null) return answer;
     const result = execute();
     this.#retries.record(this.#fields, this.#body, result, this.#logTimeMs);
@@ -386,6 +410,13 @@ export class StateMachine {
     return { type: "deleted", revision: this.#store.commit(), deleted };
   }
 
+  *#putWithinQuota(command: Uint8Array): Steps<Result> {
+    const { keyStart, keyEnd } = this.#fields;
+    const put = { key: command.subarray(keyStart, keyEnd), valueBytes: command.length - keyEnd };
+    const exceeds = yield* this.#keys.prefixSizes.exceeds(this.#owner.quotas, [put]);
+    return exceeds ? refused("SYNOD_ERR_QUOTA") : this.#write(command);
+  }
+
   #put(key: Uint8Array, value: Uint8Array): Result {
     const { createRevision, version } = this.#keys.put(key, value, NO_LEASE);
     this.#checksum = mixInteger(mixInteger(this.#checksum, createRevision), version);
@@ -394,7 +425,7 @@ export class StateMachine {
 
   /** Like `#once`. The `steps` do not start if the write is a retry. */
   *#onceInSteps(command: Uint8Array, steps: Steps<Result>): Steps<Result> {
-    const answer = this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs);
+    const answer = this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs, this.#sessionOwner);
     if (answer !== null) return answer;
     const result = yield* steps;
     this.#retries.record(this.#fields, this.#body, result, this.#logTimeMs);
@@ -413,7 +444,7 @@ export class StateMachine {
     if (isOverBudget(cost)) return refused("SYNOD_ERR_TOO_EXPENSIVE");
     this.#workSinceSnapshot += cost.copiedBytes + cost.scannedKeys * LOG_BYTES_PER_SCANNED_KEY;
     if (cost.copiedBytes > 0) yield;
-    const outcome = yield* runTransaction(this.#keys, transaction);
+    const outcome = yield* runTransaction(this.#keys, transaction, this.#owner);
     if (typeof outcome === "string")
       return refused(outcome, outcome === "SYNOD_ERR_COMPACTED" ? this.#store.compactRevision : 0);
     const { revision, succeeded, results } = outcome;
@@ -455,7 +486,10 @@ export class StateMachine {
     const { leases } = this.#tables;
     if (leases.size >= this.limits.maxLeases) return refused("SYNOD_ERR_TOO_MANY_LEASES");
     if (leases.has(id)) return refused("SYNOD_ERR_LEASE_EXISTS");
-    return { type: "leaseGranted", ...leaseStatus(leases.grant(id, ttlMs, nonce, this.#logTimeMs), this.#logTimeMs) };
+    const { name, maxLeases } = this.#owner;
+    if (maxLeases !== null && leases.heldBy(name) >= maxLeases) return refused("SYNOD_ERR_QUOTA");
+    const lease = leases.grant(id, ttlMs, nonce, this.#logTimeMs, name);
+    return { type: "leaseGranted", ...leaseStatus(lease, this.#logTimeMs) };
   }
 
   /**
@@ -463,22 +497,22 @@ export class StateMachine {
    * lease that has ended either: its holder would mistake it for the old one, whose keys are gone (rule 25, leases).
    */
   #leaseNow(id: LeaseId): Result {
-    const lease = this.#tables.leases.get(id);
-    if (lease === undefined || lease.nonce !== this.#fields.nonce) return refused("SYNOD_ERR_NO_SUCH_LEASE");
+    const lease = this.#tables.leases.usableBy(this.#owner, id);
+    if (typeof lease === "string" || lease.nonce !== this.#fields.nonce) return refused("SYNOD_ERR_NO_SUCH_LEASE");
     return { type: "leaseGranted", ...leaseStatus(lease, this.#logTimeMs) };
   }
 
   #renewLease(id: LeaseId): Result {
-    const lease = this.#tables.leases.get(id);
-    if (lease === undefined) return refused("SYNOD_ERR_NO_SUCH_LEASE");
+    const lease = this.#tables.leases.usableBy(this.#owner, id);
+    if (typeof lease === "string") return refused(lease);
     this.#tables.leases.renew(lease, this.#logTimeMs);
     return { type: "leaseRenewed", id: lease.id, ttlMs: lease.ttlMs };
   }
 
   *#revokeLease(): Steps<Result> {
-    const { lease } = this.#fields;
-    if (!this.#tables.leases.has(lease)) return refused("SYNOD_ERR_NO_SUCH_LEASE");
-    const deleted = yield* this.#keys.end(lease);
+    const lease = this.#tables.leases.usableBy(this.#owner, this.#fields.lease);
+    if (typeof lease === "string") return refused(lease);
+    const deleted = yield* this.#keys.end(lease.id);
     return { type: "leaseRevoked", revision: this.#store.revision, deleted };
   }
 

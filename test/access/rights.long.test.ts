@@ -143,22 +143,43 @@ describe("a client with the prefix locks/", () => {
     expect([await put("all"), await put("locks")]).toEqual([theirs, own]);
   });
 
-  it("cannot touch any session, and writes with idempotency keys instead", async () => {
-    const credentials = { ca: ca.cert, token: secret("locks") };
-    const connection = new ClientConnection(endpointUrl(cluster.url), {}, { credentials, handshakeTimeoutMs: 30_000 });
-    const retry = { kind: "session", session: 1, sequence: 900, acknowledged: 899 } as const;
-    const commands: Command[] = [
-      { type: "closeSession", session: 1 },
-      { type: "delete", key: Buffer.from("locks/a"), prevRevision: null, retry },
-    ];
-    for (const command of commands)
-      expect(await new Promise((done) => connection.write(encodeCommand(command), done))).toMatchObject(FORBIDDEN);
+  it("has sessions of its own, and cannot touch those of others", async () => {
+    const send = (name: string): ((command: Command) => Promise<unknown>) => {
+      const credentials = { ca: ca.cert, token: secret(name) };
+      const connection = new ClientConnection(
+        endpointUrl(cluster.url),
+        {},
+        { credentials, handshakeTimeoutMs: 30_000 },
+      );
+      return (command) => new Promise((done) => connection.write(encodeCommand(command), done));
+    };
+    const [locks, jobs] = [send("locks"), send("jobs")];
+    const { session } = (await jobs({ type: "openSession" })) as { session: number };
+    const retry = { kind: "session", session, sequence: 1, acknowledged: 0 } as const;
+    const remove = (key: string): Command => ({ type: "delete", key: Buffer.from(key), prevRevision: null, retry });
+    await locks({ type: "closeSession", session });
+    expect(await locks(remove("locks/none"))).toMatchObject({ code: "SYNOD_ERR_SESSION_EXPIRED" });
+    expect(await jobs(remove("jobs/none"))).toMatchObject({ type: "deleted" });
     const client = cluster.client(secret("locks"), true);
     for (const value of ["1", "2"]) await client.put("locks/keyed", value);
     expect((await client.get("locks/keyed"))?.version).toBe(2);
   });
 
-  it("cannot use a lease that has the keys of others", async () => {
+  it("is held to the limits of its rule", async () => {
+    const QUOTA = { code: "SYNOD_ERR_QUOTA" };
+    const small = cluster.client(secret("small"));
+    await small.put("small/a", "x".repeat(900));
+    await expect(small.put("small/b", "x".repeat(100))).rejects.toMatchObject(QUOTA);
+    await small.grantLease({ ttlMs: 600_000 });
+    await expect(small.grantLease({ ttlMs: 600_000 })).rejects.toMatchObject(QUOTA);
+    const first = small.watch("small/a");
+    await first.begun;
+    await expect(small.watch("small/b")[Symbol.asyncIterator]().next()).rejects.toMatchObject(QUOTA);
+    first.close();
+    await small.watch("small/b").begun;
+  });
+
+  it("cannot use the lease of another client", async () => {
     const [locks, jobs] = [cluster.client(secret("locks")), cluster.client(secret("jobs"))];
     const { id } = await jobs.grantLease({ ttlMs: 600_000 });
     await jobs.put("jobs/leased", "1", { lease: id });

@@ -32,9 +32,9 @@ describe("rights", () => {
     failure: [],
     ...parts,
   });
-  const judge = (step: Operation, leases = new Set<bigint>()): unknown => {
+  const judge = (step: Operation): unknown => {
     const transaction = nest({ success: [nest({ failure: [step] })] });
-    return judgeCommand(rights, { type: "transaction", transaction, retry: { kind: "none" } }, leases);
+    return judgeCommand(rights, { type: "transaction", transaction, retry: { kind: "none" } });
   };
 
   it("never cover a range that has a key outside the prefix", () => {
@@ -58,11 +58,8 @@ describe("rights", () => {
     expect(["b", "r", "x"].filter((key) => judge(stepFor(bytes(key))) === null)).toEqual(allowed);
   });
 
-  it("find the leases of nested puts, and deny unknown commands", () => {
-    const leases = new Set<bigint>();
-    judge({ type: "put", key: bytes("b"), value: null, lease: 7n, returnPrevious: false }, leases);
-    expect([...leases]).toEqual([7n]);
-    expect(judgeCommand(rights, { type: "unheardOf" } as unknown as Command, leases)).not.toBeNull();
+  it("deny unknown commands", () => {
+    expect(judgeCommand(rights, { type: "unheardOf" } as unknown as Command)).not.toBeNull();
   });
 });
 
@@ -71,6 +68,8 @@ it.each([
   { token: "a", prefix: null, may: "write" },
   { token: "a", prefix: "a/", may: "backup" },
   { token: "a", may: "administer" },
+  { token: "a", may: "write", maxBytes: "1Mi" },
+  { token: "a", may: "write", maxLeases: -1 },
   { token: "a", namespace: "b", may: "read" },
   { serviceAccount: "a", may: "read" },
   { namespace: "a", serviceAccount: "", may: "read" },

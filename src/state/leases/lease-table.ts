@@ -1,5 +1,8 @@
 import type { ByteReader } from "../../codec/byte-reader.ts";
+import { utf8 } from "../../codec/utf8.ts";
 import { bigintMap, type OrderedMap } from "../ordered-map.ts";
+import { Holdings } from "../owners/holdings.ts";
+import { mayUse, type Owner, readOwnerName } from "../owners/owner.ts";
 import type { LeaseStatus } from "../queries.ts";
 import type { LeaseId } from "../records.ts";
 import type { FrozenTable, StateTable } from "../state-table.ts";
@@ -13,9 +16,12 @@ export interface Lease {
   readonly endsAtMs: number;
   /** Identifies the grant request that created the lease. */
   readonly nonce: number;
+  /** The name of the identity that granted it; empty if it had none. */
+  readonly owner: string;
 }
 
 const RECORD_KIND = 7;
+/** The size of a record without the name of its owner, which fills the rest. */
 const RECORD_BYTES = 1 + 4 * 8;
 const MIN_STALE_ENDS = 64;
 /** The approximate size of a lease, in bytes. */
@@ -30,6 +36,7 @@ export class LeaseTable implements StateTable {
   readonly #leases: OrderedMap<LeaseId, Lease> = bigintMap();
   /** One entry per lease. The entry of a revoked lease stays until its expiry time or the next `#tidy`. */
   #ends = new EndQueue();
+  readonly #holdings = new Holdings();
 
   get size(): number {
     return this.#leases.size;
@@ -40,8 +47,20 @@ export class LeaseTable implements StateTable {
     return this.size * LEASE_BYTES;
   }
 
+  /** The number of leases that an owner has. */
+  heldBy(owner: string): number {
+    return this.#holdings.of(owner);
+  }
+
   get(id: LeaseId): Lease | undefined {
     return this.#leases.get(id);
+  }
+
+  /** The lease, or the reason why this owner cannot use it. */
+  usableBy(owner: Owner, id: LeaseId): Lease | "SYNOD_ERR_NO_SUCH_LEASE" | "SYNOD_ERR_FORBIDDEN" {
+    const lease = this.#leases.get(id);
+    if (lease === undefined) return "SYNOD_ERR_NO_SUCH_LEASE";
+    return mayUse(owner, lease) ? lease : "SYNOD_ERR_FORBIDDEN";
   }
 
   has(id: LeaseId): boolean {
@@ -60,8 +79,8 @@ export class LeaseTable implements StateTable {
   }
 
   /** Adds a lease with an unused id. */
-  grant(id: LeaseId, ttlMs: number, nonce: number, logTimeMs: number): Lease {
-    const lease = { id, ttlMs, nonce, endsAtMs: logTimeMs + ttlMs };
+  grant(id: LeaseId, ttlMs: number, nonce: number, logTimeMs: number, owner = ""): Lease {
+    const lease = { id, ttlMs, nonce, owner, endsAtMs: logTimeMs + ttlMs };
     this.#add(lease);
     return lease;
   }
@@ -73,6 +92,8 @@ export class LeaseTable implements StateTable {
   }
 
   remove(id: LeaseId): void {
+    const lease = this.#leases.get(id);
+    if (lease !== undefined) this.#holdings.add(lease.owner, -1);
     this.#leases.delete(id);
     if (this.#ends.size > 2 * this.#leases.size + MIN_STALE_ENDS) this.#tidy();
   }
@@ -100,19 +121,24 @@ export class LeaseTable implements StateTable {
     return {
       size: leases.size,
       *writeRecords(writer) {
-        for (const { id, ttlMs, endsAtMs, nonce } of leases.values())
-          yield void writer.u32(RECORD_BYTES).u8(RECORD_KIND).i64(id).u53(ttlMs).u53(endsAtMs).u53(nonce);
+        for (const { id, ttlMs, endsAtMs, nonce, owner } of leases.values()) {
+          const name = utf8(owner);
+          writer.u32(RECORD_BYTES + name.length).u8(RECORD_KIND);
+          yield void writer.i64(id).u53(ttlMs).u53(endsAtMs).u53(nonce).raw(name);
+        }
       },
     };
   }
 
   readRecord(reader: ByteReader): void {
-    this.#add({ id: reader.i64(), ttlMs: reader.u53(), endsAtMs: reader.u53(), nonce: reader.u53() });
+    const [id, ttlMs, endsAtMs, nonce] = [reader.i64(), reader.u53(), reader.u53(), reader.u53()];
+    this.#add({ id, ttlMs, nonce, owner: readOwnerName(reader), endsAtMs });
   }
 
   #add(lease: Lease): void {
     this.#leases.set(lease.id, lease);
     this.#ends.add(lease.id, lease.endsAtMs);
+    this.#holdings.add(lease.owner, 1);
   }
 }
 

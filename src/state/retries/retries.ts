@@ -3,6 +3,7 @@ import type { CommandFields } from "../command-fields.ts";
 import { RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "../command-table.ts";
 import type { Digest } from "../digest.ts";
 import { byteStringOf, type ByteString } from "../key.ts";
+import type { Owner } from "../owners/owner.ts";
 import { refused, type Result } from "../results.ts";
 import { withoutRecords } from "../transactions/result-codec.ts";
 import type { IdempotencyTable } from "./idempotency-table.ts";
@@ -28,7 +29,7 @@ export class Retries {
    * must be executed, and its result recorded. `body` is the digest of the command's body, which identifies the
    * request.
    */
-  answer(command: Uint8Array, fields: CommandFields, body: Digest, logTimeMs: number): Result | null {
+  answer(command: Uint8Array, fields: CommandFields, body: Digest, logTimeMs: number, owner: Owner): Result | null {
     switch (fields.retry) {
       case RETRY_KEY: {
         this.#idempotencyKey = byteStringOf(command, fields.idempotencyStart, fields.idempotencyEnd);
@@ -36,7 +37,7 @@ export class Retries {
         return recorded === null ? null : answerRepetition(recorded, body);
       }
       case RETRY_SESSION:
-        return this.#answerInSession(fields, body, logTimeMs);
+        return this.#answerInSession(fields, body, logTimeMs, owner);
       default:
         return null;
     }
@@ -51,8 +52,9 @@ export class Retries {
     { session: id, sequence, acknowledged }: CommandFields,
     body: Digest,
     logTimeMs: number,
+    owner: Owner,
   ): Result | null {
-    const session = this.#sessions.use(id, acknowledged, logTimeMs);
+    const session = this.#sessions.use(id, acknowledged, logTimeMs, owner);
     if (session === null) return refused("SYNOD_ERR_SESSION_EXPIRED");
     if (sequence <= session.acknowledged) return refused("SYNOD_ERR_OUTCOME_UNKNOWN");
     const recorded = session.result(sequence);

@@ -3,6 +3,8 @@ import type { ByteReader } from "../../codec/byte-reader.ts";
 import { ByteWriter } from "../../codec/byte-writer.ts";
 import { MAX_SESSION_WINDOW, type StateLimits } from "../limits.ts";
 import { numberMap, type OrderedMap } from "../ordered-map.ts";
+import { Holdings } from "../owners/holdings.ts";
+import { mayUse, type Owner } from "../owners/owner.ts";
 import { partsOf, type RecordedResult, RESULT_PART_BYTES } from "./recorded-result.ts";
 import { Session, UseOrder } from "./session.ts";
 import type { ExpiringTable, FrozenTable } from "../state-table.ts";
@@ -15,8 +17,10 @@ const SESSION_BYTES = 512;
 
 /**
  * The open sessions of clients (rule 22, exactly once). A session ends when it is closed or has been idle for too long
- * in log time. When there are too many sessions or results, the least recently used sessions end. A session's results
- * are dropped when it ends. `use` ignores an idle session even if `expire` has not ended it yet.
+ * in log time. When there are too many sessions or results, the owner that has most loses its least recently used
+ * session. A session's results are dropped when it ends.
+ *
+ * `use` ignores an idle session even if `expire` has not ended it yet.
  */
 export class SessionTable implements ExpiringTable {
   readonly recordKind = RECORD_KIND;
@@ -31,6 +35,8 @@ export class SessionTable implements ExpiringTable {
   #uses = 0;
   /** The total number of result parts across all sessions. See `partsOf`. */
   #parts = 0;
+  readonly #sessionsOf = new Holdings();
+  readonly #partsOf = new Holdings();
 
   constructor(limits: StateLimits) {
     assert(limits.maxSessions >= 1, "a cluster allows at least one session");
@@ -50,9 +56,11 @@ export class SessionTable implements ExpiringTable {
   }
 
   /** Opens a session and returns its id. Ids are never reused. */
-  open(logTimeMs: number): number {
-    if (this.#byId.size >= this.#limits.maxSessions) this.#endOldest();
+  open(logTimeMs: number, owner: string): number {
+    if (this.#byId.size >= this.#limits.maxSessions) this.#end(this.#oldestOf(this.#sessionsOf.largest));
     const session = new Session(this.#nextSession, this.#epoch);
+    session.owner = owner;
+    this.#sessionsOf.add(owner, 1);
     this.#nextSession += 1;
     this.#add(session);
     this.#touch(session, logTimeMs);
@@ -65,18 +73,19 @@ export class SessionTable implements ExpiringTable {
     this.#nextSession = skip(this.#nextSession);
   }
 
-  close(id: number): void {
+  /** Does nothing if the session has ended or belongs to somebody else. */
+  close(id: number, owner: Owner): void {
     const session = this.#byId.get(id);
-    if (session !== undefined) this.#end(session);
+    if (session !== undefined && mayUse(owner, session)) this.#end(session);
   }
 
   /**
    * Finds the session of a request, marks it as the most recently used, and drops its results up to `acknowledged`.
-   * Returns null if the session has ended. The caller must neither change nor keep the returned session.
+   * Returns null if the session has ended or belongs to somebody else. The caller must neither change nor keep it.
    */
-  use(id: number, acknowledged: number, logTimeMs: number): Session | null {
+  use(id: number, acknowledged: number, logTimeMs: number, owner: Owner): Session | null {
     const found = this.#byId.get(id);
-    if (found === undefined || this.#isIdle(found, logTimeMs)) return null;
+    if (found === undefined || this.#isIdle(found, logTimeMs) || !mayUse(owner, found)) return null;
     const session = found.epoch === this.#epoch ? found : this.#replace(found);
     this.#order.remove(session);
     this.#touch(session, logTimeMs);
@@ -96,8 +105,13 @@ export class SessionTable implements ExpiringTable {
   /** Records the result of a request. `session` must come from the call of `use` for this request. */
   record(session: Session, sequence: number, recorded: RecordedResult): void {
     session.record(sequence, recorded);
-    this.#parts += partsOf(recorded);
-    while (this.#parts > this.#limits.maxSessionResults && this.#order.oldest !== session) this.#endOldest();
+    this.#addParts(session, partsOf(recorded));
+    while (this.#parts > this.#limits.maxSessionResults) {
+      const oldest = this.#oldestOf(this.#partsOf.largest);
+      const loser = oldest === session ? this.#order.oldest : oldest;
+      if (loser === null || loser === session) return;
+      this.#end(loser);
+    }
   }
 
   expire(logTimeMs: number): void {
@@ -132,7 +146,8 @@ export class SessionTable implements ExpiringTable {
   readRecord(reader: ByteReader): void {
     const session = Session.read(reader);
     this.#add(session);
-    this.#parts += session.parts;
+    this.#sessionsOf.add(session.owner, 1);
+    this.#addParts(session, session.parts);
   }
 
   /** Records arrive sorted by session id, so the LRU order can be rebuilt only after the last one. */
@@ -165,23 +180,30 @@ export class SessionTable implements ExpiringTable {
   #acknowledge(session: Session, acknowledged: number): void {
     const before = session.parts;
     session.acknowledge(acknowledged);
-    this.#parts += session.parts - before;
+    this.#addParts(session, session.parts - before);
   }
 
   #isIdle(session: Session, logTimeMs: number): boolean {
     return logTimeMs - session.lastUseMs > this.#limits.sessionIdleMs;
   }
 
-  #endOldest(): void {
-    const oldest = this.#order.oldest;
-    assert(oldest !== null, "every kept result belongs to a session");
-    this.#end(oldest);
+  #addParts({ owner }: Session, change: number): void {
+    this.#parts += change;
+    this.#partsOf.add(owner, change);
+  }
+
+  #oldestOf(owner: string): Session {
+    let session = this.#order.oldest;
+    while (session !== null && session.owner !== owner) session = session.newer;
+    assert(session !== null, "an owner that holds something has a session");
+    return session;
   }
 
   #end(session: Session): void {
     this.#order.remove(session);
     this.#byId.delete(session.id);
     this.#ordered.delete(session.id);
-    this.#parts -= session.parts;
+    this.#sessionsOf.add(session.owner, -1);
+    this.#addParts(session, -session.parts);
   }
 }

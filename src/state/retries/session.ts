@@ -1,6 +1,8 @@
 import type { ByteReader } from "../../codec/byte-reader.ts";
 import type { ByteWriter } from "../../codec/byte-writer.ts";
+import { utf8 } from "../../codec/utf8.ts";
 import { numberMap, type OrderedMap } from "../ordered-map.ts";
+import { readOwnerName } from "../owners/owner.ts";
 import { partsOf, readRecordedResult, type RecordedResult, writeRecordedResult } from "./recorded-result.ts";
 
 /** The minimum size of a recorded result with its sequence number. */
@@ -10,6 +12,8 @@ const DELETE = { delete: true };
 /** A client's session. If a snapshot shares it, `SessionTable` makes changes only to a copy. */
 export class Session {
   readonly id: number;
+  /** The name of the identity that opened it; empty if it had none. */
+  owner = "";
   /** The table's epoch in which this object was made. `SessionTable.freeze` begins a new epoch. */
   readonly epoch: number;
   /** The client no longer needs the results up to this sequence number, so they are not kept. */
@@ -57,6 +61,7 @@ export class Session {
   /** A copy that belongs to a later epoch. It is not in the LRU list yet. */
   copy(epoch: number): Session {
     const copy = new Session(this.id, epoch, this.#results.clone());
+    copy.owner = this.owner;
     copy.#parts = this.#parts;
     copy.acknowledged = this.acknowledged;
     copy.lastUse = this.lastUse;
@@ -67,7 +72,7 @@ export class Session {
   write(writer: ByteWriter): ByteWriter {
     writer.u53(this.id).u53(this.acknowledged).u53(this.lastUse).u53(this.lastUseMs).u32(this.#results.size);
     this.#results.forEachPair((sequence, recorded) => void writeRecordedResult(writer.u53(sequence), recorded));
-    return writer;
+    return writer.raw(utf8(this.owner));
   }
 
   static read(reader: ByteReader): Session {
@@ -77,6 +82,7 @@ export class Session {
     session.lastUseMs = reader.u53();
     const count = reader.count(MIN_RESULT_BYTES);
     for (let index = 0; index < count; index++) session.record(reader.u53(), readRecordedResult(reader));
+    session.owner = readOwnerName(reader);
     return session;
   }
 }

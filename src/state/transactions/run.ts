@@ -4,6 +4,8 @@ import type { ErrorCode } from "../../errors/table.ts";
 import { isOneKey, keyAfter } from "../key-range.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
+import type { Owner } from "../owners/owner.ts";
+import type { SizeChange } from "../owners/prefix-sizes.ts";
 import { cut, MAX_ANSWER_BYTES, readRange, sizeOf } from "../read-range.ts";
 import { NO_LEASE, type RangeItem, type RangeQuery } from "../records.ts";
 import { KEYS_PER_STEP, type Steps } from "../steps.ts";
@@ -24,11 +26,17 @@ const NO_VALUE = new Uint8Array(0);
  * Every compare, including those of nested transactions, is evaluated before the first step runs. So is everything that
  * could fail, because a transaction that stopped halfway would have to be undone.
  */
-export function* runTransaction(keys: Keyspace, transaction: Transaction): Steps<TransactionResult | ErrorCode> {
+export function* runTransaction(
+  keys: Keyspace,
+  transaction: Transaction,
+  owner: Owner,
+): Steps<TransactionResult | ErrorCode> {
   const branch = yield* choose(keys, transaction);
-  const error = findError(keys, branch);
+  const error = findError(keys, branch, owner);
   if (error !== null) return error;
   if (previousBytes(keys, branch) > LIMITS.previousBytes.value) return "SYNOD_ERR_ANSWER_TOO_LARGE";
+  if (owner.quotas.length > 0 && (yield* keys.prefixSizes.exceeds(owner.quotas, putsOf(branch))))
+    return "SYNOD_ERR_QUOTA";
   const run = new TransactionRun(keys);
   const results = yield* run.branch(branch);
   return { revision: keys.store.commit(), succeeded: branch.succeeded, results };
@@ -42,22 +50,33 @@ function* choose(keys: Keyspace, transaction: Transaction): Steps<Branch> {
   return { succeeded, steps };
 }
 
-function findError(keys: Keyspace, { steps }: Branch): ErrorCode | null {
+function findError(keys: Keyspace, { steps }: Branch, owner: Owner): ErrorCode | null {
   for (const { operation, nested } of steps) {
-    const error = nested === null ? errorOf(keys, operation) : findError(keys, nested);
+    const error = nested === null ? errorOf(keys, operation, owner) : findError(keys, nested, owner);
     if (error !== null) return error;
   }
   return null;
 }
 
-function errorOf(keys: Keyspace, operation: Operation): ErrorCode | null {
+function errorOf(keys: Keyspace, operation: Operation, owner: Owner): ErrorCode | null {
   if (operation.type === "range") return revisionError(keys.store, operation.revision);
   if (operation.type !== "put") return null;
   const { key, value, lease } = operation;
   if (key.length < 1 || key.length > MAX_KEY_BYTES) return "SYNOD_ERR_KEY_LENGTH";
   if (value !== null && value.length > MAX_VALUE_BYTES) return "SYNOD_ERR_VALUE_TOO_LARGE";
   if ((value === null || lease === null) && keys.store.get(key) === null) return "SYNOD_ERR_NOT_FOUND";
-  return lease === null || lease === NO_LEASE || keys.leases.has(lease) ? null : "SYNOD_ERR_NO_SUCH_LEASE";
+  if (lease === null || lease === NO_LEASE) return null;
+  const found = keys.leases.usableBy(owner, lease);
+  return typeof found === "string" ? found : null;
+}
+
+/** The puts that bring a value. Deletes in the same transaction make no room for them. */
+function putsOf({ steps }: Branch): SizeChange[] {
+  return steps.flatMap(({ operation, nested }) => {
+    if (nested !== null) return putsOf(nested);
+    const brings = operation.type === "put" && operation.value !== null;
+    return brings ? [{ key: operation.key, valueBytes: operation.value.length }] : [];
+  });
 }
 
 /**

@@ -3,6 +3,7 @@ import { ByteWriter } from "../../codec/byte-writer.ts";
 import { utf8 } from "../../codec/utf8.ts";
 import { LIMITS } from "../../errors/limits.ts";
 import { keyToText } from "../key.ts";
+import { ownerEnd } from "../owners/owner.ts";
 
 /** The user behind a command from the etcd port. Commands from synod's own API have no caller. */
 export interface UserCaller {
@@ -38,16 +39,18 @@ export function withCaller({ user, revision }: UserCaller, command: Uint8Array):
   return writer.u8(name.length).raw(name).u53(revision).raw(command).take();
 }
 
-/** The offset of the command itself: 0 if it has no caller. */
+/** The offset of the command itself: 0 if it has neither an owner nor a caller. */
 export function commandStart(bytes: Uint8Array): number {
-  if (bytes[0] !== CALLER_CODE) return 0;
-  const nameBytes = bytes[1] ?? 0;
-  return nameBytes === 0 ? 2 : 10 + nameBytes;
+  const at = ownerEnd(bytes);
+  if (bytes[at] !== CALLER_CODE) return at;
+  const nameBytes = bytes[at + 1] ?? 0;
+  return at + (nameBytes === 0 ? 2 : 10 + nameBytes);
 }
 
-/** A view of the command itself, whether it has a caller or not. */
+/** A view of the command itself, without its owner and its caller. */
 export function withoutCaller(bytes: Uint8Array): Uint8Array {
-  return bytes[0] === CALLER_CODE ? bytes.subarray(commandStart(bytes)) : bytes;
+  const start = commandStart(bytes);
+  return start === 0 ? bytes : bytes.subarray(start);
 }
 
 /** The caller of a command that has one. Throws `DecodeError`. */

@@ -1,0 +1,86 @@
+import { byteStringOf, type ByteString } from "../key.ts";
+import { keysWithPrefix, rangeAfter } from "../key-range.ts";
+import { KEYS_PER_STEP, type Steps } from "../steps.ts";
+import type { KeyStore } from "../store/key-store.ts";
+import type { ByteQuota } from "./owner.ts";
+
+/** What a key counts toward a quota on top of its bytes, so that tiny keys cannot fill the memory. */
+const KEY_OVERHEAD_BYTES = 64;
+/** Beyond this many prefixes, all are forgotten. That drops the prefixes of rules that no longer exist. */
+const MAX_PREFIXES = 4_096;
+
+/** A key that is written, and the length of its new value; null if it is deleted. */
+export interface SizeChange {
+  readonly key: Uint8Array;
+  readonly valueBytes: number | null;
+}
+
+/**
+ * The sizes of the prefixes that have a quota: the bytes of their keys and current values. A prefix is measured when a
+ * command first names it, and then follows each write. Members differ in which prefixes they know, never in their
+ * sizes.
+ */
+export class PrefixSizes {
+  readonly #store: KeyStore;
+  readonly #sizes = new Map<ByteString, number>();
+  /** The lengths of the known prefixes. A write needs one lookup for each. */
+  readonly #lengths = new Set<number>();
+
+  constructor(store: KeyStore) {
+    this.#store = store;
+  }
+
+  /** Whether these puts would take a prefix above its quota. Puts that do not make it larger are always allowed. */
+  *exceeds(quotas: readonly ByteQuota[], puts: readonly SizeChange[]): Steps<boolean> {
+    for (const { prefix, maxBytes } of quotas) {
+      const name = byteStringOf(prefix);
+      let growth = 0;
+      for (const put of puts) if (startsWith(put.key, name)) growth += this.#growthBy(put);
+      if (growth > 0 && (this.#sizes.get(name) ?? (yield* this.#measure(prefix))) + growth > maxBytes) return true;
+    }
+    return false;
+  }
+
+  /** Call this before the store writes the key. */
+  writing(key: Uint8Array, valueBytes: number | null): void {
+    if (this.#sizes.size === 0) return;
+    for (const length of this.#lengths) {
+      if (length > key.length) continue;
+      const name = byteStringOf(key, 0, length);
+      const size = this.#sizes.get(name);
+      if (size !== undefined) this.#sizes.set(name, size + this.#growthBy({ key, valueBytes }));
+    }
+  }
+
+  #growthBy({ key, valueBytes }: SizeChange): number {
+    const before = this.#store.get(key, this.#store.revision + 1);
+    return sizeOf(key, valueBytes) - sizeOf(key, before?.value.length ?? null);
+  }
+
+  *#measure(prefix: Uint8Array): Steps<number> {
+    let range = keysWithPrefix(prefix);
+    let size = 0;
+    for (;;) {
+      const { items, more } = this.#store.page({ ...range, revision: 0, limit: KEYS_PER_STEP });
+      for (const { key, value } of items) size += sizeOf(key, value.length);
+      if (!more) break;
+      range = rangeAfter(range, items.at(-1)?.key);
+      yield;
+    }
+    if (this.#sizes.size >= MAX_PREFIXES) {
+      this.#sizes.clear();
+      this.#lengths.clear();
+    }
+    this.#sizes.set(byteStringOf(prefix), size);
+    this.#lengths.add(prefix.length);
+    return size;
+  }
+}
+
+function startsWith(key: Uint8Array, prefix: ByteString): boolean {
+  return key.length >= prefix.length && byteStringOf(key, 0, prefix.length) === prefix;
+}
+
+function sizeOf(key: Uint8Array, valueBytes: number | null): number {
+  return valueBytes === null ? 0 : KEY_OVERHEAD_BYTES + key.length + valueBytes;
+}
