@@ -1,10 +1,12 @@
 import type { Caller, Need } from "../api/gatekeeper.ts";
 import type { Service } from "../api/service.ts";
+import type { ClientLoad } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Holdings } from "../state/owners/holdings.ts";
 import type { AuditEntry, AuditLog } from "./audit-log.ts";
 import { type Authority, AuthorizedService } from "./authorized-service.ts";
 import type { Denial } from "./judge.ts";
+import type { LoadTable } from "./load-table.ts";
 import type { Policy } from "./policy.ts";
 import { nameOf, type Principal } from "./principal.ts";
 import { Rights } from "./rights.ts";
@@ -18,6 +20,7 @@ export interface CallerHost {
   readonly connected: Set<AdmittedCaller>;
   /** The number of watches of each identity. */
   readonly watches: Holdings;
+  readonly load: LoadTable;
 }
 
 const MAX_LOGGED_KEY_BYTES = 128;
@@ -30,6 +33,8 @@ export class AdmittedCaller implements Caller, Authority {
   readonly scope: string | null;
   readonly #host: CallerHost;
   readonly #address: string | undefined;
+  /** Its name in the table of load. */
+  readonly #client: string;
   #ends: Set<() => void> | undefined;
   #policy: Policy;
   #rights: Rights;
@@ -42,6 +47,7 @@ export class AdmittedCaller implements Caller, Authority {
     this.scope = "name" in principal ? nameOf(principal) : null;
     this.#host = host;
     this.#address = address;
+    this.#client = this.identity ?? (address === undefined ? "anonymous" : `address:${address}`);
     this.#policy = host.policy;
     this.#rights = host.policy.rightsOf(principal);
     this.#reviewed = this.#rights;
@@ -68,6 +74,15 @@ export class AdmittedCaller implements Caller, Authority {
       this.#host.audit.refused("forbidden", this.#entry(action));
       throw new SynodError("SYNOD_ERR_UNAUTHORIZED");
     }
+  }
+
+  get counters(): ReturnType<LoadTable["of"]> {
+    return this.#host.load.of(this.#client);
+  }
+
+  load(): readonly ClientLoad[] {
+    if (!this.rights.read.isAll) throw this.deny({ action: "see the load of other clients" });
+    return this.#host.load.all();
   }
 
   get watches(): Holdings {

@@ -30,6 +30,7 @@ import { encodeOwner } from "../state/owners/owner.ts";
 import { withoutCaller } from "../state/users/caller.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
 import { type Denial, judgeCommand, judgeQuery, judgeRange } from "./judge.ts";
+import type { LoadTable } from "./load-table.ts";
 import type { KeySet, Rights } from "./rights.ts";
 
 /** What `AuthorizedService` needs to know about its caller. */
@@ -40,6 +41,8 @@ export interface Authority extends Omit<Caller, "service" | "identity"> {
   readonly scope: string | null;
   /** The number of watches that each identity has on this member. */
   readonly watches: Holdings;
+  /** Where its requests are counted. */
+  readonly counters: ReturnType<LoadTable["of"]>;
   /** Logs a denial and returns its error. */
   deny(denial: Denial): SynodError;
   /** Logs a privileged action that was allowed. */
@@ -64,7 +67,9 @@ export class AuthorizedService implements Service {
   }
 
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
-    const { rights } = this.#caller;
+    const { rights, counters } = this.#caller;
+    counters.writes += 1;
+    counters.writtenBytes += command.length;
     if (rights.write.isAll) return this.#service.write(this.#owned(this.#scoped(command)), done);
     const denial = judgeCommand(rights, decodeCommand(withoutCaller(command)));
     if (denial !== null) return done(this.#caller.deny(denial));
@@ -97,7 +102,8 @@ export class AuthorizedService implements Service {
   }
 
   read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void {
-    const { rights } = this.#caller;
+    const { rights, counters } = this.#caller;
+    counters.reads += 1;
     const denial = rights.write.isAll ? null : judgeQuery(rights, query);
     if (denial !== null) return done(this.#caller.deny(denial));
     if (query.type !== "lease" || rights.read.isAll) return this.#service.read(query, consistency, done, job);
@@ -115,7 +121,8 @@ export class AuthorizedService implements Service {
   watch(request: WatchRequest, reader: WatchReader): Watch {
     const denial = judgeRange(this.#caller.rights, "read", request);
     if (denial !== null) throw this.#caller.deny(denial);
-    const { scope, rights, watches } = this.#caller;
+    const { scope, rights, watches, counters } = this.#caller;
+    counters.watches += 1;
     const name = scope ?? "";
     if (rights.maxWatches !== null && watches.of(name) >= rights.maxWatches) throw new SynodError("SYNOD_ERR_QUOTA");
     const watch = this.#service.watch(request, {

@@ -12,6 +12,7 @@ import { SynodError } from "../errors/synod-error.ts";
 import { Holdings } from "../state/owners/holdings.ts";
 import { AdmittedCaller, type CallerHost } from "./admitted-caller.ts";
 import { AuditLog, type AuditOutput } from "./audit-log.ts";
+import { LoadTable } from "./load-table.ts";
 import { Policy } from "./policy.ts";
 import { nameOf, type Principal } from "./principal.ts";
 import type { SecurityFiles } from "./security-files.ts";
@@ -51,6 +52,7 @@ export class Gate implements Gatekeeper {
       policy: this.#loadPolicy(),
       connected: new Set(),
       watches: new Holdings(),
+      load: new LoadTable(),
     };
     files.onChange(() => {
       if (files.access === this.#host.policy.file) return;

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
+import type { ClientLoad } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Credentials } from "./self-signed.ts";
 import type { Service } from "./service.ts";
@@ -18,6 +19,8 @@ export interface Caller {
   readonly identity: string | null;
   /** Throws a `SynodError` unless the caller has this right. `action` names the request in the log. */
   require(need: Need, action: string): void;
+  /** The requests of all clients to this member. Throws a `SynodError` unless the caller may read all keys. */
+  load(): readonly ClientLoad[];
   /** Calls `end` once, when the caller's token expires or its rights change. Returns a function that cancels this. */
   onRevoked(end: () => void): () => void;
 }
@@ -39,7 +42,7 @@ export interface Gatekeeper {
 
 /** Lets everybody do everything. */
 export function openGate(service: Service): Gatekeeper {
-  const caller: Caller = { service, identity: null, require: () => {}, onRevoked: () => () => {} };
+  const caller: Caller = { service, identity: null, require: () => {}, load: () => [], onRevoked: () => () => {} };
   return {
     certificate: null,
     admit: () => caller,

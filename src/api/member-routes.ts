@@ -17,6 +17,12 @@ export function memberRoutes(service: Service): readonly Route[] {
     },
     {
       method: "GET",
+      path: "/v1/usage",
+      access: "client",
+      handler: (request) => ({ clients: request.caller.load() }),
+    },
+    {
+      method: "GET",
       path: "/v1/errors",
       access: "client",
       handler: () => ({ errors: Object.entries(ERRORS).map(([code, kind]) => ({ code, ...kind })) }),

@@ -23,6 +23,7 @@ import { recoverCommand } from "./recover-command.ts";
 import { statusCommand } from "./status-command.ts";
 import { checkValues, refuseMisspelledVariables } from "./strict-values.ts";
 import { printable } from "./table.ts";
+import { usageCommand } from "./usage-command.ts";
 import { viewCommand } from "./view/view-command.ts";
 import { watchCommand } from "./watch-command.ts";
 
@@ -49,6 +50,7 @@ export function buildProgram(finished?: AbortSignal): Command {
       registerCommand(),
       leaseCommand(),
       compactCommand(),
+      usageCommand(),
       statusCommand(),
       checkCommand(),
     ],

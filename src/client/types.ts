@@ -142,3 +142,15 @@ export interface Status {
   /** The newest version of the state that the member understands. */
   readonly newestStateVersion: number;
 }
+
+/** The requests of one client to one member. The numbers grow, but a member may start them anew at any time. */
+export interface ClientLoad {
+  /** An identity such as `token:billing`, or `address:…` for a client without one. */
+  readonly client: string;
+  readonly reads: number;
+  readonly writes: number;
+  /** The size of its writes, as commands. */
+  readonly writtenBytes: number;
+  /** The watches that it has begun. */
+  readonly watches: number;
+}

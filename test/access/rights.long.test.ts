@@ -1,4 +1,9 @@
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { execFile } from "node:child_process";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { kvRoutes } from "../../src/api/kv-routes.ts";
 import { jsonRoutes } from "../../src/api/server.ts";
 import type { SynodClient } from "../../src/client/client.ts";
@@ -12,6 +17,7 @@ import { FakeService } from "../api/fake-service.ts";
 import { ca, FILES, secret, SecureCluster } from "./secure-cluster.ts";
 
 const FORBIDDEN = { code: "SYNOD_ERR_FORBIDDEN" };
+const MAIN = join(import.meta.dirname, "../../src/cli/main.ts");
 const WRITERS = ["all", "locks"];
 const READERS = [...WRITERS, "reader"];
 const LEASE_USERS = [...WRITERS, "jobs"];
@@ -37,6 +43,7 @@ const ROUTES: readonly (readonly [route: string, allowed: readonly string[], bod
   ["GET /v1/backup", ["backup"]],
   ["GET /v1/events", KNOWN],
   ["GET /v1/status", KNOWN],
+  ["GET /v1/usage", ["all"]],
   ["GET /v1/errors", KNOWN],
   ["GET /v1/bootstrap", KNOWN],
   ["GET /v1/members", KNOWN],
@@ -177,6 +184,21 @@ describe("a client with the prefix locks/", () => {
     await expect(small.watch("small/b")[Symbol.asyncIterator]().next()).rejects.toMatchObject(QUOTA);
     first.close();
     await small.watch("small/b").begun;
+  });
+
+  it("shows up in `synod usage` with its prefix and its load", async () => {
+    const jobs = cluster.client(secret("jobs"));
+    for (const key of ["jobs/big/1", "jobs/big/2", "jobs/small/1"]) await jobs.put(key, "x".repeat(1_000));
+    const folder = await mkdtemp(join(tmpdir(), "synod-usage-"));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    await Promise.all([writeFile(join(folder, "ca.crt"), ca.cert), writeFile(join(folder, "token"), secret("all"))]);
+    const args = [MAIN, "usage", "jobs/", "--endpoint", cluster.members.urls.join(), "--credentials", folder];
+    const ended = new AbortController();
+    const usage = promisify(execFile)(process.execPath, args).finally(() => ended.abort());
+    while (!ended.signal.aborted) await jobs.put("jobs/busy", "");
+    const { stdout } = await usage;
+    expect(stdout).toMatch(/^PREFIX +KEYS +BYTES\njobs\/big\/ +2 +2,148\njobs\/small\/ +1 +1,076\n/);
+    expect(stdout).toMatch(/^CLIENT .*\ntoken:jobs +0 +[1-9]/m);
   });
 
   it("cannot use the lease of another client", async () => {

@@ -29,7 +29,7 @@ export const ACCESS: AccessFile = {
   audience: AUDIENCE,
   issuer: ISSUER,
   tokenKeys: { keys: [issuer.jwk] },
-  tokens: ["all", "locks", "jobs", "reader", "backup", "nobody"].map((name) => ({
+  tokens: ["all", "locks", "jobs", "reader", "backup", "small", "nobody"].map((name) => ({
     name,
     sha256: sha256(secret(name)),
   })),
@@ -39,6 +39,7 @@ export const ACCESS: AccessFile = {
     { token: "locks", prefix: "locks/", may: "write" },
     { token: "jobs", prefix: "jobs/", may: "write" },
     { token: "reader", prefix: "locks/", may: "read" },
+    { token: "small", prefix: "small/", may: "write", maxBytes: 1_000, maxLeases: 1, maxWatches: 1 },
     { token: "backup", may: "backup" },
   ],
 };

@@ -11,6 +11,7 @@ import type {
   V1Volume,
   V1VolumeMount,
 } from "@kubernetes/client-node";
+import type { RuleLimits } from "../../access/access-file.ts";
 
 export const GROUP = "synod.dev";
 export const VERSION = "v1alpha1";
@@ -149,7 +150,7 @@ export interface EtcdSpec {
 }
 
 /** Grants a right to ServiceAccounts, or to the holder of a client certificate. */
-export interface AccessRuleSpec {
+export interface AccessRuleSpec extends RuleLimits {
   /** If omitted, the rule covers all ServiceAccounts in `namespace`. */
   readonly serviceAccount?: string;
   /** Default: the cluster's namespace. */

@@ -54,7 +54,7 @@ export class PrefixSizes {
 
   #growthBy({ key, valueBytes }: SizeChange): number {
     const before = this.#store.get(key, this.#store.revision + 1);
-    return sizeOf(key, valueBytes) - sizeOf(key, before?.value.length ?? null);
+    return quotaBytesOf(key, valueBytes) - quotaBytesOf(key, before?.value.length ?? null);
   }
 
   *#measure(prefix: Uint8Array): Steps<number> {
@@ -62,7 +62,7 @@ export class PrefixSizes {
     let size = 0;
     for (;;) {
       const { items, more } = this.#store.page({ ...range, revision: 0, limit: KEYS_PER_STEP });
-      for (const { key, value } of items) size += sizeOf(key, value.length);
+      for (const { key, value } of items) size += quotaBytesOf(key, value.length);
       if (!more) break;
       range = rangeAfter(range, items.at(-1)?.key);
       yield;
@@ -81,6 +81,7 @@ function startsWith(key: Uint8Array, prefix: ByteString): boolean {
   return key.length >= prefix.length && byteStringOf(key, 0, prefix.length) === prefix;
 }
 
-function sizeOf(key: Uint8Array, valueBytes: number | null): number {
+/** What a key counts toward a quota. A `valueBytes` of null means that it does not exist. */
+export function quotaBytesOf(key: Uint8Array, valueBytes: number | null): number {
   return valueBytes === null ? 0 : KEY_OVERHEAD_BYTES + key.length + valueBytes;
 }
