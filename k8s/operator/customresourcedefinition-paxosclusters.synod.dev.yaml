@@ -1544,6 +1544,27 @@ spec:
                               - write
                               - backup
                             description: The right. write includes read, and backup allows a copy of all keys.
+                          maxBytes:
+                            type: integer
+                            format: int64
+                            nullable: true
+                            minimum: 0
+                            maximum: 9007199254740991
+                            description: The client cannot make the keys under the prefix larger than this. synod usage shows their size.
+                          maxLeases:
+                            type: integer
+                            format: int32
+                            nullable: true
+                            minimum: 0
+                            maximum: 2147483647
+                            description: The most leases that each client of the rule may have.
+                          maxWatches:
+                            type: integer
+                            format: int32
+                            nullable: true
+                            minimum: 0
+                            maximum: 2147483647
+                            description: The most watches that each client of the rule may have on one member.
                         x-kubernetes-validations:
                           - rule: has(self.commonName) != (has(self.serviceAccount) || has(self.__namespace__))
                             message: a rule needs either a commonName, or a serviceAccount or namespace
@@ -1784,6 +1805,27 @@ spec:
                           - write
                           - backup
                         description: The right. write includes read, and backup allows a copy of all keys.
+                      maxBytes:
+                        type: integer
+                        format: int64
+                        nullable: true
+                        minimum: 0
+                        maximum: 9007199254740991
+                        description: The client cannot make the keys under the prefix larger than this. synod usage shows their size.
+                      maxLeases:
+                        type: integer
+                        format: int32
+                        nullable: true
+                        minimum: 0
+                        maximum: 2147483647
+                        description: The most leases that each client of the rule may have.
+                      maxWatches:
+                        type: integer
+                        format: int32
+                        nullable: true
+                        minimum: 0
+                        maximum: 2147483647
+                        description: The most watches that each client of the rule may have on one member.
                     x-kubernetes-validations:
                       - rule: has(self.commonName) != (has(self.serviceAccount) || has(self.__namespace__))
                         message: a rule needs either a commonName, or a serviceAccount or namespace

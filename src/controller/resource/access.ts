@@ -9,6 +9,9 @@ export const RULE_FIELDS: Readonly<Record<keyof AccessRuleSpec, true>> = {
   commonName: true,
   prefix: true,
   may: true,
+  maxBytes: true,
+  maxLeases: true,
+  maxWatches: true,
 };
 const MAX_SHOWN_CHARS = 64;
 

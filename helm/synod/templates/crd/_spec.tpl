@@ -373,6 +373,9 @@ properties:
   commonName: {type: string, nullable: true, minLength: 1, maxLength: 64, description: "The name in a client certificate, such as one of etcd.clients."}
   prefix: {type: string, nullable: true, maxLength: 1024, description: "The rule covers the keys that start with this text. By default, all keys."}
   may: {type: string, enum: [read, write, backup], description: "The right. write includes read, and backup allows a copy of all keys."}
+  maxBytes: {type: integer, format: int64, nullable: true, minimum: 0, maximum: 9007199254740991, description: "The client cannot make the keys under the prefix larger than this. synod usage shows their size."}
+  maxLeases: {type: integer, format: int32, nullable: true, minimum: 0, maximum: 2147483647, description: "The most leases that each client of the rule may have."}
+  maxWatches: {type: integer, format: int32, nullable: true, minimum: 0, maximum: 2147483647, description: "The most watches that each client of the rule may have on one member."}
 x-kubernetes-validations:
   - rule: has(self.commonName) != (has(self.serviceAccount) || has(self.__namespace__))
     message: "a rule needs either a commonName, or a serviceAccount or namespace"
