@@ -3,7 +3,7 @@ import { Command } from "commander";
 import { SynodClient } from "../client/client.ts";
 import { send } from "../client/http-call.ts";
 import type { ClientLoad } from "../client/types.ts";
-import { quotaBytesOf } from "../state/owners/prefix-sizes.ts";
+import { quotaBytesOf } from "../errors/limits.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";

@@ -75,3 +75,11 @@ export const LIMIT_GROUPS = { state: STATE, request: REQUEST, member: MEMBER };
 
 /** Every fixed limit that a client can reach. The limits on memory follow from a member's memory plan instead. */
 export const LIMITS = { ...STATE, ...REQUEST, ...MEMBER } satisfies Record<string, Limit>;
+
+/** What a key counts toward a quota on top of its bytes, so that tiny keys cannot fill the memory. */
+const KEY_OVERHEAD_BYTES = 64;
+
+/** What a key counts toward a quota. A `valueBytes` of null means that it does not exist. */
+export function quotaBytesOf(key: Uint8Array, valueBytes: number | null): number {
+  return valueBytes === null ? 0 : KEY_OVERHEAD_BYTES + key.length + valueBytes;
+}

@@ -1,11 +1,10 @@
+import { quotaBytesOf } from "../../errors/limits.ts";
 import { byteStringOf, type ByteString } from "../key.ts";
 import { keysWithPrefix, rangeAfter } from "../key-range.ts";
 import { KEYS_PER_STEP, type Steps } from "../steps.ts";
 import type { KeyStore } from "../store/key-store.ts";
 import type { ByteQuota } from "./owner.ts";
 
-/** What a key counts toward a quota on top of its bytes, so that tiny keys cannot fill the memory. */
-const KEY_OVERHEAD_BYTES = 64;
 /** Beyond this many prefixes, all are forgotten. That drops the prefixes of rules that no longer exist. */
 const MAX_PREFIXES = 4_096;
 
@@ -79,9 +78,4 @@ export class PrefixSizes {
 
 function startsWith(key: Uint8Array, prefix: ByteString): boolean {
   return key.length >= prefix.length && byteStringOf(key, 0, prefix.length) === prefix;
-}
-
-/** What a key counts toward a quota. A `valueBytes` of null means that it does not exist. */
-export function quotaBytesOf(key: Uint8Array, valueBytes: number | null): number {
-  return valueBytes === null ? 0 : KEY_OVERHEAD_BYTES + key.length + valueBytes;
 }
