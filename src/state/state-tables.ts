@@ -37,17 +37,20 @@ export interface StateBytes {
   readonly history: number;
   /** All memory allocated for keys and history, including unused gaps. */
   readonly store: number;
+  /** What deleting all keys would add to `store`, until the next compaction. */
+  readonly deletions: number;
   /** Sessions, idempotency keys, leases and users. They are objects on the JavaScript heap. */
   readonly heap: number;
 }
 
 export function measureTables(tables: StateTables): StateBytes {
   const { keys, idempotencyKeys, sessions, leases, leasedKeys, users, tokens } = tables;
-  const { current, history, allocated } = keys.bytes;
+  const { current, history, allocated, deletions } = keys.bytes;
   return {
     current,
     history,
     store: allocated,
+    deletions,
     heap: idempotencyKeys.bytes + sessions.bytes + leases.bytes + leasedKeys.bytes + users.bytes + tokens.bytes,
   };
 }

@@ -23,6 +23,11 @@ export interface MemoryGuardPort {
 
 /** Once this share of a quota is in use, history is compacted to make room. */
 const TIGHT_SHARE = 0.9;
+/**
+ * A delete is never refused, but it takes memory until it is compacted. Deleting all keys may take the state to this
+ * multiple of its quota, and no further. So a state that consists mostly of keys is full earlier than one of values.
+ */
+const MAX_OVERSHOOT = 1.4;
 
 /**
  * Keeps the state small enough to fit in every member's memory (rule 15a, full memory). Each member reports its quota
@@ -82,6 +87,7 @@ export class MemoryGuard {
 }
 
 /** Objects on the JavaScript heap count twice; see `planMemory`. */
-function usedBytes({ store, heap }: StateBytes): number {
-  return store + 2 * heap;
+function usedBytes({ store, heap, deletions }: StateBytes): number {
+  const bytes = store + 2 * heap;
+  return Math.max(bytes, Math.floor((bytes + deletions) / MAX_OVERSHOOT));
 }

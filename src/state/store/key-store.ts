@@ -27,6 +27,8 @@ const VISITS_PER_STEP = 2_048;
  * The memory overhead per key, in bytes, excluding its versions: its entries in the columns, the tree and the hints.
  */
 const KEY_OVERHEAD_BYTES = 24;
+/** The memory of a deletion without its key, in bytes: its version, and its entries in the columns and the log. */
+const DELETION_BYTES = 60;
 const FIRST_REVISION = 1;
 
 /** The store's initial revision and the sizes of its internal structures. Tests use small sizes. */
@@ -58,6 +60,8 @@ export interface StoreBytes {
   readonly history: number;
   /** All memory that the store holds, including the gaps between versions. */
   readonly allocated: number;
+  /** What deleting all keys would add, until the next compaction. Each deletion holds a copy of its key. */
+  readonly deletions: number;
 }
 
 /**
@@ -78,6 +82,8 @@ export class KeyStore implements StateTable {
   /** Whether there are uncommitted writes. */
   #writing = false;
   #currentBytes = 0;
+  /** The total length of the keys that exist. */
+  #keyBytes = 0;
   /** During a restore: the number of changes in the snapshot, and how many have been read so far. */
   #expectedChanges = 0;
   #restoredChanges = 0;
@@ -120,6 +126,7 @@ export class KeyStore implements StateTable {
       current: this.#currentBytes + this.#tree.existing * KEY_OVERHEAD_BYTES,
       history: this.#versions.bytes - this.#currentBytes,
       allocated: this.#versions.allocatedBytes + columns,
+      deletions: this.#keyBytes + this.#tree.existing * DELETION_BYTES,
     };
   }
 
@@ -381,6 +388,7 @@ export class KeyStore implements StateTable {
   #countBytes(before: number, at: number, exists: boolean): void {
     if (before !== 0) this.#currentBytes -= this.#versions.size(before);
     if (exists) this.#currentBytes += this.#versions.size(at);
+    if (exists !== (before !== 0)) this.#keyBytes += (exists ? 1 : -1) * this.#versions.keyLength(at);
   }
 
   /** The number of a key that exists or has history; otherwise 0. */

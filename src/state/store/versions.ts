@@ -185,6 +185,10 @@ export class Versions implements KeyNames {
     return this.#bytes(at).subarray(start, start + keyBytesOf(this.#word(at, SIZES)));
   }
 
+  keyLength(at: number): number {
+    return keyBytesOf(this.#word(at, SIZES));
+  }
+
   /** A view of the value's bytes, which never change. */
   value(at: number): Uint8Array {
     const start = ((at & this.#mask) + HEADER) * 4 + keyBytesOf(this.#word(at, SIZES));

@@ -1,8 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { MemoryGuard } from "../../../src/node/memory/memory-guard.ts";
+import { MemoryGuard, type MemoryGuardPort } from "../../../src/node/memory/memory-guard.ts";
 import type { PeerMessage } from "../../../src/node/peers/peer-messages.ts";
 import type { MemberId } from "../../../src/paxos/ids.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../src/scenario/names.ts";
+import { Machine, put } from "../../state/helpers.ts";
 
 const [SECOND, THIRD] = [2, 3].map(memberIdOf) as [MemberId, MemberId];
 
@@ -17,7 +18,7 @@ class World {
   readonly guard = new MemoryGuard(100, {
     configuration: () => scenarioConfiguration(this.members),
     leads: () => this.leads,
-    stateBytes: () => ({ current: 0, history: 0, store: this.store, heap: this.heap }),
+    stateBytes: () => ({ current: 0, history: 0, deletions: 0, store: this.store, heap: this.heap }),
     peers: () => [SECOND, THIRD],
     send: (to, message) => void this.sent.push([to, message]),
     changed: (full) => void this.changes.push(full),
@@ -73,4 +74,14 @@ it("a member reports its quota every second, and the leader says when growth is 
   world.leads = false;
   world.guard.tick();
   expect(world.changes).toEqual([true, false]);
+});
+
+it.each([8, 1_000])("a full state with keys of %i bytes has room to delete all of them", (keyBytes) => {
+  const quotaBytes = 16 * 1024 * 1024;
+  const machine = new Machine();
+  const guard = new MemoryGuard(quotaBytes, { stateBytes: () => machine.state.bytes } as MemoryGuardPort);
+  for (let index = 0; !guard.full; index++) machine.apply(put(`k${index}`.padEnd(keyBytes, "."), ""));
+  machine.run({ then: [{ delete: { prefix: "k" } }] });
+  // The store allocates a slab at a time.
+  expect(machine.state.bytes.store / quotaBytes).toBeLessThan(1.5);
 });
