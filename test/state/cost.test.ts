@@ -131,10 +131,11 @@ describe("the budget", () => {
     );
   });
 
-  it("weighs answers, and leaves small transactions on single keys alone", () => {
+  it("weighs steps and answers, and leaves small transactions on single keys alone", () => {
     const { state } = filled();
     const read = (key: string): Uint8Array => encode(steps([MARK, range(oneKey(keyFromText(key)))]));
     expect(state.weigh(read("small/1"))).toBe(0);
+    expect(state.weigh(encode(steps(times(128, MARK))))).toBeGreaterThan(0);
     expect(state.weigh(read("large/1"))).toBeGreaterThan(FULL_WEIGHT / 4);
     expect(state.weigh(encode(steps([range({ ...LARGE, limit: 0 })])))).toBeGreaterThan(FULL_WEIGHT / 4);
   });

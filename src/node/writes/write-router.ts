@@ -5,7 +5,7 @@ import { SynodError } from "../../errors/synod-error.ts";
 import type { ErrorCode } from "../../errors/table.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { ProposalFailure } from "../../paxos/interface.ts";
-import { isSafeToRetry, needsLogTime, stateVersionOf } from "../../state/command-table.ts";
+import { COMMANDS, isSafeToRetry, needsLogTime, stateVersionOf, traitsOf } from "../../state/command-table.ts";
 import { encodeCommand } from "../../state/commands.ts";
 import { growsState } from "../../state/growth.ts";
 import type { Result } from "../../state/results.ts";
@@ -67,6 +67,8 @@ const REFUSAL_MS = 10;
  * follower reports the outcome as unknown.
  */
 const PEER_HEADSTART_MS = 500;
+/** How many lease renewals a member accepts beyond `maxWrites`. */
+const RENEWAL_RESERVE = 4_096;
 /** An upper bound for the size of a command that advances log time. */
 const LOG_TIME_BYTES = 32;
 /** An upper bound for the bytes that a proposal adds to each command, even when it holds only one. */
@@ -227,9 +229,10 @@ export class WriteRouter {
 
   submit(command: Uint8Array, done: WriteDone, source: WriteSource | null = null): void {
     const { maxWrites, maxBytes, timeoutMs } = this.#limits;
-    if (this.#held >= maxWrites || this.#heldBytes + command.length > maxBytes) {
+    const isFull = this.#held >= maxWrites || this.#heldBytes + command.length > maxBytes;
+    // A flood of other writes must not cost anybody a lease.
+    if (isFull && !(traitsOf(command) === COMMANDS.renewLease && this.#held < maxWrites + RENEWAL_RESERVE))
       return done(new SynodError("SYNOD_ERR_BUSY"));
-    }
     this.#held += 1;
     this.#heldBytes += command.length;
     const deadlineMs = this.#port.nowMs() + timeoutMs;

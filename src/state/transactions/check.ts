@@ -49,10 +49,10 @@ function checkSizes({ compares, success, failure }: Transaction, allowed: number
 
 /** The number of steps in all branches, including those of nested transactions. */
 export function countOperations({ success, failure }: Transaction): number {
-  return [...success, ...failure].reduce(
-    (count, operation) => count + 1 + (operation.type === "transaction" ? countOperations(operation) : 0),
-    0,
-  );
+  let count = success.length + failure.length;
+  for (const branch of [success, failure])
+    for (const operation of branch) if (operation.type === "transaction") count += countOperations(operation);
+  return count;
 }
 
 /** The number of compares, including those of nested transactions in all branches. */

@@ -2,6 +2,7 @@ import { LIMITS } from "../../errors/limits.ts";
 import { isOneKey, type KeyRange, oneKey } from "../key-range.ts";
 import { MAX_ANSWER_BYTES, sizeOf } from "../read-range.ts";
 import type { KeyStore } from "../store/key-store.ts";
+import { countCompares, countOperations } from "./check.ts";
 import { costOf } from "./cost.ts";
 import type { Operation, Transaction } from "./transaction.ts";
 
@@ -15,16 +16,22 @@ export const LIGHT_WEIGHT = Math.floor(FULL_WEIGHT / 64);
 
 /** Storing or sending this many bytes weighs as much as scanning one key. */
 const BYTES_PER_KEY = 64;
+/** A step or a condition takes about as long as scanning this many keys. The first few count as an ordinary write. */
+const KEYS_PER_PART = 4;
+const FREE_PARTS = 16;
 /** The size of a range is guessed from this many of its records. */
 const SAMPLE = 4;
 
 /**
- * Estimates how much work a transaction causes beyond its own size, from 0 to `FULL_WEIGHT`: its cost, and the size of
- * its answer. A leader uses it to pace what it proposes. It never decides a result, so members need not agree on it.
+ * Estimates how much work a transaction causes beyond an ordinary write, from 0 to `FULL_WEIGHT`: its steps, its cost,
+ * and the size of its answer. A leader uses it to pace what it proposes. It never decides a result, so members need not
+ * agree on it.
  */
 export function weightOf(store: KeyStore, transaction: Transaction): number {
   const { scannedKeys, copiedBytes } = costOf(store, transaction, "estimate");
-  const weight = scannedKeys + Math.floor((copiedBytes + answerBytes(store, transaction)) / BYTES_PER_KEY);
+  const parts = Math.max(0, countOperations(transaction) + countCompares(transaction) - FREE_PARTS);
+  const weight =
+    parts * KEYS_PER_PART + scannedKeys + Math.floor((copiedBytes + answerBytes(store, transaction)) / BYTES_PER_KEY);
   return Math.min(FULL_WEIGHT, scansOrCopies(transaction) ? Math.max(weight, LIGHT_WEIGHT) : weight);
 }
 

@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { LIMITS } from "../../../src/errors/limits.ts";
 import { SynodError } from "../../../src/errors/synod-error.ts";
 import { memberIdOf } from "../../../src/scenario/names.ts";
+import { encodeCommand } from "../../../src/state/commands.ts";
 import type { Result } from "../../../src/state/results.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../../src/state/transactions/weight.ts";
 import { put, withKey } from "../../state/helpers.ts";
@@ -71,6 +72,12 @@ describe("a leader with expensive writes", () => {
     const answers = Array.from({ length: LIMITS.pacedWrites.value + 3 }, () => world.submit(put("heavy", "")));
     world.router.route();
     expect(answers.flat()).toEqual(["SYNOD_ERR_BUSY", "SYNOD_ERR_BUSY"]);
+  });
+
+  it("takes a lease renewal although its queue is full", () => {
+    const world = new WriteWorld({ maxWrites: 1 });
+    const commands = [put("a", ""), put("b", ""), encodeCommand({ type: "renewLease", id: 7n })];
+    expect(commands.map((command) => world.submit(command))).toEqual([[], ["SYNOD_ERR_BUSY"], []]);
   });
 
   it("holds back those of a follower that is still receiving answers", () => {
