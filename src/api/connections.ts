@@ -6,8 +6,8 @@ import type { Ledger } from "../ledger/ledger.ts";
  */
 const RESERVED = 128;
 /** What TLS adds to a connection, and what it needs on top of that during the handshake. */
-const TLS_BYTES = 32 * 1024;
-const HANDSHAKE_BYTES = 24 * 1024;
+const TLS_BYTES = 40 * 1024;
+const HANDSHAKE_BYTES = 16 * 1024;
 
 type Phase = "silent" | "idle" | "busy";
 

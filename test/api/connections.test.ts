@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
 import { describe, expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
 import { Ledger } from "../../src/ledger/ledger.ts";
@@ -64,6 +65,23 @@ describe("a member's port at its limit of connections", () => {
     await eventually(() => idle.closed, "the idle one is closed");
     await expect(openWebSocket(endpoint)).rejects.toThrow("503");
     expect((await fetch(`${url}/readyz`)).status).toBe(200);
+  });
+
+  it("counts what a peer sends only until it is linked", async () => {
+    const ledger = new Ledger(64 * 1024 * 1024);
+    const linked = Promise.withResolvers<() => void>();
+    const accept = (_request: unknown, socket: Duplex, _head: Buffer, link: () => void): void => {
+      socket.resume();
+      linked.resolve(link);
+    };
+    const { port } = await startApi({ ledger, peers: { path: "/peer", accept } });
+    const peer = await rawSocket(port);
+    peer.write(
+      `GET /peer HTTP/1.1\r\nHost: x\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n${"x".repeat(200_000)}`,
+    );
+    await eventually(() => ledger.strangers.used > 200_000, "its bytes count");
+    (await linked.promise)();
+    expect([ledger.used, peer.closed]).toEqual([0, false]);
   });
 
   it("closes a connection that does not finish its headers in time", async () => {

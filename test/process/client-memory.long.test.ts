@@ -135,3 +135,20 @@ it("a watch gets a revision that is larger than the ledger, and then all memory 
   await expect.poll(transient, PATIENT).toBeLessThan(MIB);
   expect(members.peakMibOf("a")).toBeLessThan(MEMORY_MIB);
 });
+
+it("a connection without an etcd user stays a stranger's once authentication is enabled", async () => {
+  const root = grpc();
+  await root.call("Auth/UserAdd", { name: "root", password: "secret" });
+  await root.call("Auth/UserGrantRole", { user: "root", role: "root" });
+  await root.call("Auth/AuthEnable");
+  const { token } = await root.call("Auth/Authenticate", { name: "root", password: "secret" });
+  const strangerBytes = async (metadata: Record<string, string>): Promise<number> => {
+    const client = grpc();
+    await client.call("Cluster/MemberList", {}, metadata);
+    for (let stream = 0; stream < 1_000; stream++) client.open("Watch/Watch", metadata);
+    await client.call("Cluster/MemberList", {}, metadata);
+    return metric(url, "synod_client_stranger_bytes");
+  };
+  expect(await strangerBytes({ token })).toBeLessThan(MIB);
+  expect(await strangerBytes({})).toBeGreaterThan(MIB);
+});

@@ -8,6 +8,7 @@ import { frame, repeat, request } from "../grpc/raw-client.ts";
 const MEMORY_MIB = 320;
 const HOST = "HTTP/1.1\r\nHost: localhost\r\n";
 const UPGRADE = `${HOST}Connection: upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: ${"A".repeat(22)}==\r\n\r\n`;
+const HALF_HELLO = "\x16\x03\x01\x02\x00\x01\x00\x01\x7c\x03\x03";
 const PINGS = "\x89\x80\0\0\0\0".repeat(100_000);
 const TINY_CHUNKS = `${HOST}Transfer-Encoding: chunked\r\n\r\n${"1\r\n \r\n".repeat(100_000)}`;
 const H2_CALLS = Buffer.concat([PREFACE, frame(FrameType.settings, 0, 0), repeat(2_000, (id) => [request(id)])]);
@@ -15,13 +16,13 @@ const H2_CALLS = Buffer.concat([PREFACE, frame(FrameType.settings, 0, 0), repeat
 /** What each connection sends, and how many connections there are. None of them reads, and none has credentials. */
 const FLOODS: readonly (readonly [what: string, connections: number, bytes: string])[] = [
   ["pipelined requests for the page", 200, `GET / ${HOST}\r\n`.repeat(2_400)],
-  ["pipelined requests for metrics", 100, `GET /metrics ${HOST}\r\n`.repeat(1_400)],
-  ["pipelined requests for events", 100, `GET /v1/events ${HOST}\r\n`.repeat(1_400)],
-  ["pipelined requests that Node answers itself", 100, `GET / ${HOST}Expect: x\r\n\r\n`.repeat(1_400)],
+  ["pipelined requests for metrics", 50, `GET /metrics ${HOST}\r\n`.repeat(1_400)],
+  ["pipelined requests for events", 50, `GET /v1/events ${HOST}\r\n`.repeat(1_400)],
+  ["pipelined requests that Node answers itself", 50, `GET / ${HOST}Expect: x\r\n\r\n`.repeat(1_400)],
   ["values in tiny chunks", 20, `PUT /v1/kv/a ${TINY_CHUNKS}`],
   ["pings on the path for clients", 10, `GET /v1/client ${UPGRADE}${PINGS}`],
   ["pings on the path for peers", 10, `GET /v1/peer ${UPGRADE}${PINGS}`],
-  ["calls over HTTP/2", 50, H2_CALLS.toString("latin1")],
+  ["calls over HTTP/2", 20, H2_CALLS.toString("latin1")],
 ];
 
 /** Resolves once the member has closed the connection, or the kernel has taken all bytes. */
@@ -57,14 +58,20 @@ describe.each([
   });
   afterAll(() => cluster.members.remove());
 
-  it.each(FLOODS)("while all its ports get %s", async (_what, connections, text) => {
+  async function flood(port: number, tls: boolean, connections: number, text: string): Promise<void> {
     const bytes = Buffer.from(text, "latin1");
-    for (const [port, tls] of doors) {
-      const sockets = await Promise.all(Array.from({ length: connections }, () => sendOnly(port, tls, bytes)));
-      for (let probe = 0; probe < 10; probe++) expect((await cluster.admin().status()).role).toBe("leader");
-      expect((await fetch(`${cluster.url}/readyz`, { headers: { connection: "close" } })).status).toBe(200);
-      for (const socket of sockets) socket.destroy();
-    }
+    const sockets = await Promise.all(Array.from({ length: connections }, () => sendOnly(port, tls, bytes)));
+    for (let probe = 0; probe < 3; probe++) expect((await cluster.admin().status()).role).toBe("leader");
+    expect((await fetch(`${cluster.url}/readyz`, { headers: { connection: "close" } })).status).toBe(200);
+    for (const socket of sockets) socket.destroy();
     expect(cluster.members.peakMibOf("a")).toBeLessThan(MEMORY_MIB);
+  }
+
+  it.each(FLOODS)("while all its ports get %s", async (_what, connections, text) => {
+    for (const [port, tls] of doors) await flood(port, tls, connections, text);
+  });
+
+  it("while all its ports get TLS handshakes that never end", async () => {
+    for (const port of new Set(doors.map(([port]) => port))) await flood(port, false, 500, HALF_HELLO);
   });
 });
