@@ -12,6 +12,8 @@ const MODEST_BYTES = 128 * 1024;
 /** The share of the limit for strangers, and what is left of it while the whole ledger is full. */
 const STRANGERS_SHARE = 1 / 4;
 const LAST_STRANGERS_SHARE = 1 / 16;
+/** Strangers get no more than this, however large the member is. It has room for 256 TLS handshakes. */
+const MAX_STRANGER_BYTES = 16 * 1024 * 1024;
 /** The share that connections and watches may keep, and the share up to which modest accounts may keep more. */
 const KEPT_SHARE = 5 / 8;
 const LAST_KEPT_SHARE = 3 / 4;
@@ -58,6 +60,7 @@ class Side {
  */
 export class Ledger {
   readonly limit: number;
+  readonly strangersLimit: number;
   /** Called for each refusal, and for each connection that the ledger closes. */
   readonly onLimit: () => void;
   /** Only `Account` changes the fields from here to `shared`. */
@@ -75,6 +78,7 @@ export class Ledger {
 
   constructor(limit: number, onLimit: () => void = () => {}) {
     this.limit = limit;
+    this.strangersLimit = Math.min(limit * STRANGERS_SHARE, MAX_STRANGER_BYTES);
     this.onLimit = onLimit;
   }
 
@@ -108,10 +112,11 @@ export class Ledger {
   settle(): void {
     for (;;) {
       const isFull = this.used > this.limit;
-      if (this.strangers.used > this.limit * (isFull ? LAST_STRANGERS_SHARE : STRANGERS_SHARE)) {
+      const { used } = this.strangers;
+      if (used > this.strangersLimit || (isFull && used > this.limit * LAST_STRANGERS_SHARE)) {
         // Peers and probes are strangers only for a moment, so age counts too.
-        this.#evict(this.strangers, ({ used, number }) => used * (this.opened - number + 1));
-      } else if (isFull) this.#evict(this.admitted, ({ used }) => used);
+        this.#evict(this.strangers, (account) => account.used * (this.opened - account.number + 1));
+      } else if (isFull) this.#evict(this.admitted, (account) => account.used);
       else return;
     }
   }
@@ -179,11 +184,10 @@ export class Account {
   /** Whether there is room for work that can wait or be refused. Everybody gets at least a fair share. */
   admits(bytes: number): boolean {
     if (this.#closed) return false;
-    const { limit, used, kept, strangers } = this.ledger;
+    const { limit, used, kept, strangers, strangersLimit } = this.ledger;
     if (this.used + bytes <= MODEST_BYTES) return true;
     const fits = used + bytes <= kept + (limit - kept) * NEW_WORK_SHARE;
-    if (this.isStranger)
-      return (fits && strangers.used + bytes <= limit * STRANGERS_SHARE * NEW_WORK_SHARE) || this.#refuse();
+    if (this.isStranger) return (fits && strangers.used + bytes <= strangersLimit * NEW_WORK_SHARE) || this.#refuse();
     const { clients, accounts } = this.#client.side;
     const isFair = this.#client.used + bytes <= limit / 2 / clients.size || this.used + bytes <= limit / 2 / accounts;
     return fits || isFair || this.#refuse();
