@@ -143,7 +143,14 @@ export class VolatileFileSystem implements FileSystem {
   }
 
   async #find(path: string): Promise<VolatileFile | undefined> {
-    return (await this.#folder(dirname(path))).names.get(basename(path));
+    try {
+      return (await this.#folder(dirname(path))).names.get(basename(path));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+      // The folder is missing too. It may be created later.
+      this.#folders.delete(dirname(path));
+      return undefined;
+    }
   }
 
   async #change(path: string, change: Change): Promise<void> {
