@@ -1,9 +1,10 @@
 import type { JSONWebKeySet, JWTPayload, JWTVerifyGetKey } from "jose";
+import { LIMITS } from "../errors/limits.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { type AccessFile, sha256 } from "./access-file.ts";
 import type { Principal, ServiceAccount } from "./principal.ts";
 
-const MAX_TOKEN_CHARS = 8192;
+const MAX_TOKEN_CHARS = LIMITS.tokenBytes.value;
 /** Members check tokens offline, so a deleted ServiceAccount keeps its access until its token expires. */
 const MAX_LIFETIME_S = 24 * 60 * 60;
 /** How far the issuer's clock may be ahead of this member's. */
@@ -11,8 +12,8 @@ const CLOCK_TOLERANCE_S = 60;
 const ALGORITHMS = ["RS256", "ES256", "ES384", "ES512"];
 const MAX_CACHED = 4096;
 /** Limits on concurrent signature checks. The per-address limit keeps a flood from locking out other clients. */
-const MAX_CHECKS = 1024;
-const MAX_CHECKS_PER_ADDRESS = 64;
+const MAX_CHECKS = LIMITS.tokenChecks.value;
+const MAX_CHECKS_PER_ADDRESS = LIMITS.addressTokenChecks.value;
 
 /** Turns tokens into principals, for one version of `access.json`. */
 export class Authenticator {

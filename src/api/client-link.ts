@@ -2,6 +2,7 @@ import type { WebSocket } from "ws";
 import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
 import { ByteWriter } from "../codec/byte-writer.ts";
 import { CONNECTION_ID, MAX_OUTSTANDING, readRequest, type Request } from "../client/protocol.ts";
+import { LIMITS } from "../errors/limits.ts";
 import { badRequest } from "../input/checks.ts";
 import {
   writeChangesHead,
@@ -36,7 +37,7 @@ const RESUME_BYTES = 256 * 1024;
  * Above this number of unsent bytes, reads are refused as busy. Otherwise the outstanding reads could need gigabytes of
  * memory.
  */
-const MAX_UNSENT_BYTES = 16 * 1024 * 1024;
+const MAX_UNSENT_BYTES = LIMITS.linkUnsentBytes.value;
 /** Changes up to this size are copied into the message. Larger ones are sent from the memory that all links share. */
 const COPIED_BYTES = 16 * 1024;
 /** The connection is closed if one message has more refused requests than this. */

@@ -6,6 +6,7 @@ import { ttl } from "../client/numbers.ts";
 import { randomLeaseId } from "../client/random-ids.ts";
 import { refusalError } from "../client/refusal.ts";
 import { transactionCheck } from "../client/transaction-request.ts";
+import { LIMITS } from "../errors/limits.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { integer, object } from "../input/checks.ts";
 import { Job } from "../scheduler/job.ts";
@@ -22,7 +23,7 @@ import type { Route } from "./routes.ts";
 import type { Query, QueryResult, Service } from "./service.ts";
 
 /** Room for a transaction with the largest value, as base64. */
-const MAX_TRANSACTION_BODY_BYTES = 4 * 1024 * 1024;
+const MAX_TRANSACTION_BODY_BYTES = LIMITS.transactionBodyBytes.value;
 
 const transactionBody = transactionCheck(JSON_NOTATION);
 const grantBody = object<{ ttlMs: number; id?: LeaseId }>({ ttlMs: ttl, id: readLeaseId }, ["ttlMs"]);

@@ -1,9 +1,10 @@
+import { LIMITS } from "../errors/limits.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { EventStream } from "./event-stream.ts";
 import { parseInteger } from "./request-fields.ts";
 import type { Route } from "./routes.ts";
 
-const MAX_STREAMS = 256;
+const MAX_STREAMS = LIMITS.eventStreams.value;
 
 /** The open `GET /v1/events` streams. A single timer sends the heartbeats for all of them. */
 export class EventStreams {

@@ -6,6 +6,7 @@ import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest }
 import { PROOF_HEADER, PROOF_PATH } from "../auth/call-proof.ts";
 import { listenOptions } from "../client/host-port.ts";
 import { CLIENT_PATH } from "../client/protocol.ts";
+import { LIMITS } from "../errors/limits.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { badRequest } from "../input/checks.ts";
 import { createCountedServer } from "../ledger/http-server.ts";
@@ -36,7 +37,7 @@ import { WatchStreams } from "./watch-streams.ts";
 const READS: ReadonlySet<string> = new Set(["GET", "HEAD"]);
 const MAX_URL_PART_LENGTH = 8192;
 /** Node silently drops headers beyond its own limit, and an idempotency key could be among them. */
-const MAX_HEADERS = 256;
+const MAX_HEADERS = LIMITS.headers.value;
 const DEFAULT_HEADERS_TIMEOUT_MS = 10_000;
 /**
  * A connection is closed if the headers of its first request are still incomplete after this multiple of the header

@@ -1,4 +1,5 @@
 import type { FastifyRequest } from "fastify";
+import { LIMITS } from "../errors/limits.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { badRequest } from "../input/checks.ts";
 import { keysWithPrefix, type KeyRange, oneKey } from "../state/key-range.ts";
@@ -7,7 +8,7 @@ import { parseInteger, type QueryParameters } from "./request-fields.ts";
 import type { Route } from "./routes.ts";
 import { WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
 
-const MAX_STREAMS = 1000;
+const MAX_STREAMS = LIMITS.httpWatches.value;
 const HEARTBEAT_MS = 5000;
 
 /** The open responses to `GET /v1/watch`. A single timer sends the heartbeats for all of them. */

@@ -1,5 +1,6 @@
 import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
 import type { ByteWriter } from "../codec/byte-writer.ts";
+import { LIMITS } from "../errors/limits.ts";
 import type { Query } from "../state/queries.ts";
 import { readQuery, writeQuery } from "./query-codec.ts";
 import type { Consistency } from "./types.ts";
@@ -24,22 +25,22 @@ import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-
 export const CLIENT_PATH = "/v1/client";
 
 /** Size limit for a message to a member. */
-export const MAX_MESSAGE_BYTES = 2 * 1024 * 1024;
+export const MAX_MESSAGE_BYTES = LIMITS.messageBytes.value;
 
 /** Size limit for a message from a member. The largest message holds a change with two maximum-size values. */
 export const MAX_REPLY_BYTES = 4 * 1024 * 1024;
 
 /** Limit on the unanswered requests of one connection. Further ones are refused with `SYNOD_ERR_BUSY`. */
-export const MAX_OUTSTANDING = 4096;
+export const MAX_OUTSTANDING = LIMITS.linkRequests.value;
 
 /** Limit on the watches of one connection, and so of one client. Further ones are refused with `SYNOD_ERR_BUSY`. */
-export const MAX_WATCHES = 10_000;
+export const MAX_WATCHES = LIMITS.linkWatches.value;
 
 /** The id of an error that concerns the whole connection. */
 export const CONNECTION_ID = 0;
 
 /** Highest `limit` of a range request. */
-export const MAX_RANGE_LIMIT = 10_000;
+export const MAX_RANGE_LIMIT = LIMITS.rangeLimit.value;
 
 /** The default `limit` for a range request. */
 export const DEFAULT_RANGE_LIMIT = 100;

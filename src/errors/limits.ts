@@ -58,6 +58,15 @@ const REQUEST = {
   pipelinedRequests: count(64, "Unanswered requests on one HTTP connection", "The connection is closed."),
   smallChunks: count(1_024, "Chunks of a body, plus one for every 64 bytes", "The connection is closed."),
   messageFragments: count(64, "Fragments of a WebSocket message", "The connection is closed."),
+  rangeLimit: count(10_000, "The limit of a page, except on the etcd port", "SYNOD_ERR_BAD_REQUEST"),
+  headers: count(256, "Headers of an HTTP request", "SYNOD_ERR_BAD_REQUEST"),
+  transactionBodyBytes: bytes(4 * MIB, "The JSON body of a transaction", "The request is refused."),
+  messageBytes: bytes(2 * MIB, "A WebSocket message", "The connection is closed."),
+  tokenBytes: bytes(8 * KIB, "A token", "SYNOD_ERR_UNAUTHENTICATED"),
+  etcdRequestBytes: bytes(1536 * KIB, "A request to the etcd port", "The etcd port says: request is too large."),
+  etcdFields: count(32_768, "Fields in a request to the etcd port", "The request is refused."),
+  passwordBytes: bytes(KIB, "The password of an etcd user", "The request is refused."),
+  gatewayResponseBytes: bytes(16 * MIB, "A response of the JSON gateway", "The request runs, but answers 429."),
 };
 
 /** The limits on what waits in one member. */
@@ -68,6 +77,14 @@ const MEMBER = {
   waitingReads: count(8_192, "Expensive reads that wait", "SYNOD_ERR_BUSY"),
   waitingPasswords: count(256, "Passwords that wait for their check", "The etcd port says: too many requests."),
   writeWaitMs: time(5 * SECOND, "The time for which a write waits to be proposed", "SYNOD_ERR_BUSY"),
+  linkRequests: count(4_096, "Unanswered requests on one WebSocket", "SYNOD_ERR_BUSY"),
+  linkWatches: count(10_000, "Watches on one WebSocket", "SYNOD_ERR_BUSY"),
+  linkUnsentBytes: bytes(16 * MIB, "Unread answers on one WebSocket", "SYNOD_ERR_BUSY"),
+  httpWatches: count(1_000, "Watches over HTTP", "SYNOD_ERR_BUSY"),
+  eventStreams: count(256, "Streams of events", "SYNOD_ERR_BUSY"),
+  tokenChecks: count(1_024, "Tokens that wait for their check", "SYNOD_ERR_BUSY"),
+  addressTokenChecks: count(64, "Those from one address", "SYNOD_ERR_BUSY"),
+  exports: count(2, "Snapshots and hashes on the etcd port", "The request is refused."),
 };
 
 /** The limits in the groups of docs/limits.md, which `npm run limits` writes from them. */

@@ -1,5 +1,6 @@
 import type Long from "long";
 import type { Backup } from "../api/service.ts";
+import { LIMITS } from "../errors/limits.ts";
 import { hashKeys } from "../etcd-snapshot/hash.ts";
 import { ETCD_STORAGE_VERSION } from "../etcd-snapshot/records.ts";
 import { writeSnapshot } from "../etcd-snapshot/write-snapshot.ts";
@@ -11,7 +12,7 @@ import { toCount } from "./proto/integers.ts";
 import type { Store } from "./store.ts";
 
 /** An export keeps the member from freeing deleted keys, so we limit the number and duration of exports. */
-const MAX_EXPORTS = 2;
+const MAX_EXPORTS = LIMITS.exports.value;
 const EXPORT_MS = 10 * 60_000;
 
 /** The methods that read all keys with their history. The caller must be allowed to back up or read all keys. */

@@ -1,4 +1,5 @@
 import type { Type } from "protobufjs";
+import { LIMITS } from "../errors/limits.ts";
 import { type Call, type CallListener, Code } from "../grpc/call.ts";
 import { EtcdError, etcdError, toEtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
@@ -7,7 +8,7 @@ import { checkProtobufFields } from "./request-size.ts";
 import type { Store } from "./store.ts";
 
 /** etcd's limit on a request, in bytes. */
-export const MAX_REQUEST_BYTES = 1536 * 1024;
+export const MAX_REQUEST_BYTES = LIMITS.etcdRequestBytes.value;
 /** The transport's limit is higher, so that a slightly oversized request gets the etcd error that clients expect. */
 export const MAX_MESSAGE_BYTES = MAX_REQUEST_BYTES + 512 * 1024;
 

@@ -1,11 +1,12 @@
 import protobuf, { type Type } from "protobufjs";
+import { LIMITS } from "../errors/limits.ts";
 import { etcdError } from "./errors.ts";
 
 // A request of a million empty operations is small on the wire. Decoding it would take seconds and hundreds of
 // megabytes, so these checks come first (rule 26, bounded work).
 
 /** The largest valid transaction has fewer fields than this. */
-const MAX_FIELDS = 32_768;
+const MAX_FIELDS = LIMITS.etcdFields.value;
 const LENGTH_DELIMITED = 2;
 
 /** Throws an `EtcdError` if a protobuf message has too many fields. May throw another error if it is malformed. */

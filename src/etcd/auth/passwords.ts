@@ -10,7 +10,7 @@ const COST = { N: 8_192, r: 8, p: 2 };
 const SCHEME = "scrypt1";
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
-const MAX_PASSWORD_BYTES = 1_024;
+const MAX_PASSWORD_BYTES = LIMITS.passwordBytes.value;
 export const MAX_QUEUED_PASSWORDS = LIMITS.waitingPasswords.value;
 
 /** The call that needs a hash. A `Store` is one. */

@@ -1,5 +1,6 @@
 import { type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
+import { LIMITS } from "../../errors/limits.ts";
 import { type Call, type CallHandler, type CallListener, Code } from "../../grpc/call.ts";
 import type { CountedRequest } from "../../ledger/http-messages.ts";
 import type { Account } from "../../ledger/ledger.ts";
@@ -15,7 +16,7 @@ const HTTP_STATUS = [200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400,
 /** Base64 and field names make a request larger than its protobuf. */
 const MAX_JSON_LENGTH = 2 * MAX_MESSAGE_BYTES;
 /** A response is held twice while it is converted to JSON, and tiny records grow to four times their size. */
-const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+const MAX_RESPONSE_BYTES = LIMITS.gatewayResponseBytes.value;
 /** As with gRPC, a response of this size is never refused. */
 const SMALL_RESPONSE_BYTES = 16 * 1024;
 const BASE64_GROWTH = 4 / 3;
