@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 
 /** The limit for a server that admits nobody, such as one for probes. Its callers get a quarter of this. */
 export const SMALL_SERVER_BYTES = 64 * 1024 * 1024;
-/** What a connection takes before it holds any data: its socket, its parser and its timers. */
+/** The memory of a connection that holds no data: its socket, its parser and its timers. */
 const CONNECTION_BYTES = 8 * 1024;
 /** The objects around one piece of data, however short it is. */
 export const CHUNK_BYTES = 512;
