@@ -1,6 +1,6 @@
 import type { ClientLoad } from "../client/types.ts";
 
-/** Beyond this many clients the table starts anew, so that changing addresses cannot make it grow. */
+/** Beyond this many clients the table is cleared, so that changing addresses cannot make it grow. */
 const MAX_CLIENTS = 4_096;
 
 type Counters = { -readonly [Name in keyof ClientLoad]: ClientLoad[Name] };

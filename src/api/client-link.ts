@@ -25,7 +25,7 @@ import { answerBytes, checkQuery } from "./query-bounds.ts";
 import type { QueryResult, Service, WriteOutcome } from "./service.ts";
 
 const BATCH_BYTES = 4096;
-/** What a link adds to its connection, and the objects of one outstanding request. */
+/** The memory that a link adds to its connection, and that of one outstanding request. */
 const LINK_BYTES = 8 * 1024;
 const REQUEST_BYTES = 1024;
 /** Replies of this many bytes are sent at once, without waiting for the end of the turn. */

@@ -51,7 +51,7 @@ async function spaceTable(client: SynodClient, prefix: string): Promise<string> 
   return largestFirst(["PREFIX", "KEYS", "BYTES"], rows);
 }
 
-/** What each client asked of one member during the sample. */
+/** The requests of each client to one member during the sample. */
 async function loadOf(endpoint: string): Promise<ClientLoad[]> {
   const ask = async (): Promise<readonly ClientLoad[]> => {
     const { body } = await send({ method: "GET", url: new URL("/v1/usage", endpoint), timeoutMs: CALL_MS });

@@ -143,7 +143,7 @@ export interface Status {
   readonly newestStateVersion: number;
 }
 
-/** The requests of one client to one member. The numbers grow, but a member may start them anew at any time. */
+/** The requests of one client to one member. The numbers grow, but a member may reset them at any time. */
 export interface ClientLoad {
   /** An identity such as `token:billing`, or `address:…` for a client without one. */
   readonly client: string;

@@ -84,7 +84,7 @@ const MEMBER = {
   eventStreams: count(256, "Streams of events", "SYNOD_ERR_BUSY"),
   tokenChecks: count(1_024, "Tokens that wait for their check", "SYNOD_ERR_BUSY"),
   addressTokenChecks: count(64, "Those from one address", "SYNOD_ERR_BUSY"),
-  exports: count(2, "Snapshots and hashes on the etcd port", "The request is refused."),
+  exports: count(2, "Snapshots and hashes on the etcd port", "The etcd port says: too many requests."),
 };
 
 /** The limits in the groups of docs/limits.md, which `npm run limits` writes from them. */
@@ -93,10 +93,10 @@ export const LIMIT_GROUPS = { state: STATE, request: REQUEST, member: MEMBER };
 /** Every fixed limit that a client can reach. The limits on memory follow from a member's memory plan instead. */
 export const LIMITS = { ...STATE, ...REQUEST, ...MEMBER } satisfies Record<string, Limit>;
 
-/** What a key counts toward a quota on top of its bytes, so that tiny keys cannot fill the memory. */
+/** A key counts this much on top of its bytes, so that tiny keys cannot fill the memory. */
 const KEY_OVERHEAD_BYTES = 64;
 
-/** What a key counts toward a quota. A `valueBytes` of null means that it does not exist. */
+/** The size of a key for a quota. A `valueBytes` of null means that it does not exist. */
 export function quotaBytesOf(key: Uint8Array, valueBytes: number | null): number {
   return valueBytes === null ? 0 : KEY_OVERHEAD_BYTES + key.length + valueBytes;
 }

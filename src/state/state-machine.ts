@@ -65,7 +65,7 @@ export class StateMachine {
   #unfinished: Steps<Result> | null = null;
   /** The owner of the current command. */
   #owner: Owner = NOBODY;
-  /** Who the current command uses its session as. A command from the etcd port uses the member's own session. */
+  /** The owner for the check of its session. A command from the etcd port uses the member's own session. */
   #sessionOwner: Owner = NOBODY;
   #slot: number;
   #version: number;
@@ -130,8 +130,8 @@ export class StateMachine {
   }
 
   /**
-   * What the commands since `forgetWork` have cost beyond their size, in bytes of log that would take as long to
-   * replay. It tells a member when to take a snapshot, and is not part of the replicated state.
+   * The cost of the commands since `forgetWork` beyond their size, in bytes of log that would take as long to replay.
+   * It tells a member when to take a snapshot, and is not part of the replicated state.
    */
   get workSinceSnapshot(): number {
     return this.#workSinceSnapshot;

@@ -37,7 +37,7 @@ export interface StateBytes {
   readonly history: number;
   /** All memory allocated for keys and history, including unused gaps. */
   readonly store: number;
-  /** What deleting all keys would add to `store`, until the next compaction. */
+  /** The memory that deleting all keys would add to `store`, until the next compaction. */
   readonly deletions: number;
   /** Sessions, idempotency keys, leases and users. They are objects on the JavaScript heap. */
   readonly heap: number;

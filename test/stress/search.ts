@@ -1,7 +1,7 @@
 import type { SeededRandom } from "../../src/scenario/seeded-random.ts";
 import { drawRequest, type Request } from "./grammar.ts";
 
-/** What one request cost, for each byte of it. */
+/** The cost of one request, for each byte of it. */
 export type Cost = Readonly<Record<"microseconds" | "answer bytes" | "state bytes", number>>;
 
 interface Champion {

@@ -7,7 +7,7 @@ export const PREFIX = "stress/keys/";
 /** The ids of the leases begin here. */
 export const FIRST_LEASE = 0x5757_0000_0000;
 
-/** What the cluster holds while it is attacked. Each key is written `versions` times. */
+/** The state of the cluster while it is attacked. Each key is written `versions` times. */
 export const STATES = {
   "tiny keys": { keys: 40_000, valueBytes: 1, versions: 1, leases: 1 },
   "huge values": { keys: 48, valueBytes: 1_000 * 1024, versions: 1, leases: 1 },

@@ -27,7 +27,7 @@ export function sizeHeap(): void {
   process.execve?.(process.execPath, [process.execPath, "--disable-sigusr1", ...flags, ...process.execArgv, ...args]);
 }
 
-/** The flags for Node.js that `given` lacks. Whoever has sized a generation of the heap keeps that choice. */
+/** The flags for Node.js that `given` lacks. A size that the user has set stays. */
 export function heapFlags(processBytes: number, given: string): string[] {
   const { youngBytes, firstOldBytes, oldBytes } = planHeap(processBytes);
   const flag = (name: string, bytes: number): string => `--${name}-space-size=${Math.ceil(bytes / MIB)}`;

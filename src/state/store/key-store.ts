@@ -60,7 +60,7 @@ export interface StoreBytes {
   readonly history: number;
   /** All memory that the store holds, including the gaps between versions. */
   readonly allocated: number;
-  /** What deleting all keys would add, until the next compaction. Each deletion holds a copy of its key. */
+  /** The memory that deleting all keys would add, until the next compaction. Each deletion holds a copy of its key. */
   readonly deletions: number;
 }
 

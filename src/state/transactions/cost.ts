@@ -12,8 +12,8 @@ const COMPARED_BYTES_PER_KEY = 256;
 const CHANGES_PER_KEY = 8;
 
 /**
- * What a transaction can cost beyond its own size, whichever branches run. It counts keys and bytes of the replicated
- * state, so it is the same on every member (rule 26, bounded work).
+ * The most that a transaction can cost beyond its own size, whichever branches run. It counts keys and bytes of the
+ * replicated state, so it is the same on every member (rule 26, bounded work).
  *
  * Deletes and counts cost nothing here. A count takes no scan, and each key can be deleted only once.
  */

@@ -14,7 +14,7 @@ const key = keyFromText("a");
 
 interface Case {
   command(retry: RetryToken): Command;
-  /** What other clients do while the answer is lost. A second execution must be able to harm them. */
+  /** Other clients act while the answer is lost. A second execution must be able to harm them. */
   meanwhile(machine: Machine): unknown;
 }
 
