@@ -494,7 +494,7 @@ export class Member {
     const moreToApply = this.#applier.run();
     this.#reads.release();
     this.#watches.changed();
-    if (this.#writes.isPacing) this.#forwardedWrites.flush();
+    if (this.#writes.holdsBack) this.#forwardedWrites.flush();
     this.#parts.links.flush();
     this.#leaderTimers.update();
     if (moreWrites || moreToApply) this.#schedule();

@@ -45,7 +45,8 @@ export function* readRange(
     total += passing.length;
     bytes += sizeOf(passing);
     found.push(...passing);
-    if (order === undefined && (found.length > limit || bytes > maxBytes)) break;
+    // The first item is returned whatever its size, so only a second one shows that there is more.
+    if (order === undefined && (found.length > limit || (bytes > maxBytes && found.length > 1))) break;
     if (order !== undefined && found.length > 2 * limit + KEYS_PER_STEP) found = yield* best(found, order, limit);
     yield;
   }

@@ -1,9 +1,10 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { LIMITS } from "../../src/errors/limits.ts";
 import { encodeCommand, NO_RETRY, validateCommand } from "../../src/state/commands.ts";
 import { keyFromText } from "../../src/state/key.ts";
 import { keysWithPrefix, oneKey } from "../../src/state/key-range.ts";
 import { NO_LEASE, type RangeQuery } from "../../src/state/records.ts";
+import { KeyTree } from "../../src/state/store/key-tree.ts";
 import type { Compare, Operation, Transaction } from "../../src/state/transactions/transaction.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../src/state/transactions/weight.ts";
 import { bytesOfSnapshot, del, Machine, put, restore } from "./helpers.ts";
@@ -146,5 +147,28 @@ describe("the budget", () => {
     ["a large value", { value: new Uint8Array(LIMITS.valueBytes.value + 1) }, "SYNOD_ERR_VALUE_TOO_LARGE"],
   ])("refuses a put with %s that got into the log", (_, fields, code) => {
     expect(new Machine().apply(encode(steps([{ ...MARK, ...fields } as Operation])))).toMatchObject({ code });
+  });
+});
+
+describe("a range", () => {
+  it("says that there is more after a large first record, however many keys it must pass", () => {
+    const machine = new Machine();
+    machine.apply(put("k/a", `${LARGE_VALUE}x`));
+    const { revision } = machine.run({ then: [{ put: "k/z", value: "" }] });
+    for (let index = 0; index < KEYS; index++) machine.apply(put(`k/m${index}`, ""));
+    const all = { type: "range", ...keysWithPrefix(keyFromText("k/")), limit: 0 } as const;
+    for (const query of [{ revision }, { revision: 0, filter: { ...FILTER, maxModRevision: revision } }])
+      expect(machine.state.answer({ ...all, ...query })).toMatchObject({ items: [{ modRevision: 2 }], more: true });
+  });
+
+  it("jumps over deleted keys", () => {
+    const machine = filled();
+    machine.apply(put("tail", ""));
+    machine.run({ then: [{ delete: { prefix: "small/" } }] });
+    const seek = vi.spyOn(KeyTree.prototype, "seek");
+    onTestFinished(() => seek.mockRestore());
+    const answer = machine.state.answer({ type: "range", ...SMALL, end: keyFromText("u"), revision: 0, limit: 0 });
+    expect(answer).toMatchObject({ items: [{ key: keyFromText("tail") }] });
+    expect(seek.mock.calls.length).toBeLessThanOrEqual(3);
   });
 });

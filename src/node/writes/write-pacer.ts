@@ -7,24 +7,26 @@ const LANE_WEIGHT = FULL_WEIGHT / 2;
  * Limits the weight of the writes that a leader has proposed but not applied yet (rule 26, bounded work). The budget of
  * the state machine bounds one command. This bounds how many expensive ones the next write can find ahead of it.
  *
- * Light and heavy writes have a lane each, so neither kind can starve the other.
+ * Ordinary transactions, light scans and heavy writes have a lane each, so no kind can starve another.
  */
 export class WritePacer {
-  #light = 0;
-  #heavy = 0;
+  readonly #lanes = { ordinary: 0, light: 0, heavy: 0 };
 
   /** Whether a write of this weight may be proposed now. */
   hasRoomFor(weight: number): boolean {
-    return (weight <= LIGHT_WEIGHT ? this.#light : this.#heavy) < LANE_WEIGHT;
+    return this.#lanes[laneOf(weight)] < LANE_WEIGHT;
   }
 
   add(weight: number): void {
-    if (weight <= LIGHT_WEIGHT) this.#light += weight;
-    else this.#heavy += weight;
+    if (weight > 0) this.#lanes[laneOf(weight)] += weight;
   }
 
   remove(weight: number): void {
-    if (weight <= LIGHT_WEIGHT) this.#light -= weight;
-    else this.#heavy -= weight;
+    if (weight > 0) this.#lanes[laneOf(weight)] -= weight;
   }
+}
+
+function laneOf(weight: number): "ordinary" | "light" | "heavy" {
+  if (weight < LIGHT_WEIGHT) return "ordinary";
+  return weight === LIGHT_WEIGHT ? "light" : "heavy";
 }

@@ -219,6 +219,11 @@ export class WriteRouter {
     return (this.#waiting[0]?.weight ?? 0) > 0;
   }
 
+  /** Whether some writes may wait for long, although this member leads. */
+  get holdsBack(): boolean {
+    return this.isPacing || (this.#waiting.length > 0 && this.#port.logFull());
+  }
+
   /** Whether `route` has writes to send and a member that may accept them. */
   get routable(): boolean {
     return (

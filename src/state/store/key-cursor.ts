@@ -35,8 +35,11 @@ export class KeyCursor {
         place.index += 1;
         if (!existing || entry < ABSENT) return (entry & ~ABSENT) >>> 0;
       }
-      if (place.end === null) return 0;
-      this.#tree.seek(place.end, place);
+      // Any number of leaves with only deleted keys may follow an empty one.
+      const next =
+        existing && place.existing === 0 && place.end !== null ? this.#tree.nextFilledLeaf(place.end) : place.end;
+      if (next === null) return 0;
+      this.#tree.seek(next, place);
     }
   }
 }

@@ -184,6 +184,24 @@ export class KeyTree {
     return rank;
   }
 
+  /**
+   * The lower bound of the first leaf from `bound` on that has an existing key; null if there is none. `bound` is the
+   * lower bound of a leaf.
+   */
+  nextFilledLeaf(bound: Uint8Array): Uint8Array | null {
+    let rank = this.rank(bound);
+    if (rank === this.existing) return null;
+    let lower = bound;
+    for (let node = this.#root; node instanceof Branch;) {
+      let slot = 0;
+      for (; rank >= (node.children[slot] as Leaf | Branch).existing; slot++)
+        rank -= (node.children[slot] as Leaf | Branch).existing;
+      if (slot > 0) lower = node.bounds[slot - 1] as Uint8Array;
+      node = node.children[slot] as Leaf | Branch;
+    }
+    return lower;
+  }
+
   /** The position of the first key at or after `key`. Updates `place` if it is given. */
   seek(key: Uint8Array, place?: LeafPosition): LeafPosition {
     this.#search(key);

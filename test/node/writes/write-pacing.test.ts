@@ -46,6 +46,13 @@ describe("a leader with expensive writes", () => {
     expect(world.sentKeys[0]?.at(-1)).toBe("heavy");
   });
 
+  it("does not hold up an ordinary transaction for a flood of scans", () => {
+    const world = leader();
+    world.weights.set("update", 7);
+    submit(world, ...Array.from({ length: 2 * LIMITS.pacedWrites.value }, () => "light"), "update");
+    expect(world.sentKeys[0]?.at(-1)).toBe("update");
+  });
+
   it("weighs a write again when its turn comes", () => {
     const world = leader();
     world.weights.set("grows", LIGHT_WEIGHT + 1);
@@ -78,6 +85,15 @@ describe("a leader with expensive writes", () => {
     const world = new WriteWorld({ maxWrites: 1 });
     const commands = [put("a", ""), put("b", ""), encodeCommand({ type: "renewLease", id: 7n })];
     expect(commands.map((command) => world.submit(command))).toEqual([[], ["SYNOD_ERR_BUSY"], []]);
+  });
+
+  it("says that it holds writes back, also while its log is full", () => {
+    const world = leader();
+    submit(world, "free");
+    expect(world.router.holdsBack).toBe(false);
+    world.logFull = true;
+    submit(world, "free");
+    expect(world.router.holdsBack).toBe(true);
   });
 
   it("holds back those of a follower that is still receiving answers", () => {
