@@ -19,7 +19,7 @@ export function memberRoutes(service: Service): readonly Route[] {
       method: "GET",
       path: "/v1/usage",
       access: "client",
-      handler: (request) => ({ clients: request.caller.load() }),
+      handler: (request) => ({ member: service.identity().name, clients: request.caller.load() }),
     },
     {
       method: "GET",

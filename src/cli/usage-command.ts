@@ -11,7 +11,13 @@ import { formatTable } from "./table.ts";
 const SAMPLE_SECONDS = 2;
 const CALL_MS = 5_000;
 const MAX_ROWS = 20;
+const MAX_ATTEMPTS = 20;
 const SLASH = 0x2f;
+
+interface MemberLoad {
+  readonly member: string;
+  readonly clients: readonly ClientLoad[];
+}
 
 export function usageCommand(): Command {
   return withEndpoint(new Command("usage"))
@@ -27,7 +33,9 @@ async function showUsage(prefix: string, { endpoint }: EndpointFlags): Promise<v
   await using client = new SynodClient({ endpoints });
   process.stdout.write(`${await spaceTable(client, prefix)}\n`);
   const measured = loads.flatMap((load) => (load.status === "fulfilled" ? [load.value] : []));
-  if (measured.length > 0) process.stdout.write(loadTable(measured.flat()));
+  const members = new Map(measured.map(({ member, clients }) => [member, clients]));
+  if (members.size > 0)
+    process.stdout.write(`The load on ${[...members.keys()].join(", ")}:\n${loadTable([...members.values()].flat())}`);
   loads.forEach((load, index) => {
     if (load.status === "rejected")
       process.stderr.write(`The load of ${endpoints[index]} is not included: ${(load.reason as Error).message}\n`);
@@ -52,14 +60,15 @@ async function spaceTable(client: SynodClient, prefix: string): Promise<string> 
 }
 
 /** The requests of each client to one member during the sample. */
-async function loadOf(endpoint: string): Promise<ClientLoad[]> {
-  const ask = async (): Promise<readonly ClientLoad[]> => {
-    const { body } = await send({ method: "GET", url: new URL("/v1/usage", endpoint), timeoutMs: CALL_MS });
-    return (JSON.parse(body.toString("utf8")) as { readonly clients: readonly ClientLoad[] }).clients;
-  };
-  const earlier = new Map((await ask()).map((load) => [load.client, load]));
+async function loadOf(endpoint: string): Promise<MemberLoad> {
+  const first = await ask(endpoint);
   await pause(SAMPLE_SECONDS * 1_000);
-  return (await ask()).map((load) => {
+  let second = await ask(endpoint);
+  // Behind a load balancer, each request can reach another member.
+  for (let left = MAX_ATTEMPTS; second.member !== first.member && left > 0; left--) second = await ask(endpoint);
+  if (second.member !== first.member) throw new Error(`${first.member} answered once, and then only other members.`);
+  const earlier = new Map(first.clients.map((load) => [load.client, load]));
+  const clients = second.clients.map((load) => {
     const since = (name: Exclude<keyof ClientLoad, "client">): number =>
       Math.max(0, load[name] - (earlier.get(load.client)?.[name] ?? 0));
     const [reads, writes, writtenBytes, watches] = [
@@ -70,6 +79,12 @@ async function loadOf(endpoint: string): Promise<ClientLoad[]> {
     ];
     return { client: load.client, reads, writes, writtenBytes, watches };
   });
+  return { member: first.member, clients };
+}
+
+async function ask(endpoint: string): Promise<MemberLoad> {
+  const { body } = await send({ method: "GET", url: new URL("/v1/usage", endpoint), timeoutMs: CALL_MS });
+  return JSON.parse(body.toString("utf8")) as MemberLoad;
 }
 
 function loadTable(loads: readonly ClientLoad[]): string {

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { createCa, issueClientCertificate, issueServerCertificate } from "../../src/certificates/issue.ts";
 import { joinPem } from "../../src/certificates/pem.ts";
@@ -90,4 +91,16 @@ test("removing a rule ends the watches of a connected client", async () => {
   await cluster.setAccess({ rules: [] });
   await expect(watch.next()).rejects.toThrow(/^14 /);
   await expect(client.call("KV/Range", { key })).rejects.toThrow("permission denied");
+});
+
+test("a port with a certificate of its own still asks for the client certificates of the key folder", async () => {
+  const other = await SecureCluster.create({ "tls.pem": FILES["tls.pem"], "ca.crt": ca.cert });
+  onTestFinished(() => other.members.remove());
+  const pem = join(other.keyFolder, "tls.pem");
+  const flags = ["--key-folder", other.keyFolder, "--etcd-listen", "127.0.0.1:0"];
+  await other.members.start(["n1"], { flags: [...flags, "--etcd-cert-file", pem, "--etcd-key-file", pem] });
+  await other.bootstrap();
+  const { etcd } = await other.admin().status();
+  await expect(clientWith({}, etcd).call("KV/Put", { key })).rejects.toThrow();
+  await clientWith(app, etcd).call("KV/Put", { key });
 });

@@ -136,6 +136,18 @@ describe("a quota of bytes", () => {
     expect(machine.apply(puts("q/a")).type).toBe("transaction");
   });
 
+  it("lets a transaction rename a key, and counts a repeated delete once", () => {
+    const machine = new Machine();
+    machine.apply(put("q/a", "x".repeat(200)));
+    const rename = (bytes: number): Uint8Array =>
+      as(
+        limited,
+        transaction({ then: [{ delete: "q/a" }, { delete: "q/a" }, { put: "q/b", value: "x".repeat(bytes) }] }),
+      );
+    expect(machine.apply(rename(MAX_BYTES))).toMatchObject(refusal("SYNOD_ERR_QUOTA"));
+    expect(machine.apply(rename(200)).type).toBe("transaction");
+  });
+
   it("does not refuse the retry of a put that it has allowed", () => {
     const machine = new Machine();
     const write = as(limited, put("q/a", "", withKey("k")));

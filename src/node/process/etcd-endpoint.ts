@@ -92,9 +92,12 @@ export class EtcdEndpoint {
   }
 
   #tls(): PortTls | "closed" | null {
-    if (this.#files !== null) return this.#files.current();
-    const { tls, ca, lacksTls } = this.#parts.gate.files;
+    const own = this.#files?.current() ?? null;
+    if (own?.ca !== undefined) return own;
+    // A certificate of the port's own must not turn off the client certificates that the key folder asks for.
+    const { tls: shared, ca, lacksTls } = this.#parts.gate.files;
     if (lacksTls) return "closed";
+    const tls = own ?? shared;
     return tls === null ? null : { ...tls, ca: ca ?? undefined };
   }
 

@@ -29,12 +29,14 @@ export class PrefixSizes {
     this.#store = store;
   }
 
-  /** Whether these puts would take a prefix above its quota. Puts that do not make it larger are always allowed. */
-  *exceeds(quotas: readonly ByteQuota[], puts: readonly SizeChange[]): Steps<boolean> {
+  /** Whether these changes would take a prefix above its quota. Those that do not make it larger are always allowed. */
+  *exceeds(quotas: readonly ByteQuota[], changes: readonly SizeChange[]): Steps<boolean> {
+    // A key that is deleted twice makes room only once.
+    const distinct = new Map(changes.map((change) => [byteStringOf(change.key), change]));
     for (const { prefix, maxBytes } of quotas) {
       const name = byteStringOf(prefix);
       let growth = 0;
-      for (const put of puts) if (startsWith(put.key, name)) growth += this.#growthBy(put);
+      for (const [key, change] of distinct) if (key.startsWith(name)) growth += this.#growthBy(change);
       if (growth > 0 && (this.#sizes.get(name) ?? (yield* this.#measure(prefix))) + growth > maxBytes) return true;
     }
     return false;
@@ -74,8 +76,4 @@ export class PrefixSizes {
     this.#lengths.add(prefix.length);
     return size;
   }
-}
-
-function startsWith(key: Uint8Array, prefix: ByteString): boolean {
-  return key.length >= prefix.length && byteStringOf(key, 0, prefix.length) === prefix;
 }

@@ -35,7 +35,7 @@ export function* runTransaction(
   const error = findError(keys, branch, owner);
   if (error !== null) return error;
   if (previousBytes(keys, branch) > LIMITS.previousBytes.value) return "SYNOD_ERR_ANSWER_TOO_LARGE";
-  if (owner.quotas.length > 0 && (yield* keys.prefixSizes.exceeds(owner.quotas, putsOf(branch))))
+  if (owner.quotas.length > 0 && (yield* keys.prefixSizes.exceeds(owner.quotas, changesOf(branch))))
     return "SYNOD_ERR_QUOTA";
   const run = new TransactionRun(keys);
   const results = yield* run.branch(branch);
@@ -70,10 +70,11 @@ function errorOf(keys: Keyspace, operation: Operation, owner: Owner): ErrorCode 
   return typeof found === "string" ? found : null;
 }
 
-/** The puts that bring a value. Deletes in the same transaction make no room for them. */
-function putsOf({ steps }: Branch): SizeChange[] {
+/** The puts that bring a value, and the deletes of single keys. The delete of a range makes no room for its puts. */
+function changesOf({ steps }: Branch): SizeChange[] {
   return steps.flatMap(({ operation, nested }) => {
-    if (nested !== null) return putsOf(nested);
+    if (nested !== null) return changesOf(nested);
+    if (operation.type === "delete" && isOneKey(operation)) return [{ key: operation.start, valueBytes: null }];
     const brings = operation.type === "put" && operation.value !== null;
     return brings ? [{ key: operation.key, valueBytes: operation.value.length }] : [];
   });
