@@ -91,8 +91,9 @@ it.each(["write", "end"] as const)("counts what %s sends until the client has re
   const socket = (await rawSocket(port)).pause();
   socket.write(`${HEAD}\r\n`);
   await eventually(() => responses.length === 1, "the request arrives");
-  responses[0]?.[method]("x".repeat(32 * 1024 * KIB));
-  expect(ledger.used).toBeGreaterThan(32 * 1024 * KIB);
+  // More than the kernel buffers, and less than the share of strangers.
+  responses[0]?.[method]("x".repeat(12 * 1024 * KIB));
+  expect(ledger.used).toBeGreaterThan(12 * 1024 * KIB);
   socket.resume();
   await eventually(() => ledger.used < 32 * KIB, "it is released");
 });

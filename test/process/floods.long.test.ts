@@ -13,7 +13,7 @@ const PINGS = "\x89\x80\0\0\0\0".repeat(100_000);
 const TINY_CHUNKS = `${HOST}Transfer-Encoding: chunked\r\n\r\n${"1\r\n \r\n".repeat(100_000)}`;
 const H2_CALLS = Buffer.concat([PREFACE, frame(FrameType.settings, 0, 0), repeat(2_000, (id) => [request(id)])]);
 
-/** The bytes that each connection sends, and the number of connections. None of them reads, and none has credentials. */
+/** The bytes that each connection sends, and how many send them. No connection reads or has credentials. */
 const FLOODS: readonly (readonly [what: string, connections: number, bytes: string])[] = [
   ["pipelined requests for the page", 200, `GET / ${HOST}\r\n`.repeat(2_400)],
   ["pipelined requests for metrics", 50, `GET /metrics ${HOST}\r\n`.repeat(1_400)],
