@@ -159,7 +159,7 @@ describe("messages between members", () => {
     expect(() => decodePeerMessage(Uint8Array.of(KINDS))).toThrow("unknown peer message");
     expect(() => decodePeerMessage(new Uint8Array())).toThrow(DecodeError);
     for (const code of ["SYNOD_ERR_FUTURE", "toString"]) {
-      const forwarded = new ByteWriter().u8(2).u53(1).u32(1).u8(1).text(code).text("").finish();
+      const forwarded = new ByteWriter().u8(2).u53(1).u32(1).u32(0).u8(1).text(code).text("").finish();
       expect(() => decodePeerMessage(forwarded)).toThrow("unknown error code");
     }
   });
