@@ -9,7 +9,6 @@ import {
   nonEmptyText,
   object,
   oneOf,
-  text,
   theOneField,
   wrong,
 } from "../input/checks.ts";
@@ -75,7 +74,8 @@ const ruleFields = object<
     serviceAccount: nonEmptyText,
     token: nonEmptyText,
     commonName: nonEmptyText,
-    prefix: text,
+    // An unset variable in a template gives an empty prefix, which would cover all keys.
+    prefix: nonEmptyText,
     may: oneOf("read", "write", "backup"),
     maxBytes: integer,
     maxLeases: integer,
@@ -89,7 +89,7 @@ const rule: Check<AccessRule> = (value, path) => {
   const kind = theOneField(fields, ["namespace", "token", "commonName"], path);
   if (kind !== "namespace" && fields.serviceAccount !== undefined)
     throw wrong(path, `has a serviceAccount, which does not go with a ${kind}`);
-  if (fields.may === "backup" && (fields.prefix ?? "") !== "")
+  if (fields.may === "backup" && fields.prefix !== undefined)
     throw wrong(path, "cannot have a prefix, because a backup has all keys");
   return fields as AccessRule;
 };

@@ -1,13 +1,19 @@
+import { resolve } from "node:path";
 import type { Command } from "commander";
 import { defaultCredentials, endpointsIn, setDefaultCredentials } from "../client/credentials.ts";
 import { callKeys, isSecureLocalCluster } from "./endpoint.ts";
 import type { EndpointFlags, KeyFlags } from "./options.ts";
+import { addVariable } from "./run/environment.ts";
 import { parseEndpoints } from "./values.ts";
 
 /** Chooses the credentials for all connections of a command: a credentials folder, or else the cluster key. */
 export async function useCredentials(command: Command): Promise<void> {
   const flags = command.opts<EndpointFlags & KeyFlags & { readonly credentials?: string }>();
-  if (flags.credentials !== undefined) setDefaultCredentials(flags.credentials);
+  if (flags.credentials !== undefined) {
+    setDefaultCredentials(flags.credentials);
+    // A command under a lock must write as the identity that holds the lock.
+    addVariable("SYNOD_CREDENTIALS", resolve(flags.credentials));
+  }
   const credentials = defaultCredentials();
   if (credentials !== undefined) {
     const endpoints = flags.endpoint === undefined ? endpointsIn(credentials) : undefined;

@@ -7,6 +7,7 @@ import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { type Contest, ELECT_EXIT_HELP, runContest } from "./run/contest.ts";
 import { healthCheck } from "./run/health-check.ts";
 import { runWhileHeld } from "./run/run-while-held.ts";
+import { requireSeparator } from "./run/separator.ts";
 import { serveStatus } from "./run/status-server.ts";
 import { parseAddress, parsePageUrl, parsePeriod, toMs } from "./values.ts";
 
@@ -37,6 +38,7 @@ export function electCommand(): Command {
     .option("--listen <host:port>", "serve the leader, the fencing token and the time left at GET /", parseAddress)
     .option("--health <url>", "lead only while this URL answers with a 2xx status", parsePageUrl)
     .addHelpText("after", HELP + ELECT_EXIT_HELP)
+    .hook("preAction", requireSeparator)
     .action((name: string, command: readonly string[], flags: ElectFlags, self: Command) => {
       if (command.length === 0 && flags.listen === undefined)
         self.error("error: give a command to run, or an address with --listen");

@@ -4,6 +4,7 @@ import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { type Contest, EXIT, LOCK_EXIT_HELP, runContest } from "./run/contest.ts";
 import { findSuccess, recordSuccess } from "./run/past-success.ts";
 import { runWhileHeld } from "./run/run-while-held.ts";
+import { requireSeparator } from "./run/separator.ts";
 import { parsePeriod, parseSeconds, toMs } from "./values.ts";
 
 interface LockFlags extends EndpointFlags {
@@ -35,6 +36,7 @@ export function lockCommand(): Command {
       parsePeriod,
     )
     .addHelpText("after", HELP + LOCK_EXIT_HELP)
+    .hook("preAction", requireSeparator)
     .action((name: string, command: readonly string[], flags: LockFlags) =>
       runContest(flags.endpoint, (contest) => runLocked(contest, name, command, flags)),
     );

@@ -4,6 +4,7 @@ import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { type Contest, runContest } from "./run/contest.ts";
 import { healthCheck } from "./run/health-check.ts";
 import { runCommand } from "./run/run-command.ts";
+import { requireSeparator } from "./run/separator.ts";
 import { parsePageUrl, parsePeriod, toMs } from "./values.ts";
 
 interface RegisterFlags extends EndpointFlags {
@@ -27,6 +28,7 @@ export function registerCommand(): Command {
     .option("--ttl <seconds>", "time after which the key expires if this process dies", parsePeriod, 10)
     .option("--health <url>", "write the key only while this URL answers with a 2xx status", parsePageUrl)
     .addHelpText("after", EXAMPLE)
+    .hook("preAction", requireSeparator)
     .action((key: string, value: string, command: readonly string[], flags: RegisterFlags) =>
       runContest(flags.endpoint, (contest) => register(contest, { key, value, command }, flags)),
     );

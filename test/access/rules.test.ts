@@ -68,6 +68,7 @@ it.each([
   { token: "a", prefix: null, may: "write" },
   { token: "a", prefix: "a/", may: "backup" },
   { token: "a", may: "administer" },
+  { token: "a", prefix: "", may: "write" },
   { token: "a", may: "write", maxBytes: "1Mi" },
   { token: "a", may: "write", maxLeases: -1 },
   { token: "a", namespace: "b", may: "read" },

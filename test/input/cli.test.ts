@@ -34,7 +34,9 @@ async function parse(args: readonly string[]): Promise<string | object> {
     command.commands.forEach(prepare);
   };
   prepare(program);
-  await program.parseAsync(args, { from: "user" }).catch((error: unknown) => {
+  // The command of a lock comes last, after the options that a test has added.
+  const line = args[0] === "lock" && !args.includes("--") ? [...args, "--", "true"] : args;
+  await program.parseAsync(line, { from: "user" }).catch((error: unknown) => {
     if (!(error instanceof CommanderError)) outcome = String(error);
   });
   return outcome;
@@ -47,7 +49,9 @@ const ONE_SENTENCE = /^error: .*\nRun '.* --help' for usage\.\n$/;
 function validArguments(command: Command, left?: Option): string[] {
   const options = command.options.filter((option) => option.mandatory && option !== left);
   return [
-    ...command.registeredArguments.filter(({ required }) => required).map(sampleOf),
+    ...command.registeredArguments
+      .filter((argument) => argument.required && argument.name() !== "command")
+      .map(sampleOf),
     ...options.flatMap((option) => [option.long as string, sampleOf(option)]),
   ];
 }
@@ -113,6 +117,10 @@ describe("the command line gives one sentence, and runs nothing", () => {
       ["kv", "put", "k", "v", "--idempotency-key", "é"],
       ["kv", "put", "k", "v", "--idempotency-key", "once "],
       ["lock", "l", "--wait", "5", "--no-wait", "--", "true"],
+      ["lock", "--", "nice", "true"],
+      ["lock", "l", "echo", "--wait", "5"],
+      ["elect", "--", "nice", "true"],
+      ["register", "k", "--", "sleep", "1"],
     ];
     expect(await notRefused(lines)).toEqual([]);
   });

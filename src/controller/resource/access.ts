@@ -23,7 +23,7 @@ export function faultOf(rule: AccessRuleSpec): string | null {
   for (const [name, value] of Object.entries(rule)) {
     const shown = JSON.stringify(name.slice(0, MAX_SHOWN_CHARS));
     if (!Object.hasOwn(RULE_FIELDS, name)) return `has the unknown field ${shown}`;
-    if (value === null) return `has no value for ${shown}`;
+    if (value === null || value === "") return `has no value for ${shown}`;
   }
   return null;
 }

@@ -72,6 +72,7 @@ describe("the credentials of a cluster", () => {
     ["a field of access.json", { namespace: "n", token: "app" }, 'unknown field "token"'],
     ["a name that every object has", { namespace: "n", constructor: "a" }, 'unknown field "constructor"'],
     ["a prefix without a value", { serviceAccount: "app", prefix: null }, 'no value for "prefix"'],
+    ["an empty prefix", { serviceAccount: "app", prefix: "" }, 'no value for "prefix"'],
     ["an account without a value", { namespace: "n", serviceAccount: null }, 'no value for "serviceAccount"'],
   ])("leave out a rule with %s, and the cluster is degraded until it is corrected", async (_, fields, problem) => {
     const reconciler = await fixture.settle();

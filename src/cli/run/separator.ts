@@ -1,0 +1,18 @@
+import type { Command } from "commander";
+
+/**
+ * Requires that a command is exactly what follows `--`. Otherwise an unset variable in `synod lock $NAME -- nice job`
+ * would take the lock "nice", and `synod lock name job --wait 5` would take the option of the job.
+ */
+export function requireSeparator(self: Command): void {
+  const command = self.processedArgs.at(-1) as readonly string[];
+  let root = self;
+  while (root.parent !== null) root = root.parent;
+  const { rawArgs } = root as Command & { readonly rawArgs: readonly string[] };
+  const after = rawArgs.includes("--") ? rawArgs.slice(rawArgs.indexOf("--") + 1) : [];
+  // A name or value that starts with a dash can only stand after `--`.
+  const protectsDash = after.slice(0, Math.max(0, after.length - command.length)).some((word) => word.startsWith("-"));
+  if (after.length === command.length || protectsDash) return;
+  const names = self.registeredArguments.slice(0, -1).map((argument) => argument.name().toUpperCase());
+  self.error(`error: put ${names.join(" and ")} before --, and the command after it`);
+}
