@@ -296,7 +296,7 @@ export class PaxosCore {
     return faultIn(from, message, {
       self,
       round: this.#acceptor.promised.round,
-      nextSlot: this.#leader?.nextSlot ?? null,
+      leader: this.#leader,
       conflictsWith: (slot, value) => log.conflictsWith(slot, value),
     });
   }

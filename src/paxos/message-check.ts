@@ -1,5 +1,5 @@
 import { DecodeError } from "../codec/byte-reader.ts";
-import type { Ballot } from "./ballot.ts";
+import { type Ballot, ballotsEqual } from "./ballot.ts";
 import { isConfiguration } from "./configuration.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { Message, ValueBytes } from "./messages.ts";
@@ -23,8 +23,8 @@ export interface Receiver {
   readonly self: MemberId;
   /** The highest round that the receiver has promised. */
   readonly round: number;
-  /** The slot that the receiver proposes next; null if it is not the leader. */
-  readonly nextSlot: Slot | null;
+  /** The receiver's ballot and the slot that it proposes next; null if it is not the leader. */
+  readonly leader: { readonly ballot: Ballot; readonly nextSlot: Slot } | null;
   /** Whether the receiver knows that a different value is chosen in this slot. */
   conflictsWith(slot: number, value: ValueBytes): boolean;
 }
@@ -48,8 +48,10 @@ export function faultIn(from: MemberId, message: Message, receiver: Receiver): s
     case "accept":
       return faultOfOwner(from, message.ballot) ?? faultInValues(message.values);
     case "accepted": {
-      const own = message.ballot.memberId === receiver.self && receiver.nextSlot !== null;
-      return own && message.through >= (receiver.nextSlot as Slot) ? "it accepts what was never proposed" : null;
+      // An earlier ballot of this member may have proposed further slots, which a loss of power then took from its log.
+      const { leader } = receiver;
+      const isCurrent = leader !== null && ballotsEqual(message.ballot, leader.ballot);
+      return isCurrent && message.through >= leader.nextSlot ? "it accepts what was never proposed" : null;
     }
     case "chosenEntries":
       return faultInChosen(message.values, (index) => message.fromSlot + index, receiver);

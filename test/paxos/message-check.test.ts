@@ -11,7 +11,7 @@ const CHOSEN = commands("chosen");
 const RECEIVER: Receiver = {
   self: memberIdOf(1),
   round: 5,
-  nextSlot: slot(10),
+  leader: { ballot: ballot(5, 1), nextSlot: slot(10) },
   conflictsWith: (at, value) => at === 3 && Buffer.compare(value, CHOSEN) !== 0,
 };
 
@@ -89,8 +89,13 @@ describe("a message from member 2", () => {
 });
 
 it("a member that has promised nothing yet accepts the round of an old cluster, but not every round", () => {
-  const newcomer: Receiver = { self: memberIdOf(3), round: 0, nextSlot: null, conflictsWith: () => false };
+  const newcomer: Receiver = { self: memberIdOf(3), round: 0, leader: null, conflictsWith: () => false };
   const prepare = (round: number): Message => ({ type: "prepare", ballot: ballot(round, 2), fromSlot: slot(1) });
   expect(faultIn(memberIdOf(2), prepare(2 ** 30), newcomer)).toBeNull();
   expect(faultIn(memberIdOf(2), prepare(2 ** 50), newcomer)).toContain("absurdly high");
+});
+
+it("a late acknowledgement of an earlier ballot may name slots that the leader has not proposed again", () => {
+  const late = { ...accepted(10), ballot: ballot(4, 1) } as Message;
+  expect(faultIn(memberIdOf(2), late, RECEIVER)).toBeNull();
 });
