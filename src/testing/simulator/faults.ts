@@ -4,7 +4,7 @@ import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import type { Administrator } from "./administrator.ts";
 import type { Machine } from "./machine.ts";
 import type { Network, NetworkFaults } from "./network.ts";
-import { hasQuorumConnected, type Shape, SHAPES, type Path, cutPaths } from "./partitions.ts";
+import { hasQuorumConnected, type Shape, SHAPES, type Path, cutPaths, reaches } from "./partitions.ts";
 import { type Fault, FAULTS, LATER_FAULTS, NO_NETWORK_FAULTS, type Plan } from "./plan.ts";
 import { LeaderIsolation } from "./leader-isolation.ts";
 import type { SafetyChecker } from "./safety-checker.ts";
@@ -158,6 +158,15 @@ export class Faults {
     if (this.#brokenDisk !== machine) return;
     machine.full = true;
     this.#world.after(TAKE_ROOM_MS, () => this.#keepFull(machine));
+  }
+
+  /** Whether the disk that stays full is this machine's own, or one that it needs to reach a majority of the voters. */
+  lacksSpace(number: number): boolean {
+    const full = this.#parts.plan.unhealedDisk === "full" ? this.#brokenDisk?.number : undefined;
+    if (full === undefined) return false;
+    const voters = this.#parts.checker.configuration.voters.map(({ id }) => memberNumber(id));
+    const withSpace = reaches(this.#unhealedPaths, voters, number).filter((voter) => voter !== full);
+    return number === full || withSpace.length <= voters.length / 2;
   }
 
   /** The machine whose disk hangs while only a quorum is healed. */

@@ -9,7 +9,7 @@ import type { LogRecord, RecoveredState, SnapshotHandle } from "../../paxos/reco
 import { Checker, Violation } from "../../scenario/checker.ts";
 import { describeEvent } from "../../scenario/describe.ts";
 import { Disk } from "../../scenario/disk.ts";
-import { memberIdOf } from "../../scenario/names.ts";
+import { memberIdOf, memberNumber } from "../../scenario/names.ts";
 import { UnchosenBound } from "./unchosen-bound.ts";
 import { OutOfBounds, StatesDiffer } from "./violations.ts";
 
@@ -71,11 +71,13 @@ export class SafetyChecker {
   }
 
   /**
-   * How many leaders with higher ballots started to serve. Winning alone does not count: two concurrent candidates can
-   * both win, and the first yields before it serves.
+   * The machine of each higher ballot that started to serve. Winning alone does not count: two concurrent candidates
+   * can both win, and the first yields before it serves.
    */
-  servedAbove(ballot: Ballot): number {
-    return this.#served.filter((served) => compareBallots(served, ballot) > 0).length;
+  servedAbove(ballot: Ballot): number[] {
+    return this.#served
+      .filter((served) => compareBallots(served, ballot) > 0)
+      .map(({ memberId }) => memberNumber(memberId));
   }
 
   /** The newest configuration in force. */

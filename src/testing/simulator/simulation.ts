@@ -279,7 +279,11 @@ class Simulation {
   ): Promise<boolean> {
     const before = this.#checker.highestWon;
     const undisturbed = await this.#runUndisturbed(STEADY_MS, canStay);
-    const began = this.#checker.servedAbove(before);
+    const leaders = this.#checker.servedAbove(before);
+    // A leader that lacks space must hand over (rule 15, full disk). It may have taken over before its disk filled up,
+    // or before its cut links timed out. That excuses each such member once: afterwards it knows better.
+    const excused = new Set(leaders.filter((leader) => this.#faults.lacksSpace(leader)));
+    const began = leaders.length - excused.size;
     if (began > most)
       throw new NotSteady(`${began} leaders took over within ${STEADY_MS} ms of the first write after ${when}`);
     return undisturbed;
