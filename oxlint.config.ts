@@ -56,6 +56,7 @@ const MAY_IMPORT = {
   "etcd-snapshot": ["codec", "errors", "state"],
   "etcd-import": ["codec", "errors", "state", "grpc", "etcd", "etcd-snapshot"],
   node: [
+    "input",
     "scheduler",
     "ledger",
     "etcd",

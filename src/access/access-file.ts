@@ -116,6 +116,19 @@ const accessFile = object<AccessFile>(
   ["clients", "rules"],
 );
 
+/**
+ * A sentence about the first rule whose token is not listed, or null. Such a file is still valid: you end a token by
+ * removing it, and refusing that file would keep the token alive.
+ */
+export function unknownTokenIn({ tokens = [], rules }: AccessFile): string | null {
+  const names = new Set(tokens.map(({ name }) => name));
+  for (const [index, rule] of rules.entries()) {
+    if ("token" in rule && !names.has(rule.token))
+      return `rules[${index}] in ${ACCESS_FILE} has no effect, because no token has the name ${JSON.stringify(rule.token.slice(0, 64))}.`;
+  }
+  return null;
+}
+
 /** Identifies the text of a file in a member's status: the first 16 hex digits of its SHA-256. */
 export function fileFingerprint(text: string): string {
   return sha256(text).slice(0, 16);

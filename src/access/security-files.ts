@@ -2,7 +2,7 @@ import { type KeyObject, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import { type CertifiedKey, isIntactBundle, splitPem } from "../certificates/pem.ts";
 import type { SecurityStatus } from "../client/types.ts";
-import { ACCESS_FILE, type AccessFile, CA_FILE, parseAccessFile, TLS_FILE } from "./access-file.ts";
+import { ACCESS_FILE, type AccessFile, CA_FILE, parseAccessFile, TLS_FILE, unknownTokenIn } from "./access-file.ts";
 import { LastGoodFile } from "./last-good-file.ts";
 
 /** A certificate's validity period, in milliseconds since 1970. */
@@ -25,7 +25,10 @@ const CURVES: readonly unknown[] = ["prime256v1", "secp384r1", "secp521r1"];
 export class SecurityFiles {
   readonly #folder: string | undefined;
   readonly #secure: boolean;
-  readonly #access = new LastGoodFile(ACCESS_FILE, MAX_BYTES, parseAccessFile);
+  readonly #access = new LastGoodFile(ACCESS_FILE, MAX_BYTES, (text) => {
+    const file = parseAccessFile(text);
+    return { file, warning: unknownTokenIn(file) };
+  });
   readonly #tls: LastGoodFile<Certificate> = new LastGoodFile(TLS_FILE, MAX_TLS_BYTES, (text) => this.#parseTls(text));
   readonly #ca = new LastGoodFile(CA_FILE, MAX_BYTES, parseCa);
   readonly #listeners = new Set<() => void>();
@@ -47,7 +50,7 @@ export class SecurityFiles {
 
   /** Null if the member does not require clients to authenticate. */
   get access(): AccessFile | null {
-    return this.#access.value ?? (this.#secure || this.#access.isUnusable ? CLOSED : null);
+    return this.#access.value?.file ?? (this.#secure || this.#access.isUnusable ? CLOSED : null);
   }
 
   get tls(): CertifiedKey | null {
@@ -88,7 +91,8 @@ export class SecurityFiles {
 
   status(): Omit<SecurityStatus, "clients" | "lastPlainRequestMs"> {
     const closed = this.access === CLOSED ? `${ACCESS_FILE} is missing, so only the cluster key has access.` : null;
-    const problems = [this.#access.problem ?? closed, this.#tls.problem ?? this.#tlsProblem(), this.#ca.problem];
+    const access = this.#access.problem ?? this.#access.value?.warning ?? closed;
+    const problems = [access, this.#tls.problem ?? this.#tlsProblem(), this.#ca.problem];
     return {
       access: this.#access.fingerprint,
       tls: this.#tls.fingerprint,

@@ -16,7 +16,7 @@ export interface Route {
   readonly probe?: true;
   /** Set on GET routes that answer HEAD as well. */
   readonly head?: true;
-  /** The query parameters that the route takes. All others are refused. */
+  /** The query parameters that the route takes. All others are refused, unless the route is `public`. */
   readonly query?: readonly string[];
   /** Only PUT and POST take a body. The largest body in bytes; fastify's default is 1 MiB. */
   readonly bodyLimit?: number;
@@ -43,7 +43,9 @@ export function addRoutes(app: FastifyInstance, routes: readonly Route[]): void 
       handler: (request, reply) => {
         checkHeaders(request.raw);
         if (method === "GET" || method === "DELETE") refuseBody(request);
-        return handler(request, reply, new QueryParameters(request.raw.url ?? "", query));
+        // Load balancers add parameters to their probes, and a public route has no condition that a typo could drop.
+        const url = access === "public" ? "" : (request.raw.url ?? "");
+        return handler(request, reply, new QueryParameters(url, query));
       },
       config: { probe, access },
       ...(head ? { exposeHeadRoute: true } : {}),

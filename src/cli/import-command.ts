@@ -1,6 +1,6 @@
 import { Command, InvalidArgumentError, Option } from "commander";
 import type { ImportFlags } from "./import-etcd.ts";
-import { parseAddress, parseMemberName, readOrigin } from "./values.ts";
+import { parseAddress, parseMemberName, parseUrl } from "./values.ts";
 
 const HELP = `
 With --follow, the import keeps up with etcd until you press Ctrl-C or send SIGTERM. Stop etcd's clients first.
@@ -34,7 +34,6 @@ export function importCommand(): Command {
 /** The scheme is required. Guessing it could send a password without TLS. */
 function parseEtcdUrls(text: string): string[] {
   const urls = text.split(",").map((url) => url.trim());
-  if (urls.every((url) => /^https?:\/\//.test(url) && URL.canParse(url)))
-    return urls.map((url) => readOrigin(url).origin);
+  if (urls.every((url) => /^https?:\/\//.test(url) && URL.canParse(url))) return urls.map(parseUrl);
   throw new InvalidArgumentError("It must be an http or https URL, such as https://10.0.0.1:2379.");
 }

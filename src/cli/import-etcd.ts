@@ -36,12 +36,13 @@ export async function importEtcd(flags: ImportFlags): Promise<void> {
   requireDurableFolders();
   const { data, name, address, follow: urls } = flags;
   const [fileSystem, folder] = [new NodeFileSystem(), resolve(data)];
-  // Check the folder now, rather than after the clients have been stopped.
-  await writing(data, () => fileSystem.makeFolder(folder).then(() => requireEmptyFolder(fileSystem, folder)));
   const snapshot = readSnapshotFile(flags.fromEtcd);
   describe(snapshot);
 
   const follower = urls === undefined ? null : new Follower(snapshot.keys, { urls, ...credentialsOf(flags), warn });
+  await follower?.checkOrigin();
+  // Make the folder once the input has proved good, but before the clients are stopped.
+  await writing(data, () => fileSystem.makeFolder(folder).then(() => requireEmptyFolder(fileSystem, folder)));
   if (follower !== null) await followUntilSwitch(follower, snapshot.keys.store);
   const state = snapshot.keys.finish((await follower?.leases()) ?? snapshot.leases);
   const { cluster } = await writing(data, () =>
@@ -69,7 +70,6 @@ function describe({ keys, users, hasChecksum }: EtcdSnapshot): void {
 }
 
 async function followUntilSwitch(follower: Follower, store: { readonly revision: number }): Promise<void> {
-  await follower.checkOrigin();
   await follower.catchUp();
   const signal = switchSignal();
   let shown = store.revision;

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { SynodError } from "../errors/synod-error.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { type Contest, EXIT, LOCK_EXIT_HELP, runContest } from "./run/contest.ts";
-import { findSuccess, recordSuccess } from "./run/past-success.ts";
+import { findSuccess, recordSuccess, reserveLease } from "./run/past-success.ts";
 import { runWhileHeld } from "./run/run-while-held.ts";
 import { requireSeparator } from "./run/separator.ts";
 import { parsePeriod, parseSeconds, toMs } from "./values.ts";
@@ -43,11 +43,12 @@ export function lockCommand(): Command {
 }
 
 async function runLocked(
-  { client, stop, onRetry }: Contest,
+  contest: Contest,
   name: string,
   command: readonly string[],
   { ttl, wait, onceIn }: LockFlags,
 ): Promise<number> {
+  const { client, stop, onRetry } = contest;
   const waitMs = wait === undefined ? {} : { waitMs: wait === false ? 0 : toMs(wait) };
   const lock = await client
     .lock(name, { ttlMs: toMs(ttl), signal: stop, onRetry, ...waitMs })
@@ -61,6 +62,7 @@ async function runLocked(
   }
   try {
     const earlier = onceIn === undefined ? null : await findSuccess(client, name);
+    await using reserved = onceIn === undefined || earlier !== null ? null : await reserveLease(contest, toMs(ttl));
     // `runWhileHeld` forwards only the signals that arrive after it has started the command.
     stop.throwIfAborted();
     if (earlier !== null) {
@@ -69,6 +71,7 @@ async function runLocked(
     }
     const code = await runWhileHeld(lock, command);
     if (code === null) process.stderr.write(`synod: the lock ${name} was lost, so the command was stopped.\n`);
+    await reserved?.end();
     if (code === 0 && onceIn !== undefined) await recordSuccess(client, lock, toMs(onceIn));
     return code ?? EXIT.lost;
   } finally {

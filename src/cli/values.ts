@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "commander";
 import { isIdempotencyKey } from "../api/retry-token.ts";
-import { splitEndpoints } from "../client/endpoint.ts";
+import { endpointOrigin, splitEndpoints } from "../client/endpoint.ts";
 import { parseHostPort } from "../client/host-port.ts";
 import { leaseFromText } from "../client/lease-text.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../client/numbers.ts";
@@ -67,31 +67,9 @@ export function parsePeriod(text: string): number {
   return seconds;
 }
 
-/** The default member port, used when an endpoint does not specify one. */
-const MEMBER_PORT = 7400;
-
 /** The URL of a member, given as a URL, as host:port, or as a host alone. */
 export function parseUrl(text: string): string {
-  const given = text.trim();
-  if (given.includes("://")) return readOrigin(given).origin;
-  // A URL takes a number for an IP address.
-  if (/^\d+$/.test(given)) throw new InvalidArgumentError(`It needs a host, as in 127.0.0.1:${given}.`);
-  const url = readOrigin(`http://${given}`);
-  if (!/:\d+\/?$/.test(given)) url.port = String(MEMBER_PORT);
-  return url.origin;
-}
-
-/** Refuses the parts of a URL that calls would drop. */
-export function readOrigin(text: string): URL {
-  const url = readUrl(text);
-  if (url.href === `${url.origin}/`) return url;
-  throw new InvalidArgumentError("It must not have a path, a query, a user name or a password.");
-}
-
-function readUrl(text: string): URL {
-  const url = URL.canParse(text) ? new URL(text) : null;
-  if (url !== null && /^https?:$/.test(url.protocol)) return url;
-  throw new InvalidArgumentError("It must be host:port or an http URL, such as 127.0.0.1:7400 or http://[::1]:7400.");
+  return endpointOrigin(text.trim(), (problem) => new InvalidArgumentError(`It ${problem}.`));
 }
 
 /** Collects the URLs of an argument that can be repeated. */
@@ -107,8 +85,8 @@ export function parseEndpoints(text: string): string {
 
 /** Parses an HTTP URL, keeping its path. */
 export function parsePageUrl(text: string): string {
-  readUrl(text);
-  return text;
+  if (/^https?:$/.test(URL.parse(text)?.protocol ?? "")) return text;
+  throw new InvalidArgumentError("It must be an http or https URL, such as http://127.0.0.1:8080.");
 }
 
 export function parseAddress(text: string): string {

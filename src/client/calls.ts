@@ -34,8 +34,9 @@ const MEMBER_ERRORS: ReadonlySet<string> = new Set([
 
 export interface ClientOptions {
   /**
-   * `host:port` or URL of one or more members. Any member serves any request. Default: the endpoints in the environment
-   * variable SYNOD_ENDPOINT, separated by commas, or else in the `url` file of the credentials folder.
+   * `host:port` or URL of one or more members; a host alone has port 7400. Any member serves any request. Default: the
+   * endpoints in the environment variable SYNOD_ENDPOINT, separated by commas, or else in the `url` file of the
+   * credentials folder.
    */
   readonly endpoints?: readonly string[];
   /** The CA and the token for a secure cluster. Default: the folder in the environment variable SYNOD_CREDENTIALS. */

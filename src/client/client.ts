@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { SynodError } from "../errors/synod-error.ts";
-import { badRequest, integer, nonEmptyText, text } from "../input/checks.ts";
+import { badRequest, integer, nonEmptyText, refuseSurplus, text } from "../input/checks.ts";
 import { isOneKey, rangeAfter } from "../state/key-range.ts";
 import { getQuery } from "../state/queries.ts";
 import { NO_LEASE } from "../state/records.ts";
@@ -45,7 +45,8 @@ export interface TransactionAnswer extends TransactionResult {
  * is retried only if that is safe: in a session, or with an idempotency key. Otherwise the call fails with
  * `SYNOD_ERR_OUTCOME_UNKNOWN`.
  *
- * Every method refuses unknown fields and wrong types with `SYNOD_ERR_BAD_REQUEST`, before it sends anything.
+ * Every method refuses unknown fields, wrong types and surplus arguments with `SYNOD_ERR_BAD_REQUEST`, before it sends
+ * anything.
  */
 export class SynodClient implements AsyncDisposable {
   readonly #calls: Calls;
@@ -53,11 +54,13 @@ export class SynodClient implements AsyncDisposable {
   readonly #coordination = new Coordination(this);
 
   constructor(options: ClientOptions = {}) {
+    refuseSurplus(arguments, 1);
     this.#calls = new Calls(check.client(options, "options"));
   }
 
   /** Writes a key and resolves with its new revision. */
   async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<{ readonly revision: number }> {
+    refuseSurplus(arguments, 3);
     const checked = check.put(options, "options");
     const write = { type: "put", key: keyOf(key), value: valueOf(value), lease: checked.lease ?? NO_LEASE } as const;
     const { revision } = await this.#writeKey(write, checked);
@@ -69,6 +72,7 @@ export class SynodClient implements AsyncDisposable {
     key: Bytes,
     options: WriteOptions = {},
   ): Promise<{ readonly revision: number; readonly deleted: boolean }> {
+    refuseSurplus(arguments, 2);
     const checked = check.write(options, "options");
     const { revision, deleted } = await this.#writeKey({ type: "delete", key: keyOf(key) }, checked);
     return { revision, deleted: deleted === 1 };
@@ -89,6 +93,7 @@ export class SynodClient implements AsyncDisposable {
     request: TransactionRequest,
     options: Omit<WriteOptions, "prevRevision"> = {},
   ): Promise<TransactionAnswer> {
+    refuseSurplus(arguments, 2);
     const given = transactionRequest(request, "request");
     const checked = check.transaction(options, "options");
     if (given.guard !== null && checked.guard !== undefined)
@@ -102,6 +107,7 @@ export class SynodClient implements AsyncDisposable {
 
   /** Reads a key. Resolves with null if it does not exist. */
   async get(key: Bytes, options: ReadOptions = {}): Promise<KeyRecord | null> {
+    refuseSurplus(arguments, 2);
     const checked = check.read(options, "options");
     const [item] = (await this.#read(getQuery(keyOf(key), checked.revision), checked)).items;
     return item === undefined ? null : copyRecord(item);
@@ -112,6 +118,7 @@ export class SynodClient implements AsyncDisposable {
    * pass the `revision` of the first page to the following ones.
    */
   async range(range: Bytes | RangeName, options: RangeOptions = {}): Promise<RangeResult> {
+    refuseSurplus(arguments, 2);
     const checked = check.range(options, "options");
     const { limit = DEFAULT_RANGE_LIMIT, revision = 0, after, only, filter, order } = checked;
     const keys = rangeOf(range);
@@ -134,6 +141,7 @@ export class SynodClient implements AsyncDisposable {
    * Throws `SYNOD_ERR_COMPACTED` if the loop is so slow that this revision is compacted first.
    */
   async *pages(range: Bytes | RangeName, options: PageOptions = {}): AsyncGenerator<RangeResult, void> {
+    refuseSurplus(arguments, 2);
     const checked = check.pages(options, "options");
     let { revision = 0 } = checked;
     let after: Uint8Array | undefined;
@@ -154,6 +162,7 @@ export class SynodClient implements AsyncDisposable {
     lease: { readonly ttlMs: number; readonly id?: LeaseId },
     options: CallOptions = {},
   ): Promise<LeaseStatus> {
+    refuseSurplus(arguments, 2);
     const { ttlMs, id = randomLeaseId() } = check.grant(lease, "lease");
     const nonce = randomNonce();
     const write = { type: "grantLease", id, ttlMs, nonce } as const;
@@ -164,6 +173,7 @@ export class SynodClient implements AsyncDisposable {
 
   /** Resets a lease to its full TTL. Throws `SYNOD_ERR_NO_SUCH_LEASE` if it has ended. */
   async renewLease(id: LeaseId, options: CallOptions = {}): Promise<{ readonly id: LeaseId; readonly ttlMs: number }> {
+    refuseSurplus(arguments, 2);
     const write = { type: "renewLease", id: leaseId(id, "id") } as const;
     const { ttlMs } = await this.#write(write, "leaseRenewed", check.call(options, "options"));
     return { id, ttlMs };
@@ -176,6 +186,7 @@ export class SynodClient implements AsyncDisposable {
     id: LeaseId,
     options: CallOptions = {},
   ): Promise<{ readonly revision: number; readonly deleted: number }> {
+    refuseSurplus(arguments, 2);
     const write = { type: "revokeLease", id: leaseId(id, "id") } as const;
     const retry = { ...check.call(options, "options"), idempotencyKey: randomUUID() };
     const { revision, deleted } = await this.#write(write, "leaseRevoked", retry);
@@ -187,6 +198,7 @@ export class SynodClient implements AsyncDisposable {
     id: LeaseId,
     options: Omit<ReadOptions, "revision"> & { readonly keys?: boolean } = {},
   ): Promise<{ readonly lease: LeaseStatus | null; readonly keys: readonly Uint8Array[] }> {
+    refuseSurplus(arguments, 2);
     const { keys = false, ...checked } = check.lease(options, "options");
     const answer = await this.#read({ type: "lease", id: leaseId(id, "id"), keys }, checked);
     return { lease: answer.lease, keys: answer.keys.map((key) => key.slice()) };
@@ -194,11 +206,13 @@ export class SynodClient implements AsyncDisposable {
 
   /** All leases that have not ended. */
   async leases(options: Omit<ReadOptions, "revision"> = {}): Promise<readonly LeaseStatus[]> {
+    refuseSurplus(arguments, 1);
     return (await this.#read({ type: "leases" }, check.leases(options, "options"))).leases;
   }
 
   /** Deletes the history before `revision`, to free memory. That revision itself can still be read. */
   async compact(revision: number, options: CallOptions = {}): Promise<void> {
+    refuseSurplus(arguments, 2);
     const write = { type: "compact", revision: integer(revision, "revision") } as const;
     await this.#write(write, "compacted", { ...check.call(options, "options"), idempotencyKey: randomUUID() });
   }
@@ -208,6 +222,7 @@ export class SynodClient implements AsyncDisposable {
    * survives member restarts without a missed, duplicated or reordered change. A client can have 10,000 watches.
    */
   watch(range: Bytes | RangeName, options: WatchOptions = {}): Watch {
+    refuseSurplus(arguments, 2);
     const { current = false, from, previous = true, signal } = check.watch(options, "options");
     if (current && from !== undefined)
       throw badRequest("A watch begins either with the current keys or at a revision.");
@@ -232,6 +247,7 @@ export class SynodClient implements AsyncDisposable {
 
   /** Grants a lease and renews it until it is ended. See `KeptLease`. */
   async keepLease(options: LeaseOptions = {}): Promise<KeptLease> {
+    refuseSurplus(arguments, 1);
     return this.#coordination.keepLease(check.keepLease(options, "options"));
   }
 
@@ -243,6 +259,7 @@ export class SynodClient implements AsyncDisposable {
    * each write.
    */
   async lock(name: string, options: LockOptions = {}): Promise<Lock> {
+    refuseSurplus(arguments, 2);
     return this.#coordination.lock(nonEmptyText(name, "name"), check.lock(options, "options"));
   }
 
@@ -250,11 +267,13 @@ export class SynodClient implements AsyncDisposable {
    * Waits until this process is elected leader among all callers that use the same name. Otherwise works like `lock`.
    */
   async elect(name: string, options: ElectionOptions = {}): Promise<Leadership> {
+    refuseSurplus(arguments, 2);
     return this.#coordination.elect(nonEmptyText(name, "name"), check.elect(options, "options"));
   }
 
   /** Returns the current leader, or null if there is none. */
   async leader(name: string): Promise<Leader | null> {
+    refuseSurplus(arguments, 1);
     return this.#coordination.leader(nonEmptyText(name, "name"));
   }
 
@@ -263,6 +282,7 @@ export class SynodClient implements AsyncDisposable {
    * skip changes in quick succession, but never the last one.
    */
   watchLeader(name: string, options: { readonly signal?: AbortSignal } = {}): AsyncIterable<Leader | null> {
+    refuseSurplus(arguments, 2);
     const { signal = new AbortController().signal } = check.watchLeader(options, "options");
     return this.#coordination.watchLeader(nonEmptyText(name, "name"), signal);
   }
@@ -272,11 +292,13 @@ export class SynodClient implements AsyncDisposable {
    * afterward.
    */
   async register(key: string, value: string, options: RegistrationOptions = {}): Promise<Registration> {
+    refuseSurplus(arguments, 3);
     return this.#coordination.register(text(key, "key"), text(value, "value"), check.register(options, "options"));
   }
 
   /** The status of the member that this client is connected to. */
   async status(options: CallOptions = {}): Promise<Status> {
+    refuseSurplus(arguments, 1);
     return (await this.#calls.run({ op: "status" }, check.call(options, "options"))) as Status;
   }
 

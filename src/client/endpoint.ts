@@ -1,5 +1,8 @@
-import { SynodError } from "../errors/synod-error.ts";
+import { wrong } from "../input/checks.ts";
 import { CLIENT_PATH } from "./protocol.ts";
+
+/** The port of an endpoint that has neither a scheme nor a port. */
+const DEFAULT_PORT = 7400;
 
 /** Splits a list of endpoints separated by commas, spaces or line breaks. */
 export function splitEndpoints(text: string): string[] {
@@ -7,26 +10,27 @@ export function splitEndpoints(text: string): string[] {
 }
 
 /**
- * The WebSocket URL of an endpoint given as `host:port`, `[address]:port`, or an http, https, ws or wss URL without a
- * path.
+ * The http or https origin of an endpoint: a host, `host:port`, or an http, https, ws or wss URL without a path. Throws
+ * the error that `refuse` makes from the rest of a sentence about the endpoint.
  */
-export function endpointUrl(endpoint: string): string {
-  const text = endpoint.includes("://") ? endpoint : `ws://${endpoint}`;
-  if (!URL.canParse(text)) throw notAnEndpoint(endpoint);
-  const url = new URL(text);
-  const secure = url.protocol === "https:" || url.protocol === "wss:";
-  if (!secure && url.protocol !== "http:" && url.protocol !== "ws:") throw notAnEndpoint(endpoint);
-  if (url.pathname !== "/" || url.search !== "" || url.hash !== "" || url.hostname === "")
-    throw notAnEndpoint(endpoint);
-  // They would be dropped, and the client would connect without them.
-  if (url.username !== "" || url.password !== "")
-    throw new SynodError("SYNOD_ERR_BAD_REQUEST", "An endpoint takes no user name or password. Use credentials.");
-  return `${secure ? "wss" : "ws"}://${url.host}${CLIENT_PATH}`;
+export function endpointOrigin(endpoint: string, refuse: (problem: string) => Error): string {
+  // A URL takes a number for an IP address.
+  if (/^\d+$/.test(endpoint)) throw refuse(`needs a host, as in 127.0.0.1:${endpoint}`);
+  const hasScheme = endpoint.includes("://");
+  const url = URL.parse(hasScheme ? endpoint.replace(/^ws/i, "http") : `http://${endpoint}`);
+  // An unset variable leaves a colon without a port.
+  if (url === null || !/^https?:$/.test(url.protocol) || /:\/?$/.test(endpoint))
+    throw refuse("must be host:port or an http URL, such as 127.0.0.1:7400 or http://[::1]:7400");
+  // Calls would drop these parts.
+  if (url.href !== `${url.origin}/`) throw refuse("can have no path, no query, no user name and no password");
+  if (!hasScheme && !/:\d+\/?$/.test(endpoint)) url.port = String(DEFAULT_PORT);
+  return url.origin;
 }
 
-function notAnEndpoint(endpoint: string): SynodError {
-  return new SynodError(
-    "SYNOD_ERR_BAD_REQUEST",
-    `${JSON.stringify(endpoint)} is not an endpoint such as "127.0.0.1:7400".`,
+/** The WebSocket URL of an endpoint. Throws `SYNOD_ERR_BAD_REQUEST`, whose message leaves out any password. */
+export function endpointUrl(endpoint: string): string {
+  const origin = endpointOrigin(endpoint, (problem) =>
+    wrong(`The endpoint ${JSON.stringify(endpoint.slice(endpoint.lastIndexOf("@") + 1))}`, problem),
   );
+  return `${origin.replace("http", "ws")}${CLIENT_PATH}`;
 }

@@ -141,3 +141,13 @@ export function theOneField<const Name extends string>(value: object, names: rea
   if (found === undefined) throw wrong(path, `needs one of ${names.join(", ")}`);
   return found;
 }
+
+/**
+ * Throws if a method got more than its `count` arguments, because a guard in one of them would be dropped. It allows
+ * `undefined`, and the index and the list that `map` passes along.
+ */
+export function refuseSurplus(given: IArguments, count: number): void {
+  if (given.length <= count || (given.length === 3 && typeof given[1] === "number" && Array.isArray(given[2]))) return;
+  if ([...given].slice(count).some((argument) => argument !== undefined))
+    throw badRequest(`The call has too many arguments. It takes at most ${count}.`);
+}

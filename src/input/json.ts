@@ -7,10 +7,17 @@ import { badRequest } from "./checks.ts";
  */
 export const MAX_JSON_PARTS = LIMITS.jsonParts.value;
 
-/** Like `JSON.parse`, but it refuses what `checkJsonText` refuses. Throws `SYNOD_ERR_BAD_REQUEST`. */
-export function parseJson(text: string): unknown {
+/** A syntax error further into a text gets no line number, because counting the lines would take too long. */
+const MAX_PLACE = 256 * 1024;
+
+/**
+ * Like `JSON.parse`, but it refuses what `checkJsonText` refuses, and skips the byte order mark that tools on Windows
+ * write. Throws `SYNOD_ERR_BAD_REQUEST`.
+ */
+export function parseJson(given: string): unknown {
+  const text = given.startsWith("\ufeff") ? given.slice(1) : given;
   checkJsonText(text);
-  return parse(text);
+  return parse(text, 0, text.length);
 }
 
 /**
@@ -22,17 +29,21 @@ export function checkJsonText(text: string, matters: (field: string) => boolean 
   const open: (Set<string> | null)[] = [];
   /** The last string with its quotes, until a colon makes it a field. */
   let string: string | null = null;
+  let stringStart = 0;
   let parts = 0;
   for (let at = 0; at < text.length; at++) {
     const character = text[at];
     if (character === '"') {
-      if (string !== null) throw notJson();
+      if (string !== null) throw notJson(text, at);
       const end = endOfString(text, at);
       string = text.slice(at, end + 1);
+      stringStart = at;
       at = end;
     } else if (character === ":") {
-      if (string === null || open.length === 0) throw notJson();
-      const field = string.includes("\\") ? (parse(string) as string) : string.slice(1, -1);
+      if (string === null || open.length === 0) throw notJson(text, at);
+      const field = string.includes("\\")
+        ? (parse(text, stringStart, stringStart + string.length) as string)
+        : string.slice(1, -1);
       const fields = open.pop() ?? new Set();
       if (fields.has(field) && matters(field))
         throw badRequest(`The JSON has the field ${JSON.stringify(field.slice(0, 64))} twice in one object.`);
@@ -58,14 +69,17 @@ function endOfString(text: string, start: number): number {
   return text.length;
 }
 
-function parse(text: string): unknown {
+function parse(text: string, start: number, end: number): unknown {
   try {
-    return JSON.parse(text);
-  } catch {
-    throw notJson();
+    return JSON.parse(text.slice(start, end));
+  } catch (error) {
+    // The rest of V8's message may quote the text, and the error of a security file is shown to clients.
+    throw notJson(text, start + Number(/ at position (\d+)/.exec((error as Error).message)?.[1] ?? Infinity));
   }
 }
 
-function notJson(): Error {
-  return badRequest("The JSON is malformed.");
+function notJson(text: string, position: number): Error {
+  if (position > MAX_PLACE) return badRequest("The JSON is malformed.");
+  const lines = text.slice(0, position).split("\n");
+  return badRequest(`The JSON is malformed at line ${lines.length}, column ${(lines.at(-1) ?? "").length + 1}.`);
 }

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { WebSocketServer, type WebSocket } from "ws";
 import { ClientConnection } from "../../src/client/connection.ts";
+import { parseUrl } from "../../src/cli/values.ts";
 import { endpointUrl } from "../../src/client/endpoint.ts";
 import { MAX_OUTSTANDING } from "../../src/client/protocol.ts";
 import { SynodError } from "../../src/errors/synod-error.ts";
@@ -158,13 +159,20 @@ describe("a client connection", () => {
 describe("an endpoint", () => {
   it.each([
     ["127.0.0.1:7001", "ws://127.0.0.1:7001/v1/client"],
-    ["localhost", "ws://localhost/v1/client"],
+    ["localhost", "ws://localhost:7400/v1/client"],
+    ["localhost:80", "ws://localhost/v1/client"],
+    ["[::1]", "ws://[::1]:7400/v1/client"],
+    ["http://a", "ws://a/v1/client"],
+    ["wss://a", "wss://a/v1/client"],
     ["[::1]:7001", "ws://[::1]:7001/v1/client"],
     ["http://a:1", "ws://a:1/v1/client"],
     ["https://a:1/", "wss://a:1/v1/client"],
-  ])("%s leads to %s", (endpoint, url) => expect(endpointUrl(endpoint)).toBe(url));
+  ])("%s leads to %s, also on the command line", (endpoint, url) => {
+    expect([endpointUrl(endpoint), endpointUrl(parseUrl(endpoint))]).toEqual([url, url]);
+  });
 
-  it.each(["", "a:b", "ftp://a", "http://a/path", "a:1?x", "a b"])("%j is refused", (endpoint) => {
+  it.each(["", "a:b", "ftp://a", "http://a/path", "a:1?x", "a b", "7400", "a:"])("%j is refused", (endpoint) => {
     expect(() => endpointUrl(endpoint)).toThrow(SynodError);
+    expect(() => parseUrl(endpoint)).toThrow("It ");
   });
 });

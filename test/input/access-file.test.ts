@@ -47,12 +47,38 @@ it("access.json cannot have a field twice, or one token under two names", () => 
   expect(isAccepted(JSON.stringify({ ...WHOLE, tokens: [TOKEN, { ...TOKEN, name: "admin" }] }))).toBe(false);
 });
 
-it("access.json in another encoding than UTF-8 grants nothing", async () => {
+async function filesWith(json: string, encoding: BufferEncoding = "utf8"): Promise<SecurityFiles> {
   const folder = await mkdtemp(join(tmpdir(), "synod-access-"));
   onTestFinished(() => rm(folder, { recursive: true }));
+  await writeFile(join(folder, "access.json"), json, encoding);
+  return SecurityFiles.read(folder);
+}
+
+it("access.json in another encoding than UTF-8 grants nothing", async () => {
   const rules = [{ token: "shop", prefix: "café/", may: "write" }];
-  await writeFile(join(folder, "access.json"), JSON.stringify({ ...WHOLE, rules }), "latin1");
-  expect((await SecurityFiles.read(folder)).access).toEqual({ clients: "Require", rules: [] });
+  const files = await filesWith(JSON.stringify({ ...WHOLE, rules }), "latin1");
+  expect(files.access).toEqual({ clients: "Require", rules: [] });
+});
+
+it("access.json may start with the byte order mark that editors on Windows write", async () => {
+  expect((await filesWith(`\ufeff${JSON.stringify(WHOLE)}`)).access).toEqual(WHOLE);
+});
+
+it.each([
+  ["a comma too many", '{\n"rules": [],\n}', "line 3, column 1"],
+  ["a comma too few", '{\n"clients": "Require"\n "rules": []}', "line 3, column 2"],
+  ["a comment", "{\n// note: secret\n}", "line 2, column 8"],
+])("the error for %s in access.json says where it is", (_what, json, place) => {
+  expect(() => parseAccessFile(json)).toThrow(`The JSON is malformed at ${place}.`);
+});
+
+it("a rule for a token that is not listed is reported, and the file still ends that token", async () => {
+  const files = await filesWith(JSON.stringify({ ...WHOLE, tokens: [] }));
+  expect(files.access?.tokens).toEqual([]);
+  expect(files.status().problems).toContain(
+    'rules[1] in access.json has no effect, because no token has the name "shop".',
+  );
+  expect((await filesWith(JSON.stringify(WHOLE))).status().problems).toEqual(["tls.pem is missing."]);
 });
 
 it("a public key keeps all fields that the API server gave it", () => {

@@ -81,9 +81,17 @@ describe("every route", () => {
       `${name}=%zz`,
       ...(FREE_PARAMETERS.has(name) ? [] : [name, `${name}=`, `${name}=%201`, `${name}=1.5`, `${name}=z`]),
     ];
-    const wrong = ({ query = [] }: Route): Request[] =>
-      ["unheardOf=1", ...query.flatMap(wrongQueries)].map((query) => ({ query }));
+    const wrong = ({ access, query = [] }: Route): Request[] =>
+      access === "public" ? [] : ["unheardOf=1", ...query.flatMap(wrongQueries)].map((query) => ({ query }));
     expect(await notRefused(wrong)).toEqual([]);
+  });
+
+  it("ignores the query if it is public, so that no probe fails for it", async () => {
+    const running = await startApi();
+    for (const route of running.api.routes.filter(({ access }) => access === "public")) {
+      const status = await statusOf(running, route, { query: "verbose&x=%zz&x=y" });
+      expect(status, route.path).toBe(await statusOf(running, route, {}));
+    }
   });
 
   it("refuses a mistake in any place of its JSON", async () => {

@@ -40,7 +40,7 @@ async function outcomeOf(call: () => unknown): Promise<string> {
   }
 }
 
-/** Valid arguments with every option, for each method. A method without parameters has no list. */
+/** Valid arguments with every option, for each method. The first list has all parameters, if there are any. */
 type Calls = Readonly<Record<string, readonly (readonly unknown[])[]>>;
 
 function methodsOf(object: object): string[] {
@@ -66,6 +66,7 @@ async function walk(target: object, calls: Calls): Promise<string[]> {
           args: args.with(index, value),
         })),
       );
+      if (args === lists[0]) mistakes.push({ where: `${name}, one more argument`, args: [...args, { guard: {} }] });
       for (const mistake of mistakes) {
         const outcome = await run(mistake.args);
         if (!REFUSED.includes(outcome)) faults.push(`${mistake.where}: ${outcome}`);
@@ -95,6 +96,7 @@ describe("a mistake in any place of any argument is refused", () => {
     expect(accepted).toEqual([]);
     await new SynodClient({ ...withCredentials, clock: systemClock }).close();
     expect(() => new SynodClient({ endpoints: [`http://root:secret@${endpoint}`] })).toThrow("no user name");
+    expect(() => Reflect.construct(SynodClient, [options, { credentials: "c" }])).toThrow("too many arguments");
   });
 
   it("by each method of the client", async () => {
@@ -110,7 +112,7 @@ describe("a mistake in any place of any argument is refused", () => {
     const calls: Calls = {
       put: [["a", "v", { ...guarded, prevRevision: 1, lease: 7n }]],
       delete: [["a", { ...guarded, prevRevision: 1 }]],
-      transaction: [[wholeTransaction(Buffer.from("a"), 7n)], [{}, guarded]],
+      transaction: [[{}, guarded], [wholeTransaction(Buffer.from("a"), 7n)]],
       get: [["a", { ...read, revision: 1 }]],
       range: [["a", { ...page, ...selection }], [{ start: "a", end: "b" }], [{ key: "a" }]],
       pages: [[{ prefix: "a" }, page]],
@@ -203,4 +205,12 @@ it("takes `undefined` for an option that only tunes a call", async () => {
   const { client } = await start();
   const unset = { timeoutMs: undefined, limit: undefined, after: undefined };
   expect(await client.range("a", unset as never)).toMatchObject({ count: 0 });
+});
+
+it("lets `map` and event emitters call a method that has no options", async () => {
+  const { client } = await start();
+  expect(await Promise.all(["a", "b"].map(client.leader.bind(client)))).toEqual([null, null]);
+  const lock = await client.lock("a");
+  await Reflect.apply(lock.release, lock, ["SIGTERM", 15]);
+  expect(lock.held).toBe(false);
 });

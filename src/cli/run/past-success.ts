@@ -1,7 +1,11 @@
 import { hostname } from "node:os";
 import type { SynodClient } from "../../client/client.ts";
+import type { KeptLease } from "../../client/coordination/kept-lease.ts";
 import type { Lock } from "../../client/coordination/lock.ts";
+import { untilSuccess } from "../../client/coordination/until-success.ts";
+import { systemClock } from "../../clock/clock.ts";
 import { SynodError } from "../../errors/synod-error.ts";
+import type { Contest } from "./contest.ts";
 
 /** This key cannot collide with the lock's own keys, which all start with `name/`. */
 function keyOf(name: string): string {
@@ -12,6 +16,22 @@ function keyOf(name: string): string {
 export async function findSuccess(client: SynodClient, name: string): Promise<string | null> {
   const record = await client.get(keyOf(name));
   return record === null ? null : new TextDecoder().decode(record.value);
+}
+
+/**
+ * Holds a lease until the command has ended, so that `recordSuccess` will get one. Without a record, the command would
+ * run again elsewhere. Throws `SYNOD_ERR_QUOTA` if an access rule allows no further lease.
+ */
+export async function reserveLease({ client, stop, onRetry }: Contest, ttlMs: number): Promise<KeptLease> {
+  try {
+    return await untilSuccess({ clock: systemClock, signal: stop, onRetry }, () => client.keepLease({ ttlMs }));
+  } catch (error) {
+    if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_QUOTA") throw error;
+    throw new SynodError(
+      error.code,
+      "--once-in needs a second lease to record a success, but an access rule allows no more. The command did not run. Raise maxLeases.",
+    );
+  }
 }
 
 /** Records a success for a limited time. A lease expires the record, so the machines' clocks do not matter. */

@@ -9,7 +9,7 @@ export async function serveStatus(
   status: () => object,
 ): Promise<{ readonly url: string; readonly close: () => void }> {
   const server = createCountedServer(new Ledger(SMALL_SERVER_BYTES), {}, (request, response) => {
-    const found = request.url === "/";
+    const found = request.url?.split("?", 1)[0] === "/";
     const allowed = request.method === "GET" || request.method === "HEAD";
     response.writeHead(!found ? 404 : allowed ? 200 : 405, { "content-type": "application/json" });
     response.end(found && allowed ? `${JSON.stringify(status())}\n` : undefined);

@@ -1,5 +1,5 @@
 import { SynodError } from "../../errors/synod-error.ts";
-import { aFunction, text } from "../../input/checks.ts";
+import { aFunction, refuseSurplus, text } from "../../input/checks.ts";
 import type { LeaseId } from "../../state/records.ts";
 import type { Clock } from "../../clock/clock.ts";
 import { ContenderKeys } from "./contender-keys.ts";
@@ -149,6 +149,7 @@ export class KeptLease implements AsyncDisposable {
 
   /** Calls `listener` after each renewal and when the lease is over, until the returned function is called. */
   listen(listener: () => void): () => void {
+    refuseSurplus(arguments, 1);
     this.#listeners.add(aFunction(listener, "listener"));
     return () => void this.#listeners.delete(listener);
   }
@@ -169,6 +170,7 @@ export class KeptLease implements AsyncDisposable {
 
   /** Stops renewing the lease, which is then lost. */
   lose(why: string): void {
+    refuseSurplus(arguments, 1);
     text(why, "why");
     if (this.#over) return;
     this.#stop();

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { text } from "../../input/checks.ts";
+import { refuseSurplus, text } from "../../input/checks.ts";
 import { untilSuccess } from "./until-success.ts";
 import type { Place } from "./acquire.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
@@ -26,6 +26,7 @@ export class Leadership extends Lock {
 
   /** Changes the value that others see. Rejects with `SYNOD_ERR_LOCK_LOST` if this process no longer leads. */
   async proclaim(value: string): Promise<void> {
+    refuseSurplus(arguments, 1);
     await this.#place.contender.setValue(text(value, "value"));
   }
 

@@ -1,5 +1,5 @@
 import { SynodError } from "../../errors/synod-error.ts";
-import { aFunction } from "../../input/checks.ts";
+import { aFunction, refuseSurplus } from "../../input/checks.ts";
 import { giveUp, type Place } from "./acquire.ts";
 import type { Guard } from "../conditional-write.ts";
 import type { LeaseContext } from "./kept-lease.ts";
@@ -84,6 +84,7 @@ export class Lock implements AsyncDisposable {
 
   /** Calls `listener` after each acknowledged renewal, until the returned function is called. */
   onRenewed(listener: () => void): () => void {
+    refuseSurplus(arguments, 1);
     aFunction(listener, "listener");
     return this.#place.lease.listen(() => {
       if (this.held) listener();

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import type { SynodError } from "../../errors/synod-error.ts";
-import { text } from "../../input/checks.ts";
+import { refuseSurplus, text } from "../../input/checks.ts";
 import { valueOf } from "../bytes.ts";
 import { pause } from "../../clock/clock.ts";
 import { grantLease } from "./acquire.ts";
@@ -74,6 +74,7 @@ export class Registration implements AsyncDisposable {
 
   /** Changes the value. If the registration is currently lost, it will be recreated with the new value. */
   async update(value: string): Promise<void> {
+    refuseSurplus(arguments, 1);
     // A value that cannot be written must not replace the one that recreates the key.
     valueOf(text(value, "value"));
     this.#value = value;

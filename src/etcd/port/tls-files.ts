@@ -24,11 +24,11 @@ export interface TlsFiles {
  * `SYNOD_ERR_BAD_REQUEST` if they are invalid now. Later problems go to `onProblem`, once each.
  */
 export async function followTlsFiles(paths: PortTls, onProblem: (message: string) => void): Promise<TlsFiles> {
-  let current = await read(paths, null);
+  let current = await readTlsFiles(paths, null);
   let problem = "";
   const poll = async (): Promise<void> => {
     try {
-      current = await read(paths, current);
+      current = await readTlsFiles(paths, current);
       problem = "";
     } catch (error) {
       if ((error as Error).message !== problem) onProblem((problem = (error as Error).message));
@@ -43,7 +43,8 @@ export function isSameTls(a: PortTls, b: PortTls | null): boolean {
   return a.cert === b?.cert && a.key === b.key && a.ca === b.ca;
 }
 
-async function read(paths: PortTls, known: PortTls | null): Promise<PortTls> {
+/** Throws `SYNOD_ERR_BAD_REQUEST` if the files are invalid. It does not check `known` contents again. */
+export async function readTlsFiles(paths: PortTls, known: PortTls | null): Promise<PortTls> {
   try {
     const ca = paths.ca === undefined ? undefined : await readFile(paths.ca, "utf8");
     const tls = { cert: await readFile(paths.cert, "utf8"), key: await readFile(paths.key, "utf8"), ca };

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { parseJson } from "../../input/json.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 
@@ -38,7 +39,7 @@ export class PeerAddresses {
 
   async #listed(name: string): Promise<string | null> {
     if (this.#peersFile === undefined) return null;
-    const addresses: unknown = JSON.parse(await readFile(this.#peersFile, "utf8"));
+    const addresses = parseJson(await readFile(this.#peersFile, "utf8"));
     const known =
       typeof addresses === "object" && addresses !== null ? (addresses as Record<string, unknown>)[name] : undefined;
     return typeof known === "string" ? known : null;

@@ -5,6 +5,7 @@ import { keyPaths, readKeyFolder, warningsAboutKeys } from "../../auth/key-folde
 import { KeyRing } from "../../auth/key-ring.ts";
 import { type HostPort, parseListen } from "../../client/host-port.ts";
 import { SynodError } from "../../errors/synod-error.ts";
+import { readTlsFiles } from "../../etcd/port/tls-files.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
 import { DEFAULT_KEEP_HISTORY_MS } from "../memory/history-keeper.ts";
 import type { MemoryPlan } from "../memory/memory-plan.ts";
@@ -44,7 +45,9 @@ export async function readSettings(
   if (options.secure === true && keys === null)
     throw invalid("A secure member needs a key folder: --key-folder FOLDER.");
   const security = await SecurityFiles.read(options.keyFolder, options.secure);
-  const { keyFolder, etcdKeyFile } = options;
+  const { keyFolder, etcdCertFile, etcdKeyFile, etcdTrustedCaFile } = options;
+  if (etcdCertFile !== undefined && etcdKeyFile !== undefined)
+    await readTlsFiles({ cert: etcdCertFile, key: etcdKeyFile, ca: etcdTrustedCaFile }, null);
   const inFolder = keyFolder === undefined ? [] : [...keyPaths(keyFolder), join(keyFolder, TLS_FILE)];
   const warnings = await warningsAboutKeys([...inFolder, etcdKeyFile]);
   const memory = planProcessMemory(options.memoryMib === undefined ? undefined : checkMemory(options.memoryMib));

@@ -42,6 +42,7 @@ import { DeferredListener, type Folder, openFolder } from "./open-folder.ts";
 import { createTransport, fetchByName } from "./peer-transport.ts";
 import { memberObserver, storageListener } from "./reports.ts";
 import { readSettings, type Settings } from "./settings.ts";
+import { tryPorts } from "./try-ports.ts";
 import { VERSION } from "./version.ts";
 
 /** How long a stopping member waits for its unanswered requests. */
@@ -107,6 +108,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const log = pino({ name: "synod", level: options.logLevel ?? "info", base: { memberName: options.name } }, output);
   const settings = await readSettings(options);
   for (const warning of settings.warnings) log.warn(warning);
+  await tryPorts(options);
   const disk = new DeferredListener();
   const limits = new LimitReports(log, () => systemClock.nowMs());
   const fileSystem = options.fileSystem ?? new NodeFileSystem(() => limits.report("files"));

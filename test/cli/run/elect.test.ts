@@ -23,7 +23,7 @@ it("synod elect --listen answers with its own token as soon as it leads, whateve
   onTestFinished(() => void program.child.kill());
   await program.says(/leads billing with the token 2/);
   const [, status = ""] = /GET (\S+) shows/.exec(program.output) ?? [];
-  expect((await json(fetch(status))).body).toMatchObject({
+  expect((await json(fetch(`${status}?probe=1`))).body).toMatchObject({
     name: "billing",
     leads: true,
     remainingMs: expect.any(Number),

@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import type { Consistency, Query, QueryResult } from "../../../src/api/service.ts";
+import type { Consistency, Query, QueryResult, WriteOutcome } from "../../../src/api/service.ts";
 import { SynodError } from "../../../src/errors/synod-error.ts";
+import { encodeOwner } from "../../../src/state/owners/owner.ts";
 import { FakeService } from "../../api/fake-service.ts";
 import { startApi } from "../../api/fixture.ts";
 import { Program } from "../../dev-cluster/harness.ts";
@@ -17,6 +18,16 @@ class Interrupting extends FakeService {
     this.interrupt();
     this.interrupt = null;
     done(new SynodError("SYNOD_ERR_BUSY"));
+  }
+}
+
+/** Writes as an identity whose rule has `maxLeases`. */
+class Limited extends FakeService {
+  maxLeases = 1;
+
+  override write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
+    const owner = encodeOwner({ name: "cron", confined: true, maxLeases: this.maxLeases, quotas: [] });
+    super.write(Buffer.concat([owner, command]), done);
   }
 }
 
@@ -43,6 +54,22 @@ describe("synod lock", () => {
     // 1000 * 16.1 is 16100.000000000002.
     const program = lock(url, "--ttl", "16.1", "--wait", "16.1", "--once-in", "16.1");
     expect({ code: await program.ended, output: program.output }).toEqual({ code: 0, output: "ran\n" });
+  });
+
+  it("does not start the command if --once-in would have no lease to record its success", async () => {
+    const service = new Limited();
+    const { url } = await startApi({}, service);
+    const refused = lock(url, "--once-in", "60");
+    expect([await refused.ended, refused.output]).toEqual([
+      125,
+      expect.stringMatching(/^SYNOD_ERR_QUOTA: .*second lease/),
+    ]);
+    expect(service.state.counts.leases).toBe(0);
+    service.maxLeases = 2;
+    for (const output of [/^ran\n$/, /already succeeded/]) {
+      const program = lock(url, "--once-in", "60");
+      expect([await program.ended, program.output]).toEqual([0, expect.stringMatching(output)]);
+    }
   });
 
   it("does not start the command after a SIGTERM that arrives while --once-in looks for an earlier run", async () => {
