@@ -27,7 +27,6 @@ export class Operation {
   #command: Uint8Array | null = null;
   #session: Session | null = null;
   #sequence = 0;
-  #hasKey = false;
   #sending = false;
   #possiblyExecuted = false;
   #settled = false;
@@ -41,7 +40,8 @@ export class Operation {
   constructor(work: Work, settle: (outcome: Answer | SynodError) => void) {
     this.work = work;
     this.#settle = settle;
-    if (work.op === "write" && work.idempotencyKey !== undefined) this.useKey(work.idempotencyKey);
+    if (work.op === "write" && work.idempotencyKey !== undefined)
+      this.#encode({ kind: "key", key: work.idempotencyKey });
   }
 
   get settled(): boolean {
@@ -63,13 +63,7 @@ export class Operation {
   get isRepeatable(): boolean {
     const { work } = this;
     if (work.op !== "write" || COMMANDS[work.write.type].repeatable === "always") return true;
-    return this.#hasKey || this.#session !== null;
-  }
-
-  /** All attempts use this idempotency key. */
-  useKey(key: string): void {
-    this.#hasKey = true;
-    this.#encode({ kind: "key", key });
+    return work.idempotencyKey !== undefined || this.#session !== null;
   }
 
   /** Takes the session's next sequence number. All attempts use the same one. */

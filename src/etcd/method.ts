@@ -8,7 +8,7 @@ import { checkProtobufFields } from "./request-size.ts";
 import type { Store } from "./store.ts";
 
 /** etcd's limit on a request, in bytes. */
-export const MAX_REQUEST_BYTES = LIMITS.etcdRequestBytes.value;
+const MAX_REQUEST_BYTES = LIMITS.etcdRequestBytes.value;
 /** The transport's limit is higher, so that a slightly oversized request gets the etcd error that clients expect. */
 export const MAX_MESSAGE_BYTES = MAX_REQUEST_BYTES + 512 * 1024;
 

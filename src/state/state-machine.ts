@@ -358,12 +358,12 @@ export class StateMachine {
     if (violation !== null) return refused(violation);
     switch (fields.code) {
       case COMMANDS.put.code:
-        if (this.#owner.quotas.length > 0) return this.#onceInSteps(command, this.#putWithinQuota(command));
-        return this.#once(command, () => this.#write(command));
+        if (this.#owner.quotas.length === 0) return this.#earlier(command) ?? this.#record(this.#write(command));
+        return this.#earlier(command) ?? this.#recordAfter(this.#putWithinQuota(command));
       case COMMANDS.delete.code:
-        return this.#once(command, () => this.#write(command));
+        return this.#earlier(command) ?? this.#record(this.#write(command));
       case COMMANDS.transaction.code:
-        return this.#onceInSteps(command, this.#runTransaction(command));
+        return this.#earlier(command) ?? this.#recordAfter(this.#runTransaction(command));
       case COMMANDS.openSession.code:
         return { type: "sessionOpened", session: this.#tables.sessions.open(this.#logTimeMs, this.#owner.name) };
       case COMMANDS.closeSession.code:
@@ -378,9 +378,9 @@ export class StateMachine {
       case COMMANDS.renewLeases.code:
         return { type: "leasesRenewed", results: leasesOf(command).map((id) => this.#renewLease(id)) };
       case COMMANDS.revokeLease.code:
-        return this.#onceInSteps(command, this.#revokeLease());
+        return this.#earlier(command) ?? this.#recordAfter(this.#revokeLease());
       case COMMANDS.compact.code:
-        return this.#once(command, () => this.#compact(fields.revision));
+        return this.#earlier(command) ?? this.#record(this.#compact(fields.revision));
       case COMMANDS.changeUsers.code:
         // Only a command with a caller can change users.
         return refused("SYNOD_ERR_BAD_REQUEST");
@@ -389,13 +389,18 @@ export class StateMachine {
     }
   }
 
-  /** Returns the original result for a retried write. Otherwise executes the write and records its result. */
-  #once(command: Uint8Array, execute: () => Result): Result {
-    const answer = this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs, this.#sessionOwner);
-    if (answer !== null) return answer;
-    const result = execute();
+  /** The original result of a retried write. Null if the write must be executed, and its result recorded. */
+  #earlier(command: Uint8Array): Result | null {
+    return this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs, this.#sessionOwner);
+  }
+
+  #record(result: Result): Result {
     this.#retries.record(this.#fields, this.#body, result, this.#logTimeMs);
     return result;
+  }
+
+  *#recordAfter(steps: Steps<Result>): Steps<Result> {
+    return this.#record(yield* steps);
   }
 
   #write(command: Uint8Array): Result {
@@ -421,15 +426,6 @@ export class StateMachine {
     const { createRevision, version } = this.#keys.put(key, value, NO_LEASE);
     this.#checksum = mixInteger(mixInteger(this.#checksum, createRevision), version);
     return { type: "written", revision: this.#store.commit() };
-  }
-
-  /** Like `#once`. The `steps` do not start if the write is a retry. */
-  *#onceInSteps(command: Uint8Array, steps: Steps<Result>): Steps<Result> {
-    const answer = this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs, this.#sessionOwner);
-    if (answer !== null) return answer;
-    const result = yield* steps;
-    this.#retries.record(this.#fields, this.#body, result, this.#logTimeMs);
-    return result;
   }
 
   *#runTransaction(command: Uint8Array): Steps<Result> {
@@ -477,7 +473,7 @@ export class StateMachine {
   }
 
   #grantLease(command: Uint8Array): Result {
-    const result = this.#once(command, () => this.#grantNewLease());
+    const result = this.#earlier(command) ?? this.#record(this.#grantNewLease());
     return result.type === "leaseGranted" ? this.#leaseNow(result.id) : result;
   }
 
