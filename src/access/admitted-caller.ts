@@ -2,6 +2,7 @@ import type { Caller, Need } from "../api/gatekeeper.ts";
 import type { Service } from "../api/service.ts";
 import type { ClientLoad } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { Lane } from "../scheduler/lane.ts";
 import type { Holdings } from "../state/owners/holdings.ts";
 import type { AuditEntry, AuditLog } from "./audit-log.ts";
 import { type Authority, AuthorizedService } from "./authorized-service.ts";
@@ -24,6 +25,8 @@ export interface CallerHost {
 }
 
 const MAX_LOGGED_KEY_BYTES = 128;
+/** A caller can have tens of thousands of watches, so ending them takes several turns (rule 26, bounded work). */
+const REVOCATIONS = new Lane("revocations");
 
 /** A principal, its current rights, and the open connections that must close when it loses a right. */
 export class AdmittedCaller implements Caller, Authority {
@@ -31,6 +34,7 @@ export class AdmittedCaller implements Caller, Authority {
   readonly service: Service;
   readonly identity: string | null;
   readonly scope: string | null;
+  revocations = 0;
   readonly #host: CallerHost;
   readonly #address: string | undefined;
   /** Its name in the table of load. */
@@ -110,7 +114,7 @@ export class AdmittedCaller implements Caller, Authority {
     this.#host.connected.add(this);
     return () => {
       ends.delete(end);
-      if (ends.size === 0) this.#host.connected.delete(this);
+      if (ends.size === 0 && ends === this.#ends) this.#host.connected.delete(this);
     };
   }
 
@@ -126,8 +130,11 @@ export class AdmittedCaller implements Caller, Authority {
     this.#reviewed = this.#rights;
     if (isIntact) return;
     this.#host.connected.delete(this);
+    this.revocations += 1;
+    const ends = this.#ends ?? [];
+    this.#ends = undefined;
     // One callback can unregister others: closing a WebSocket also closes its watches.
-    for (const end of [...(this.#ends ?? [])]) if (this.#ends?.delete(end) === true) end();
+    REVOCATIONS.each(ends, (end) => end());
   }
 
   #entry(what: string): AuditEntry {

@@ -37,6 +37,8 @@ import type { KeySet, Rights } from "./rights.ts";
 export interface Authority extends Omit<Caller, "service" | "identity"> {
   /** The rights at this moment. */
   readonly rights: Rights;
+  /** How often the caller has lost a right. What it opened before gets no more keys, although it ends only later. */
+  readonly revocations: number;
   /** Separates this caller's idempotency keys from those of other callers. Null leaves the keys unchanged. */
   readonly scope: string | null;
   /** The number of watches that each identity has on this member. */
@@ -60,6 +62,7 @@ const FOREIGN_KEYS: Denial = { action: "read a lease that has keys outside its p
 export class AuthorizedService implements Service {
   readonly #service: Service;
   readonly #caller: Authority;
+  #owner: { readonly rights: Rights; readonly bytes: Uint8Array } | undefined;
 
   constructor(service: Service, caller: Authority) {
     this.#service = service;
@@ -86,7 +89,9 @@ export class AuthorizedService implements Service {
     const traits = traitsOf(command);
     const creates = traits === COMMANDS.grantLease || traits === COMMANDS.openSession;
     if (name === null || (write.isAll && quotas.length === 0 && !creates)) return command;
-    return Buffer.concat([encodeOwner({ name, confined: !write.isAll, maxLeases, quotas }), command]);
+    if (this.#owner?.rights !== rights)
+      this.#owner = { rights, bytes: encodeOwner({ name, confined: !write.isAll, maxLeases, quotas }) };
+    return Buffer.concat([this.#owner.bytes, command]);
   }
 
   /** Replaces an idempotency key with a hash of it and the caller. A prefix could make the key too long. */
@@ -121,12 +126,12 @@ export class AuthorizedService implements Service {
   watch(request: WatchRequest, reader: WatchReader): Watch {
     const denial = judgeRange(this.#caller.rights, "read", request);
     if (denial !== null) throw this.#caller.deny(denial);
-    const { scope, rights, watches, counters } = this.#caller;
+    const { scope, rights, watches, counters, revocations } = this.#caller;
     counters.watches += 1;
     const name = scope ?? "";
     if (rights.maxWatches !== null && watches.of(name) >= rights.maxWatches) throw new SynodError("SYNOD_ERR_QUOTA");
     const watch = this.#service.watch(request, {
-      take: (batch) => reader.take(batch),
+      take: (batch) => this.#caller.revocations === revocations && reader.take(batch),
       ended: (error) => {
         forget();
         reader.ended(error);

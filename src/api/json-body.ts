@@ -4,10 +4,12 @@ import { leaseFromText } from "../client/lease-text.ts";
 import type { Notation } from "../client/transaction-request.ts";
 import { decodeBase64 } from "../input/base64.ts";
 import { badRequest, type Check, isPlainObject, object, text, wrong } from "../input/checks.ts";
-import { parseJson } from "../input/json.ts";
+import { parseJsonInSteps } from "../input/json.ts";
+import { Job } from "../scheduler/job.ts";
 import { laneOf, SMALL_REQUEST_BYTES } from "../scheduler/lane.ts";
 import { keyFromText } from "../state/key.ts";
 import type { LeaseId } from "../state/records.ts";
+import { finish, type Steps } from "../state/steps.ts";
 
 /**
  * Makes `app` parse every body as JSON. Its content type may be anything, because `curl --data` labels it as a form. An
@@ -16,17 +18,21 @@ import type { LeaseId } from "../state/records.ts";
 export function acceptJsonBody(app: FastifyInstance): void {
   ignoreContentType(app);
   app.addContentTypeParser("*", { parseAs: "buffer" }, (request, body, done) => {
-    const parse = (): void => {
-      try {
-        if (!isUtf8(body as Buffer)) throw badRequest('The body is not UTF-8. Write other bytes as {"base64": "…"}.');
-        done(null, body.length === 0 ? undefined : parseJson(body.toString()));
-      } catch (error) {
-        done(error as Error);
-      }
-    };
-    if (body.length <= SMALL_REQUEST_BYTES) parse();
-    else laneOf(request.socket).defer(parse);
+    const parsed = (outcome: unknown): void => (outcome instanceof Error ? done(outcome) : done(null, outcome));
+    if (body.length <= SMALL_REQUEST_BYTES) parsed(finish(parseBody(body as Buffer)));
+    // A half-read document is far larger than its text, so only a few may exist at once, like expensive reads.
+    else new Job(laneOf(request.socket)).read(() => parseBody(body as Buffer), parsed);
   });
+}
+
+/** Returns the value of a body, or an error. */
+function* parseBody(body: Buffer): Steps<unknown> {
+  try {
+    if (!isUtf8(body)) throw badRequest('The body is not UTF-8. Write other bytes as {"base64": "…"}.');
+    return body.length === 0 ? undefined : yield* parseJsonInSteps(body.toString());
+  } catch (error) {
+    return error;
+  }
 }
 
 /** Routes all bodies to a single parser for `*`, including those with an invalid or missing content type. */

@@ -86,7 +86,7 @@ export function parseEndpoints(text: string): string {
 /** Parses an HTTP URL, keeping its path. */
 export function parsePageUrl(text: string): string {
   if (/^https?:$/.test(URL.parse(text)?.protocol ?? "")) return text;
-  throw new InvalidArgumentError("It must be an http or https URL, such as http://127.0.0.1:8080.");
+  throw new InvalidArgumentError("It must be an https or an http URL, such as http://127.0.0.1:8080.");
 }
 
 export function parseAddress(text: string): string {

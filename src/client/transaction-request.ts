@@ -1,6 +1,5 @@
 import {
   anyObject,
-  anything,
   boolean,
   type Check,
   fieldPath,
@@ -16,6 +15,7 @@ import {
 } from "../input/checks.ts";
 import { ALL_KEYS, compareKeys, isToTheEnd, type KeyRange, oneKey } from "../state/key-range.ts";
 import { NO_LEASE } from "../state/records.ts";
+import { checkTotals } from "../state/transactions/check.ts";
 import type { Compare, Operation, Transaction } from "../state/transactions/transaction.ts";
 import { type Bytes, bytesOf, keyOf, type RangeFields, rangeFields, type RangeName, rangeOfFields } from "./bytes.ts";
 import { type Guard, guardCheck, guardTransaction, type LockGuard } from "./conditional-write.ts";
@@ -81,22 +81,31 @@ const STEPS = ["put", "delete", "get", "range", "transaction"] as const;
 /** Checks a `TransactionRequest` in a notation, and turns it into a transaction of the state machine. */
 export function transactionCheck(notation: Notation): Check<CheckedTransaction> {
   const steps = stepChecks(notation);
-  const branches = { if: listOf(conditionCheck(notation)), then: listOf(anything), else: listOf(anything) };
+  const conditions = listOf(conditionCheck(notation));
+  const list = matching<unknown[]>("a list", Array.isArray);
+  const branches = { if: list, then: list, else: list };
   const outer = object<Partial<Branches & { guard: LockGuard }>>({ ...branches, guard: guardCheck(notation.bytes) });
   const inner = object<{ transaction: Partial<Branches> }>({ transaction: object<Partial<Branches>>(branches) });
 
-  const operationOf = (value: unknown, path: string, depth: number): Operation => {
-    const kind = kindOfStep(value, path);
-    if (kind !== "transaction") return steps[kind](value, path);
-    if (depth === MAX_DEPTH) throw wrong("The transaction", `has more than ${MAX_DEPTH} levels`);
-    return { type: kind, ...transactionOf(inner(value, path).transaction, `${path}.${kind}`, depth + 1) };
-  };
-  const transactionOf = (given: Partial<Branches>, path: string, depth: number): Transaction => {
-    const branch = (name: "then" | "else"): Operation[] =>
-      (given[name] ?? []).map((step, index) => operationOf(step, `${fieldPath(path, name)}[${index}]`, depth));
-    return { compares: given.if ?? [], success: branch("then"), failure: branch("else") };
-  };
   return (value, path) => {
+    const totals = { steps: 0, conditions: 0 };
+    const operationOf = (step: unknown, path: string, depth: number): Operation => {
+      const kind = kindOfStep(step, path);
+      if (kind !== "transaction") return steps[kind](step, path);
+      if (depth === MAX_DEPTH) throw wrong("The transaction", `has more than ${MAX_DEPTH} levels`);
+      return { type: kind, ...transactionOf(inner(step, path).transaction, `${path}.${kind}`, depth + 1) };
+    };
+    const transactionOf = (given: Partial<Branches>, path: string, depth: number): Transaction => {
+      const { if: tests = [], then = [], else: otherwise = [] } = given;
+      // Checking 25,000 steps before counting them would hold up the event loop (rule 26, bounded work).
+      checkTotals((totals.steps += then.length + otherwise.length), (totals.conditions += tests.length));
+      const branch = listOf((step, path) => operationOf(step, path, depth));
+      return {
+        compares: conditions(tests, fieldPath(path, "if")),
+        success: branch(then, fieldPath(path, "then")),
+        failure: branch(otherwise, fieldPath(path, "else")),
+      };
+    };
     const request = outer(value, path);
     return { transaction: transactionOf(request, path, 1), guard: request.guard ?? null };
   };
@@ -112,7 +121,7 @@ export function buildTransaction(request: TransactionRequest): Transaction {
 }
 
 interface Branches {
-  readonly if: readonly Compare[];
+  readonly if: readonly unknown[];
   readonly then: readonly unknown[];
   readonly else: readonly unknown[];
 }

@@ -17,12 +17,13 @@ export function checkProtobufFields(type: Type, bytes: Uint8Array): void {
   for (const message of messages) {
     const reader = protobuf.Reader.create(message.bytes);
     while (reader.pos < reader.len) {
-      if (++fields > MAX_FIELDS) throw tooManyFields(type);
       const tag = reader.uint32();
-      const nested = message.type.fieldsById[tag >>> 3]?.resolvedType;
-      if (nested instanceof protobuf.Type && (tag & 7) === LENGTH_DELIMITED)
-        messages.push({ type: nested, bytes: reader.bytes() });
+      const nested = (tag & 7) === LENGTH_DELIMITED && message.type.fieldsById[tag >>> 3]?.resolvedType;
+      if (nested instanceof protobuf.Type) messages.push({ type: nested, bytes: reader.bytes() });
+      // A packed list has up to one number for each byte.
+      else if (nested instanceof protobuf.Enum) fields += reader.bytes().length;
       else reader.skipType(tag & 7);
+      if (++fields > MAX_FIELDS) throw tooManyFields(type);
     }
   }
 }

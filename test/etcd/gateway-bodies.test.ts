@@ -2,12 +2,14 @@ import { expect, it } from "vitest";
 import { METHODS } from "../../src/etcd/methods.ts";
 import { fromJson } from "../../src/etcd/port/json.ts";
 import { Code } from "../../src/grpc/call.ts";
+import { finish } from "../../src/state/steps.ts";
 import { type GatewayBody, MALFORMED, WELL_FORMED } from "./gateway-bodies.ts";
 
 function read({ path, body }: GatewayBody): void {
   const method = METHODS.find(({ gatewayPath }) => gatewayPath === path);
   if (method === undefined) throw new Error(`the gateway has no path ${path}`);
-  fromJson(method.request, body);
+  const outcome = finish(fromJson(method.request, body));
+  if (outcome instanceof Error) throw outcome;
 }
 
 const TWO_WATCH_REQUESTS = { path: "watch", body: '{"create_request":{"key":"YQ=="},"cancel_request":{}}' };

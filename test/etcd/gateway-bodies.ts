@@ -22,6 +22,7 @@ export const MALFORMED: readonly GatewayBody[] = [
   step('"request_put":{"key":"YQ=="},"request_delete_range":{"key":"YQ=="}'),
   compare('"version":1,"mod_revision":1'),
   compare('"version":0,"value":""'),
+  { path: "kv/range", body: '\xef\xbb\xbf{"key":"YQ=="}' },
   { path: "auth/role/add", body: '{"name":"a\\ud800"}' },
   { path: "auth/role/add", body: '{"name":"caf\xe9"}' },
 ];

@@ -67,7 +67,7 @@ it("access.json may start with the byte order mark that editors on Windows write
 it.each([
   ["a comma too many", '{\n"rules": [],\n}', "line 3, column 1"],
   ["a comma too few", '{\n"clients": "Require"\n "rules": []}', "line 3, column 2"],
-  ["a comment", "{\n// note: secret\n}", "line 2, column 8"],
+  ["a comment", "{\n// note: secret\n}", "line 2, column 1"],
 ])("the error for %s in access.json says where it is", (_what, json, place) => {
   expect(() => parseAccessFile(json)).toThrow(`The JSON is malformed at ${place}.`);
 });

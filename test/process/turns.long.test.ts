@@ -8,6 +8,7 @@ import { getQuery } from "../../src/state/queries.ts";
 import { Gateway } from "../etcd/gateway.ts";
 import { GrpcClient, type Reply } from "../etcd/grpc-client.ts";
 import { startWithEtcdPort } from "../etcd/synod-member.ts";
+import { GATEWAY_BODIES, HTTP_BODIES } from "./costly-bodies.ts";
 import { SeparateMembers } from "./separate-members.ts";
 
 const KEYS = Number(process.env["SYNOD_TURNS_KEYS"] ?? 20_000);
@@ -81,6 +82,20 @@ async function manyWatches(rangeEnd: (index: number) => string): Promise<void> {
     .toMatch(/^synod_watches(\{.*\})? 0$/m);
 }
 
+/** One kind of work for each body. The member may refuse it. */
+function posts(door: string, target: () => string, bodies: Record<string, string>): typeof WORK {
+  const post = (body: string) => async () => (await fetch(target(), { method: "POST", body })).text();
+  return Object.fromEntries(Object.entries(bodies).map(([name, body]) => [`${door} with ${name}`, post(body)]));
+}
+
+/** The member may refuse the request. */
+async function firstReply(method: string, request: object): Promise<void> {
+  const call = client.open(method);
+  call.send(request);
+  await call.next().catch(() => {});
+  call.cancel();
+}
+
 const SORT_TARGETS = ["key", "version", "create", "mod", "value"];
 const compare = { ...SMALL, target: 0, result: 1, version: 0 };
 
@@ -114,6 +129,13 @@ const WORK: Record<string, () => Promise<unknown>> = {
     const text = await (await fetch(`${url}/v3/lease/keepalive`, { method: "POST", body })).text();
     expect(text.match(/"TTL"/g)).toHaveLength(20_000);
   },
+  ...posts("a body for the gateway", () => `${url}/v3/kv/txn`, GATEWAY_BODIES),
+  ...posts("a body for HTTP", () => `${members.urls[0]}/v1/transactions`, HTTP_BODIES),
+  "protobuf with many empty compares": () => firstReply("KV/Txn", { compare: times(32_000, () => ({})) }),
+  "protobuf with many small steps": () =>
+    firstReply("KV/Txn", { success: times(16_000, () => ({ request_range: {} })) }),
+  "protobuf with a million packed numbers": () =>
+    firstReply("Watch/Watch", { create_request: { key: bytes("w"), filters: times(1_500_000, () => 2) } }),
   "ranges over HTTP": () =>
     Promise.all(times(20, async () => (await fetch(`${members.urls[0]}/v1/kv?prefix=m/&limit=10000`)).text())),
   "a message with 30,000 status requests": () => packed(30_000, writeStatusRequest),

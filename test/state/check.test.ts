@@ -1,7 +1,8 @@
+import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { buildTransaction, type Step, type TransactionRequest } from "../../src/client/transaction-request.ts";
 import { SynodError } from "../../src/errors/synod-error.ts";
-import { ONE_KEY, oneKey } from "../../src/state/key-range.ts";
+import { includesKey, ONE_KEY, oneKey } from "../../src/state/key-range.ts";
 import { checkTransaction } from "../../src/state/transactions/check.ts";
 import type { Operation, Transaction } from "../../src/state/transactions/transaction.ts";
 
@@ -47,7 +48,9 @@ describe("the number of conditions and steps", () => {
       nested(...(part % 2 === 0 ? deletes : puts(100, part * 100))),
     );
     expect(check({ then: [...parts, ...reads(14)] })).toBeNull();
-    expect(check({ then: [...parts, ...reads(15)] })).toMatchObject({ message: expect.stringContaining("1024") });
+    const success = [parts, reads(15)].flatMap((then) => buildTransaction({ then }).success);
+    expect(refusalOf({ compares: [], success, failure: [] })?.message).toContain("1024");
+    expect(() => buildTransaction({ then: [...parts, ...reads(15)] })).toThrow("1024");
   });
 });
 
@@ -118,6 +121,25 @@ describe("two steps may not change the same key if one of them puts it", () => {
     ["a put and a read", { then: [put("a"), { get: "a" }, { range: { prefix: "" } }] }],
   ])("but this is valid: %s", (_name, request) => {
     expect(check(request)).toBeNull();
+  });
+
+  test("whatever the bytes and the lengths of the keys", () => {
+    const key = fc
+      .tuple(fc.constantFrom(0, 62, 63), fc.array(fc.constantFrom(0, 0x80, 0xfe, 0xff), { minLength: 1, maxLength: 2 }))
+      .map(([shared, rest]) => Uint8Array.of(...new Uint8Array(shared).fill(0xfe), ...rest));
+    const range = fc.record({ start: key, end: fc.oneof(key, fc.constant(ONE_KEY)) });
+    const keys = fc.uniqueArray(key, { maxLength: 4, selector: String });
+    fc.assert(
+      fc.property(keys, fc.array(range, { maxLength: 2 }), (written, ranges) => {
+        const success: Operation[] = [
+          ...written.map((key) => ({ type: "put", key, value: null, lease: null, returnPrevious: false }) as const),
+          ...ranges.map((each) => ({ type: "delete", ...each, returnPrevious: false }) as const),
+        ];
+        const conflicts = written.some((key) => ranges.some((each) => includesKey(each, key)));
+        expect(refusalOf({ compares: [], success, failure: [] }) !== null).toBe(conflicts);
+      }),
+      { numRuns: 2_000 },
+    );
   });
 
   test("a range whose end comes before its start deletes nothing, so it conflicts with no put", () => {

@@ -4,9 +4,11 @@ import { LIMITS } from "../../errors/limits.ts";
 import { type Call, type CallHandler, type CallListener, Code } from "../../grpc/call.ts";
 import type { CountedRequest } from "../../ledger/http-messages.ts";
 import type { Account } from "../../ledger/ledger.ts";
+import { Job } from "../../scheduler/job.ts";
 import { laneOf, SMALL_REQUEST_BYTES } from "../../scheduler/lane.ts";
 import { scheduler } from "../../scheduler/scheduler.ts";
-import { type EtcdError, etcdError } from "../errors.ts";
+import { finish } from "../../state/steps.ts";
+import { EtcdError, etcdError } from "../errors.ts";
 import { MAX_MESSAGE_BYTES, type Method } from "../method.ts";
 import { JsonOutput } from "./json-output.ts";
 import { fromJson, JsonSplitter } from "./json.ts";
@@ -132,7 +134,8 @@ export class GatewayCall implements Call {
   #deliverAll(): void {
     while (!this.#paused && !this.#yields && !this.#over) {
       const { length } = this.#splitter;
-      if (length > (this.#hasRequest ? 0 : SMALL_REQUEST_BYTES) && !scheduler.hasTime()) return this.#yield();
+      if (length > (this.#hasRequest ? 0 : SMALL_REQUEST_BYTES) && !scheduler.hasTime())
+        return this.#yield((proceed) => laneOf(this.socket).defer(proceed));
       const json = this.#splitter.next() ?? this.#lastRequest();
       if (json !== null) this.#deliver(json);
       else if (this.#body === "ended") return this.#halfClose();
@@ -140,10 +143,11 @@ export class GatewayCall implements Call {
     }
   }
 
-  #yield(): void {
+  /** Reads nothing more until `wait` calls `proceed`, which it must do in a later task. */
+  #yield(wait: (proceed: () => void) => void): void {
     this.#yields = true;
     this.#request.pause();
-    laneOf(this.socket).defer(() => {
+    wait(() => {
       this.#yields = false;
       if (!this.#paused) this.#request.resume();
       this.#deliverAll();
@@ -167,11 +171,24 @@ export class GatewayCall implements Call {
     this.#hasRequest = true;
     if (this.#method.streams)
       this.#request.countOnly(json.length + this.#splitter.length + this.#request.readableLength);
-    try {
-      this.#listener?.message(fromJson(this.#method.request, json));
-    } catch (error) {
-      this.#fail(error as EtcdError);
-    }
+    const convert = (): ReturnType<typeof fromJson> => fromJson(this.#method.request, json);
+    if (json.length <= SMALL_REQUEST_BYTES) return this.#handOver(finish(convert()));
+    const lane = laneOf(this.socket);
+    // A half-read document is far larger than its text, so only a few may exist at once, like expensive reads.
+    this.#yield((proceed) =>
+      new Job(lane).read(convert, (outcome) =>
+        lane.defer(() => {
+          this.#handOver(outcome);
+          proceed();
+        }),
+      ),
+    );
+  }
+
+  #handOver(outcome: Buffer | Error): void {
+    if (this.#over) return;
+    if (outcome instanceof Error) this.#fail(outcome instanceof EtcdError ? outcome : etcdError("too many requests"));
+    else this.#listener?.message(outcome);
   }
 
   #fail({ code, message }: EtcdError): void {

@@ -1,13 +1,12 @@
 import { isUtf8 } from "node:buffer";
 import protobuf, { type Field, type Type } from "protobufjs";
 import { Code } from "../../grpc/call.ts";
-import { checkJsonText } from "../../input/json.ts";
+import { parseJsonInSteps } from "../../input/json.ts";
+import type { Steps } from "../../state/steps.ts";
 import { EtcdError } from "../errors.ts";
 import { encode } from "../proto/schema.ts";
 import { checkJsonFields } from "../request-size.ts";
 
-/** The usual alphabet or the one for URLs, but no mix of the two. */
-const BASE64 = /^(?:[A-Za-z0-9+/]*|[\w-]*)={0,2}$/;
 const INTEGER = /^-?(?:0|[1-9]\d{0,19})$/;
 
 /** The fields of each `oneof` in a request. The schema has them as plain fields. */
@@ -18,21 +17,34 @@ const ALTERNATIVES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Encodes a request of the JSON gateway as protobuf. `received` has one character for each byte. Throws an `EtcdError`
+ * Encodes a request of the JSON gateway as protobuf. `received` has one character for each byte. Returns an `EtcdError`
  * if it is malformed. Ignores unknown fields, as etcd does.
  */
-export function fromJson(type: Type, received: string): Buffer {
-  checkJsonFields(type, received);
+export function* fromJson(type: Type, received: string): Steps<Buffer | EtcdError> {
   try {
+    checkJsonFields(type, received);
     const bytes = Buffer.from(received, "latin1");
     if (!isUtf8(bytes)) throw new Error("it is not UTF-8");
-    const text = bytes.toString();
-    checkJsonText(text, (name) => knownNames(type).has(name));
-    return Buffer.from(encode(type, toMessage(type, JSON.parse(text, keepExact))));
+    if (received.startsWith("\xef\xbb\xbf")) throw new Error("it begins with a byte order mark");
+    const mayRepeat = (name: string): boolean => !knownNames(type).has(name);
+    const json = yield* parseJsonInSteps(bytes.toString(), { mayRepeat, number: keepExact });
+    yield;
+    const message = toMessage(type, json);
+    yield;
+    return Buffer.from(encode(type, message));
   } catch (error) {
+    if (error instanceof EtcdError) return error;
     const why = (error as Error).message.replace(/\.$/, "");
-    throw new EtcdError(Code.invalidArgument, `The request is malformed: ${why}.`);
+    return new EtcdError(Code.invalidArgument, `The request is malformed: ${why}.`);
   }
+}
+
+const otherNames = new Map<Field, string>();
+
+/** The name of a field in camel case. */
+function otherNameOf(field: Field): string {
+  if (!otherNames.has(field)) otherNames.set(field, protobuf.util.camelCase(field.name));
+  return otherNames.get(field) as string;
 }
 
 const namesByType = new Map<Type, ReadonlySet<string>>();
@@ -54,9 +66,8 @@ function knownNames(request: Type): ReadonlySet<string> {
 }
 
 /** Keeps the text of a number that JavaScript would round. Clients send lease ids as JSON numbers. */
-function keepExact(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
-  if (typeof value !== "number") return value;
-  const source = context?.source ?? "";
+function keepExact(source: string): unknown {
+  const value = Number(source);
   return Number.isSafeInteger(value) && !/\.0*[1-9]\d*$/.test(source) ? value : source;
 }
 
@@ -69,7 +80,7 @@ function toMessage(type: Type, json: unknown): object {
   const given = json as Record<string, unknown>;
   const message: Record<string, unknown> = {};
   for (const field of type.fieldsArray) {
-    const otherName = protobuf.util.camelCase(field.name);
+    const otherName = otherNameOf(field);
     if (otherName !== field.name && otherName in given && field.name in given)
       throw new Error(`${field.name} is also given as ${otherName}`);
     const value = given[field.name] ?? given[otherName] ?? null;
@@ -98,13 +109,18 @@ function toValue(field: Field, value: unknown): unknown {
 }
 
 /**
- * etcd skips line breaks. It expects padding if the length of the text, with its line breaks, is a multiple of four.
- * Otherwise it allows none.
+ * etcd takes the usual alphabet or the one for URLs, but no mix of the two. It skips line breaks. It expects padding if
+ * the length of the text, with its line breaks, is a multiple of four. Otherwise it allows none.
  */
 function isBase64(text: string): boolean {
-  const digits = text.replace(/[\r\n]+/g, "");
-  if (!BASE64.test(digits)) return false;
-  return text.length % 4 === 0 ? digits.length % 4 === 0 : digits.length % 4 !== 1 && !digits.endsWith("=");
+  const hasAny = (characters: string): boolean => [...characters].some((character) => text.includes(character));
+  const padding = text.indexOf("=");
+  if (/[^\w+/=\r\n-]/.test(text) || (hasAny("+/") && hasAny("-_"))) return false;
+  if (padding !== -1 && /[^=\r\n]|=[\r\n]*=[\r\n]*=/.test(text.slice(padding))) return false;
+  let digits = text.length;
+  // Removing a million line breaks would take ten times as long.
+  if (hasAny("\r\n")) for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) < 0x20) digits -= 1;
+  return text.length % 4 === 0 ? digits % 4 === 0 : digits % 4 !== 1 && padding === -1;
 }
 
 function fits(text: string, type: string): boolean {

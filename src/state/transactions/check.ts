@@ -1,7 +1,7 @@
 import { LIMITS } from "../../errors/limits.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
-import { includesKey, type KeyRange } from "../key-range.ts";
+import { isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../key-range.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
 import type { Operation, Transaction } from "./transaction.ts";
 
@@ -12,10 +12,10 @@ import type { Operation, Transaction } from "./transaction.ts";
 export const MAX_OPERATIONS = LIMITS.branchSteps.value;
 
 /**
- * The maximum number of steps in all branches together, including those of nested transactions. Each put is compared
- * with each delete, which must not hold up the event loop (rule 26, bounded work).
+ * The maximum number of steps in all branches together, including those of nested transactions. Checking them must not
+ * hold up the event loop (rule 26, bounded work).
  */
-export const MAX_TOTAL_OPERATIONS = LIMITS.totalSteps.value;
+const MAX_TOTAL_OPERATIONS = LIMITS.totalSteps.value;
 
 /**
  * Checks a transaction before it is proposed, with etcd's rules. Throws `SYNOD_ERR_TRANSACTION`, `SYNOD_ERR_KEY_LENGTH`
@@ -23,11 +23,17 @@ export const MAX_TOTAL_OPERATIONS = LIMITS.totalSteps.value;
  */
 export function checkTransaction(transaction: Transaction): void {
   checkSizes(transaction, MAX_OPERATIONS);
-  if (countOperations(transaction) > MAX_TOTAL_OPERATIONS)
+  checkTotals(countOperations(transaction), countCompares(transaction));
+  for (const branch of [transaction.success, transaction.failure])
+    if (canConflict(branch)) changesOf(branch, [...new Set(putKeys(branch))].sort());
+}
+
+/** Throws `SYNOD_ERR_TRANSACTION` if all branches together cannot have this many steps or conditions. */
+export function checkTotals(steps: number, conditions: number): void {
+  if (steps > MAX_TOTAL_OPERATIONS)
     throw invalid(`It has more than ${MAX_TOTAL_OPERATIONS} steps in all branches together. Split it.`);
-  if (countCompares(transaction) > LIMITS.totalConditions.value)
+  if (conditions > LIMITS.totalConditions.value)
     throw invalid(`It has more than ${LIMITS.totalConditions.value} conditions in all branches together. Split it.`);
-  for (const branch of [transaction.success, transaction.failure]) if (canConflict(branch)) changesOf(branch);
 }
 
 /** Most branches have a single write, which cannot conflict with another. */
@@ -87,10 +93,21 @@ function checkKey(key: Uint8Array): void {
   if (key.length < 1 || key.length > MAX_KEY_BYTES) throw new SynodError("SYNOD_ERR_KEY_LENGTH");
 }
 
-/** The keys that a step or a branch can change. */
+/**
+ * The keys that a step or a branch can change, as bits: bit N stands for the Nth of the sorted keys that are put.
+ * Comparing each put with each delete instead would take half a second if the keys are long.
+ */
 interface Changes {
-  readonly puts: ReadonlySet<ByteString>;
-  readonly deletes: readonly KeyRange[];
+  readonly puts: bigint;
+  readonly deletes: bigint;
+}
+
+function putKeys(operations: readonly Operation[], keys: ByteString[] = []): ByteString[] {
+  for (const operation of operations) {
+    if (operation.type === "put") keys.push(sortable(operation.key));
+    else if (operation.type === "transaction") putKeys([...operation.success, ...operation.failure], keys);
+  }
+  return keys;
 }
 
 /**
@@ -98,35 +115,55 @@ interface Changes {
  * the order of their events would then depend on implementation details. The two branches of a nested transaction are
  * exempt, because only one of them runs.
  */
-function changesOf(operations: readonly Operation[]): Changes {
-  const steps = operations.map(changesOfStep);
-  const puts = new Set<ByteString>();
-  for (const step of steps) {
-    const others = steps.filter((each) => each !== step && each.deletes.length > 0);
-    for (const key of step.puts) {
-      if (puts.has(key)) throw invalid(`It puts the key ${quote(key)} twice. Keep one of the two.`);
-      puts.add(key);
-      const bytes = bytesOf(key);
-      if (others.some(({ deletes }) => deletes.some((range) => includesKey(range, bytes))))
-        throw invalid(`It both puts and deletes the key ${quote(key)}. Do one of the two.`);
-    }
+function changesOf(operations: readonly Operation[], keys: readonly ByteString[]): Changes {
+  const oneOf = (bits: bigint): string => quote(keys[bits.toString(2).length - 1] as ByteString);
+  let [puts, deletes] = [0n, 0n];
+  for (const operation of operations) {
+    const step = changesOfStep(operation, keys);
+    const [twice, both] = [step.puts & puts, (step.puts & deletes) | (step.deletes & puts)];
+    if (twice !== 0n) throw invalid(`It puts the key ${oneOf(twice)} twice. Keep one of the two.`);
+    if (both !== 0n) throw invalid(`It both puts and deletes the key ${oneOf(both)}. Do one of the two.`);
+    puts |= step.puts;
+    deletes |= step.deletes;
   }
-  return { puts, deletes: steps.flatMap(({ deletes }) => deletes) };
+  return { puts, deletes };
 }
 
-function changesOfStep(operation: Operation): Changes {
+function changesOfStep(operation: Operation, keys: readonly ByteString[]): Changes {
   switch (operation.type) {
     case "put":
-      return { puts: new Set([byteStringOf(operation.key)]), deletes: [] };
-    case "delete":
-      return { puts: new Set(), deletes: [operation] };
+      return { puts: 1n << countBefore(keys, operation.key), deletes: 0n };
+    case "delete": {
+      const end = isOneKey(operation) ? keyAfter(operation.start) : operation.end;
+      const beforeEnd = isToTheEnd(operation) ? -1n : (1n << countBefore(keys, end)) - 1n;
+      return { puts: 0n, deletes: beforeEnd & (-1n << countBefore(keys, operation.start)) };
+    }
     case "range":
-      return { puts: new Set(), deletes: [] };
+      return { puts: 0n, deletes: 0n };
     case "transaction": {
-      const [success, failure] = [changesOf(operation.success), changesOf(operation.failure)];
-      return { puts: new Set([...success.puts, ...failure.puts]), deletes: [...success.deletes, ...failure.deletes] };
+      const [success, failure] = [changesOf(operation.success, keys), changesOf(operation.failure, keys)];
+      return { puts: success.puts | failure.puts, deletes: success.deletes | failure.deletes };
     }
   }
+}
+
+/** How many of the sorted `keys` come before `key`. */
+function countBefore(keys: readonly ByteString[], key: Uint8Array): bigint {
+  const sought = sortable(key);
+  let [low, high] = [0, keys.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((keys[middle] as ByteString) < sought) low = middle + 1;
+    else high = middle;
+  }
+  return BigInt(low);
+}
+
+const wideDecoder = new TextDecoder("utf-16le");
+
+/** The same as `byteStringOf`, which would take 25 ms for the longest keys of the largest transaction. */
+function sortable(key: Uint8Array): ByteString {
+  return key.length < 64 ? byteStringOf(key) : wideDecoder.decode(new Uint16Array(key));
 }
 
 /** The key as text; bytes that are not UTF-8 become replacement characters. */
