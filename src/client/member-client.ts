@@ -1,6 +1,6 @@
 import type { KeyRing } from "../auth/key-ring.ts";
 import { SynodError } from "../errors/synod-error.ts";
-import { isMemberId } from "../paxos/ids.ts";
+import { isMemberId, isMemberName } from "../paxos/ids.ts";
 import { defaultFetch } from "./fetch-with.ts";
 import { type Answer, type Call, type Fetch, send } from "./http-call.ts";
 import type { MemberIdentity, Members, PeerAddress, Status, UnreachablePeer } from "./types.ts";
@@ -67,6 +67,7 @@ export class MemberClient {
       await this.#read<Partial<Record<keyof MemberIdentity, unknown>>>("/v1/bootstrap");
     const wellFormed =
       typeof name === "string" &&
+      isMemberName(name) &&
       typeof id === "string" &&
       isMemberId(id) &&
       (cluster === null || typeof cluster === "string") &&

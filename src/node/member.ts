@@ -24,6 +24,7 @@ import { LeaderTimers } from "./leader-timers.ts";
 import type { MemberParts } from "./member-parts.ts";
 import { type MemberAnswer, type MemberRequest, MemberRequests, type MembersView } from "./members/member-requests.ts";
 import { LogServer, type LogServerPort } from "./peers/log-server.ts";
+import { faultOfPeer } from "./peers/peer-check.ts";
 import { PEER_CODEC } from "./peers/peer-codec.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
 import { type ReadAnswer, ReadRouter } from "./reads/read-router.ts";
@@ -334,18 +335,17 @@ export class Member {
       this.#parts.observer.warning("a message from a peer could not be decoded", error);
       return;
     }
-    this.#handle(from, message);
+    const fault = faultOfPeer(message, this.#parts.bootstrap.cluster, (paxos) => this.#core.faultIn(from, paxos));
+    if (fault === null) this.#handle(from, message);
+    else this.#refusePeer(from, fault);
     this.#schedule();
   }
 
   #handle(from: MemberId, message: PeerMessage): void {
     switch (message.type) {
-      case "paxos": {
-        const fault = this.#core.faultIn(from, message.message);
-        if (fault !== null) return this.#refusePeer(from, fault);
+      case "paxos":
         if (this.#space.mayTake(message.message)) this.#core.step({ type: "message", from, message: message.message });
         return;
-      }
       case "forward":
         return this.#forwardedWrites.take(from, message.id, message.commands);
       case "forwarded":
@@ -356,13 +356,7 @@ export class Member {
         });
       case "memberAnswer":
         return this.#memberRequests.answered(from, message.id, message.answer);
-      case "snapshotChunk": {
-        const { promised, slot: fromSlot } = message.handle;
-        // Like chosen entries, a snapshot implies a promise.
-        const brought = { type: "chosenEntries", promised, fromSlot, chosenThrough: fromSlot, values: [] } as const;
-        const fault = this.#core.faultIn(from, brought);
-        return fault === null ? this.#snapshots.take(from, message) : this.#refusePeer(from, fault);
-      }
+      case "snapshotChunk":
       case "snapshotRequest":
       case "snapshotUnavailable":
         return this.#snapshots.take(from, message);
@@ -637,6 +631,11 @@ export class Member {
 
   // Snapshots.
 
+  /** Even a wrong state never goes back to an earlier slot, because the entries in between have left the queue. */
+  #needsSnapshot(slot: Slot): boolean {
+    return this.#applier.paused ? slot >= this.#applier.slot : slot > this.#applier.slot;
+  }
+
   /**
    * Replaces the state with a snapshot that is on disk. The old state is discarded first, because there may not be
    * enough memory for both (rule 15a, full memory). Until the new one is loaded, this member votes but serves no
@@ -644,7 +643,7 @@ export class Member {
    */
   async #replaceState(handle: SnapshotHandle): Promise<void> {
     if (this.#stopped) return;
-    if (handle.slot > this.#applier.slot || this.#applier.paused) {
+    if (this.#needsSnapshot(handle.slot)) {
       assert(handle.cluster === this.#parts.bootstrap.cluster, "an installed snapshot belongs to this cluster");
       const { limits } = this.state;
       this.#applier.giveUp();
@@ -656,7 +655,8 @@ export class Member {
         await new Promise<void>((resolve) => this.#clock.defer(resolve));
         this.#parts.collectGarbage?.();
         const state = await restoreState(this.#parts.storage, limits);
-        if (!this.#stopped) this.#install(handle, state);
+        if (this.#stopped) return;
+        this.#install(handle, state);
       } catch (error) {
         this.fence(fenceOf(error) ?? { kind: "disk", reason: `the snapshot cannot be read: ${String(error)}` });
         throw error;
@@ -680,7 +680,7 @@ export class Member {
       workSinceSnapshot: () => this.state.workSinceSnapshot,
       taken: (handle) => this.#step({ type: "snapshotTaken", handle }),
       send: (to, message) => this.#linked.send(to, message),
-      needs: (slot) => slot > this.#applier.slot || this.#applier.paused,
+      needs: (slot) => this.#needsSnapshot(slot),
       install: (handle) => this.#replaceState(handle),
       wanted: (above) => this.#core.step({ type: "snapshotWanted", above }),
       hasEvicted: () => this.#core.hasEvicted,

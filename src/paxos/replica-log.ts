@@ -175,16 +175,20 @@ export class ReplicaLog {
    */
   install(slot: Slot): void {
     assert(slot > this.#chosenThrough, "an installed snapshot is ahead of the log");
-    this.#dropThrough(slot);
+    // A new member can be billions of slots behind, so visit the entries instead of the slots.
+    for (const held of this.#entries.keys()) if (held <= slot) this.#entries.delete(held);
+    this.#chosenBytes = 0;
+    this.#cutThrough = slot;
     this.#snapshotSlot = slot;
     this.#chosenThrough = slot;
     if (this.#last < slot) this.#last = slot;
     this.#advance();
   }
 
+  /** `slot` must be chosen. */
   #dropThrough(slot: Slot): void {
     for (let gone = this.#cutThrough + 1; gone <= slot; gone++) {
-      if (gone <= this.#chosenThrough) this.#chosenBytes -= (this.#entries.get(gone) as LogEntry).value.length;
+      this.#chosenBytes -= (this.#entries.get(gone) as LogEntry).value.length;
       this.#entries.delete(gone);
     }
     if (slot > this.#cutThrough) this.#cutThrough = slot;

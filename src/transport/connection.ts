@@ -57,6 +57,7 @@ export class Connection {
   readonly #proof: LinkProof | null;
   #phase: "proving" | "greeting" | "up" | "closed" = "proving";
   #proven = false;
+  #hasHello = false;
   #counters: LinkCounters | null = null;
   #bulkHeld = false;
   #error = "";
@@ -203,7 +204,7 @@ export class Connection {
   #onFrame(frame: Buffer, isBinary: boolean): void {
     if (this.#phase === "closed") return;
     if (this.#phase === "proving") return this.#prove(frame);
-    if (this.#phase === "greeting") return this.#events.hello(this, frame);
+    if (this.#phase === "greeting") return this.#takeHello(frame);
     if (!isBinary) return this.#fail(CLOSE.malformed, "malformed frame: text");
     const messages = this.#read(frame);
     if (messages === null) return;
@@ -212,6 +213,13 @@ export class Connection {
       this.#count(message);
       this.#events.message(this, message);
     }
+  }
+
+  /** The owner may take its time to answer a hello. A correct peer sends nothing meanwhile. */
+  #takeHello(frame: Uint8Array): void {
+    if (this.#hasHello) return this.#fail(CLOSE.malformed, "malformed frame: the hello is not answered yet");
+    this.#hasHello = true;
+    this.#events.hello(this, frame);
   }
 
   #prove(frame: Uint8Array): void {

@@ -26,6 +26,8 @@ export interface HelloFrame {
 
 const MAGIC = 0x444e5953; // "SYND" as bytes
 const MAX_FRAME_BYTES = 2_048;
+/** The nonce of a boot is sent on in a ping, which holds no more. */
+const MAX_BOOT_BYTES = 125;
 
 /** Encodes a hello. Later versions may only add fields at the end, so that every version can decode it. */
 export function encodeHello(hello: Hello, dialled: MemberId | null): Uint8Array {
@@ -55,5 +57,6 @@ export function decodeHello(frame: Uint8Array): HelloFrame {
     oldestVersion,
     lastRecord: reader.u53(),
   };
+  if (Buffer.byteLength(hello.boot) > MAX_BOOT_BYTES) throw new DecodeError("the nonce of the boot is too long");
   return { hello, dialled: dialled === NO_MEMBER_ID ? null : dialled };
 }

@@ -41,3 +41,9 @@ it("refuses a newcomer whose release does not understand the state", async () =>
   await expect(ask(reports(1), 1)).resolves.toMatchObject({ name: "n4", newestStateVersion: 1 });
   await expect(ask(reports(2), 2)).resolves.toMatchObject({ newestStateVersion: 2 });
 });
+
+it("refuses a newcomer whose name no member can have, because the name would go into the log", async () => {
+  const identity = { name: "n".repeat(70_000), id: memberIdOf(4), cluster: null, newestStateVersion: 1 };
+  const asked = askNewcomer(async () => Response.json(identity), "http://h:1", "c".repeat(32), null, 1);
+  await expect(asked.then(() => "accepted")).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST" });
+});

@@ -40,6 +40,9 @@ export class LoneMember {
   readonly records: LogRecord[] = [];
   readonly sent: PeerMessage[] = [];
   readonly fences: Fence[] = [];
+  readonly warnings: unknown[] = [];
+  /** Gets the rule that a peer broke. */
+  brokeRules: (fault: string) => void = (fault) => expect.unreachable(fault);
   stats: StorageStats = STATS;
   nowMs = 0;
   /** Runs the next turn. By default, all turns follow each other before anything else happens. */
@@ -60,8 +63,8 @@ export class LoneMember {
         committed: () => {},
         turnEnded: () => {},
         dropped: () => {},
-        brokeRules: (peer, fault) => expect.unreachable(`${peer}: ${fault}`),
-        warning: () => {},
+        brokeRules: (_peer, fault) => this.brokeRules(fault),
+        warning: (_message, error) => void this.warnings.push(error),
         diskSpace: () => {},
         fenced: (fence) => void this.fences.push(fence),
       },
@@ -117,9 +120,9 @@ export class LoneMember {
     await new Promise((resolve) => setImmediate(resolve));
   }
 
-  /** Delivers a message from the leader and runs everything that follows from it. */
-  async receive(message: PeerMessage): Promise<void> {
-    this.member.receive(LEADER, encodePeerMessage(message));
+  /** Delivers a message from a peer and runs everything that follows from it. */
+  async receive(message: PeerMessage, from = LEADER): Promise<void> {
+    this.member.receive(from, encodePeerMessage(message));
     await new Promise((resolve) => setImmediate(resolve));
   }
 }

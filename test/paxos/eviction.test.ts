@@ -138,3 +138,9 @@ describe("a leader that keeps no chosen entries for itself", () => {
     expect(core.receive(3, { type: "chosenEntries", ...chosen }).core.status().ready).toBe(true);
   });
 });
+
+it("a new member installs the snapshot of an old cluster without visiting each slot below it", () => {
+  const at = 2 ** 40;
+  const core = choose(follower(), 1, 2).input({ type: "snapshotInstalled", handle: snapshotHandle(at) });
+  expect(catchUp(choose(core, at + 1), at + 1).last("chosenEntries", 3).values).toEqual(values(at + 1));
+});

@@ -50,6 +50,19 @@ it("keeps only the newest snapshot, and ignores one that is not newer", async ()
   expect((await boot.storage.openSnapshot())?.size).toBe(9);
 });
 
+it("opens a snapshot at every moment while a newer one replaces it", async () => {
+  const disk = new SimulatedDisk();
+  const { storage } = await Boot.start(disk);
+  await storage.writeSnapshot(snapshotHandle(5), stream(new Uint8Array(50)));
+  const opened: Promise<unknown>[] = [];
+  disk.latency = () => {
+    opened.push(storage.openSnapshot().then((reader) => reader?.close().then(() => reader.handle.slot), String));
+    return false;
+  };
+  await storage.writeSnapshot(snapshotHandle(9), stream(new Uint8Array(90)));
+  expect(new Set(await Promise.all(opened))).toEqual(new Set([5, 9]));
+});
+
 it("lets a reader finish after a newer snapshot has replaced its own", async () => {
   const disk = new SimulatedDisk();
   const boot = await Boot.start(disk);

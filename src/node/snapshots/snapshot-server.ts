@@ -80,6 +80,8 @@ export class SnapshotServer {
       const { handle, size } = transfer.reader;
       const offset = Math.min(request.offset, size);
       if (this.#port.busy()) await new Promise<void>((resolve) => this.#port.after(this.#pauseMs(size), resolve));
+      // The server may have closed during the pause.
+      if (this.#transfers.get(from) !== transfer) return;
       const bytes = await transfer.reader.read(offset, Math.min(this.#port.partBytes, size - offset));
       this.#port.send(from, { type: "snapshotChunk", handle, size, offset, bytes });
     } catch (error) {

@@ -57,8 +57,10 @@ export class SnapshotStore {
       await (verified as SnapshotFile | null)?.release();
       throw error;
     }
-    await this.#newest?.release();
+    // Replace it first, because a peer may ask for a snapshot while the old file is closing.
+    const replaced = this.#newest;
     this.#newest = verified;
+    await replaced?.release();
   }
 
   /** Deletes all snapshots except the newest, which must be durable. */

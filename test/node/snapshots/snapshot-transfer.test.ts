@@ -248,6 +248,16 @@ describe("a snapshot transfer", () => {
     expect(transfer.toFetcher.length).toBe(1);
   });
 
+  it("reads no further part if the server closes during a pause", async () => {
+    const transfer = new Transfer();
+    transfer.busy = true;
+    await transfer.exchange();
+    await transfer.server.close();
+    transfer.pauses.splice(0).forEach((go) => go());
+    await turn();
+    expect(transfer.toFetcher).toEqual([]);
+  });
+
   it("keeps the log above the snapshot until the peer stops asking", async () => {
     const transfer = new Transfer();
     await transfer.runToEnd();

@@ -286,9 +286,13 @@ export const DURABILITY: readonly Plant[] = [
     patches: [
       {
         file: "paxos/replica-log.ts",
-        replace:
-          "    this.#dropThrough(slot);\n    this.#snapshotSlot = slot;\n    this.#chosenThrough = slot;\n    if (this.#last < slot) this.#last = slot;",
-        by: "    this.#dropThrough(Math.max(slot, this.#last) as Slot);\n    this.#cutThrough = slot;\n    this.#snapshotSlot = slot;\n    this.#chosenThrough = slot;\n    this.#last = slot;",
+        replace: "if (held <= slot) this.#entries.delete(held);",
+        by: "this.#entries.delete(held);",
+      },
+      {
+        file: "paxos/replica-log.ts",
+        replace: "if (this.#last < slot) this.#last = slot;",
+        by: "this.#last = slot;",
       },
       {
         file: "paxos/replica-log.ts",
