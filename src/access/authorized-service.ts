@@ -1,4 +1,3 @@
-import { hash } from "node:crypto";
 import { type Caller, revokedError } from "../api/gatekeeper.ts";
 import type {
   Backup,
@@ -22,8 +21,8 @@ import type {
 import { SynodError } from "../errors/synod-error.ts";
 import type { MemberId } from "../paxos/ids.ts";
 import type { Job } from "../scheduler/job.ts";
-import { COMMANDS, isClientCommand, RETRY_KEY, traitsOf } from "../state/command-table.ts";
-import { decodeCommand, encodeCommand } from "../state/commands.ts";
+import { COMMANDS, hasIdempotencyKey, traitsOf } from "../state/command-table.ts";
+import { decodeCommand } from "../state/commands.ts";
 import { oneKey } from "../state/key-range.ts";
 import type { Holdings } from "../state/owners/holdings.ts";
 import { encodeOwner } from "../state/owners/owner.ts";
@@ -39,7 +38,7 @@ export interface Authority extends Omit<Caller, "service" | "identity"> {
   readonly rights: Rights;
   /** How often the caller has lost a right. What it opened before gets no more keys, although it ends only later. */
   readonly revocations: number;
-  /** Separates this caller's idempotency keys from those of other callers. Null leaves the keys unchanged. */
+  /** The name under which this caller owns leases, sessions and idempotency keys. Null if it has none. */
   readonly scope: string | null;
   /** The number of watches that each identity has on this member. */
   readonly watches: Holdings;
@@ -73,10 +72,10 @@ export class AuthorizedService implements Service {
     const { rights, counters } = this.#caller;
     counters.writes += 1;
     counters.writtenBytes += command.length;
-    if (rights.write.isAll) return this.#service.write(this.#owned(this.#scoped(command)), done);
+    if (rights.write.isAll) return this.#service.write(this.#owned(command), done);
     const denial = judgeCommand(rights, decodeCommand(withoutCaller(command)));
     if (denial !== null) return done(this.#caller.deny(denial));
-    this.#service.write(this.#owned(this.#scoped(command)), (outcome) => {
+    this.#service.write(this.#owned(command), (outcome) => {
       const isForeign = "type" in outcome && outcome.type === "refused" && outcome.code === "SYNOD_ERR_FORBIDDEN";
       done(isForeign ? this.#caller.deny(FOREIGN_LEASE) : outcome);
     });
@@ -87,23 +86,11 @@ export class AuthorizedService implements Service {
     const { scope: name, rights } = this.#caller;
     const { write, maxLeases, quotas } = rights;
     const traits = traitsOf(command);
-    const creates = traits === COMMANDS.grantLease || traits === COMMANDS.openSession;
+    const creates = traits === COMMANDS.grantLease || traits === COMMANDS.openSession || hasIdempotencyKey(command);
     if (name === null || (write.isAll && quotas.length === 0 && !creates)) return command;
     if (this.#owner?.rights !== rights)
       this.#owner = { rights, bytes: encodeOwner({ name, confined: !write.isAll, maxLeases, quotas }) };
     return Buffer.concat([this.#owner.bytes, command]);
-  }
-
-  /** Replaces an idempotency key with a hash of it and the caller. A prefix could make the key too long. */
-  #scoped(bytes: Uint8Array): Uint8Array {
-    const { scope } = this.#caller;
-    if (scope === null || bytes[1] !== RETRY_KEY || traitsOf(bytes)?.repeatable !== "withToken") return bytes;
-    // A command from the etcd port starts with its user, and has no idempotency key.
-    if (!isClientCommand(bytes)) return bytes;
-    const command = decodeCommand(bytes);
-    if (!("retry" in command) || command.retry.kind !== "key") return bytes;
-    const key = hash("sha256", JSON.stringify([scope, command.retry.key]), "base64url");
-    return encodeCommand({ ...command, retry: { kind: "key", key } });
   }
 
   read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void {

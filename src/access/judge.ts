@@ -20,7 +20,7 @@ export function judgeCommand(rights: Rights, command: Command): Denial | null {
     case "delete":
       return judgeRange(rights, "write", oneKey(command.key));
     case "transaction":
-      // Even a read-only transaction is written to the log, and can evict other clients' retry tokens from the state.
+      // Even a read-only transaction is written to the log, and its result may be kept in the state.
       return judgeTransaction(rights, command.transaction) ?? forWriters(rights, "run transactions");
     case "openSession":
     case "closeSession":

@@ -51,7 +51,7 @@ export class Store {
   write<C extends Command>(command: C, caller: UserCaller = this.identity.caller): Promise<ResultOf<C>> {
     return new Promise((resolve, reject) => {
       const session = "retry" in command ? this.member.session() : null;
-      const retry = session?.begin() ?? NO_RETRY;
+      const retry = session?.begin(command) ?? NO_RETRY;
       const bytes = encodeCommand(retry === NO_RETRY ? command : ({ ...command, retry } as C));
       // The leader can only merge renewals that have no caller. Omitting the caller is safe even in a race with `auth
       // enable`, because a renewal changes no key.

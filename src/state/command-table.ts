@@ -173,6 +173,11 @@ export function isSafeToRetry(command: Uint8Array): boolean {
   return repeatable === "always" || (repeatable === "withToken" && command[commandStart(command) + 1] !== RETRY_NONE);
 }
 
+/** Whether this encoded command carries an idempotency key. */
+export function hasIdempotencyKey(command: Uint8Array): boolean {
+  return traitsOf(command)?.repeatable === "withToken" && command[commandStart(command) + 1] === RETRY_KEY;
+}
+
 /**
  * Whether the effect of this encoded command depends on log time. An entry with such a command first sets log time, so
  * that a lease never ends early (rule 25, leases).

@@ -21,8 +21,8 @@ export const MAX_SESSION_WINDOW = 8192;
  */
 export interface StateLimits {
   /**
-   * The maximum number of idempotency keys. Beyond it, the oldest are evicted. Each step of a transaction also counts
-   * toward the limit.
+   * The maximum number of idempotency keys. Beyond it, the owner that has most loses its oldest. Each step of a
+   * transaction also counts toward the limit.
    */
   readonly maxIdempotencyKeys: number;
   /** An idempotency key expires after this many milliseconds of log time. */

@@ -65,7 +65,7 @@ export class StateMachine {
   #unfinished: Steps<Result> | null = null;
   /** The owner of the current command. */
   #owner: Owner = NOBODY;
-  /** The owner for the check of its session. A command from the etcd port uses the member's own session. */
+  /** The owner of its session or idempotency key. A command from the etcd port uses the member's own session. */
   #sessionOwner: Owner = NOBODY;
   #slot: number;
   #version: number;

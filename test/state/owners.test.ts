@@ -88,6 +88,51 @@ describe("a session", () => {
   );
 });
 
+it("a client whose only session holds most does not end the sessions of others", () => {
+  const machine = new Machine({ sessionWindow: 4, maxSessionResults: 4 });
+  for (const owner of [ANNA, BEN]) machine.apply(as(owner, OPEN));
+  const write = as(ANNA, put("a", "", inSession(1, 1)));
+  const first = machine.apply(write);
+  for (const sequence of [1, 2, 3, 4]) machine.apply(as(BEN, put("b", "", inSession(2, sequence))));
+  expect(machine.apply(write)).toEqual(first);
+});
+
+describe("an idempotency key", () => {
+  it("means nothing to other owners, also after a restart", () => {
+    const machine = new Machine();
+    const write = put("a", "", withKey("k"));
+    const writes = [write, ...[ANNA, BEN, ADMIN].map((owner) => as(owner, write))];
+    const results = writes.map((each) => machine.apply(each));
+    expect(results).toMatchObject([{ revision: 2 }, { revision: 3 }, { revision: 4 }, { revision: 5 }]);
+    restart(machine);
+    expect(writes.map((each) => machine.apply(each))).toEqual(results);
+  });
+
+  it("is forgotten early only if its owner has more than an equal share, whenever a member restarts", () => {
+    const anyWrite = fc.record({
+      owner: fc.constantFrom(NOBODY, BEN, ADMIN),
+      steps: fc.nat(7),
+      restarts: fc.boolean(),
+    });
+    fc.assert(
+      fc.property(fc.array(anyWrite, { maxLength: 40, size: "max" }), (flood) => {
+        const [running, restarted] = [new Machine({ maxIdempotencyKeys: 8 }), new Machine({ maxIdempotencyKeys: 8 })];
+        const apply = (command: Uint8Array): unknown => [running, restarted].map((machine) => machine.apply(command));
+        const writes = ["1", "2"].map((key) => as(ANNA, put("a", "", withKey(key))));
+        const results = writes.map(apply);
+        flood.forEach(({ owner, steps, restarts }, index) => {
+          const then = Array.from({ length: steps }, () => ({ delete: "b" }));
+          apply(as(owner, transaction({ then }, withKey(String(index)))));
+          if (restarts) restart(restarted);
+          expect(running.state.counts.idempotencyKeys).toBeLessThanOrEqual(8);
+        });
+        expect(writes.map(apply)).toEqual(results);
+        expect(bytesOfSnapshot(restarted.state.snapshot())).toEqual(bytesOfSnapshot(running.state.snapshot()));
+      }),
+    );
+  });
+});
+
 describe("a quota of bytes", () => {
   const MAX_BYTES = 300;
   const limited: Owner = { ...ANNA, quotas: [{ prefix: keyFromText("q/"), maxBytes: MAX_BYTES }] };

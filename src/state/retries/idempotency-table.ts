@@ -1,8 +1,11 @@
 import type { ByteReader } from "../../codec/byte-reader.ts";
 import { ByteWriter } from "../../codec/byte-writer.ts";
+import { utf8 } from "../../codec/utf8.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
 import type { StateLimits } from "../limits.ts";
 import { numberMap, type OrderedMap } from "../ordered-map.ts";
+import { Holdings } from "../owners/holdings.ts";
+import { readOwnerName } from "../owners/owner.ts";
 import {
   partsOf,
   readRecordedResult,
@@ -16,6 +19,8 @@ import type { ExpiringTable, FrozenTable } from "../state-table.ts";
 interface IdempotencyEntry {
   /** Increments with each entry, so it orders the entries by age. */
   readonly ordinal: number;
+  /** The name of the identity that sent the request; empty if it had none. */
+  readonly owner: string;
   /** The idempotency key, encoded as UTF-8. */
   readonly key: ByteString;
   /** Log time at which the request was executed. */
@@ -23,26 +28,37 @@ interface IdempotencyEntry {
   readonly recorded: RecordedResult;
 }
 
+/** The entries of one owner. There is at least one. */
+interface OwnEntries {
+  /** The entries share this string, because each command brings a copy of its own. */
+  readonly owner: string;
+  readonly byKey: Map<ByteString, IdempotencyEntry>;
+  readonly byAge: OrderedMap<number, IdempotencyEntry>;
+}
+
 const RECORD_KIND = 3;
 /** The maximum number of entries removed per command, so that a jump in log time does not make one command slow. */
 const EXPIRED_PER_COMMAND = 8;
 /** The approximate size of an entry without its key and its result, in bytes. */
-const ENTRY_BYTES = 192;
+const ENTRY_BYTES = 224;
 
 /**
  * The results of requests that had an idempotency key (rule 22, exactly once), for a bounded time and up to a bounded
  * number. An entry's age counts from the first request; retries do not extend its life. `find` ignores an expired entry
  * even if `expire` has not removed it yet.
+ *
+ * Each owner has keys of its own. When the table is full, the owner that has most loses its oldest key.
  */
 export class IdempotencyTable implements ExpiringTable {
   readonly recordKind = RECORD_KIND;
   readonly #limits: StateLimits;
-  readonly #byKey = new Map<ByteString, IdempotencyEntry>();
+  readonly #byOwner = new Map<string, OwnEntries>();
   readonly #byAge: OrderedMap<number, IdempotencyEntry>;
   #oldest: IdempotencyEntry | undefined;
   #nextOrdinal = 0;
   /** The total number of parts in all results. See `partsOf`. */
   #parts = 0;
+  readonly #partsOf = new Holdings();
   #keyBytes = 0;
 
   constructor(limits: StateLimits) {
@@ -59,19 +75,23 @@ export class IdempotencyTable implements ExpiringTable {
     return this.size * ENTRY_BYTES + this.#keyBytes + this.#parts * RESULT_PART_BYTES;
   }
 
-  find(key: ByteString, logTimeMs: number): RecordedResult | null {
-    const entry = this.#byKey.get(key);
+  find(owner: string, key: ByteString, logTimeMs: number): RecordedResult | null {
+    const entry = this.#byOwner.get(owner)?.byKey.get(key);
     return entry === undefined || this.#isExpired(entry, logTimeMs) ? null : entry.recorded;
   }
 
   /** Records the result of a request whose key was not found. */
-  record(key: ByteString, recorded: RecordedResult, logTimeMs: number): void {
-    const expired = this.#byKey.get(key);
+  record(owner: string, key: ByteString, recorded: RecordedResult, logTimeMs: number): void {
+    const expired = this.#byOwner.get(owner)?.byKey.get(key);
     if (expired !== undefined) this.#remove(expired);
-    while (this.#oldest !== undefined && this.#parts + partsOf(recorded) > this.#limits.maxIdempotencyKeys)
-      this.#remove(this.#oldest);
-    this.#add({ ordinal: this.#nextOrdinal, key, timeMs: logTimeMs, recorded });
+    const ordinal = this.#nextOrdinal;
     this.#nextOrdinal += 1;
+    this.#add({ ordinal, owner: this.#entriesOf(owner).owner, key, timeMs: logTimeMs, recorded });
+    while (this.#parts > this.#limits.maxIdempotencyKeys) {
+      const loser = firstOf(this.#entriesOf(this.#partsOf.largest).byAge);
+      if (loser === undefined || loser.ordinal === ordinal) return;
+      this.#remove(loser);
+    }
   }
 
   expire(logTimeMs: number): void {
@@ -89,9 +109,9 @@ export class IdempotencyTable implements ExpiringTable {
       writeCounters: (writer) => void writer.u53(nextOrdinal),
       *writeRecords(writer) {
         const scratch = new ByteWriter();
-        for (const { ordinal, timeMs, key, recorded } of entries.values()) {
+        for (const { ordinal, timeMs, owner, key, recorded } of entries.values()) {
           scratch.reset().u8(RECORD_KIND).u53(ordinal).u53(timeMs).bytes(bytesOf(key));
-          yield void writer.bytes(writeRecordedResult(scratch, recorded).view());
+          yield void writer.bytes(writeRecordedResult(scratch, recorded).raw(utf8(owner)).view());
         }
       },
     };
@@ -104,15 +124,26 @@ export class IdempotencyTable implements ExpiringTable {
   readRecord(reader: ByteReader): void {
     const ordinal = reader.u53();
     const timeMs = reader.u53();
-    this.#add({ ordinal, timeMs, key: byteStringOf(reader.bytes()), recorded: readRecordedResult(reader) });
+    const key = byteStringOf(reader.bytes());
+    const recorded = readRecordedResult(reader);
+    this.#add({ ordinal, owner: this.#entriesOf(readOwnerName(reader)).owner, key, timeMs, recorded });
+  }
+
+  #entriesOf(owner: string): OwnEntries {
+    let entries = this.#byOwner.get(owner);
+    if (entries === undefined) this.#byOwner.set(owner, (entries = { owner, byKey: new Map(), byAge: numberMap() }));
+    return entries;
   }
 
   /** Entries must be added oldest first. */
   #add(entry: IdempotencyEntry): void {
-    this.#byKey.set(entry.key, entry);
+    const own = this.#entriesOf(entry.owner);
+    own.byKey.set(entry.key, entry);
+    own.byAge.set(entry.ordinal, entry);
     this.#byAge.set(entry.ordinal, entry);
     this.#oldest ??= entry;
     this.#parts += partsOf(entry.recorded);
+    this.#partsOf.add(entry.owner, partsOf(entry.recorded));
     this.#keyBytes += entry.key.length;
   }
 
@@ -121,12 +152,19 @@ export class IdempotencyTable implements ExpiringTable {
   }
 
   #remove(entry: IdempotencyEntry): void {
-    this.#byKey.delete(entry.key);
+    const own = this.#entriesOf(entry.owner);
+    own.byKey.delete(entry.key);
+    own.byAge.delete(entry.ordinal);
+    if (own.byKey.size === 0) this.#byOwner.delete(entry.owner);
     this.#byAge.delete(entry.ordinal);
     this.#parts -= partsOf(entry.recorded);
+    this.#partsOf.add(entry.owner, -partsOf(entry.recorded));
     this.#keyBytes -= entry.key.length;
-    if (entry !== this.#oldest) return;
-    const first = this.#byAge.minKey();
-    this.#oldest = first === undefined ? undefined : this.#byAge.get(first);
+    if (entry === this.#oldest) this.#oldest = firstOf(this.#byAge);
   }
+}
+
+function firstOf(entries: OrderedMap<number, IdempotencyEntry>): IdempotencyEntry | undefined {
+  const first = entries.minKey();
+  return first === undefined ? undefined : entries.get(first);
 }

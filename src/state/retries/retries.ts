@@ -15,7 +15,8 @@ import type { SessionTable } from "./session-table.ts";
 export class Retries {
   readonly #idempotencyKeys: IdempotencyTable;
   readonly #sessions: SessionTable;
-  /** The idempotency key and the session of the write that `answer` last let through, for `record`. */
+  /** The owner, the idempotency key and the session of the write that `answer` last let through, for `record`. */
+  #owner = "";
   #idempotencyKey: ByteString = "";
   #session: Session | null = null;
 
@@ -32,8 +33,9 @@ export class Retries {
   answer(command: Uint8Array, fields: CommandFields, body: Digest, logTimeMs: number, owner: Owner): Result | null {
     switch (fields.retry) {
       case RETRY_KEY: {
+        this.#owner = owner.name;
         this.#idempotencyKey = byteStringOf(command, fields.idempotencyStart, fields.idempotencyEnd);
-        const recorded = this.#idempotencyKeys.find(this.#idempotencyKey, logTimeMs);
+        const recorded = this.#idempotencyKeys.find(this.#owner, this.#idempotencyKey, logTimeMs);
         return recorded === null ? null : answerRepetition(recorded, body);
       }
       case RETRY_SESSION:
@@ -69,7 +71,8 @@ export class Retries {
     // Do not record this refusal: a retry can succeed once there is room for another lease.
     if (result.type === "refused" && result.code === "SYNOD_ERR_TOO_MANY_LEASES") return;
     const recorded: RecordedResult = { low: body.low, high: body.high, result: remembered(result) };
-    if (retry === RETRY_KEY) return this.#idempotencyKeys.record(this.#idempotencyKey, recorded, logTimeMs);
+    if (retry === RETRY_KEY)
+      return this.#idempotencyKeys.record(this.#owner, this.#idempotencyKey, recorded, logTimeMs);
     assert(this.#session !== null, "a write in a session was let pass before its result is recorded");
     this.#sessions.record(this.#session, sequence, recorded);
   }

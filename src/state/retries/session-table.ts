@@ -107,9 +107,9 @@ export class SessionTable implements ExpiringTable {
     session.record(sequence, recorded);
     this.#addParts(session, partsOf(recorded));
     while (this.#parts > this.#limits.maxSessionResults) {
-      const oldest = this.#oldestOf(this.#partsOf.largest);
-      const loser = oldest === session ? this.#order.oldest : oldest;
-      if (loser === null || loser === session) return;
+      const loser = this.#oldestOf(this.#partsOf.largest);
+      // The window bounds what one session holds beyond the limit.
+      if (loser === session) return;
       this.#end(loser);
     }
   }
