@@ -71,5 +71,6 @@ describe("a rolling update to a release with the next version of the state", () 
     // A member that is gone for good blocks the new state version until it is removed.
     expect(reports.filter(({ stateVersion }) => stateVersion === NEXT_VERSION).length).toBeGreaterThan(SEEDS / 2);
     expect(reports.some(({ reached }) => reached.has("effect refusedFolder"))).toBe(true);
+    expect(reports.some(({ reached }) => reached.has("command raiseStateVersion"))).toBe(true);
   });
 });

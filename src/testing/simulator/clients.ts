@@ -12,10 +12,11 @@ import type { Result } from "../../state/results.ts";
 import type { Query, QueryResult } from "../../state/queries.ts";
 import { Coordinator } from "./coordination/coordinator.ts";
 import { Journal } from "./coordination/journal.ts";
+import { Tenant } from "./coordination/tenant.ts";
 import { type Watch, Watcher, type WatchReader, type WatchRequest } from "./coordination/watcher.ts";
 import type { Machine } from "./machine.ts";
 import type { Plan } from "./plan.ts";
-import { SessionWriter } from "./session-writer.ts";
+import { SessionWriter, type SessionWriterPort } from "./session-writer.ts";
 import type { World } from "./world.ts";
 
 export interface ClientOptions {
@@ -108,18 +109,33 @@ export class Clients {
       meanPauseMs: this.#options.plan.sessionPauseMs,
       stopped: () => this.#stopped,
       after: (ms: number, task: () => void) => this.#whenActive(ms, task),
-      send: (command: Uint8Array, done: (outcome: Result | SynodError | null) => void) => {
-        this.#ask<Result | SynodError | null>(
-          random.pick(this.#options.machines()),
-          { unreachable: null, noAnswer: null },
-          done,
-          (member, answer) => member.write(command, answer),
-        );
-      },
+      send: this.#senderFor(random),
       write: (retry: RetryToken, done: () => void) =>
         this.#writeOnce(random.pick(this.#options.machines()), retry, done),
     };
     for (; count > 0; count--) new SessionWriter(port);
+  }
+
+  /** Starts this many additional clients that have an identity, and change etcd's users. */
+  startTenants(count: number, random: SeededRandom): void {
+    const port = {
+      random,
+      journal: this.journal,
+      nowMs: () => this.#world.nowMs,
+      stopped: () => this.#stopped,
+      after: (ms: number, task: () => void) => this.#whenActive(ms, task),
+      send: this.#senderFor(random),
+      fail: (violation: Violation) => this.#world.fail(violation),
+    };
+    for (; count > 0; count--) new Tenant(port, count);
+  }
+
+  /** Sends a command to a random member, once. */
+  #senderFor(random: SeededRandom): SessionWriterPort["send"] {
+    return (command, done) =>
+      this.#ask<Result | SynodError | null>(random.pick(this.#options.machines()), NO_RESULT, done, (member, answer) =>
+        member.write(command, answer),
+      );
   }
 
   /** Starts this many additional clients that use transactions, leases and a lock. */

@@ -1,3 +1,4 @@
+import { InvariantError } from "../../codec/assert.ts";
 import { assert } from "../../codec/assert.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import { checkNamed } from "../../node/members/bootstrap-check.ts";
@@ -336,7 +337,7 @@ export class Machine {
   }
 
   #observer(): MemberObserver {
-    const { checker } = this.#options;
+    const { checker, world } = this.#options;
     return {
       event: (event) => checker.event(this.number, this.#boot, event),
       proposalsEnded: () => {},
@@ -348,7 +349,11 @@ export class Machine {
       },
       fenced: () => {},
       diskSpace: () => {},
-      warning: (message, error) => checker.warning(this.number, message, error),
+      warning: (message, error) => {
+        checker.warning(this.number, message, error);
+        // Work in the background reports every error as a warning, which would hide a failed assertion.
+        if (error instanceof InvariantError) world.fail(error);
+      },
     };
   }
 

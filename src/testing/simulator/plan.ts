@@ -54,6 +54,8 @@ export interface Plan {
   readonly coordinators: number;
   /** Whether those clients revoke some of their leases, and reuse the ids. */
   readonly revokes: boolean;
+  /** Additional clients that have an identity, and change etcd's users. */
+  readonly tenants: number;
   readonly keys: number;
   /** Mean pause of a client between two operations. */
   readonly pauseMs: number;
@@ -92,7 +94,15 @@ export interface Plan {
 export interface PlanOverrides extends Partial<
   Pick<
     Plan,
-    "size" | "spares" | "faultPhaseMs" | "clients" | "sessions" | "coordinators" | "keys" | "unhealedPartition"
+    | "size"
+    | "spares"
+    | "faultPhaseMs"
+    | "clients"
+    | "sessions"
+    | "coordinators"
+    | "tenants"
+    | "keys"
+    | "unhealedPartition"
   >
 > {
   /** Operations per simulated second, all clients together, sessions included. Approximate, and bursts are extra. */
@@ -109,6 +119,9 @@ export const FIRST_EVICTING_SEED = 798_100_000;
 
 /** From this seed on, clients revoke leases and reuse their ids. */
 export const FIRST_REVOKING_SEED = 798_200_000;
+
+/** From this seed on, a third of the runs have tenants. */
+export const FIRST_TENANT_SEED = 798_300_000;
 
 export const NO_NETWORK_FAULTS: NetworkFaults = {
   latencyMs: 0.2,
@@ -136,6 +149,7 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
     sessions: 0,
     coordinators: 0,
     revokes: seed >= FIRST_REVOKING_SEED,
+    tenants: seed < FIRST_TENANT_SEED ? 0 : new SeededRandom(seed ^ 0x428a2f98).pick([0, 0, 2]),
     keys: random.integer(1, 4),
     sessionPauseMs: 60,
     timeoutMs: random.pick([300, 2_000, 10_000]),

@@ -1,11 +1,12 @@
-import { decodeValue } from "../../paxos/value.ts";
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import { Violation } from "../../scenario/violation.ts";
 import { type Command, decodeCommand, encodeCommand } from "../../state/commands.ts";
 import { StateRestorer } from "../../state/restorer.ts";
 import type { Result } from "../../state/results.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
+import { withoutCaller } from "../../state/users/caller.ts";
 import type { DecidedLog } from "./coordination/check-journal.ts";
+import { commandsOf } from "./decided-commands.ts";
 
 /** Bounds the cost of the check. */
 const MAX_LOST_COMMANDS = 64;
@@ -69,7 +70,7 @@ class LostClients {
       if (result.type === "sessionOpened") this.#rememberSession(result.session);
       // A retry can get a result from before the backup. Such a result is still valid.
       if (result.type === "written" && result.revision > backupRevision)
-        this.#rememberWrite(decodeCommand(command), result.revision);
+        this.#rememberWrite(decodeCommand(withoutCaller(command)), result.revision);
     }
     this.#highestRevision = state.revision;
     for (const { command, code } of earlier) {
@@ -89,14 +90,6 @@ class LostClients {
     if (write.type !== "put") return;
     const command = encodeCommand({ ...write, value: STALE, prevRevision, retry: { kind: "none" } });
     this.#staleRequests.push({ command, code: "SYNOD_ERR_PRECONDITION" });
-  }
-}
-
-function* commandsOf(log: DecidedLog): Generator<Uint8Array> {
-  for (let slot = 1; slot <= log.through; slot++) {
-    const bytes = log.decided(slot);
-    const value = bytes === undefined ? null : decodeValue(bytes);
-    if (value?.kind === "commands") yield* value.commands;
   }
 }
 

@@ -55,7 +55,7 @@ export interface SimulationReport {
    * different rates.
    */
   readonly faults: Readonly<Record<string, number>>;
-  /** How often each event, message, record and effect of the protocol occurred. */
+  /** How often each event, message, record, effect and chosen command occurred. */
   readonly reached: ReadonlyMap<string, number>;
   /** The lowest state version among the running members at the end of the run. */
   readonly stateVersion: number;
@@ -216,6 +216,7 @@ class Simulation {
       this.#plan.revokes,
       new SeededRandom(this.#options.seed ^ 0x5be0cd19),
     );
+    this.#clients.startTenants(this.#plan.tenants, new SeededRandom(this.#options.seed ^ 0x71374491));
     this.#faults.start();
     if (this.#options.update !== undefined) this.#updateOneByOne();
     await this.#world.run(this.#plan.faultPhaseMs);

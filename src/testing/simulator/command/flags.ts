@@ -22,6 +22,7 @@ type Raw = Omit<Flags, "overrides" | "limitMs"> & {
   readonly clients?: number;
   readonly sessions?: number;
   readonly coordinators?: number;
+  readonly tenants?: number;
   readonly keys?: number;
   readonly rate?: number;
   readonly unhealed?: Shape;
@@ -51,6 +52,7 @@ export function readFlags(argv: readonly string[]): Flags {
     clients,
     sessions,
     coordinators,
+    tenants,
     keys,
     rate,
     unhealed,
@@ -67,6 +69,7 @@ export function readFlags(argv: readonly string[]): Flags {
     clients,
     sessions,
     coordinators,
+    tenants,
     keys,
     perSecond: rate,
     unhealedPartition: unhealed,
@@ -108,6 +111,7 @@ function addPlanOptions(command: Command): void {
       "number of additional clients that use transactions, leases and a lock",
       parseNatural,
     )
+    .option("--tenants <count>", "number of additional clients that have an identity and change users", parseNatural)
     .option("--keys <count>", "number of keys", parseCount)
     .option("--rate <count>", "operations per simulated second, all clients together (approximate)", parseCount)
     .option("--unhealed <shape>", `partition that remains while a quorum heals: ${SHAPES.join(", ")}`, parseShape)
@@ -124,6 +128,7 @@ export function replayCommand(
     clients,
     sessions,
     coordinators,
+    tenants,
     keys,
     perSecond,
     unhealedPartition,
@@ -137,6 +142,7 @@ export function replayCommand(
     clients,
     sessions,
     coordinators,
+    tenants,
     keys,
     rate: perSecond,
     unhealed: unhealedPartition,

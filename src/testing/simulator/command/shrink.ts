@@ -81,7 +81,7 @@ const nobodyJoins: Step = (seed, overrides) =>
   drawPlan(seed, overrides).spares === 0 ? [] : [{ ...overrides, spares: 0 }];
 
 const without =
-  (what: "sessions" | "coordinators"): Step =>
+  (what: "sessions" | "coordinators" | "tenants"): Step =>
   (seed, overrides) =>
     drawPlan(seed, overrides)[what] === 0 ? [] : [{ ...overrides, [what]: 0 }];
 
@@ -94,6 +94,7 @@ const STEPS: readonly Step[] = [
   nobodyJoins,
   without("sessions"),
   without("coordinators"),
+  without("tenants"),
   fewer("size", 5),
   fewer("clients", 5),
   fewer("sessions", 2),

@@ -1,7 +1,7 @@
 import { ByteWriter } from "../../../codec/byte-writer.ts";
 import { Violation } from "../../../scenario/violation.ts";
 import { decodeValue } from "../../../paxos/value.ts";
-import { COMMANDS } from "../../../state/command-table.ts";
+import { COMMANDS, traitsOf } from "../../../state/command-table.ts";
 import { type Command, decodeCommand, encodeCommand, leasesOf } from "../../../state/commands.ts";
 import { includesKey } from "../../../state/key-range.ts";
 import { keyFromText } from "../../../state/key.ts";
@@ -126,6 +126,9 @@ class Replay {
 
   #addResult(command: Uint8Array, result: Result): void {
     const name = nameOf(command);
+    // Tenants send each change once, and no member may repeat it (rule 22, exactly once).
+    if (traitsOf(command) === COMMANDS.changeUsers && this.#results.has(name))
+      throw new Violation("a change of users is in the log twice");
     this.#results.set(name, [...(this.#results.get(name) ?? []), result]);
   }
 

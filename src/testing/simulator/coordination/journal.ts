@@ -24,7 +24,10 @@ export interface Renewal {
   readonly sentMs: number;
 }
 
-/** The requests of a run's coordinators, with their responses. `check-journal.ts` compares them with the log. */
+/**
+ * The requests of a run's coordinators and tenants, with their responses. `check-journal.ts` compares them with the
+ * log.
+ */
 export class Journal {
   readonly acknowledged: Acknowledged[] = [];
   readonly answered: Answered[] = [];
