@@ -97,6 +97,7 @@ export class NodeService implements Service {
   #fence: Fence | null = null;
   #links: () => LinkStatus[] = () => [];
   #bootstrap: Promise<void> = Promise.resolve();
+  #takesBootstraps = true;
 
   constructor(options: NodeServiceOptions) {
     this.#options = options;
@@ -278,9 +279,16 @@ export class NodeService implements Service {
 
   /** Runs one bootstrap at a time. The storage refuses a second, different record. */
   bootstrap(bootstrap: BootstrapRecord, memberId: MemberId): Promise<void> {
+    if (!this.#takesBootstraps) return Promise.reject(new SynodError("SYNOD_ERR_STOPPING"));
     const done = this.#bootstrap.then(() => this.#takeBootstrap(bootstrap, memberId));
     this.#bootstrap = done.catch(() => {});
     return done;
+  }
+
+  /** Refuses further bootstraps, and waits for open ones. No member starts afterward. */
+  endBootstraps(): Promise<void> {
+    this.#takesBootstraps = false;
+    return this.#bootstrap;
   }
 
   async #takeBootstrap(bootstrap: BootstrapRecord, memberId: MemberId): Promise<void> {

@@ -219,6 +219,7 @@ class Node {
     this.#stopAccess();
     this.#stopSampling();
     this.#stopFolderMonitor();
+    await this.#service.endBootstraps();
     await this.#service.handOver();
     // The API now refuses new requests and waits for open ones. Those may need the next leader, so the links stay up
     // until they are answered.
