@@ -8,7 +8,7 @@ import { refusalError } from "../client/refusal.ts";
 import { transactionCheck } from "../client/transaction-request.ts";
 import { LIMITS } from "../errors/limits.ts";
 import { SynodError } from "../errors/synod-error.ts";
-import { integer, object } from "../input/checks.ts";
+import { badRequest, integer, object } from "../input/checks.ts";
 import { Job } from "../scheduler/job.ts";
 import { laneOf } from "../scheduler/lane.ts";
 import { type Command, encodeCommand, type RetryToken, validateCommand } from "../state/commands.ts";
@@ -102,6 +102,8 @@ export function coordinationRoutes(): readonly Route[] {
 }
 
 async function runTransaction(service: Service, request: FastifyRequest): Promise<object> {
+  // An unset variable gives an empty body, and an empty transaction would succeed.
+  if (request.body === undefined) throw badRequest("A transaction needs a JSON body.");
   const { guard, transaction: unguarded } = readBody(request.body, transactionBody);
   const transaction = guardTransaction(unguarded, guard);
   const command = { type: "transaction", transaction, retry: readRetryToken(request) } as const;

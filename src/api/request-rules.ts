@@ -5,8 +5,15 @@ import { badRequest } from "../input/checks.ts";
 /** Node keeps the first of each and drops the others, or joins them into a value that the client never sent. */
 const SINGLE_HEADERS = ["authorization", "host", "idempotency-key"];
 
-/** Each of these makes a write conditional or partial. Ignoring it would write what the client did not ask for. */
-const UNSUPPORTED_HEADERS = ["if-match", "if-none-match", "if-unmodified-since", "content-range"];
+/** Each of these asks for a condition, a part or a lease. Ignoring it would write what the client did not ask for. */
+const UNSUPPORTED_HEADERS = [
+  "if-match",
+  "if-none-match",
+  "if-unmodified-since",
+  "content-range",
+  "synod-revision",
+  "synod-lease",
+];
 
 /** Throws `SYNOD_ERR_BAD_REQUEST` for headers that are ambiguous, or that change the meaning of a write. */
 export function checkHeaders({ method, headers, headersDistinct }: IncomingMessage): void {
@@ -15,7 +22,9 @@ export function checkHeaders({ method, headers, headersDistinct }: IncomingMessa
   if (method === "GET" || method === "HEAD") return;
   for (const name of UNSUPPORTED_HEADERS) {
     if (headers[name] !== undefined)
-      throw badRequest(`The header ${name} is not supported. For a condition, use prevRevision or a transaction.`);
+      throw badRequest(
+        `The header ${name} is not supported. Use the parameters prevRevision and lease, or a transaction.`,
+      );
   }
   const { "content-encoding": content = "identity", "transfer-encoding": transfer = "chunked" } = headers;
   if (content.toLowerCase() !== "identity" || transfer.toLowerCase() !== "chunked")

@@ -19,7 +19,7 @@ import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from 
 import { requireNoTerminal, writeOutput } from "./output.ts";
 import { requireDurableFolders } from "./platform.ts";
 import { formatTable } from "./table.ts";
-import { parseAddress, parseMemberName, parsePositive } from "./values.ts";
+import { parseMemberAddress, parseMemberName, parsePositive } from "./values.ts";
 
 /** How long to wait for the next part of a backup. */
 const PART_MS = 30_000;
@@ -82,7 +82,11 @@ function restoreCommand(): Command {
     .argument("<file>", SOURCE)
     .requiredOption("--data <folder>", "data folder for the member; it must be empty")
     .requiredOption("--name <name>", "name of the member", parseMemberName)
-    .requiredOption("--address <host:port>", "address of the member, where the others will reach it", parseAddress)
+    .requiredOption(
+      "--address <host:port>",
+      "address of the member, where the others will reach it",
+      parseMemberAddress,
+    )
     .option("--key-folder <folder>", "key folder of the member; gets the backup's access rules unless it has its own")
     .addOption(new Option("--rules-to <file>", "pass the backup's access rules to the controller").hideHelp())
     .action(restore);

@@ -9,7 +9,7 @@ import { SynodError } from "../errors/synod-error.ts";
 import { givenKeys } from "./endpoint.ts";
 import { type KeyFlags, withKeyOptions } from "./options.ts";
 import { requireDurableFolders } from "./platform.ts";
-import { parseAddress, parseMs, parseUrls } from "./values.ts";
+import { parseMemberAddress, parseMs, parseUrls } from "./values.ts";
 
 interface BootstrapFlags extends KeyFlags {
   readonly record: string;
@@ -35,7 +35,7 @@ export function bootstrapCommand(): Command {
     .option(
       "--seed-address <host:port>",
       "with --from-backup: where the first member can reach this machine (default: a free port)",
-      parseAddress,
+      parseMemberAddress,
     )
     .option("--without-key", "create a cluster that anybody who reaches its members can change")
     .option("--timeout <ms>", "how long to wait for members that do not answer", parseMs, 60_000)

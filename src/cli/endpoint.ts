@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { SecurityFiles } from "../access/security-files.ts";
 import { keyPaths, readCallKeys, warningsAboutKeys } from "../auth/key-folder.ts";
 import type { KeyRing } from "../auth/key-ring.ts";
-import { defaultCredentials } from "../client/credentials.ts";
+import { defaultCredentials, loadCredentials } from "../client/credentials.ts";
 import { defaultFetch } from "../client/fetch-with.ts";
 import { fetchStatus } from "../client/member-client.ts";
 import { KEY_FOLDER } from "../dev-cluster/dev-folder.ts";
@@ -87,6 +87,9 @@ export async function chooseEndpoint(given: string | undefined): Promise<string>
   if (given !== undefined && only !== undefined && urls.length === 1) return only;
   const chosen = await chooseAmong(urls);
   if (chosen !== null) return chosen;
+  const credentials = defaultCredentials();
+  // This throws if the folder is why no member could be asked.
+  if (typeof credentials === "string") await loadCredentials(credentials);
   const members = given === undefined ? "node of the local cluster" : "member at the given endpoints";
   throw new SynodError("SYNOD_ERR_UNREACHABLE", `No ${members} answers.`);
 }

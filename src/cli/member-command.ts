@@ -8,7 +8,7 @@ import { SynodError } from "../errors/synod-error.ts";
 import { callKeys, chooseEndpoint, givenKeys } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./options.ts";
 import { formatTable } from "./table.ts";
-import { parseAddress, parseCount, parseUrls, parseMs } from "./values.ts";
+import { parseMemberAddress, parseCount, parseUrls, parseMs } from "./values.ts";
 
 /** How long to retry a change whose outcome is unknown, in milliseconds. */
 const RETRY_MS = 60_000;
@@ -31,7 +31,7 @@ export function memberCommand(): Command {
   member.addCommand(
     withWait(change("add"))
       .description("add a new member: first as a learner, then as a voter once it has caught up")
-      .argument("<host:port>", NEW_ADDRESS, parseAddress)
+      .argument("<host:port>", NEW_ADDRESS, parseMemberAddress)
       .option("--learner", "leave it a learner, without a vote")
       .action(add),
   );
@@ -52,7 +52,7 @@ export function memberCommand(): Command {
     withWait(change("replace"))
       .description("replace a lost or fenced member with a new one")
       .argument("<member>", "name or id of the member to replace")
-      .argument("<host:port>", NEW_ADDRESS, parseAddress)
+      .argument("<host:port>", NEW_ADDRESS, parseMemberAddress)
       .action(replace),
   );
   member.addCommand(

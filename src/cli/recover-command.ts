@@ -7,7 +7,7 @@ import { drawClusterId } from "../bootstrap/cluster-id.ts";
 import { type RecoveryPlan, recoverFolder } from "../node/recovery/recover.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
 import { requireDurableFolders } from "./platform.ts";
-import { parseAddress } from "./values.ts";
+import { parseMemberAddress } from "./values.ts";
 
 const ANSWER = "recover";
 const ASK_MS = 2_000;
@@ -29,7 +29,7 @@ export function recoverCommand(): Command {
     .option(
       "--address <host:port>",
       "address of the member in the new cluster (default: its old address)",
-      parseAddress,
+      parseMemberAddress,
     )
     .option("--yes", "do not ask for confirmation")
     .action(recover);

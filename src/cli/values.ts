@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from "commander";
 import { isIdempotencyKey } from "../api/retry-token.ts";
 import { endpointOrigin, splitEndpoints } from "../client/endpoint.ts";
-import { parseHostPort } from "../client/host-port.ts";
+import { type HostPort, parseHostPort } from "../client/host-port.ts";
 import { leaseFromText } from "../client/lease-text.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../client/numbers.ts";
 import type { LeaseId } from "../client/types.ts";
@@ -85,13 +85,24 @@ export function parseEndpoints(text: string): string {
 
 /** Parses an HTTP URL, keeping its path. */
 export function parsePageUrl(text: string): string {
-  if (/^https?:$/.test(URL.parse(text)?.protocol ?? "")) return text;
-  throw new InvalidArgumentError("It must be an https or an http URL, such as http://127.0.0.1:8080.");
+  const url = URL.parse(text);
+  if (url === null || !/^https?:$/.test(url.protocol))
+    throw new InvalidArgumentError("It must be an https or an http URL, such as http://127.0.0.1:8080.");
+  if (url.username !== "" || url.password !== "")
+    throw new InvalidArgumentError("It can have no user name and no password.");
+  return text;
 }
 
 export function parseAddress(text: string): string {
   if (parseHostPort(text) === null) throw new InvalidArgumentError("It must be host:port, such as 127.0.0.1:7400.");
   return text;
+}
+
+/** The address at which other members dial a member. Unlike an address to listen on, it has no wildcard. */
+export function parseMemberAddress(text: string): string {
+  const { host, port } = parseHostPort(parseAddress(text)) as HostPort;
+  if (port !== 0 && !/^(0\.0\.0\.0|::)$|[/?#@]/.test(host)) return text;
+  throw new InvalidArgumentError("It must be a host and a port that other members can dial, such as 10.0.0.1:7400.");
 }
 
 /** One or more host names without ports, separated by commas. `*` matches any name. */

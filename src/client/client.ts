@@ -123,6 +123,9 @@ export class SynodClient implements AsyncDisposable {
     const { limit = DEFAULT_RANGE_LIMIT, revision = 0, after, only, filter, order } = checked;
     const keys = rangeOf(range);
     if (after !== undefined && isOneKey(keys)) throw badRequest("after goes with a prefix or a start, not with a key.");
+    // In another order, the next page does not begin after the last key. Keys would be skipped or repeated.
+    if (after !== undefined && order !== undefined && (order.by !== "key" || order.descending))
+      throw badRequest("after goes only with the ascending order of keys. Narrow the range instead.");
     const query = {
       type: "range",
       ...rangeAfter(keys, after),

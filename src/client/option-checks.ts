@@ -44,7 +44,10 @@ const callback = optional(aFunction);
 const token = matching<TokenCredentials["token"]>("a string or a function", (value) =>
   ["string", "function"].includes(typeof value),
 );
-const ca = matching<string>("PEM text", (value) => typeof value === "string" || value instanceof Uint8Array);
+const ca = matching<string>(
+  "PEM text, not the name of a file",
+  (value) => (typeof value === "string" || value instanceof Uint8Array) && Buffer.from(value).includes("-----BEGIN"),
+);
 const tokenCredentials = object<TokenCredentials>({
   ca: optional(ca),
   token: optional(token),

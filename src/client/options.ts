@@ -34,7 +34,10 @@ export interface ReadOptions extends CallOptions {
 export interface RangeOptions extends ReadOptions, Selection {
   /** From 1 to 10,000. Default: 100. Large values can reduce the number of items; see `more`. */
   readonly limit?: number;
-  /** Return only keys after this one. For the next page, pass the last key of the previous page. */
+  /**
+   * Return only keys after this one. For the next page, pass the last key of the previous page. Needs the default
+   * order.
+   */
   readonly after?: Bytes;
 }
 

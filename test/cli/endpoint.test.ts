@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
-import { expect, it, onTestFinished } from "vitest";
-import { chooseAmong } from "../../src/cli/endpoint.ts";
+import { expect, it, onTestFinished, vi } from "vitest";
+import { chooseAmong, chooseEndpoint } from "../../src/cli/endpoint.ts";
 import type { Status } from "../../src/client/types.ts";
 import { MEMBER_PORT } from "../../src/controller/resource/names.ts";
 
@@ -69,4 +69,11 @@ it("does not wait for a member that is silent if another one is ready", async ()
 it("is the member in the same container, for commands that run in the image", () => {
   const image = readFileSync(join(import.meta.dirname, "..", "..", "Dockerfile"), "utf8");
   expect(image).toContain(`SYNOD_ENDPOINT=http://localhost:${MEMBER_PORT}`);
+});
+
+it("blames missing credentials, not the members, if it cannot ask any member", async () => {
+  vi.stubEnv("SYNOD_CREDENTIALS", join(import.meta.dirname, "missing"));
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const endpoints = [await serving(true), await serving(true)].join();
+  await expect(chooseEndpoint(endpoints)).rejects.toThrow("Cannot load the credentials");
 });

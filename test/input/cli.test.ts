@@ -125,6 +125,24 @@ describe("the command line gives one sentence, and runs nothing", () => {
     expect(await notRefused(lines)).toEqual([]);
   });
 
+  it("for an address that no other member could dial", async () => {
+    const wrong = ["0.0.0.0:7400", "[::]:7400", "10.0.0.1:0", "h/x:7400", "root@h:7400"];
+    const options = distinctOptions().filter(({ option }) => option.long?.endsWith("address"));
+    const lines = [
+      ...options.map(({ line, option }) => [...line, option.long as string]),
+      ["member", "add"],
+      ["member", "replace", "a"],
+    ];
+    expect(options.length).toBeGreaterThanOrEqual(3);
+    expect(await notRefused(lines.flatMap((line) => wrong.map((address) => [...line, address])))).toEqual([]);
+  });
+
+  it("for a password in any URL, which would be dropped or published", async () => {
+    const options = distinctOptions().filter(({ option }) => /<urls?>/.test(option.flags));
+    const lines = options.map(({ line, option }) => [...line, option.long as string, "http://root:secret@h:1"]);
+    expect(await notRefused(lines)).toEqual([]);
+  });
+
   it("for a malformed variable of any option", async () => {
     for (const { line, option } of distinctOptions()) {
       if (option.envVar === undefined || FREE_FORM.test(option.flags)) continue;

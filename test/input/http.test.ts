@@ -129,6 +129,8 @@ describe("every route", () => {
       ["if-none-match: *"],
       ["content-encoding: gzip"],
       ["content-range: bytes 1-2/9"],
+      ["synod-revision: 1"],
+      ["synod-lease: 7"],
     ];
     const wrong = ({ method }: Route): Request[] =>
       [...ambiguous, ...(method === "GET" ? [] : ofWrites)].map((headers) => ({ headers }));
@@ -144,6 +146,10 @@ describe("POST /v1/transactions", () => {
 
   it("refuses the same ambiguous transactions as the library", async () => {
     await refusesAll(AMBIGUOUS_TRANSACTIONS.map((request) => JSON.stringify(request)));
+  });
+
+  it("refuses an empty body, instead of saying that it succeeded", async () => {
+    await refusesAll([""]);
   });
 
   it("refuses malformed base64, instead of deleting every key", async () => {

@@ -96,6 +96,8 @@ describe("a mistake in any place of any argument is refused", () => {
     expect(accepted).toEqual([]);
     await new SynodClient({ ...withCredentials, clock: systemClock }).close();
     expect(() => new SynodClient({ endpoints: [`http://root:secret@${endpoint}`] })).toThrow("no user name");
+    for (const ca of ["ca.crt", Buffer.alloc(0)])
+      expect(() => new SynodClient({ ...options, credentials: { ca } } as never)).toThrow("must be PEM text");
     expect(() => Reflect.construct(SynodClient, [options, { credentials: "c" }])).toThrow("too many arguments");
   });
 
@@ -108,7 +110,7 @@ describe("a mistake in any place of any argument is refused", () => {
     const { signal } = new AbortController();
     const kept = { ttlMs: 60_000, renewWhile: async () => true };
     const waiting = { waitMs: 0, signal, onRetry: () => {} };
-    const selection = { after: "a", order: { by: "key", descending: true }, filter: { minModRevision: 1 } };
+    const selection = { after: "a", order: { by: "key", descending: false }, filter: { minModRevision: 1 } };
     const calls: Calls = {
       put: [["a", "v", { ...guarded, prevRevision: 1, lease: 7n }]],
       delete: [["a", { ...guarded, prevRevision: 1 }]],
@@ -198,6 +200,8 @@ describe("a write", () => {
 it("refuses options that would be ignored next to each other", async () => {
   const { client } = await start();
   await expect(client.range({ key: "a" }, { after: "b" })).rejects.toThrow("not with a key");
+  for (const order of [{ by: "key", descending: true }, { by: "modRevision" }] as const)
+    await expect(client.range("a", { after: "b", order })).rejects.toThrow("ascending order of keys");
   await expect(client.lock("a", { lease: await client.keepLease(), ttlMs: 1_000 })).rejects.toThrow("shared lease");
 });
 
