@@ -29,6 +29,9 @@ const long = ["test/**/*.long.test.ts"];
 /** Flipping each byte on disk takes minutes. CI leaves that out sometimes. */
 const tryBitFlips = process.env["SYNOD_BIT_FLIPS"] !== "off";
 
+/** The stress run needs the machine for itself. With SYNOD_STRESS=pods, the end-to-end tests make it instead. */
+const stress = process.env["SYNOD_STRESS"] === "pods" ? [] : ["test/stress/*.long.test.ts"];
+
 /** Tests on a real Kubernetes: `npm run test:e2e`, see test/e2e/vitest.config.ts. */
 const endToEnd = ["test/e2e/**/*.e2e.test.ts"];
 
@@ -85,7 +88,7 @@ export default defineConfig({
         test: {
           name: "long",
           include: long,
-          exclude: ["test/tla/**", ...(tryBitFlips ? [] : ["test/**/bit-flips.long.test.ts"])],
+          exclude: ["test/tla/**", "test/stress/**", ...(tryBitFlips ? [] : ["test/**/bit-flips.long.test.ts"])],
           maxWorkers: 2,
           sequence: { groupOrder: 2 },
           ...timeouts,
@@ -93,6 +96,7 @@ export default defineConfig({
       },
       // The model checker keeps all cores busy for minutes.
       { test: { name: "long-model", include: ["test/tla/*.long.test.ts"], sequence: { groupOrder: 3 } } },
+      { test: { name: "long-stress", include: stress, sequence: { groupOrder: 4 } } },
     ],
   },
 });

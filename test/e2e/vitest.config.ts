@@ -9,6 +9,9 @@ const root = join(import.meta.dirname, "../..");
 /** One file at a time: all tests share a cluster, and a fault on its node affects everything there. */
 const shared = { root, fileParallelism: false, testTimeout: 300_000, hookTimeout: 300_000 };
 
+/** The stress run is one of the long tests, unless SYNOD_STRESS=pods moves it here. */
+const leftOut = process.env["SYNOD_STRESS"] === "pods" ? [] : ["test/e2e/stress.e2e.test.ts"];
+
 // The end-to-end tests need a cluster, so they are not part of `npm test` and have their own configuration.
 export default defineConfig({
   root,
@@ -32,7 +35,7 @@ export default defineConfig({
         test: {
           name: "e2e",
           include: ["test/e2e/*.e2e.test.ts"],
-          exclude: ["test/e2e/install.e2e.test.ts"],
+          exclude: ["test/e2e/install.e2e.test.ts", ...leftOut],
           ...shared,
           sequence: { groupOrder: 2 },
         },

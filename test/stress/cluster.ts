@@ -9,7 +9,7 @@ import type { Member } from "./door.ts";
 
 export const MEMORY_MIB = 512;
 /** A member that does not answer for this long hangs. It is generous because the machine can be busy. */
-export const PATIENCE_MS = 30_000;
+export const PATIENCE_MS = 60_000;
 
 /** The cluster under attack. */
 export interface Cluster {
@@ -26,7 +26,7 @@ export interface Cluster {
 /** Starts three members as `synod dev` does. */
 export async function startCluster(folder: string): Promise<Cluster> {
   const nodeOptions = ["--memory-mib", String(MEMORY_MIB)];
-  const cluster = new LocalCluster({ nodes: 3, folder, fresh: true, etcd: true, nodeOptions });
+  const cluster = new LocalCluster({ nodes: 3, folder, fresh: true, etcd: true, nodeOptions, readyTimeoutMs: PATIENCE_MS });
   await cluster.startAll();
   return {
     members: () => cluster.list(),

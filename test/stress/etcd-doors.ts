@@ -4,6 +4,7 @@ import { METHODS } from "../../src/etcd/methods.ts";
 import { encode } from "../../src/etcd/proto/schema.ts";
 import { frame } from "../etcd/grpc-client.ts";
 import type { Door, Visit } from "./door.ts";
+import { etcdTls } from "./etcd-tls.ts";
 import { endOf, nest, prefixOf, type Request, valueOf } from "./grammar.ts";
 import { pipelined } from "./pipeline.ts";
 import { FIRST_LEASE, keyAt, middleOf, type Revisions } from "./states.ts";
@@ -17,7 +18,8 @@ export const grpc: Door = (request, revisions) => {
   const { method, messages } = callOf(request, revisions);
   const body = Buffer.concat(messages.map((message) => frame(encode(method.request, message))));
   const send = async (visit: Visit): Promise<void> => {
-    const session = connect(visit.member.etcd ?? "", { maxSessionMemory: 1_024 }).on("error", () => {});
+    const url = new URL(visit.member.etcd ?? "");
+    const session = connect(url, { maxSessionMemory: 1_024, ...etcdTls(url) }).on("error", () => {});
     visit.signal.addEventListener("abort", () => session.destroy());
     const closed = new Promise((resolve) => session.once("close", resolve));
     // Until the settings arrive, the client does not know how many calls it may open.

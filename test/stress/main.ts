@@ -12,6 +12,7 @@ import { StressRun } from "./stress-run.ts";
 const USAGE = `npm run stress -- [options]
   --minutes M           duration (default 2)
   --seed S              seed of the requests (default: from the time)
+  --ttl-ms T            TTL of the neighbour's lock (default 5000); its writes may take twice as long
   --replay JSON         send one attack that an earlier run has printed
   --endpoints URL,...   attack these members instead of a local cluster; this compacts their history
   --etcd URL,...        their etcd ports, in the same order
@@ -25,15 +26,16 @@ const print = (...lines: string[]): void => void process.stdout.write(`${lines.j
 
 async function main(): Promise<number> {
   const text = { type: "string" } as const;
-  const options = { minutes: text, seed: text, replay: text, endpoints: text, etcd: text, restart: text };
+  const options = { minutes: text, seed: text, "ttl-ms": text, replay: text, endpoints: text, etcd: text, restart: text };
   const { values } = parseArgs({ options });
   const [minutes, seed] = [Number(values.minutes ?? 2), Number(values.seed ?? Date.now() % 1_000_000_000)];
-  if (!(minutes > 0) || !Number.isInteger(seed)) throw new Error("--minutes and --seed take numbers.");
+  const ttlMs = Number(values["ttl-ms"] ?? 5_000);
+  if (!(minutes > 0 && ttlMs > 0 && Number.isInteger(seed))) throw new Error("--minutes, --seed and --ttl-ms take numbers.");
   const replay = values.replay === undefined ? null : (JSON.parse(values.replay) as Attack);
   const cluster = await (values.endpoints === undefined
     ? startCluster(FOLDER)
     : findCluster(splitEndpoints(values.endpoints), splitEndpoints(values.etcd ?? ""), values.restart));
-  const run = new StressRun(cluster);
+  const run = new StressRun(cluster, ttlMs);
   const harm = await (replay === null ? attackEachState(run, seed, minutes) : run.replay(replay))
     .then(() => run.tidy())
     .catch((error: Error) => error);

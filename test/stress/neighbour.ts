@@ -12,8 +12,9 @@ export class Neighbour {
   #complaint: string | null = null;
   readonly #writesMs: number[] = [];
 
-  constructor(endpoints: readonly string[]) {
-    this.#worker = new Worker(import.meta.filename, { workerData: endpoints });
+  /** `ttlMs` is the TTL of its lock. A write may take twice as long. */
+  constructor(endpoints: readonly string[], ttlMs: number) {
+    this.#worker = new Worker(import.meta.filename, { workerData: [endpoints, ttlMs] });
     this.#worker.on("message", (ms: number) => this.#writesMs.push(ms));
     this.#worker.on("error", (error: Error) => (this.#complaint = error.message));
   }
@@ -38,9 +39,9 @@ export class Neighbour {
   }
 }
 
-async function behave(endpoints: string[]): Promise<never> {
-  const client = new SynodClient({ endpoints, session: true });
-  const { lost } = await client.lock(`${KEY}-lock`, { ttlMs: 5_000 });
+async function behave(endpoints: string[], ttlMs: number): Promise<never> {
+  const client = new SynodClient({ endpoints, session: true, timeoutMs: 2 * ttlMs });
+  const { lost } = await client.lock(`${KEY}-lock`, { ttlMs });
   let { revision } = await client.put(KEY, "");
   for (;;) {
     const beganMs = performance.now();
@@ -57,4 +58,4 @@ async function behave(endpoints: string[]): Promise<never> {
   }
 }
 
-if (!isMainThread) await behave(workerData as string[]);
+if (!isMainThread) await behave(...(workerData as [string[], number]));

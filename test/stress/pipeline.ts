@@ -1,7 +1,9 @@
 import { connect, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
 import { defaultCredentials } from "../../src/client/credentials.ts";
 import { dial } from "../../src/client/dial.ts";
 import type { Prepared, Visit } from "./door.ts";
+import { etcdTls } from "./etcd-tls.ts";
 
 /** The status line of a response, and the code or message of an error. */
 const ANSWER = /HTTP\/1\.1 (?:2\d\d|\d+[^]{0,600}?(SYNOD_ERR_\w+|"message":"[^"]{0,80}))/g;
@@ -35,7 +37,9 @@ export function pipelined(port: "url" | "etcd", line: string, body = ""): Prepar
 async function open(url: URL, isOwn: boolean, signal: AbortSignal): Promise<{ socket: Socket; headers: object }> {
   const credentials = defaultCredentials();
   if (isOwn && credentials !== undefined) return dial(url, credentials, signal);
-  return { socket: connect(Number(url.port), url.hostname.replaceAll(/[[\]]/g, "")), headers: {} };
+  const address = { port: Number(url.port), host: url.hostname.replaceAll(/[[\]]/g, "") };
+  const tls = etcdTls(url);
+  return { socket: tls === null ? connect(address) : connectTls({ ...address, ...tls }), headers: {} };
 }
 
 /** Misses an answer whose head is split between two reads. The counts are for people, so that does no harm. */

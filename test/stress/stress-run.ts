@@ -25,11 +25,12 @@ export class StressRun {
   #members: readonly Member[] = [];
   #revisions: Revisions | null = null;
 
-  constructor(cluster: Cluster) {
+  /** `ttlMs` is the TTL of the neighbour's lock. */
+  constructor(cluster: Cluster, ttlMs: number) {
     const endpoints = cluster.members().map(({ url }) => url);
     this.#cluster = cluster;
     this.#examiner = new Examiner(cluster);
-    this.#neighbour = new Neighbour(endpoints);
+    this.#neighbour = new Neighbour(endpoints, ttlMs);
     this.#client = new SynodClient({ endpoints, timeoutMs: PATIENCE_MS });
   }
 
