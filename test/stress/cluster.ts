@@ -26,7 +26,14 @@ export interface Cluster {
 /** Starts three members as `synod dev` does. */
 export async function startCluster(folder: string): Promise<Cluster> {
   const nodeOptions = ["--memory-mib", String(MEMORY_MIB)];
-  const cluster = new LocalCluster({ nodes: 3, folder, fresh: true, etcd: true, nodeOptions, readyTimeoutMs: PATIENCE_MS });
+  const cluster = new LocalCluster({
+    nodes: 3,
+    folder,
+    fresh: true,
+    etcd: true,
+    nodeOptions,
+    readyTimeoutMs: PATIENCE_MS,
+  });
   await cluster.startAll();
   return {
     members: () => cluster.list(),

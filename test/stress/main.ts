@@ -26,11 +26,20 @@ const print = (...lines: string[]): void => void process.stdout.write(`${lines.j
 
 async function main(): Promise<number> {
   const text = { type: "string" } as const;
-  const options = { minutes: text, seed: text, "ttl-ms": text, replay: text, endpoints: text, etcd: text, restart: text };
+  const options = {
+    minutes: text,
+    seed: text,
+    "ttl-ms": text,
+    replay: text,
+    endpoints: text,
+    etcd: text,
+    restart: text,
+  };
   const { values } = parseArgs({ options });
   const [minutes, seed] = [Number(values.minutes ?? 2), Number(values.seed ?? Date.now() % 1_000_000_000)];
   const ttlMs = Number(values["ttl-ms"] ?? 5_000);
-  if (!(minutes > 0 && ttlMs > 0 && Number.isInteger(seed))) throw new Error("--minutes, --seed and --ttl-ms take numbers.");
+  if (!(minutes > 0 && ttlMs > 0 && Number.isInteger(seed)))
+    throw new Error("--minutes, --seed and --ttl-ms take numbers.");
   const replay = values.replay === undefined ? null : (JSON.parse(values.replay) as Attack);
   const cluster = await (values.endpoints === undefined
     ? startCluster(FOLDER)

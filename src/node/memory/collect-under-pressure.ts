@@ -1,22 +1,30 @@
 import { collectGarbage } from "./process-memory.ts";
 
-const CHECK_MS = 250;
-/** Garbage is collected immediately once the process uses more than this fraction of its memory limit. */
-const PRESSURE = 0.85;
-/** The minimum time between collections, because each one blocks the process for about 20 ms. */
-const PAUSE_MS = 2_000;
+/** A burst of large requests makes several megabytes of garbage in this time. */
+const CHECK_MS = 50;
+/** Below this share of its memory limit, the process leaves its garbage to V8. */
+const PRESSURE = 0.8;
+/** Above it, the process may grow by this share of its limit between two collections. Each blocks it for about 20 ms. */
+const GROWTH = 1 / 32;
 
 /**
  * Keeps garbage from getting the process killed. Most of a member's garbage is outside the JavaScript heap, where V8
  * lets tens of megabytes pile up before it collects, regardless of the container's limit. Returns a function that stops
  * it.
  */
-export function collectUnderPressure(processBytes: number): () => void {
-  let notBeforeMs = 0;
+export function collectUnderPressure(
+  processBytes: number,
+  residentBytes: () => number = () => process.memoryUsage.rss(),
+  collect: () => void = collectGarbage,
+): () => void {
+  /** The least memory since the last collection. */
+  let leastBytes = Infinity;
   const timer = setInterval(() => {
-    if (performance.now() < notBeforeMs || process.memoryUsage.rss() < processBytes * PRESSURE) return;
-    collectGarbage();
-    notBeforeMs = performance.now() + PAUSE_MS;
+    const bytes = residentBytes();
+    leastBytes = Math.min(leastBytes, bytes);
+    if (bytes < Math.max(processBytes * PRESSURE, leastBytes + processBytes * GROWTH)) return;
+    collect();
+    leastBytes = residentBytes();
   }, CHECK_MS).unref();
   return () => clearInterval(timer);
 }

@@ -24,7 +24,7 @@ export function allowedBytes(constrained: number, total: number): number {
   return constrained > 0 ? Math.min(constrained, total) : total;
 }
 
-let collect: (() => void) | null = null;
+let collect: NodeJS.GCFunction | null = null;
 
 /**
  * Collects garbage now, which blocks the process for about 50 ms. On its own, V8 would wait until the memory outside of
@@ -34,7 +34,9 @@ export function collectGarbage(): void {
   if (collect === null) {
     // Node.js exposes this function only behind a flag, which takes effect in new contexts.
     setFlagsFromString("--expose-gc");
-    collect = runInNewContext("gc") as () => void;
+    collect = runInNewContext("gc") as NodeJS.GCFunction;
   }
   collect();
+  // Another thread frees the buffers, and it may be slow. The next collection waits for that.
+  collect({ type: "minor" });
 }

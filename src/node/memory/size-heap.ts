@@ -9,6 +9,18 @@ const MIB = 1024 * 1024;
 const DESCRIPTOR = /\/(dev|proc\/self)\/fd\/\d/;
 
 /**
+ * Makes glibc's malloc return large buffers to the system. By default it stops doing so once one was freed, and a burst
+ * of large values then leaves 100 MiB of holes in its heap. Other systems ignore these variables.
+ */
+const MALLOC_SETTINGS = {
+  MALLOC_MMAP_THRESHOLD_: String(128 * 1024),
+  // Linux allows a process 65,530 mappings, and V8 needs some of them.
+  MALLOC_MMAP_MAX_: String(16 * 1024),
+  // With less, the heap would shrink and grow again all the time.
+  MALLOC_TRIM_THRESHOLD_: String(16 * MIB),
+} as const;
+
+/**
  * Gives this process the heap that its memory plan needs, following `--memory-mib` in its arguments. V8 reads the sizes
  * only when it starts, so this replaces the program with a new Node.js, and does not return then. The pid and the
  * standard streams stay the same. Call it before anything else has been loaded or opened.
@@ -24,7 +36,8 @@ export function sizeHeap(): void {
   if (flags.length === 0 || !canRestart(args)) return;
   flushCompileCache();
   // The flag for SIGUSR1 covers the time until the new program can ignore that signal.
-  process.execve?.(process.execPath, [process.execPath, "--disable-sigusr1", ...flags, ...process.execArgv, ...args]);
+  const command = [process.execPath, "--disable-sigusr1", ...flags, ...process.execArgv, ...args];
+  process.execve?.(process.execPath, command, { ...MALLOC_SETTINGS, ...process.env });
 }
 
 /** The flags for Node.js that `given` lacks. A size that the user has set stays. */
