@@ -10,15 +10,12 @@ const DESCRIPTOR = /\/(dev|proc\/self)\/fd\/\d/;
 
 /**
  * Makes glibc's malloc return large buffers to the system. By default it stops doing so once one was freed, and a burst
- * of large values then leaves 100 MiB of holes in its heap. Other systems ignore these variables.
+ * of large values then leaves 100 MiB of holes in its heap. Other systems ignore these variables. With lower numbers,
+ * the batches of ordinary writes would cause page faults.
  */
-const MALLOC_SETTINGS = {
-  MALLOC_MMAP_THRESHOLD_: String(128 * 1024),
-  // Linux allows a process 65,530 mappings, and V8 needs some of them.
-  MALLOC_MMAP_MAX_: String(16 * 1024),
-  // With less, the heap would shrink and grow again all the time.
-  MALLOC_TRIM_THRESHOLD_: String(16 * MIB),
-} as const;
+const FRUGAL_MALLOC = { MALLOC_MMAP_THRESHOLD_: String(768 * 1024), MALLOC_TRIM_THRESHOLD_: String(32 * MIB) };
+/** A member with this much memory can afford the holes, and so writes large values faster. */
+const AMPLE_BYTES = 2_048 * MIB;
 
 /**
  * Gives this process the heap that its memory plan needs, following `--memory-mib` in its arguments. V8 reads the sizes
@@ -37,7 +34,7 @@ export function sizeHeap(): void {
   flushCompileCache();
   // The flag for SIGUSR1 covers the time until the new program can ignore that signal.
   const command = [process.execPath, "--disable-sigusr1", ...flags, ...process.execArgv, ...args];
-  process.execve?.(process.execPath, command, { ...MALLOC_SETTINGS, ...process.env });
+  process.execve?.(process.execPath, command, { ...(processBytes < AMPLE_BYTES && FRUGAL_MALLOC), ...process.env });
 }
 
 /** The flags for Node.js that `given` lacks. A size that the user has set stays. */

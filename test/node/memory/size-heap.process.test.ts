@@ -50,9 +50,11 @@ describe("a member sizes its own heap", () => {
   it.runIf(process.platform === "linux")(
     "it makes malloc return large buffers, unless the user has set that",
     async () => {
-      const { program } = await start([process.execPath, MAIN, ...MEMBER], { MALLOC_MMAP_MAX_: "7" });
+      const { program } = await start([process.execPath, MAIN, ...MEMBER, "--memory-mib=512"], {
+        MALLOC_TRIM_THRESHOLD_: "7",
+      });
       expect(readFileSync(`/proc/${program.child.pid}/environ`, "utf8").split("\0")).toEqual(
-        expect.arrayContaining(["MALLOC_MMAP_THRESHOLD_=131072", "MALLOC_MMAP_MAX_=7"]),
+        expect.arrayContaining(["MALLOC_MMAP_THRESHOLD_=786432", "MALLOC_TRIM_THRESHOLD_=7"]),
       );
     },
   );
