@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { collectUnderPressure } from "../../../src/node/memory/collect-under-pressure.ts";
 
 const MIB = 1024 * 1024;
@@ -11,12 +11,13 @@ afterEach(() => void vi.useRealTimers());
 function run(liveMib: number, garbageMibPerSecond: number): { peakMib: number; collections: number } {
   let [mib, peakMib, collections] = [liveMib, liveMib, 0];
   const collect = (): void => void ([mib, collections] = [liveMib, collections + 1]);
-  onTestFinished(collectUnderPressure(LIMIT_MIB * MIB, () => mib * MIB, collect));
+  const stop = collectUnderPressure(LIMIT_MIB * MIB, () => mib * MIB, collect);
   for (let ms = 0; ms < 10_000; ms += 10) {
     mib += garbageMibPerSecond / 100;
     peakMib = Math.max(peakMib, mib);
     vi.advanceTimersByTime(10);
   }
+  stop();
   return { peakMib, collections };
 }
 
