@@ -4,7 +4,7 @@ import { collectGarbage } from "./process-memory.ts";
 const CHECK_MS = 50;
 /** Below this share of its memory limit, the process leaves its garbage to V8. */
 const PRESSURE = 0.8;
-/** Above it, the process may grow by this share of its limit between two collections. Each blocks it for about 20 ms. */
+/** Above it, the process may grow by this share of its limit between two collections. Each takes about 20 ms. */
 const GROWTH = 1 / 32;
 
 /**
