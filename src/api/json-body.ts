@@ -5,11 +5,11 @@ import type { Notation } from "../client/transaction-request.ts";
 import { decodeBase64 } from "../input/base64.ts";
 import { badRequest, type Check, isPlainObject, object, text, wrong } from "../input/checks.ts";
 import { parseJsonInSteps } from "../input/json.ts";
-import { Job } from "../scheduler/job.ts";
-import { laneOf, SMALL_REQUEST_BYTES } from "../scheduler/lane.ts";
+import { SMALL_REQUEST_BYTES } from "../scheduler/lane.ts";
 import { keyFromText } from "../state/key.ts";
 import type { LeaseId } from "../state/records.ts";
 import { finish, type Steps } from "../state/steps.ts";
+import { parseInTurns } from "./parse-in-turns.ts";
 
 /**
  * Makes `app` parse every body as JSON. Its content type may be anything, because `curl --data` labels it as a form. An
@@ -20,8 +20,7 @@ export function acceptJsonBody(app: FastifyInstance): void {
   app.addContentTypeParser("*", { parseAs: "buffer" }, (request, body, done) => {
     const parsed = (outcome: unknown): void => (outcome instanceof Error ? done(outcome) : done(null, outcome));
     if (body.length <= SMALL_REQUEST_BYTES) parsed(finish(parseBody(body as Buffer)));
-    // A half-read document is far larger than its text, so only a few may exist at once, like expensive reads.
-    else new Job(laneOf(request.socket)).read(() => parseBody(body as Buffer), parsed);
+    else parseInTurns(request.socket, body as Buffer, parseBody, parsed);
   });
 }
 

@@ -1,10 +1,10 @@
 import { type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
+import { parseInTurns } from "../../api/parse-in-turns.ts";
 import { LIMITS } from "../../errors/limits.ts";
 import { type Call, type CallHandler, type CallListener, Code } from "../../grpc/call.ts";
 import type { CountedRequest } from "../../ledger/http-messages.ts";
 import type { Account } from "../../ledger/ledger.ts";
-import { Job } from "../../scheduler/job.ts";
 import { laneOf, SMALL_REQUEST_BYTES } from "../../scheduler/lane.ts";
 import { scheduler } from "../../scheduler/scheduler.ts";
 import { finish } from "../../state/steps.ts";
@@ -135,7 +135,7 @@ export class GatewayCall implements Call {
     while (!this.#paused && !this.#yields && !this.#over) {
       const { length } = this.#splitter;
       if (length > (this.#hasRequest ? 0 : SMALL_REQUEST_BYTES) && !scheduler.hasTime())
-        return this.#yield((proceed) => laneOf(this.socket).defer(proceed));
+        return laneOf(this.socket).defer(this.#yield());
       const json = this.#splitter.next() ?? this.#lastRequest();
       if (json !== null) this.#deliver(json);
       else if (this.#body === "ended") return this.#halfClose();
@@ -143,15 +143,15 @@ export class GatewayCall implements Call {
     }
   }
 
-  /** Reads nothing more until `wait` calls `proceed`, which it must do in a later task. */
-  #yield(wait: (proceed: () => void) => void): void {
+  /** Reads nothing more until a later task calls the returned function. */
+  #yield(): () => void {
     this.#yields = true;
     this.#request.pause();
-    wait(() => {
+    return () => {
       this.#yields = false;
       if (!this.#paused) this.#request.resume();
       this.#deliverAll();
-    });
+    };
   }
 
   /** At the end of the body, text that is no object counts as a request too, and so does an empty body. */
@@ -171,17 +171,14 @@ export class GatewayCall implements Call {
     this.#hasRequest = true;
     if (this.#method.streams)
       this.#request.countOnly(json.length + this.#splitter.length + this.#request.readableLength);
-    const convert = (): ReturnType<typeof fromJson> => fromJson(this.#method.request, json);
-    if (json.length <= SMALL_REQUEST_BYTES) return this.#handOver(finish(convert()));
-    const lane = laneOf(this.socket);
-    // A half-read document is far larger than its text, so only a few may exist at once, like expensive reads.
-    this.#yield((proceed) =>
-      new Job(lane).read(convert, (outcome) =>
-        lane.defer(() => {
-          this.#handOver(outcome);
-          proceed();
-        }),
-      ),
+    const convert = (text: string): ReturnType<typeof fromJson> => fromJson(this.#method.request, text);
+    if (json.length <= SMALL_REQUEST_BYTES) return this.#handOver(finish(convert(json)));
+    const proceed = this.#yield();
+    parseInTurns(this.socket, json, convert, (outcome) =>
+      laneOf(this.socket).defer(() => {
+        this.#handOver(outcome);
+        proceed();
+      }),
     );
   }
 
