@@ -108,6 +108,15 @@ describe("an idempotency key", () => {
     expect(writes.map((each) => machine.apply(each))).toEqual(results);
   });
 
+  it("makes room for the only key of another owner, also if that key is the largest", () => {
+    const machine = new Machine({ maxIdempotencyKeys: 8 });
+    for (const owner of [ANNA, BEN])
+      for (const key of ["1", "2", "3", "4"]) machine.apply(as(owner, put("a", "", withKey(key))));
+    const then = Array.from({ length: 7 }, () => ({ delete: "b" }));
+    machine.apply(as(ADMIN, transaction({ then }, withKey("1"))));
+    expect(machine.state.counts.idempotencyKeys).toBe(5);
+  });
+
   it("is forgotten early only if its owner has more than an equal share, whenever a member restarts", () => {
     const anyWrite = fc.record({
       owner: fc.constantFrom(NOBODY, BEN, ADMIN),

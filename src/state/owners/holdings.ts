@@ -14,9 +14,14 @@ export class Holdings {
 
   /** The owner that holds most. The name breaks a tie, because the order of the map differs after a restore. */
   get largest(): string {
+    return this.largestExcept(null);
+  }
+
+  /** Like `largest`, but it skips one owner. The name is empty if no other owner holds anything. */
+  largestExcept(skipped: string | null): string {
     let [name, most] = ["", 0];
     for (const [owner, amount] of this.#amounts)
-      if (amount > most || (amount === most && owner < name)) [name, most] = [owner, amount];
+      if (owner !== skipped && (amount > most || (amount === most && owner < name))) [name, most] = [owner, amount];
     return name;
   }
 }

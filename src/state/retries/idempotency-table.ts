@@ -88,7 +88,10 @@ export class IdempotencyTable implements ExpiringTable {
     this.#nextOrdinal += 1;
     this.#add({ ordinal, owner: this.#entriesOf(owner).owner, key, timeMs: logTimeMs, recorded });
     while (this.#parts > this.#limits.maxIdempotencyKeys) {
-      const loser = firstOf(this.#entriesOf(this.#partsOf.largest).byAge);
+      // The new entry must stay. If its owner has no other, those with more than an equal share make room.
+      const name = this.#partsOf.largestExcept(this.#entriesOf(owner).byKey.size === 1 ? owner : null);
+      if (this.#partsOf.of(name) * this.#byOwner.size <= this.#limits.maxIdempotencyKeys) return;
+      const loser = firstOf(this.#entriesOf(name).byAge);
       if (loser === undefined || loser.ordinal === ordinal) return;
       this.#remove(loser);
     }
