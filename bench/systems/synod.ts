@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
 import { fetchWith } from "../../src/client/fetch-with.ts";
+import { heapFlags } from "../../src/node/memory/size-heap.ts";
 import type { Status } from "../../src/client/types.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import type { LoadProcess } from "../load/process.ts";
@@ -49,7 +50,9 @@ export class SynodSystem implements System {
     } = options;
     this.#load = load;
     this.#profiled = profileFolder !== null;
-    const profile = profileFolder === null ? [] : ["--cpu-prof", "--cpu-prof-dir", profileFolder];
+    // A profiled member cannot size its own heap.
+    const heap = heapFlags(memoryMib * 1024 * 1024, nodeFlags.join(" "));
+    const profile = profileFolder === null ? [] : ["--cpu-prof", "--cpu-prof-dir", profileFolder, ...heap];
     // The compiled files, as in an installed package and in the image.
     const main = join(import.meta.dirname, "..", "..", "dist", "cli", "main.js");
     this.#cluster = new LocalCluster({

@@ -31,6 +31,7 @@ import type { MemberId } from "../paxos/ids.ts";
 import type { PaxosEvent } from "../paxos/interface.ts";
 import { Job } from "../scheduler/job.ts";
 import { Lane } from "../scheduler/lane.ts";
+import { throttle } from "../scheduler/throttle.ts";
 import { type Fence, fenceError } from "../storage/folder/fence-file.ts";
 import type { BootstrapRecord, MemberFolder } from "../storage/interface.ts";
 import { isNoSpace } from "../storage/errors.ts";
@@ -104,6 +105,7 @@ export class NodeService implements Service {
     this.#storage = options.storage;
     this.eventHistory = new EventHistory(options.storage.identity.name, () => Date.now());
     this.memberMetrics = new MemberMetrics(() => this.#sample());
+    throttle.revision = () => this.#member?.state.revision ?? 0;
     this.peerClocks = new PeerClocks(options.fetch);
     this.membership = new MembershipService({
       member: () => this.#runningMember(),

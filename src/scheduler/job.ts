@@ -1,6 +1,7 @@
 import { LIMITS } from "../errors/limits.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Lane } from "./lane.ts";
+import { scheduler } from "./scheduler.ts";
 import { type Leave, Seats } from "./seats.ts";
 
 /** A read that ends within this many steps is cheap, and needs no seat. */
@@ -58,6 +59,7 @@ export class Job {
       steps ??= begin();
       const next = advance(steps, this.#leave === null ? CHEAP_STEPS : 1);
       if (next.done === true) return finish(next.value);
+      scheduler.markAsHeavy(this.lane);
       this.#leave ??= READ_SEATS.take(this.lane);
       if (this.#leave !== null) return true;
       steps = null;
@@ -73,12 +75,13 @@ export class Job {
         try {
           if (this.#isGone) throw GONE;
           const next = steps.next();
-          if (next.done !== true) return true;
-          resolve(next.value);
+          if (next.done === true) resolve(next.value);
+          else scheduler.markAsHeavy(this.lane);
+          return next.done !== true;
         } catch (error) {
           reject(error);
+          return false;
         }
-        return false;
       });
     });
   }

@@ -19,6 +19,7 @@ export class Lane implements Flow {
   readonly tasks: (() => void)[] = [];
   usedMs = 0;
   queuedIn: Party | null = null;
+  heavyQuanta = 0;
   readonly #connection: { readonly destroyed: boolean };
   #isIdentified = false;
 
@@ -64,9 +65,9 @@ export class Lane implements Flow {
   /** Calls `step` until it returns false: at once while there is time, and then in the lane's turns. */
   repeat(step: () => boolean): void {
     const proceed = (): void => {
-      while (step()) if (!scheduler.hasTime()) return this.defer(proceed);
+      while (step()) if (!scheduler.hasTime(this)) return this.defer(proceed);
     };
-    if (scheduler.hasTime()) proceed();
+    if (scheduler.hasTime(this)) proceed();
     else this.defer(proceed);
   }
 

@@ -74,9 +74,9 @@ test("hundreds of small puts that keep a large value stop no member", () =>
 test("a transaction that scans too many keys is refused, and those within the budget let other writes pass", () =>
   attack(async (client) => {
     const put = (name: string): object => ({ request_put: { key: Buffer.from(name) } });
-    await Promise.all(
-      times(200, (row) => client.call("KV/Txn", { success: times(100, (at) => put(`m/${row}/${at}`)) })),
-    );
+    // Sent all at once, the last of these would wait past their deadline on a slow machine.
+    for (let row = 0; row < 200; row++)
+      await client.call("KV/Txn", { success: times(100, (at) => put(`m/${row}/${at}`)) });
     const scan = (compares: number): Promise<unknown> =>
       client.call("KV/Txn", { compare: times(compares, () => ({ ...PREFIX, result: 1 })), success: [put("mark")] });
     await expect(scan(128)).rejects.toThrow(/SYNOD_ERR_TOO_EXPENSIVE/);

@@ -7,15 +7,23 @@ const STEP_MS = 0.1;
 class Loop {
   nowMs = 0;
   longestTurnMs = 0;
+  restMs = 0;
   readonly #deferred: (() => void)[] = [];
-  readonly scheduler = new Scheduler({ nowMs: () => this.nowMs, defer: (task) => void this.#deferred.push(task) });
+  #timer: { readonly atMs: number; readonly task: () => void } | null = null;
+  readonly scheduler = new Scheduler({
+    nowMs: () => this.nowMs,
+    defer: (task) => void this.#deferred.push(task),
+    schedule: (ms, task) => void (this.#timer = { atMs: this.nowMs + ms, task }),
+    restMs: () => this.restMs,
+  });
 
   /** A connection that always has work. */
-  busy(party: string): { usedMs: number } {
+  busy(party: string, isHeavy = false): { usedMs: number } {
     const [flow, meter] = [flowOf(party), { usedMs: 0 }];
     const step = (): void => {
       this.nowMs += STEP_MS;
       meter.usedMs += STEP_MS;
+      if (isHeavy) this.scheduler.markAsHeavy(flow);
       this.scheduler.defer(flow, step);
     };
     this.scheduler.defer(flow, step);
@@ -23,6 +31,11 @@ class Loop {
   }
 
   turn(): void {
+    const timer = this.#timer;
+    if (timer !== null && (this.#deferred.length === 0 || timer.atMs <= this.nowMs)) {
+      [this.nowMs, this.#timer] = [Math.max(this.nowMs, timer.atMs), null];
+      timer.task();
+    }
     const startMs = this.nowMs;
     for (const task of this.#deferred.splice(0)) task();
     this.longestTurnMs = Math.max(this.longestTurnMs, this.nowMs - startMs);
@@ -33,7 +46,7 @@ class Loop {
   }
 }
 
-const flowOf = (party: string): Flow => ({ party, tasks: [], usedMs: 0, queuedIn: null });
+const flowOf = (party: string): Flow => ({ party, tasks: [], usedMs: 0, queuedIn: null, heavyQuanta: 0 });
 const times = <T>(length: number, make: () => T): T[] => Array.from({ length }, make);
 
 test("a single client gets all the time, in short turns", () => {
@@ -97,4 +110,26 @@ test("work runs directly only while nothing is queued and the turn has time left
   const other = new Loop();
   other.busy("a");
   expect(other.scheduler.hasTime()).toBe(false);
+});
+
+test("heavy flows rest as long as the throttle says, and still share their time fairly", () => {
+  const loop = new Loop();
+  loop.restMs = 24;
+  const crowd = times(10, () => loop.busy("a", true));
+  const singles = [..."bcdefghij"].map((party) => loop.busy(party, true));
+  loop.runUntil(9_000);
+  const totalMs = [...crowd, ...singles].reduce((sum, { usedMs }) => sum + usedMs, 0);
+  expect(totalMs / loop.nowMs).toBeCloseTo(1 / 9, 1);
+  for (const { usedMs } of singles) expect((usedMs / totalMs) * 10).toBeCloseTo(1, 1);
+  for (const { usedMs } of crowd) expect(Math.abs((usedMs / totalMs) * 100 - 1)).toBeLessThan(0.2);
+});
+
+test("other flows get the time while heavy ones rest", () => {
+  const loop = new Loop();
+  loop.restMs = 24;
+  const [heavy, light] = [loop.busy("a", true), loop.busy("a")];
+  loop.runUntil(1_000);
+  expect(heavy.usedMs + light.usedMs).toBeCloseTo(loop.nowMs);
+  expect(heavy.usedMs).toBeGreaterThan(30);
+  expect(heavy.usedMs).toBeLessThan(120);
 });

@@ -47,8 +47,12 @@ export function heapFlags(processBytes: number, given: string): string[] {
   ];
 }
 
-/** A restart closes all descriptors but the standard streams, and so the channel to a process manager such as pm2. */
+/**
+ * A restart closes all descriptors but the standard streams, and so the channel to a process manager such as pm2. And a
+ * profiler's signal that arrives during the restart kills the process.
+ */
 function canRestart(args: readonly string[]): boolean {
   const needsDescriptors = process.channel !== undefined || args.some((argument) => DESCRIPTOR.test(argument));
-  return !needsDescriptors && process.platform !== "win32" && process.permission?.has("child") !== false;
+  const isProfiled = process.execArgv.some((flag) => /^--(cpu.)?prof$/.test(flag));
+  return !needsDescriptors && !isProfiled && process.platform !== "win32" && process.permission?.has("child") !== false;
 }

@@ -1,0 +1,56 @@
+/** The share of its time that a member may spend waiting for a CPU before heavy work has to rest. */
+const WAITING_SHARE = 1 / 20;
+/** This much waiting is forgiven at once, and no more is remembered. It also hides the coarse ticks of the CPU clock. */
+const TOLERANCE_MS = 20;
+/** Heavy work gets one slice after each rest, so it never stops. */
+export const MAX_REST_MS = 24;
+/** A cluster that has not been written to for this long is idle. */
+const IDLE_AFTER_MS = 1_000;
+
+export interface CpuMeter {
+  nowMs(): number;
+  /** How long the event loop has had work but no CPU, since the process began. */
+  waitedMs(): number;
+}
+
+/**
+ * Decides when heavy work rests. Short turns are not enough if the member shares its cores or has a CPU limit: a busy
+ * process then waits for the kernel in each step of a commit, while an idle one runs as soon as a message arrives.
+ */
+export class Throttle {
+  /** Tells whether there are writes to protect. */
+  revision: () => number = () => 0;
+  readonly #meter: CpuMeter;
+  #last = { nowMs: -Infinity, waitedMs: 0, revision: 0 };
+  #writtenAtMs = -Infinity;
+  /** The waiting beyond `WAITING_SHARE`. */
+  #excessMs = 0;
+
+  constructor(meter: CpuMeter) {
+    this.#meter = meter;
+  }
+
+  /** Call it after a slice with heavy work. It is 0 while the member gets the CPU that it wants, or nobody writes. */
+  restMs(): number {
+    const last = this.#last;
+    const now = { nowMs: this.#meter.nowMs(), waitedMs: this.#meter.waitedMs(), revision: this.revision() };
+    this.#last = now;
+    const elapsedMs = now.nowMs - last.nowMs;
+    const excessMs = this.#excessMs + now.waitedMs - last.waitedMs - elapsedMs * WAITING_SHARE;
+    // After a break, the measurements say nothing about the present.
+    const isFresh = elapsedMs < IDLE_AFTER_MS;
+    this.#excessMs = isFresh ? Math.min(Math.max(excessMs, -TOLERANCE_MS), TOLERANCE_MS) : -TOLERANCE_MS;
+    if (isFresh && now.revision !== last.revision) this.#writtenAtMs = now.nowMs;
+    if (this.#excessMs <= 0 || now.nowMs - this.#writtenAtMs > IDLE_AFTER_MS) return 0;
+    return Math.min(this.#excessMs / WAITING_SHARE, MAX_REST_MS);
+  }
+}
+
+/** The throttle of this process. */
+export const throttle = new Throttle({
+  nowMs: () => performance.now(),
+  waitedMs() {
+    const { user, system } = process.threadCpuUsage();
+    return performance.eventLoopUtilization().active - (user + system) / 1_000;
+  },
+});
