@@ -35,6 +35,8 @@ export const ATTACKS: Readonly<Record<string, Attack>> = {
     compare: [ALL_EXIST, ALL_EXIST],
     success: [{ request_put: { key: bytes("attacker") } }],
   }),
+  "small-puts": calls(10, 200, "KV/Put", { key: bytes("attacker") }),
+  "large-puts": calls(1, 20, "KV/Put", { key: bytes("attacker"), value: Buffer.alloc(1_000 * 1024) }),
   hashes: calls(1, 10, "Maintenance/HashKV", {}),
   watches: { port: "etcd", round: openAndDropWatches },
   "packed-ranges": { port: "own", round: sendPackedRanges },

@@ -87,7 +87,9 @@ export class AuthorizedService implements Service {
     const { write, maxLeases, quotas } = rights;
     const traits = traitsOf(command);
     const creates = traits === COMMANDS.grantLease || traits === COMMANDS.openSession || hasIdempotencyKey(command);
-    if (name === null || (write.isAll && quotas.length === 0 && !creates)) return command;
+    // The leader lets the transactions of different owners take turns.
+    const needsOwner = creates || traits === COMMANDS.transaction || !write.isAll || quotas.length > 0;
+    if (name === null || !needsOwner) return command;
     if (this.#owner?.rights !== rights)
       this.#owner = { rights, bytes: encodeOwner({ name, confined: !write.isAll, maxLeases, quotas }) };
     return Buffer.concat([this.#owner.bytes, command]);

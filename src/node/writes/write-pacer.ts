@@ -1,32 +1,68 @@
+import { byteStringOf } from "../../state/key.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../state/transactions/weight.ts";
+import { commandStart } from "../../state/users/caller.ts";
 
 /** A lane takes writes until it holds this much weight. The last one may overshoot, so a lane never blocks for good. */
 const LANE_WEIGHT = FULL_WEIGHT / 2;
+/** A party that holds less than `MODEST_WEIGHT` of a lane may go on until the lane holds `MAX_LANE_WEIGHT`. */
+const MODEST_WEIGHT = LANE_WEIGHT / 4;
+const MAX_LANE_WEIGHT = 4 * FULL_WEIGHT;
+
+export interface PacedWrite {
+  /** The latest estimate; see `weightOf`. */
+  weight: number;
+  /** See `partyOf`. It matters only if the write has a weight. */
+  party: string;
+}
+
+/** The weight of the writes in a lane: of all of them, and by party. */
+interface Lane {
+  weight: number;
+  readonly parties: Map<string, number>;
+}
+
+const emptyLane = (): Lane => ({ weight: 0, parties: new Map() });
+
+/** Tells the identities behind commands apart. All clients without one are the same party. */
+export function partyOf(command: Uint8Array): string {
+  return byteStringOf(command.subarray(0, commandStart(command)));
+}
 
 /**
  * Limits the weight of the writes that a leader has proposed but not applied yet (rule 26, bounded work). The budget of
  * the state machine bounds one command. This bounds how many expensive ones the next write can find ahead of it.
  *
- * Ordinary transactions, light scans and heavy writes have a lane each, so no kind can starve another.
+ * Ordinary transactions, light scans and heavy writes have a lane each, so no kind can starve another. A party that
+ * keeps a lane full does not shut out the others.
  */
 export class WritePacer {
-  readonly #lanes = { ordinary: 0, light: 0, heavy: 0 };
+  readonly #lanes = { ordinary: emptyLane(), light: emptyLane(), heavy: emptyLane() };
 
-  /** Whether a write of this weight may be proposed now. */
-  hasRoomFor(weight: number): boolean {
-    return this.#lanes[laneOf(weight)] < LANE_WEIGHT;
+  /** Whether this write may be proposed now. */
+  hasRoomFor({ weight, party }: PacedWrite): boolean {
+    const lane = this.#laneOf(weight);
+    const isModest = (lane.parties.get(party) ?? 0) < MODEST_WEIGHT;
+    return lane.weight < (isModest ? MAX_LANE_WEIGHT : LANE_WEIGHT);
   }
 
-  add(weight: number): void {
-    if (weight > 0) this.#lanes[laneOf(weight)] += weight;
+  add(write: PacedWrite): void {
+    if (write.weight > 0) this.#count(write, write.weight);
   }
 
-  remove(weight: number): void {
-    if (weight > 0) this.#lanes[laneOf(weight)] -= weight;
+  remove(write: PacedWrite): void {
+    if (write.weight > 0) this.#count(write, -write.weight);
   }
-}
 
-function laneOf(weight: number): "ordinary" | "light" | "heavy" {
-  if (weight < LIGHT_WEIGHT) return "ordinary";
-  return weight === LIGHT_WEIGHT ? "light" : "heavy";
+  #count({ weight, party }: PacedWrite, change: number): void {
+    const lane = this.#laneOf(weight);
+    const held = (lane.parties.get(party) ?? 0) + change;
+    lane.weight += change;
+    if (held > 0) lane.parties.set(party, held);
+    else lane.parties.delete(party);
+  }
+
+  #laneOf(weight: number): Lane {
+    if (weight < LIGHT_WEIGHT) return this.#lanes.ordinary;
+    return weight === LIGHT_WEIGHT ? this.#lanes.light : this.#lanes.heavy;
+  }
 }

@@ -12,7 +12,7 @@ import type { Result } from "../../state/results.ts";
 import type { ForwardedAnswer } from "../peers/peer-messages.ts";
 import { joinRenewals, separateResults } from "./joined-renewals.ts";
 import type { LogTime } from "./log-clock.ts";
-import { WritePacer } from "./write-pacer.ts";
+import { type PacedWrite, partyOf, WritePacer } from "./write-pacer.ts";
 
 /** How a batch of writes ended. `memoryFull`: it was refused before it was proposed. */
 export type WriteEnd = "chosen" | "memoryFull" | ProposalFailure;
@@ -89,7 +89,7 @@ const NOT_SERVED: ReadonlySet<ErrorCode> = new Set([
 const NO_MEMORY =
   "The state has reached the members' memory quota. Nothing was changed. Delete keys, or give the members more memory.";
 
-interface Write {
+interface Write extends PacedWrite {
   /** The order of arrival. Writes that are sent together stay in this order. */
   readonly order: number;
   readonly command: Uint8Array;
@@ -97,8 +97,6 @@ interface Write {
   readonly deadlineMs: number;
   /** Null for a write from one of this member's clients. */
   readonly source: WriteSource | null;
-  /** The latest estimate of its weight; see `WritePacer`. */
-  weight: number;
   /** An earlier attempt may have been executed. No later response may then say that the write was not executed. */
   maybeExecuted: boolean;
   answered: boolean;
@@ -112,6 +110,7 @@ const ANSWERED: Write = {
   deadlineMs: Infinity,
   source: null,
   weight: 0,
+  party: "",
   maybeExecuted: false,
   answered: true,
 };
@@ -248,6 +247,7 @@ export class WriteRouter {
       deadlineMs,
       source,
       weight: 0,
+      party: "",
       maybeExecuted: false,
       answered: false,
     });
@@ -382,13 +382,14 @@ export class WriteRouter {
   #pace(write: Write): boolean {
     if (!this.#hasRoomFor(write)) return false;
     write.weight = this.#port.weigh(write.command);
+    if (write.weight > 0) write.party ||= partyOf(write.command);
     if (!this.#hasRoomFor(write)) return false;
-    this.#pacer.add(write.weight);
+    this.#pacer.add(write);
     return true;
   }
 
-  #hasRoomFor({ weight, source }: Write): boolean {
-    return weight === 0 || (this.#pacer.hasRoomFor(weight) && source?.isCongested() !== true);
+  #hasRoomFor(write: Write): boolean {
+    return write.weight === 0 || (this.#pacer.hasRoomFor(write) && write.source?.isCongested() !== true);
   }
 
   /** Whether `keepTime` must be called even if there are no writes. */
@@ -474,7 +475,7 @@ export class WriteRouter {
   #close(id: number): Batch | undefined {
     const batch = this.#batches.get(id);
     this.#batches.delete(id);
-    if (batch?.leader === null) for (const { weight } of batch.writes) this.#pacer.remove(weight);
+    if (batch?.leader === null) for (const write of batch.writes) this.#pacer.remove(write);
     return batch;
   }
 

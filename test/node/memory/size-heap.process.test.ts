@@ -65,6 +65,11 @@ describe("a member sizes its own heap", () => {
     expect(quotaBytes).toBeLessThan(400 * MIB);
   });
 
+  it.runIf(process.platform === "linux")("it does not start again under a profiler", async () => {
+    const { program } = await start([process.execPath, "--cpu-prof", MAIN, ...MEMBER, "--memory-mib", "512"]);
+    expect(readFileSync(`/proc/${program.child.pid}/cmdline`, "utf8")).not.toContain("space-size");
+  });
+
   it("it keeps the channel to a process manager", async () => {
     const child = fork(MAIN, MEMBER, { cwd: scratch.folder(), execArgv: [], silent: true });
     scratch.onClean(async () => child.kill() && once(child, "exit"));

@@ -3,12 +3,18 @@ import { LIMITS } from "../../../src/errors/limits.ts";
 import { SynodError } from "../../../src/errors/synod-error.ts";
 import { memberIdOf } from "../../../src/scenario/names.ts";
 import { encodeCommand } from "../../../src/state/commands.ts";
+import { encodeOwner, NOBODY } from "../../../src/state/owners/owner.ts";
 import type { Result } from "../../../src/state/results.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../../src/state/transactions/weight.ts";
+import { withCaller } from "../../../src/state/users/caller.ts";
 import { put, withKey } from "../../state/helpers.ts";
 import { WriteWorld } from "./write-world.ts";
 
 const WRITTEN: Result = { type: "written", revision: 2 };
+
+const asUser = (user: string, command: Uint8Array): Uint8Array => withCaller({ user, revision: 1 }, command);
+const asOwner = (name: string, command: Uint8Array): Uint8Array =>
+  Buffer.concat([encodeOwner({ ...NOBODY, name }), command]);
 
 function leader(): WriteWorld {
   const world = new WriteWorld();
@@ -51,6 +57,28 @@ describe("a leader with expensive writes", () => {
     world.weights.set("update", 7);
     submit(world, ...Array.from({ length: 2 * LIMITS.pacedWrites.value }, () => "light"), "update");
     expect(world.sentKeys[0]?.at(-1)).toBe("update");
+  });
+
+  it.each([
+    ["heavy", FULL_WEIGHT],
+    ["light", LIGHT_WEIGHT],
+    ["ordinary", 100],
+  ])("serves another identity at once beside a flood of %s writes", (key, weight) => {
+    for (const from of [asUser, asOwner]) {
+      const world = leader();
+      world.weights.set(key, weight).set("other", weight);
+      for (let sent = 0; sent < 2 * LIMITS.pacedWrites.value; sent++) world.submit(from("a", put(key, "")));
+      const answers = world.submit(from("b", put("other", "")));
+      world.router.route();
+      expect([world.sentKeys.flat().at(-1), answers]).toEqual(["other", []]);
+    }
+  });
+
+  it("limits the heavy writes of all identities together", () => {
+    const world = leader();
+    for (const user of "abcdefgh") world.submit(asUser(user, put("heavy", "")));
+    world.router.route();
+    expect(world.sentKeys.flat()).toHaveLength(4);
   });
 
   it("weighs a write again when its turn comes", () => {

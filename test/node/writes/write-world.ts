@@ -11,6 +11,7 @@ import { memberIdOf } from "../../../src/scenario/names.ts";
 import { decodeCommand } from "../../../src/state/commands.ts";
 import { keyToText } from "../../../src/state/key.ts";
 import type { Result } from "../../../src/state/results.ts";
+import { withoutCaller } from "../../../src/state/users/caller.ts";
 import { plain } from "../outcome.ts";
 import { TIME_BALLOT } from "../../state/helpers.ts";
 
@@ -112,6 +113,6 @@ export function writesIn(commands: readonly Uint8Array[]): Uint8Array[] {
 
 /** The key that a command writes; null if it writes none. */
 export function keyOf(command: Uint8Array): string | null {
-  const decoded = decodeCommand(command);
+  const decoded = decodeCommand(withoutCaller(command));
   return decoded.type === "put" || decoded.type === "delete" ? keyToText(decoded.key) : null;
 }
