@@ -100,7 +100,6 @@ async function writeSteadily(url: string, seconds: number): Promise<Pick<Outcome
     const write = post(url, "kv/put", { key: base64("neighbour") }).catch(() => (failures += 1));
     writes.push(write.then(() => performance.now() - startMs));
   }
-  if (process.env["TL"]) console.log((await Promise.all(writes)).map((x) => x.toFixed(0)).join(" "));
   const latenciesMs = (await Promise.all(writes)).sort((a, b) => a - b);
   return { latenciesMs, failures };
 }

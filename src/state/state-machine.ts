@@ -34,7 +34,7 @@ import { finish, type Steps } from "./steps.ts";
 import { KeyStore } from "./store/key-store.ts";
 import { costOf, isOverBudget } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
-import { weightOf } from "./transactions/weight.ts";
+import { weightOf, weightOfSize } from "./transactions/weight.ts";
 import { CALLER_CODE, callerOf, commandStart, withoutCaller } from "./users/caller.ts";
 import { applyUserRules } from "./users/check-rights.ts";
 import type { TokenTable } from "./users/token-table.ts";
@@ -142,12 +142,14 @@ export class StateMachine {
     this.#workSinceSnapshot = 0;
   }
 
-  /** Estimates the weight of an encoded command in this state; see `weightOf`. Only transactions have one. */
+  /** Estimates the weight of an encoded command in this state; see `weightOf`. Small, simple writes have none. */
   weigh(bytes: Uint8Array): number {
-    if (bytes[commandStart(bytes)] !== COMMANDS.transaction.code) return 0;
+    if (bytes[commandStart(bytes)] !== COMMANDS.transaction.code) return weightOfSize(bytes.length);
     try {
       const command = decodeCommand(withoutCaller(bytes));
-      return command.type === "transaction" ? weightOf(this.#store, command.transaction) : 0;
+      return (
+        weightOfSize(bytes.length) + (command.type === "transaction" ? weightOf(this.#store, command.transaction) : 0)
+      );
     } catch (error) {
       if (error instanceof DecodeError) return 0;
       throw error;

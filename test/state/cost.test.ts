@@ -141,6 +141,14 @@ describe("the budget", () => {
     expect(state.weigh(encode(steps([range({ ...LARGE, limit: 0 })])))).toBeGreaterThan(FULL_WEIGHT / 4);
   });
 
+  it("weighs a large value, in a put and in a transaction", () => {
+    const { state } = new Machine();
+    const step = { ...MARK, value: keyFromText(LARGE_VALUE) };
+    expect(state.weigh(put("key", "x".repeat(10_000)))).toBe(0);
+    expect(state.weigh(put("key", LARGE_VALUE))).toBeGreaterThan(FULL_WEIGHT / 4);
+    expect(state.weigh(encode(steps([step])))).toBeGreaterThan(FULL_WEIGHT / 4);
+  });
+
   it.each([
     ["an empty key", { key: new Uint8Array(0) }, "SYNOD_ERR_KEY_LENGTH"],
     ["a long key", { key: new Uint8Array(LIMITS.keyBytes.value + 1) }, "SYNOD_ERR_KEY_LENGTH"],

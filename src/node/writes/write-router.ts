@@ -67,6 +67,8 @@ const REFUSAL_MS = 10;
  * follower reports the outcome as unknown.
  */
 const PEER_HEADSTART_MS = 500;
+/** The share of `maxBytes` that expensive writes may take while they wait. */
+const PACED_SHARE = 3 / 4;
 /** How many lease renewals a member accepts beyond `maxWrites`. */
 const RENEWAL_RESERVE = 4_096;
 /** An upper bound for the size of a command that advances log time. */
@@ -374,7 +376,7 @@ export class WriteRouter {
   /** How many of these expensive writes may keep waiting. They must leave room for the writes of other clients. */
   #countWithinShare(writes: readonly Write[]): number {
     let bytes = 0;
-    const first = writes.findIndex(({ command }) => (bytes += command.length) > this.#limits.maxBytes / 2);
+    const first = writes.findIndex(({ command }) => (bytes += command.length) > this.#limits.maxBytes * PACED_SHARE);
     return Math.min(first === -1 ? writes.length : first, LIMITS.pacedWrites.value);
   }
 

@@ -16,11 +16,18 @@ export const LIGHT_WEIGHT = Math.floor(FULL_WEIGHT / 64);
 
 /** Storing or sending this many bytes weighs as much as scanning one key. */
 const BYTES_PER_KEY = 64;
+/** A smaller command counts as an ordinary write. */
+const FREE_BYTES = 64 * 1024;
 /** A step or a condition takes about as long as scanning this many keys. The first few count as an ordinary write. */
 const KEYS_PER_PART = 4;
 const FREE_PARTS = 16;
 /** The size of a range is guessed from this many of its records. */
 const SAMPLE = 4;
+
+/** The weight of any command for its own bytes. All members must store those before a later write can commit. */
+export function weightOfSize(bytes: number): number {
+  return bytes < FREE_BYTES ? 0 : Math.floor(bytes / BYTES_PER_KEY);
+}
 
 /**
  * Estimates how much work a transaction causes beyond an ordinary write, from 0 to `FULL_WEIGHT`: its steps, its cost,
