@@ -1,6 +1,8 @@
+import { performance } from "node:perf_hooks";
+
 /** The share of its time that a member may spend waiting for a CPU before heavy work has to rest. */
 const WAITING_SHARE = 1 / 20;
-/** This much waiting is forgiven at once, and no more is remembered. It also hides the coarse ticks of the CPU clock. */
+/** This much waiting is forgiven at once, and no more is remembered. It also hides the ticks of the CPU clock. */
 const TOLERANCE_MS = 20;
 /** Heavy work gets one slice after each rest, so it never stops. */
 export const MAX_REST_MS = 24;
