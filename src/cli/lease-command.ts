@@ -43,9 +43,11 @@ export function leaseCommand(): Command {
 
 async function list(client: SynodClient): Promise<string> {
   const rows = [];
-  for (const { id, ttlMs, remainingMs } of await client.leases()) {
-    const { keys } = await client.lease(id, { keys: true });
-    const names = keys.map((key) => new TextDecoder().decode(key)).join(" ");
+  const listed = await client.leases();
+  if (listed.more) process.stderr.write(`There are more leases. These are the first ${listed.leases.length}.\n`);
+  for (const { id, ttlMs, remainingMs } of listed.leases) {
+    const { keys, more } = await client.lease(id, { keys: true });
+    const names = keys.map((key) => new TextDecoder().decode(key)).join(" ") + (more ? " (and more)" : "");
     rows.push([leaseToText(id), String(ttlMs / 1_000), (remainingMs / 1_000).toFixed(1), names]);
   }
   return formatTable(["LEASE", "TTL", "LEFT", "KEYS"], rows);

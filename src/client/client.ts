@@ -196,21 +196,27 @@ export class SynodClient implements AsyncDisposable {
     return { revision, deleted };
   }
 
-  /** Returns a lease and its remaining time; `lease` is null if it has ended. With `keys`, also returns its keys. */
+  /**
+   * Returns a lease and its remaining time; `lease` is null if it has ended. With `keys`, also returns up to 10,000 of
+   * its keys. `more` says that it has more.
+   */
   async lease(
     id: LeaseId,
     options: Omit<ReadOptions, "revision"> & { readonly keys?: boolean } = {},
-  ): Promise<{ readonly lease: LeaseStatus | null; readonly keys: readonly Uint8Array[] }> {
+  ): Promise<{ readonly lease: LeaseStatus | null; readonly keys: readonly Uint8Array[]; readonly more: boolean }> {
     refuseSurplus(arguments, 2);
     const { keys = false, ...checked } = check.lease(options, "options");
     const answer = await this.#read({ type: "lease", id: leaseId(id, "id"), keys }, checked);
-    return { lease: answer.lease, keys: answer.keys.map((key) => key.slice()) };
+    return { lease: answer.lease, keys: answer.keys.map((key) => key.slice()), more: answer.more };
   }
 
-  /** All leases that have not ended. */
-  async leases(options: Omit<ReadOptions, "revision"> = {}): Promise<readonly LeaseStatus[]> {
+  /** Up to 10,000 leases that have not ended. `more` says that there are more. */
+  async leases(
+    options: Omit<ReadOptions, "revision"> = {},
+  ): Promise<{ readonly leases: readonly LeaseStatus[]; readonly more: boolean }> {
     refuseSurplus(arguments, 1);
-    return (await this.#read({ type: "leases" }, check.leases(options, "options"))).leases;
+    const { leases, more } = await this.#read({ type: "leases" }, check.leases(options, "options"));
+    return { leases, more };
   }
 
   /** Deletes the history before `revision`, to free memory. That revision itself can still be read. */

@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type ClientOptions, SynodClient } from "../../src/client/client.ts";
+import { LIMITS } from "../../src/errors/limits.ts";
 import { SynodError } from "../../src/errors/synod-error.ts";
 import { keyFromText } from "../../src/state/key.ts";
 import type { FakeService } from "../api/fake-service.ts";
@@ -103,6 +104,17 @@ describe("a guard", () => {
 });
 
 describe("a lease", () => {
+  it("says so if it has more keys than one answer holds", async () => {
+    const { client } = await start();
+    const { id: lease } = await client.grantLease({ ttlMs: 600_000 });
+    for (let row = 0; row <= LIMITS.listedLeases.value / 100; row++)
+      await client.transaction({
+        then: Array.from({ length: 100 }, (_, at) => ({ put: `${row}/${at}`, value: "", lease })),
+      });
+    const { keys, more } = await client.lease(lease, { keys: true });
+    expect([keys.length, more]).toEqual([LIMITS.listedLeases.value, true]);
+  });
+
   it("deletes its keys when it is revoked", async () => {
     const { client } = await start();
     const { id } = await client.grantLease({ ttlMs: 10_000 });
@@ -110,12 +122,12 @@ describe("a lease", () => {
     await client.put("a", "1", { lease: id });
     expect((await client.get("a"))?.lease).toBe(id);
     const status = { id, ttlMs: 10_000, remainingMs: 10_000 };
-    expect(await client.lease(id, { keys: true })).toEqual({ lease: status, keys: [keyFromText("a")] });
-    expect(await client.leases()).toEqual([status]);
+    expect(await client.lease(id, { keys: true })).toEqual({ lease: status, keys: [keyFromText("a")], more: false });
+    expect(await client.leases()).toEqual({ leases: [status], more: false });
     expect(await client.renewLease(id)).toEqual({ id, ttlMs: 10_000 });
     expect(await client.revokeLease(id)).toEqual({ revision: 3, deleted: 1 });
     expect(await client.get("a")).toBeNull();
-    expect(await client.lease(id)).toEqual({ lease: null, keys: [] });
+    expect(await client.lease(id)).toEqual({ lease: null, keys: [], more: false });
     await expect(client.renewLease(id)).rejects.toMatchObject({ code: "SYNOD_ERR_NO_SUCH_LEASE" });
     await expect(client.put("a", "1", { lease: id })).rejects.toMatchObject({ code: "SYNOD_ERR_NO_SUCH_LEASE" });
   });
@@ -127,7 +139,7 @@ describe("a lease", () => {
         request === (session ? 2 : 1) ? new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") : null;
       if (session) await client.get("a");
       const { id } = await client.grantLease({ ttlMs: 10_000 });
-      expect(await client.leases()).toMatchObject([{ id }]);
+      expect(await client.leases()).toMatchObject({ leases: [{ id }] });
     }
   });
 
