@@ -12,6 +12,7 @@ export const CORPUS: readonly { readonly seed: number; readonly overrides: PlanO
   { seed: 795945756, overrides: {} },
   { seed: 797554111, overrides: {} },
   { seed: 799293112, overrides: { tenants: 0 } },
+  { seed: 799308037, overrides: {} },
   { seed: 1222, overrides: {} },
   {
     seed: 500144,

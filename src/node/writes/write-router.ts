@@ -9,6 +9,7 @@ import { COMMANDS, isSafeToRetry, needsLogTime, stateVersionOf, traitsOf } from 
 import { encodeCommand } from "../../state/commands.ts";
 import { growsState } from "../../state/growth.ts";
 import type { Result } from "../../state/results.ts";
+import { isForgotten } from "../../state/retries/retries.ts";
 import type { ForwardedAnswer } from "../peers/peer-messages.ts";
 import { joinRenewals, separateResults } from "./joined-renewals.ts";
 import type { LogTime } from "./log-clock.ts";
@@ -487,9 +488,9 @@ export class WriteRouter {
     this.#held -= 1;
     this.#heldBytes -= write.command.length;
     const isUncertain = outcome instanceof SynodError && write.maybeExecuted;
-    // The caller may have lost its rights after the first attempt was executed.
-    const isDeniedRetry = write.maybeExecuted && "type" in outcome && outcome.type === "denied";
-    write.done(isUncertain || isDeniedRetry ? new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") : outcome);
+    // The state does not remember these refusals, so another copy of the write may be executed, earlier or later.
+    const isUnreliable = write.maybeExecuted && "type" in outcome && isForgotten(outcome);
+    write.done(isUncertain || isUnreliable ? new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") : outcome);
   }
 
   /** Requeues a batch that was definitely not executed. Writes that a peer forwarded are refused in the next turn. */

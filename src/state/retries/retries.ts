@@ -68,14 +68,22 @@ export class Retries {
   /** Records the result of the write that `answer` last let through. */
   record({ retry, sequence }: CommandFields, body: Digest, result: Result, logTimeMs: number): void {
     if (retry === RETRY_NONE) return;
-    // Do not record this refusal: a retry can succeed once there is room for another lease.
-    if (result.type === "refused" && result.code === "SYNOD_ERR_TOO_MANY_LEASES") return;
+    if (isForgotten(result)) return;
     const recorded: RecordedResult = { low: body.low, high: body.high, result: remembered(result) };
     if (retry === RETRY_KEY)
       return this.#idempotencyKeys.record(this.#owner, this.#idempotencyKey, recorded, logTimeMs);
     assert(this.#session !== null, "a write in a session was let pass before its result is recorded");
     this.#sessions.record(this.#session, sequence, recorded);
   }
+}
+
+/**
+ * Whether this is a refusal that is not recorded, so that another copy of the write can still succeed: once the caller
+ * has the right, its session has room, or there is room for another lease.
+ */
+export function isForgotten(result: Result): boolean {
+  if (result.type !== "refused") return result.type === "denied";
+  return result.code === "SYNOD_ERR_BUSY" || result.code === "SYNOD_ERR_TOO_MANY_LEASES";
 }
 
 /** The records that a transaction read could take any amount of memory, so they are not kept. */

@@ -89,6 +89,18 @@ describe.each(UNKNOWN_ENDS)("a write with an unknown outcome, because %s,", (_, 
     expect(answers).toEqual([WRITTEN]);
   });
 
+  it.each<Result>([
+    { type: "refused", code: "SYNOD_ERR_BUSY", revision: 0 },
+    { type: "refused", code: "SYNOD_ERR_TOO_MANY_LEASES", revision: 0 },
+    { type: "denied", reason: "permissionDenied" },
+  ])("stays unknown after a refusal that the state does not remember: %j", (refusal) => {
+    const { world, answers } = withUnknownOutcome(put("a", "", inSession(1, 1)), leads, end);
+    world.leads = false;
+    world.router.route();
+    world.forwarded(LEADER, world.lastId, [refusal]);
+    expect(answers).toEqual(["SYNOD_ERR_OUTCOME_UNKNOWN"]);
+  });
+
   it.each(REPEATABLE)("is never reported as not executed, even if %s makes a retry safe", (_, command) => {
     const lastWords: Record<string, (world: WriteWorld) => void> = {
       "no leader in time": (world) => {
