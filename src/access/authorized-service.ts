@@ -36,7 +36,7 @@ import type { KeySet, Rights } from "./rights.ts";
 export interface Authority extends Omit<Caller, "service" | "identity"> {
   /** The rights at this moment. */
   readonly rights: Rights;
-  /** How often the caller has lost a right. What it opened before gets no more keys, although it ends only later. */
+  /** How often the caller has lost a right. Its earlier watches get no more keys, although they end later. */
   readonly revocations: number;
   /** The name under which this caller owns leases, sessions and idempotency keys. Null if it has none. */
   readonly scope: string | null;
