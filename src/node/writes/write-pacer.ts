@@ -1,4 +1,5 @@
 import { byteStringOf } from "../../state/key.ts";
+import { Holdings } from "../../state/owners/holdings.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../state/transactions/weight.ts";
 import { commandStart } from "../../state/users/caller.ts";
 
@@ -18,10 +19,10 @@ export interface PacedWrite {
 /** The weight of the writes in a lane: of all of them, and by party. */
 interface Lane {
   weight: number;
-  readonly parties: Map<string, number>;
+  readonly parties: Holdings;
 }
 
-const emptyLane = (): Lane => ({ weight: 0, parties: new Map() });
+const emptyLane = (): Lane => ({ weight: 0, parties: new Holdings() });
 
 /** Tells the identities behind commands apart. All clients without one are the same party. */
 export function partyOf(command: Uint8Array): string {
@@ -41,7 +42,7 @@ export class WritePacer {
   /** Whether this write may be proposed now. */
   hasRoomFor({ weight, party }: PacedWrite): boolean {
     const lane = this.#laneOf(weight);
-    const isModest = (lane.parties.get(party) ?? 0) < MODEST_WEIGHT;
+    const isModest = lane.parties.of(party) < MODEST_WEIGHT;
     return lane.weight < (isModest ? MAX_LANE_WEIGHT : LANE_WEIGHT);
   }
 
@@ -55,10 +56,8 @@ export class WritePacer {
 
   #count({ weight, party }: PacedWrite, change: number): void {
     const lane = this.#laneOf(weight);
-    const held = (lane.parties.get(party) ?? 0) + change;
     lane.weight += change;
-    if (held > 0) lane.parties.set(party, held);
-    else lane.parties.delete(party);
+    lane.parties.add(party, change);
   }
 
   #laneOf(weight: number): Lane {
