@@ -13,10 +13,35 @@ function outcomeOf(parse: (text: string) => unknown, text: string): string {
   }
 }
 
+/**
+ * `JSON.parse`, which sees the names of fields only as numbers. In Node 26 it can mistake a name that has an escape for
+ * one that it has read before.
+ */
+function parseReliably(text: string): unknown {
+  JSON.parse(text);
+  const names: string[] = [];
+  const numbered = text.replace(/("(?:[^"\\]|\\.)*")(\s*:)?/g, (whole, literal: string, colon?: string) =>
+    colon === undefined ? whole : `"${names.push(JSON.parse(literal) as string) - 1}":`,
+  );
+  return JSON.parse(numbered, (_, value: unknown) =>
+    typeof value !== "object" || value === null || Array.isArray(value)
+      ? value
+      : Object.fromEntries(Object.entries(value).map(([number, field]) => [names[Number(number)], field])),
+  );
+}
+
 function expectSameAsJsonParse(text: string): void {
   const lenient = (given: string): unknown => finish(parseJsonInSteps(given, { mayRepeat: () => true }));
-  expect(outcomeOf(lenient, text)).toBe(outcomeOf(JSON.parse, text));
+  expect(outcomeOf(lenient, text)).toBe(outcomeOf(parseReliably, text));
 }
+
+it("does not mistake a name with an escape for an earlier one", () => {
+  for (const name of ["\\", "\n"]) {
+    const text = JSON.stringify({ "": 0, [name]: 1 });
+    expectSameAsJsonParse(text);
+    expect(JSON.stringify(parseJson(text))).toBe(text);
+  }
+});
 
 const PIECES = [...'{}[]:,"\\ \n\t\0-+.01eEu/é\ud800', "", "true", "null", "\\u00e9", '"a"', '"a":', '"__proto__":'];
 const piece = fc.constantFrom(...PIECES);
