@@ -33,6 +33,10 @@ const FULL_BATCH_BYTES = 256 * 1024;
 /** Stop reading requests while more than `PAUSE_BYTES` are unsent. Resume when fewer than `RESUME_BYTES` are. */
 const PAUSE_BYTES = 1024 * 1024;
 const RESUME_BYTES = 256 * 1024;
+/** A chunk of this many bytes may be a full packet, with more waiting behind it. */
+const BULK_BYTES = 1024;
+/** The least time between two unsolicited pongs. A client gives up after a second of silence. */
+const PONG_MS = 250;
 /**
  * Above this number of unsent bytes, reads are refused as busy. Otherwise the outstanding reads could need gigabytes of
  * memory.
@@ -89,6 +93,7 @@ export class ClientLink {
   #stopping: SynodError | null = null;
   #closing = false;
   #answered = true;
+  #pongAtMs = -Infinity;
 
   constructor(socket: WebSocket, account: Account, host: LinkHost, service: Service, lane: Lane) {
     this.#lane = lane;
@@ -117,6 +122,16 @@ export class ClientLink {
     this.#lastChunk = bytes + CHUNK_BYTES;
     this.#incoming += this.#lastChunk;
     this.#account.charge(this.#lastChunk);
+    if (bytes >= BULK_BYTES) this.#showLife();
+  }
+
+  /** On a slow link, the client's ping waits behind its large requests. RFC 6455 allows a pong without a ping. */
+  #showLife(): void {
+    const nowMs = performance.now();
+    const socket = this.#socket;
+    if (nowMs - this.#pongAtMs < PONG_MS || socket.bufferedAmount > 0 || socket.readyState !== socket.OPEN) return;
+    this.#pongAtMs = nowMs;
+    socket.pong();
   }
 
   /** Sends the replies of this turn. */

@@ -1,3 +1,4 @@
+import type { Socket } from "node:net";
 import WebSocket from "ws";
 import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
 import { ByteWriter } from "../codec/byte-writer.ts";
@@ -83,7 +84,9 @@ export class ClientConnection {
   #lastId = 0;
   #closed = false;
   #retired = false;
-  #heard = true;
+  #stream: Socket | null = null;
+  /** How many bytes had arrived when the last probe sent its ping; null if it sent none. */
+  #pingedAtBytes: number | null = null;
   /** Set when the member announced that it is stopping. It has not executed the requests that it left unanswered. */
   #stopping: SynodError | null = null;
   #denial: SynodError | null = null;
@@ -104,7 +107,7 @@ export class ClientConnection {
       this.#events.onOpen?.();
     });
     this.#socket.on("message", (data: Buffer) => this.#receive(data));
-    this.#socket.on("pong", () => (this.#heard = true));
+    this.#socket.on("upgrade", ({ socket }) => (this.#stream = socket));
     this.#socket.on("error", (error) => {
       this.#reason = error.message.replace(/\.$/, "");
       if (isDenial(error)) this.#denial = error;
@@ -175,13 +178,16 @@ export class ClientConnection {
 
   /**
    * Detects a member that has vanished without closing the connection. Call this at regular intervals. With requests or
-   * watches open it sends a ping, and drops the connection if nothing at all has arrived by the next call.
+   * watches open it sends a ping, and drops the connection if no byte has arrived by the next call. On a slow link, a
+   * large reply and the pong behind it can take longer than that.
    */
   probe(): void {
     if (!this.isOpen) return;
-    if (!this.#heard) return this.cut("the member stopped responding");
-    this.#heard = this.#pending.size === 0 && this.#watches.size === 0;
-    if (!this.#heard) this.#socket.ping();
+    const { bytesRead } = this.#stream as Socket;
+    if (bytesRead === this.#pingedAtBytes) return this.cut("the member stopped responding");
+    const isIdle = this.#pending.size === 0 && this.#watches.size === 0;
+    this.#pingedAtBytes = isIdle ? null : bytesRead;
+    if (!isIdle) this.#socket.ping();
   }
 
   /** Refuses new requests, ends all watches, and closes once all outstanding requests are answered. */
@@ -242,7 +248,6 @@ export class ClientConnection {
   }
 
   #receive(data: Buffer): void {
-    this.#heard = true;
     const reader = new ByteReader(data);
     try {
       while (reader.remaining > 0) this.#settle(readReply(reader));

@@ -18,13 +18,19 @@ const PROOF_LINE = new RegExp(`^${PROOF_HEADER}: (.*)$`, "im");
 
 /**
  * Connects to a member and verifies it, before any request or token is sent. Rejects with `signal.reason`, or with a
- * `SynodError` that means that nothing was executed.
+ * `SynodError` that means that nothing was executed. `handshakeMs` limits the TCP and TLS handshakes alone.
  */
-export async function dial(url: URL, credentials: AnyCredentials, signal: AbortSignal): Promise<Dialed> {
+export async function dial(
+  url: URL,
+  credentials: AnyCredentials,
+  signal: AbortSignal,
+  handshakeMs?: number,
+): Promise<Dialed> {
+  const handshake = handshakeMs === undefined ? signal : AbortSignal.any([signal, AbortSignal.timeout(handshakeMs)]);
   try {
     if (typeof credentials === "string" || !("keys" in credentials))
-      return await dialWithToken(url, credentials, signal);
-    return { socket: await dialWithKeys(url, credentials.keys, signal), headers: {} };
+      return await dialWithToken(url, credentials, handshake);
+    return { socket: await dialWithKeys(url, credentials.keys, signal, handshake), headers: {} };
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof SynodError) throw error;
@@ -44,13 +50,15 @@ async function dialWithToken(url: URL, credentials: Credentials, signal: AbortSi
  * Both sides prove that they hold the key, so the certificate is not checked. An expired certificate must not block the
  * requests needed to replace it. The connection uses TLS whatever the URL's scheme.
  */
-async function dialWithKeys(url: URL, keys: KeyRing, signal: AbortSignal): Promise<Socket> {
+async function dialWithKeys(url: URL, keys: KeyRing, signal: AbortSignal, handshake: AbortSignal): Promise<Socket> {
   const socket = connectTls({ ...addressOf(url), rejectUnauthorized: false, minVersion: "TLSv1.3" });
-  const isProven = await exchangeProofs(socket, url, keys, signal).catch((error: Error) => {
-    socket.destroy();
-    if (lacksTls(error)) return false;
-    throw error;
-  });
+  const isProven = await opened(socket, "secureConnect", handshake)
+    .then(() => exchangeProofs(socket, url, keys, signal))
+    .catch((error: Error) => {
+      socket.destroy();
+      if (lacksTls(error)) return false;
+      throw error;
+    });
   if (isProven) return socket;
   socket.destroy();
   throw new SynodError(
@@ -60,7 +68,7 @@ async function dialWithKeys(url: URL, keys: KeyRing, signal: AbortSignal): Promi
 }
 
 async function exchangeProofs(socket: Socket, url: URL, keys: KeyRing, signal: AbortSignal): Promise<boolean> {
-  const channel = channelId(await opened(socket, "secureConnect", signal)) as Uint8Array;
+  const channel = channelId(socket) as Uint8Array;
   const proof = proveKeys(keys, "caller", channel);
   socket.write(`GET ${PROOF_PATH} HTTP/1.1\r\nhost: ${url.host}\r\n${PROOF_HEADER}: ${proof}\r\n\r\n`);
   const head = await readHead(socket, signal);

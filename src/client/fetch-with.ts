@@ -15,16 +15,19 @@ export function defaultFetch(keys?: KeyRing | null): Fetch {
 
 /**
  * A `fetch` that uses credentials, needed because the global one does not accept a CA. It opens a connection for each
- * request and follows no redirects. A body must be a string or bytes.
+ * request and follows no redirects. A body must be a string or bytes. For `handshakeMs`, see `dial`.
  */
-export function fetchWith(credentials: AnyCredentials): (url: string, init?: RequestInit) => Promise<Response> {
+export function fetchWith(
+  credentials: AnyCredentials,
+  handshakeMs?: number,
+): (url: string, init?: RequestInit) => Promise<Response> {
   return async (target, init = {}) => {
     const url = new URL(target);
     const signal = init.signal ?? new AbortController().signal;
     const body = (init.body ?? undefined) as string | Uint8Array | undefined;
     const given = Object.fromEntries(new Headers(init.headers));
     const length = body === undefined ? {} : { "content-length": Buffer.byteLength(body) };
-    const { socket, headers } = await dial(url, credentials, signal);
+    const { socket, headers } = await dial(url, credentials, signal, handshakeMs);
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         const options = {

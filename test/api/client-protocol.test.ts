@@ -210,6 +210,16 @@ describe("a client connection", () => {
     expect(busy[0]).toMatchObject({ error: { code: "SYNOD_ERR_BUSY" } });
   });
 
+  it("sends a pong while a large request arrives, because the client's ping is behind it", async () => {
+    const { endpoint } = await startApi();
+    const { socket } = await RawClient.open(endpoint);
+    let pongs = 0;
+    socket.on("pong", () => (pongs += 1));
+    socket.send(Buffer.alloc(16 * 1024), { fin: false });
+    await eventually(() => pongs > 0, "a pong");
+    expect(socket.readyState).toBe(WebSocket.OPEN);
+  });
+
   it("closes if the client does not answer pings", async () => {
     // The test sends the probes, because a busy machine can delay the responsive client's pong beyond any interval.
     vi.useFakeTimers({ toFake: ["setInterval"] });

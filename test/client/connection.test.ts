@@ -143,6 +143,24 @@ describe("a client connection", () => {
     expect(await closed).toContain("stopped responding");
   });
 
+  it("keeps a connection on which a large reply still arrives, although the pong is behind it", async () => {
+    const sockets: WebSocket[] = [];
+    const endpoint = await strangeServer((socket) => void sockets.push(socket));
+    const { connection } = await open(endpoint);
+    connection.write(PUT, () => {});
+    await eventually(() => sockets.length === 1, "the request arrives");
+    const member = sockets[0] as WebSocket;
+    member.pause();
+    for (let round = 1; round <= 3; round++) {
+      connection.probe();
+      await new Promise((sent) => member.send(Buffer.alloc(1_000), { fin: false }, sent));
+      // A round trip on another connection gives these bytes the time to arrive.
+      await open(endpoint);
+    }
+    connection.probe();
+    expect(connection.isOpen).toBe(true);
+  });
+
   it("closes after its last answer when it is retired", async () => {
     const { endpoint, service } = await startApi();
     service.holding = true;

@@ -5,8 +5,10 @@ import { SynodError } from "../../errors/synod-error.ts";
 import { MEMBER_PORT } from "../resource/names.ts";
 import { type ClusterKeys, ringOf } from "./cluster-keys.ts";
 
-/** Timeout for a member's status. A slower member may be frozen and counts as unreachable. */
-const STATUS_MS = 1_000;
+/** The handshakes of TCP and TLS take two round trips. A slower member may be frozen, and must not delay a pass. */
+const HANDSHAKE_MS = 1_000;
+/** Timeout for a member's status, which takes two more round trips and no sync. */
+const STATUS_MS = 2_000;
 /** Timeout for the list of members. The member forwards the request to the leader before it responds. */
 const MEMBERS_MS = 2_500;
 /**
@@ -34,13 +36,15 @@ export function podUrl({ ip }: PodAddress): string {
  */
 export class MemberCalls {
   readonly #fetch: Fetch;
+  readonly #impatientFetch: Fetch;
 
   constructor(keys: ClusterKeys | null) {
     this.#fetch = keys === null ? refuse : fetchWith({ keys: ringOf(keys) });
+    this.#impatientFetch = keys === null ? refuse : fetchWith({ keys: ringOf(keys) }, HANDSHAKE_MS);
   }
 
   status(url: string): Promise<Status> {
-    return new MemberClient(url, { timeoutMs: STATUS_MS, fetch: this.#fetch }).status();
+    return new MemberClient(url, { timeoutMs: STATUS_MS, fetch: this.#impatientFetch }).status();
   }
 
   members(url: string): Promise<Members> {

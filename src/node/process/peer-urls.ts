@@ -3,6 +3,8 @@ import type { MemberInfo } from "../../paxos/configuration.ts";
 
 /** How long a peer's URL is used before the peer is asked again, in milliseconds. */
 const CACHE_MS = 1_000;
+/** How long a client waits for a peer's answer. A later answer serves the next client. */
+const PATIENCE_MS = 1_000;
 const DISCOVER_MS = 2_000;
 
 export interface PeerUrlsPort {
@@ -13,7 +15,8 @@ export interface PeerUrlsPort {
 }
 
 interface Question {
-  readonly url: Promise<string | null>;
+  /** Resolves when the peer has responded, or after `PATIENCE_MS`. */
+  readonly over: Promise<void>;
   readonly askedMs: number;
 }
 
@@ -25,7 +28,7 @@ interface Question {
 export class PeerUrls {
   readonly #port: PeerUrlsPort;
   readonly #questions = new Map<string, Question>();
-  readonly #answered = new Set<string>();
+  readonly #urls = new Map<string, string | null>();
   readonly #timer = setInterval(() => this.#discover(), DISCOVER_MS).unref();
 
   constructor(port: PeerUrlsPort) {
@@ -37,27 +40,30 @@ export class PeerUrls {
     const peer = this.#port.peers().find((each) => each.id === id);
     if (peer === undefined) return null;
     const last = this.#questions.get(id);
-    if (last !== undefined && performance.now() - last.askedMs < CACHE_MS) return last.url;
-    const url = this.#ask(peer, last?.url);
-    this.#questions.set(id, { url, askedMs: performance.now() });
-    return url;
+    const question = last !== undefined && performance.now() - last.askedMs < CACHE_MS ? last : this.#ask(peer);
+    this.#questions.set(id, question);
+    await question.over;
+    return this.#urls.get(id) ?? null;
   }
 
   close(): void {
     clearInterval(this.#timer);
   }
 
-  async #ask(peer: MemberInfo, lastUrl: Question["url"] | undefined): Promise<string | null> {
+  #ask(peer: MemberInfo): Question {
+    const late = new Promise<void>((resolve) => void setTimeout(resolve, PATIENCE_MS).unref());
+    return { over: Promise.race([this.#learn(peer), late]), askedMs: performance.now() };
+  }
+
+  async #learn(peer: MemberInfo): Promise<void> {
     const status = await this.#port.askStatus(peer).catch(() => null);
-    if (status?.id !== peer.id) return lastUrl ?? null;
-    this.#answered.add(peer.id);
-    return status.etcd ?? null;
+    if (status?.id === peer.id) this.#urls.set(peer.id, status.etcd ?? null);
   }
 
   #discover(): void {
     const ids = new Set<string>(this.#port.peers().map(({ id }) => id));
     for (const id of this.#questions.keys()) if (!ids.has(id)) this.#questions.delete(id);
-    for (const id of this.#answered) if (!ids.has(id)) this.#answered.delete(id);
-    for (const id of ids) if (!this.#answered.has(id)) void this.get(id);
+    for (const id of this.#urls.keys()) if (!ids.has(id)) this.#urls.delete(id);
+    for (const id of ids) if (!this.#urls.has(id)) void this.get(id);
   }
 }

@@ -49,8 +49,8 @@ import { VERSION } from "./version.ts";
 const DRAIN_MS = 500;
 /** How long a stopping process waits until its last log lines are written. */
 const LOG_FLUSH_MS = 500;
-/** How long to wait for the status of a peer. */
-const PEER_STATUS_MS = 1_000;
+/** How long to wait for the status of a peer. The call takes four round trips and no sync. */
+const PEER_STATUS_MS = 3_000;
 
 export interface NodeOptions extends EtcdOptions {
   /** The member's name, unique in its cluster. */
