@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { search } from "../../src/testing/simulator/command/search.ts";
 import { drainPromises } from "../../src/testing/simulator/drain-promises.ts";
-import { FIRST_EVICTING_SEED, FIRST_THRIFTY_SEED } from "../../src/testing/simulator/plan.ts";
 import { simulate, type SimulationReport } from "../../src/testing/simulator/simulation.ts";
 
 async function trace(seed: number, skipIdleTicks = true): Promise<{ report: SimulationReport; lines: string[] }> {
@@ -17,7 +16,7 @@ describe("a simulated cluster", () => {
     expect(again.report).toEqual(first.report);
   });
 
-  it.each([11, 107, 108, 109, FIRST_THRIFTY_SEED, FIRST_THRIFTY_SEED + 2, FIRST_EVICTING_SEED])(
+  it.each([11, 107, 108, 109, 110, 111, 112])(
     "gives the same run in fewer events if it skips ticks without effect (%i)",
     async (seed) => {
       const [all, fewer] = [await trace(seed, false), await trace(seed)];

@@ -23,7 +23,8 @@ export interface ClientOptions {
   readonly world: World;
   /** Machines that clients currently know. */
   readonly machines: () => readonly Machine[];
-  readonly plan: Pick<Plan, "clients" | "keys" | "pauseMs" | "sessionPauseMs" | "timeoutMs">;
+  readonly plan: Pick<Plan, "clients" | "keys" | "pauseMs" | "sessionPauseMs" | "timeoutMs"> &
+    Partial<Pick<Plan, "longValueBytes">>;
 }
 
 const NS_PER_MS = 1_000_000;
@@ -31,8 +32,8 @@ const RETRY_MS = 50;
 const NOTICE_MS = 50;
 const PROBE_MS = 500;
 const MAX_BURST = 30;
-/** Most values are a few bytes long. Now and then one is this long, so that slots differ in size. */
-const LONG_VALUE = 300;
+/** Marks a long value in the history. Only the command carries its padding, which consists of zeros. */
+const LONG = "~";
 const NO_RETRY: RetryToken = { kind: "none" };
 const NO_RESULT = { unreachable: null, noAnswer: null } as const;
 const decoder = new TextDecoder();
@@ -139,9 +140,8 @@ export class Clients {
   }
 
   /** Starts this many additional clients that use transactions, leases and a lock. */
-  startCoordinators(count: number, revokes: boolean, random: SeededRandom): void {
+  startCoordinators(count: number, random: SeededRandom): void {
     const port = {
-      revokes,
       random,
       journal: this.journal,
       nowMs: () => this.#world.nowMs,
@@ -307,7 +307,7 @@ export class Clients {
 
   #drawValue(client: number): string {
     const value = `v${client}.${++this.#values}`;
-    return this.#random.chance(0.1) ? value.padEnd(LONG_VALUE, "~") : value;
+    return this.#random.chance(0.1) ? value + LONG : value;
   }
 
   #request(client: number, key: string): Request {
@@ -351,7 +351,10 @@ export class Clients {
         member.read((error) =>
           answer(error === null ? readOutcome(member.state.get(key)) : { outcome: "fail", code: error.code }),
         );
-      } else member.write(commandOf(request, retry), (outcome) => answer(writeOutcome(outcome)));
+      } else
+        member.write(commandOf(request, retry, this.#options.plan.longValueBytes), (outcome) =>
+          answer(writeOutcome(outcome)),
+        );
     });
   }
 
@@ -395,16 +398,21 @@ function acceptedOrNull(outcome: Result | SynodError): Result | null {
   return outcome instanceof SynodError || outcome.type === "refused" ? null : outcome;
 }
 
-function commandOf(request: Exclude<Request, { op: "read" }>, retry: RetryToken): Uint8Array {
+function commandOf(request: Exclude<Request, { op: "read" }>, retry: RetryToken, longValueBytes = 300): Uint8Array {
   const key = keyFromText(request.key);
   const prevRevision = "prevRevision" in request ? request.prevRevision : null;
   if (!("value" in request)) return encodeCommand({ type: "delete", key, prevRevision, retry });
-  return encodeCommand({ type: "put", key, value: utf8(request.value), prevRevision, retry });
+  const text = utf8(request.value);
+  const value = new Uint8Array(Math.max(text.length, request.value.endsWith(LONG) ? longValueBytes : 0));
+  value.set(text);
+  return encodeCommand({ type: "put", key, value, prevRevision, retry });
 }
 
 function readOutcome(record: { readonly value: Uint8Array; readonly modRevision: number } | null): Outcome {
   if (record === null) return { outcome: "ok", result: { is: "absent" } };
-  return { outcome: "ok", result: { is: "value", value: decoder.decode(record.value), revision: record.modRevision } };
+  const end = record.value.indexOf(0);
+  const value = decoder.decode(end === -1 ? record.value : record.value.subarray(0, end));
+  return { outcome: "ok", result: { is: "value", value, revision: record.modRevision } };
 }
 
 function writeOutcome(outcome: Result | SynodError): Outcome {

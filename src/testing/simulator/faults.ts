@@ -2,6 +2,7 @@ import type { Configuration } from "../../paxos/configuration.ts";
 import { memberNumber } from "../../scenario/names.ts";
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import type { Administrator } from "./administrator.ts";
+import { periodAt, syncMsOf } from "./climate.ts";
 import type { Machine } from "./machine.ts";
 import type { Network, NetworkFaults } from "./network.ts";
 import { hasQuorumConnected, type Shape, SHAPES, type Path, cutPaths, reaches } from "./partitions.ts";
@@ -88,8 +89,10 @@ export class Faults {
   syncMs(number: number): number {
     const machine = this.#machines[number - 1] as Machine;
     if (this.#hung.has(machine)) return Infinity;
-    if (this.#healed) return HEALTHY_SYNC_MS;
-    return this.#parts.plan.syncMs * (0.5 + this.#random.next()) * (this.#slow.has(machine) ? SLOW : 1);
+    const { climate, syncMs } = this.#parts.plan;
+    const lastingMs = syncMsOf(periodAt(climate, this.#world.nowMs), number);
+    if (this.#healed) return lastingMs + HEALTHY_SYNC_MS;
+    return lastingMs + syncMs * (0.5 + this.#random.next()) * (this.#slow.has(machine) ? SLOW : 1);
   }
 
   /** How long any other disk call takes. Usually 0, which keeps runs short. */

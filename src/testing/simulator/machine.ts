@@ -111,7 +111,7 @@ export class Machine {
     this.#bootstrap = bootstrap;
     this.#options = options;
     const { world } = options;
-    this.#random = world.random.fork();
+    this.#random = world.forkNoise();
     this.#clock = new MachineClock(world, rate, this.#random.below(1_000_000));
     this.#pause = new Pause(world);
     this.#disk = new MachineDisk(
@@ -260,6 +260,7 @@ export class Machine {
       snapshotPartBytes,
       links: {
         send: (to, bytes, _, sent) => this.#send(memberNumber(to), bytes, sent),
+        queuedBytes: (to) => this.#options.network().queuedBytes(this.number, memberNumber(to)),
         flush: () => {},
         setPeers: () => {},
         noteRecords: (from, records) => this.#peerRecords.heard(memberNumber(from), records),

@@ -1,5 +1,6 @@
 import { linkVersion } from "../../transport/handshake.ts";
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
+import { bytesPerMs, type Climate, FAST_CLIMATE, oneWayMs, periodAt } from "./climate.ts";
 import type { Path } from "./partitions.ts";
 import type { World } from "./world.ts";
 
@@ -39,6 +40,8 @@ export interface Endpoint {
 }
 
 const RECONNECT_MS = 20;
+/** The round trips that open a link: TCP, the upgrade and the handshake. */
+const OPENING_ROUND_TRIPS = 3;
 /** A link that delivers nothing is closed after this time. */
 const GIVE_UP_MS = 1_500;
 const MAX_DELAY_MS = 4_000;
@@ -49,7 +52,10 @@ interface Pair {
   connection: number;
 }
 
-/** Links between machines: one per pair, reopened whenever possible, over paths that can be cut in one direction. */
+/**
+ * Links between machines: one per pair, reopened whenever possible, over paths that can be cut in one direction. A link
+ * with a bandwidth is an ordered queue, like a TCP connection: each message waits for all earlier ones.
+ */
 export class Network {
   readonly #world: World;
   readonly #random: SeededRandom;
@@ -61,6 +67,9 @@ export class Network {
   readonly #cuts = new Map<number, number>();
   /** For each path, the earliest time at which the next in-order message may arrive. */
   readonly #lastArrivalMs: Float64Array;
+  /** For each path, when the last byte that is queued now will have left. */
+  readonly #busyUntilMs: Float64Array;
+  readonly #climate: Climate;
   messages = 0;
   /** How many messages each fault affected. */
   readonly counts: Record<"lateness" | "loss" | "repetition" | "reordering", number> = {
@@ -70,14 +79,16 @@ export class Network {
     reordering: 0,
   };
 
-  constructor(world: World, faults: () => NetworkFaults, endpoints: readonly Endpoint[]) {
+  constructor(world: World, faults: () => NetworkFaults, endpoints: readonly Endpoint[], climate = FAST_CLIMATE) {
+    this.#climate = climate;
     this.#world = world;
-    this.#random = world.random.fork();
+    this.#random = world.forkNoise();
     this.#faults = faults;
     this.#endpoints = endpoints;
     const paths = (endpoints.length + 1) ** 2;
     this.#pairs = Array.from({ length: paths }, () => ({ up: false, connection: 0 }));
     this.#lastArrivalMs = new Float64Array(paths);
+    this.#busyUntilMs = new Float64Array(paths);
   }
 
   /** The machine's process starts listening and dialing, so its links open wherever possible. */
@@ -126,8 +137,11 @@ export class Network {
     for (const [self, peer] of [
       [a, b],
       [b, a],
-    ] as const)
+    ] as const) {
+      this.#busyUntilMs[this.#path(self, peer)] = 0;
+      this.#lastArrivalMs[this.#path(self, peer)] = 0;
       if (this.#end(self).reachable) this.#end(self).linkDown(peer);
+    }
     this.#connectLater(a, b);
   }
 
@@ -155,6 +169,14 @@ export class Network {
     return true;
   }
 
+  /** The bytes that wait for the bandwidth of a path. */
+  queuedBytes(from: number, to: number): number {
+    const { nowMs } = this.#world;
+    const waitMs = (this.#busyUntilMs[this.#path(from, to)] as number) - nowMs;
+    const rate = bytesPerMs(periodAt(this.#climate, nowMs), from, to);
+    return waitMs > 0 && rate < Infinity ? Math.ceil(waitMs * rate) : 0;
+  }
+
   #befalls(fault: keyof Network["counts"], probability: number): boolean {
     const befalls = this.#random.chance(probability);
     if (befalls) this.counts[fault] += 1;
@@ -171,9 +193,14 @@ export class Network {
   #deliverLater(from: number, to: number, bytes: Uint8Array, pair: Pair): void {
     const { latencyMs, jitterMs, reordering } = this.#faults();
     const { connection } = pair;
-    let arrivalMs = this.#world.nowMs + latencyMs + jitterMs * this.#random.next() ** 3;
-    if (reordering === 0 || !this.#befalls("reordering", reordering)) {
-      const path = this.#path(from, to);
+    const { nowMs } = this.#world;
+    const path = this.#path(from, to);
+    const period = periodAt(this.#climate, nowMs);
+    const rate = bytesPerMs(period, from, to);
+    const leftMs = Math.max(nowMs, this.#busyUntilMs[path] as number) + bytes.length / rate;
+    this.#busyUntilMs[path] = leftMs;
+    let arrivalMs = leftMs + oneWayMs(period, from, to) + latencyMs + jitterMs * this.#random.next() ** 3;
+    if (rate < Infinity || reordering === 0 || !this.#befalls("reordering", reordering)) {
       arrivalMs = Math.max(arrivalMs, this.#lastArrivalMs[path] as number);
       this.#lastArrivalMs[path] = arrivalMs;
     }
@@ -184,7 +211,8 @@ export class Network {
 
   /** If the peer is still unreachable, the next attempt comes when it starts or when its path is restored. */
   #connectLater(a: number, b: number): void {
-    this.#world.after(RECONNECT_MS * (0.5 + this.#random.next()), () => this.#connect(a, b));
+    const openingMs = OPENING_ROUND_TRIPS * 2 * oneWayMs(periodAt(this.#climate, this.#world.nowMs), a, b);
+    this.#world.after(openingMs + RECONNECT_MS * (0.5 + this.#random.next()), () => this.#connect(a, b));
   }
 
   #connect(a: number, b: number): void {

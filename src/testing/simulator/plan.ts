@@ -3,8 +3,10 @@ import { DEFAULT_LIMITS, type Limits } from "../../paxos/interface.ts";
 import { MAX_SCENARIO_MEMBERS } from "../../scenario/names.ts";
 import { SeededRandom } from "../../scenario/seeded-random.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../state/limits.ts";
+import { type Climate, drawClimate, slowestStepMs } from "./climate.ts";
 import type { NetworkFaults } from "./network.ts";
 import { SHAPES, type Shape } from "./partitions.ts";
+import { familyOf } from "./world.ts";
 
 /** Faults of machines, disks and links, and disruptive actions of clients and operators. Each has its own rate. */
 export const FAULTS = [
@@ -52,11 +54,11 @@ export interface Plan {
   readonly sessions: number;
   /** Additional clients that use transactions, leases and a lock. */
   readonly coordinators: number;
-  /** Whether those clients revoke some of their leases, and reuse the ids. */
-  readonly revokes: boolean;
   /** Additional clients that have an identity, and change etcd's users. */
   readonly tenants: number;
   readonly keys: number;
+  /** Most values are a few bytes long. One in ten is this long, so that slots differ in size. */
+  readonly longValueBytes: number;
   /** Mean pause of a client between two operations. */
   readonly pauseMs: number;
   /** The mean pause for clients with sessions. */
@@ -74,7 +76,11 @@ export interface Plan {
   /** Whether clients stop writing around the time that the quorum heals. */
   readonly quiet: boolean;
   readonly network: NetworkFaults;
+  /** The mean time that a sync takes beyond its time in the climate, until the faults heal. */
   readonly syncMs: number;
+  readonly climate: Climate;
+  /** One round trip with a long value and one sync, at the slowest that the climate gets. */
+  readonly stepMs: number;
   /** The rate of each machine's clock, relative to simulated time. */
   readonly clockRates: readonly number[];
   readonly limits: Pick<Limits, "retainedLogBytes" | "maxMessageBytes" | "maxUnchosenBytes" | "maxChosenBytes">;
@@ -102,26 +108,17 @@ export interface PlanOverrides extends Partial<
     | "coordinators"
     | "tenants"
     | "keys"
+    | "longValueBytes"
     | "unhealedPartition"
   >
 > {
   /** Operations per simulated second, all clients together, sessions included. Approximate, and bursts are extra. */
   readonly perSecond?: number;
+  /** `fast`, `slow` for one that the seed draws, or periods such as `rtt=110,sync=250`. See `parseClimate`. */
+  readonly climate?: string;
   /** Faults to leave out. */
   readonly without?: readonly (Fault | "network")[];
 }
-
-/** From this seed on, half of the runs have thrifty leaders. Lower seeds that tests name must lead to the same run. */
-export const FIRST_THRIFTY_SEED = 798_000_000;
-
-/** From this seed on, most runs evict entries from memory, so that peers get them from the disk. */
-export const FIRST_EVICTING_SEED = 798_100_000;
-
-/** From this seed on, clients revoke leases and reuse their ids. */
-export const FIRST_REVOKING_SEED = 798_200_000;
-
-/** From this seed on, a third of the runs have tenants. */
-export const FIRST_TENANT_SEED = 798_300_000;
 
 export const NO_NETWORK_FAULTS: NetworkFaults = {
   latencyMs: 0.2,
@@ -136,20 +133,29 @@ export const NO_NETWORK_FAULTS: NetworkFaults = {
  * Draws the plan of a seed. Each kind of fault is absent in some runs, rare in some and frequent in others. So a bug
  * that needs only one kind is not masked by the rest.
  */
-export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
+export function drawPlan(wholeSeed: number, { climate: wanted, ...overrides }: PlanOverrides = {}): Plan {
+  const seed = familyOf(wholeSeed);
+  const climate = drawClimate(seed, wanted);
+  const { longValueBytes = 300 } = overrides;
+  const plan = { ...drawFastPlan(seed), climate, longValueBytes, stepMs: slowestStepMs(climate, longValueBytes) };
+  return override(plan.stepMs === 0 ? plan : slowedDown(plan), overrides);
+}
+
+type FastPlan = Omit<Plan, "climate" | "longValueBytes" | "stepMs">;
+
+function drawFastPlan(seed: number): FastPlan {
   const random = new SeededRandom(seed ^ 0x5bd1e995);
   const part = (most: number): number => random.pick([0, 0, most * random.next()]);
   const perSecond = random.pick([20, 20, 50, 200]);
   const drift = random.pick([0, 0, 0.001, 0.05]);
-  const drawn: Omit<Plan, "pauseMs"> = {
+  const drawn: Omit<FastPlan, "pauseMs"> = {
     size: random.pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 5, 6, 7, 9]),
     spares: random.pick([0, 0, 1, 2, 4]),
     faultPhaseMs: 20_000,
     clients: random.pick([2, 4, 8, 16]),
     sessions: 0,
     coordinators: 0,
-    revokes: seed >= FIRST_REVOKING_SEED,
-    tenants: seed < FIRST_TENANT_SEED ? 0 : new SeededRandom(seed ^ 0x428a2f98).pick([0, 0, 2]),
+    tenants: new SeededRandom(seed ^ 0x428a2f98).pick([0, 0, 2]),
     keys: random.integer(1, 4),
     sessionPauseMs: 60,
     timeoutMs: random.pick([300, 2_000, 10_000]),
@@ -172,9 +178,9 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
       retainedLogBytes: random.pick([0, 0, 2_000, 1_000_000]),
       maxMessageBytes: random.pick([500, 100_000]),
       maxUnchosenBytes: random.pick([4_000, 16_000_000]),
-      maxChosenBytes: drawMaxChosenBytes(seed),
+      maxChosenBytes: new SeededRandom(seed ^ 0x9b05688c).pick([0, 0, 2_000, DEFAULT_LIMITS.maxChosenBytes]),
     },
-    thrifty: seed >= FIRST_THRIFTY_SEED && seed % 2 === 0,
+    thrifty: new SeededRandom(seed ^ 0x32440304).pick([false, true]),
     stateLimits: drawStateLimits(seed),
     snapshotPartBytes: new SeededRandom(seed ^ 0x510e527f).pick([SNAPSHOT_PART_BYTES, SNAPSHOT_PART_BYTES, 2_000, 300]),
     segmentBytes: random.pick([8_192, 65_536]),
@@ -184,17 +190,33 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
   const crashLoop = random.pick([0, 0, 0, 0.1, 0.3]);
   const sessions = random.pick([0, 0, 1, 3]);
   const pauseMs = (drawn.clients / perSecond) * 1_000;
-  return override(
-    {
-      ...drawn,
-      ...drawUnhealedDisk(seed),
-      coordinators: drawCoordinators(seed),
-      pauseMs,
-      sessions,
-      faults: { ...bounded(drawn, most), crashLoop, ...drawLaterFaults(seed) },
-    },
-    overrides,
-  );
+  return {
+    ...drawn,
+    ...drawUnhealedDisk(seed),
+    coordinators: drawCoordinators(seed),
+    pauseMs,
+    sessions,
+    faults: { ...bounded(drawn, most), crashLoop, ...drawLaterFaults(seed) },
+  };
+}
+
+/**
+ * Fits a plan to a slow climate. Faults are rarer and clients wait longer, or nothing would ever succeed. The limits on
+ * what is in flight are those of production, because tiny ones allow only a few writes per round trip.
+ */
+function slowedDown(plan: Plan): Plan {
+  const { stepMs, faults, limits } = plan;
+  const { maxMessageBytes, maxUnchosenBytes } = DEFAULT_LIMITS;
+  const rates = FAULTS.map((fault) => [fault, faults[fault] / (1 + stepMs / 100)]);
+  return {
+    ...plan,
+    faultPhaseMs: plan.faultPhaseMs + Math.round(10 * stepMs),
+    timeoutMs: plan.timeoutMs + 5 * stepMs,
+    faults: Object.fromEntries(rates) as Plan["faults"],
+    limits: { ...limits, maxMessageBytes, maxUnchosenBytes },
+    snapshotPartBytes: SNAPSHOT_PART_BYTES,
+    snapshotBytes: Math.max(plan.snapshotBytes, 20 * plan.longValueBytes),
+  };
 }
 
 /** Faults that were added later get a rate of 0 here. Their rates come from a separate random stream. */
@@ -226,11 +248,6 @@ function drawFaults(random: SeededRandom): Plan["faults"] {
     restoredDisk: 0,
     lull: 0,
   };
-}
-
-function drawMaxChosenBytes(seed: number): number {
-  const never = DEFAULT_LIMITS.maxChosenBytes;
-  return seed < FIRST_EVICTING_SEED ? never : new SeededRandom(seed ^ 0x9b05688c).pick([0, 0, 2_000, never]);
 }
 
 function drawCoordinators(seed: number): number {
@@ -300,7 +317,7 @@ function bounded({ faults, meanFaultMs }: Pick<Plan, "faults" | "meanFaultMs">, 
   return { ...faults, ...(Object.fromEntries(scaled) as Partial<Plan["faults"]>) };
 }
 
-function override(drawn: Plan, { without = [], perSecond, ...overrides }: PlanOverrides): Plan {
+function override(drawn: Plan, { without = [], perSecond, ...overrides }: Omit<PlanOverrides, "climate">): Plan {
   const faults = { ...drawn.faults };
   for (const fault of without) if (fault !== "network") faults[fault] = 0;
   const { latencyMs, jitterMs } = drawn.network;

@@ -10,12 +10,10 @@ import { Checker, Violation } from "../../scenario/checker.ts";
 import { describeEvent } from "../../scenario/describe.ts";
 import { Disk } from "../../scenario/disk.ts";
 import { memberIdOf, memberNumber } from "../../scenario/names.ts";
+import { boundsFor } from "./bounds.ts";
 import { countCommands } from "./decided-commands.ts";
 import { UnchosenBound } from "./unchosen-bound.ts";
 import { OutOfBounds, StatesDiffer } from "./violations.ts";
-
-/** A gap this long between entries means that no leader is serving. Slow disks and links delay entries, too. */
-const SILENT_MS = 1_500;
 
 /** The checker's record of one machine. */
 interface MachineRecord {
@@ -40,6 +38,7 @@ export class SafetyChecker {
   readonly #checksums = new Map<number, { readonly checksum: number; readonly machine: number }>();
   readonly #limits: Pick<Limits, "maxMessageBytes" | "maxUnchosenBytes">;
   readonly #log: (line: string) => void;
+  readonly #silentMs: number;
   readonly #reached = {
     event: new Map<string, number>(),
     message: new Map<string, number>(),
@@ -51,7 +50,9 @@ export class SafetyChecker {
     configuration: Configuration,
     limits: Pick<Limits, "maxMessageBytes" | "maxUnchosenBytes">,
     log: (line: string) => void,
+    { silentMs } = boundsFor(0),
   ) {
+    this.#silentMs = silentMs;
     this.#checker = new Checker(configuration);
     this.#limits = limits;
     this.#log = log;
@@ -243,7 +244,7 @@ export class SafetyChecker {
     let silentMs = 0;
     this.#applied.forEach(({ atMs }, index) => {
       const nextMs = this.#applied[index + 1]?.atMs ?? Infinity;
-      silentMs += Math.max(0, Math.min(nextMs, toMs) - Math.max(atMs, fromMs) - SILENT_MS);
+      silentMs += Math.max(0, Math.min(nextMs, toMs) - Math.max(atMs, fromMs) - this.#silentMs);
     });
     return silentMs;
   }

@@ -10,6 +10,7 @@ import { SeededRandom } from "../../scenario/seeded-random.ts";
 import { Violation } from "../../scenario/violation.ts";
 import { StateMachine } from "../../state/state-machine.ts";
 import { Administrator } from "./administrator.ts";
+import { type Bounds, boundsFor } from "./bounds.ts";
 import { clientTrace } from "./client-trace.ts";
 import { Clients } from "./clients.ts";
 import { MAX_TTL_MS } from "./coordination/coordinator.ts";
@@ -21,7 +22,7 @@ import { drawPlan, type Plan, type PlanOverrides } from "./plan.ts";
 import { checkRestores } from "./restores.ts";
 import { NoProgress, NotLinearizable, NotSteady } from "./violations.ts";
 import { SafetyChecker } from "./safety-checker.ts";
-import { type DrainPromises, World } from "./world.ts";
+import { type DrainPromises, familyOf, World } from "./world.ts";
 
 export interface SimulationOptions {
   readonly seed: number;
@@ -64,18 +65,6 @@ export interface SimulationReport {
 }
 
 /**
- * Once a quorum is healed, a write must be acknowledged within this time. Once everything is healed, every request must
- * also be answered. The bound covers elections, catch-up and client timeouts.
- */
-const PROGRESS_MS = 15_000;
-/** Long enough for all in-flight messages to arrive. */
-const UNDER_WAY_MS = 1_000;
-/** How long leadership must stay stable once the cluster has recovered. */
-const STEADY_MS = 3_000;
-/** Within this time an idle leader must notice that its disk does not respond. */
-const QUIET_MS = 3_000;
-
-/**
  * Runs one cluster from one seed. During the fault phase faults are injected at random, and nothing unsafe may happen.
  * Then a quorum heals, and later everything, and each time the cluster must make progress within a bound. Throws the
  * violation that it finds.
@@ -89,6 +78,7 @@ class Simulation {
   readonly #options: SimulationOptions;
   readonly #world: World;
   readonly #plan: Plan;
+  readonly #bounds: Bounds;
   readonly #machines: Machine[];
   readonly #network: Network;
   readonly #faults: Faults;
@@ -103,13 +93,14 @@ class Simulation {
     this.#options = options;
     const world = (this.#world = new World(options.seed, options.drainPromises));
     const plan = (this.#plan = drawPlan(options.seed, options.overrides));
+    this.#bounds = boundsFor(plan.stepMs);
     const log = (line: string): void => this.#log(line);
     const configuration = scenarioConfiguration(plan.size);
     const bootstrap = { cluster: "c".repeat(32), configuration, configurationSlot: slot(0) };
-    this.#checker = new SafetyChecker(configuration, plan.limits, log);
+    this.#checker = new SafetyChecker(configuration, plan.limits, log, this.#bounds);
     const { limits, stateLimits, segmentBytes, snapshotBytes, snapshotPartBytes } = plan;
     // Faults added later draw from their own stream, so that older seeds still lead to the same run.
-    const laterRandom = new SeededRandom(options.seed ^ 0x1b873593);
+    const laterRandom = new SeededRandom(familyOf(options.seed) ^ 0x1b873593);
     this.#machines = Array.from({ length: plan.size + plan.spares }, (_, index) => {
       return new Machine(index + 1, plan.clockRates[index] ?? 1, index < plan.size ? bootstrap : null, {
         world,
@@ -129,7 +120,7 @@ class Simulation {
       });
     });
     const { cluster } = bootstrap;
-    this.#network = new Network(world, () => this.#faults.network, this.#machines);
+    this.#network = new Network(world, () => this.#faults.network, this.#machines, plan.climate);
     this.#clients = new Clients({ world, machines: () => this.#active(), plan });
     this.#administrator = new Administrator({
       world,
@@ -211,11 +202,7 @@ class Simulation {
     for (const machine of this.#active()) machine.start();
     this.#clients.start();
     this.#clients.startSessions(this.#plan.sessions, this.#sessionRandom);
-    this.#clients.startCoordinators(
-      this.#plan.coordinators,
-      this.#plan.revokes,
-      new SeededRandom(this.#options.seed ^ 0x5be0cd19),
-    );
+    this.#clients.startCoordinators(this.#plan.coordinators, new SeededRandom(this.#options.seed ^ 0x5be0cd19));
     this.#clients.startTenants(this.#plan.tenants, new SeededRandom(this.#options.seed ^ 0x71374491));
     this.#faults.start();
     if (this.#options.update !== undefined) this.#updateOneByOne();
@@ -225,7 +212,7 @@ class Simulation {
     if (this.#faults.healQuorum(this.#plan.unhealedPartition)) await this.#checkWithQuorum();
     this.#faults.heal();
     await this.#expectProgress("everything had healed");
-    const flapsOfLeader = this.#faults.flapSomething(STEADY_MS);
+    const flapsOfLeader = this.#faults.flapSomething(this.#bounds.steadyMs);
     await this.#expectSteadyLeader("everything had healed", { most: flapsOfLeader ? 1 : 0 });
     await this.#expectConvergence();
     await this.#expectLeasesEnd();
@@ -244,14 +231,14 @@ class Simulation {
    * disk.
    */
   async #pauseClients(): Promise<void> {
-    this.#clients.pauseFor(UNDER_WAY_MS + QUIET_MS);
-    await this.#world.run(this.#world.nowMs + UNDER_WAY_MS);
+    this.#clients.pauseFor(this.#bounds.underWayMs + this.#bounds.stallMs);
+    await this.#world.run(this.#world.nowMs + this.#bounds.underWayMs);
   }
 
   async #checkWithQuorum(): Promise<void> {
     const when = "a quorum had healed";
     const stays = (): boolean => this.#faults.quorumStays;
-    if (this.#plan.quiet && (await this.#runUndisturbed(QUIET_MS, stays)))
+    if (this.#plan.quiet && (await this.#runUndisturbed(this.#bounds.stallMs, stays)))
       this.#expectSteppedDown(this.#faults.stalled);
     await this.#expectProgress(when, stays);
     if (await this.#expectSteadyLeader(when, { most: 1, canStay: stays }))
@@ -262,11 +249,11 @@ class Simulation {
 
   /** Waits for the acknowledgement of a write that started after all earlier messages arrived. */
   async #expectProgress(when: string, canProgress: () => boolean = () => true): Promise<void> {
-    const fromMs = this.#world.nowMs + UNDER_WAY_MS;
+    const fromMs = this.#world.nowMs + this.#bounds.underWayMs;
     const progressed = (): boolean => this.#clients.newestAcknowledgedMs >= fromMs;
-    await this.#world.run(this.#world.nowMs + PROGRESS_MS, () => progressed() || !canProgress());
+    await this.#world.run(this.#world.nowMs + this.#bounds.recoveryMs, () => progressed() || !canProgress());
     if (!progressed() && canProgress())
-      throw new NoProgress(`no write was acknowledged within ${PROGRESS_MS} ms after ${when}`);
+      throw new NoProgress(`no write was acknowledged within ${this.#bounds.recoveryMs} ms after ${when}`);
   }
 
   /**
@@ -279,14 +266,16 @@ class Simulation {
     { most, canStay = () => true }: { readonly most: number; readonly canStay?: () => boolean },
   ): Promise<boolean> {
     const before = this.#checker.highestWon;
-    const undisturbed = await this.#runUndisturbed(STEADY_MS, canStay);
+    const undisturbed = await this.#runUndisturbed(this.#bounds.steadyMs, canStay);
     const leaders = this.#checker.servedAbove(before);
     // A leader that lacks space must hand over (rule 15, full disk). It may have taken over before its disk filled up,
     // or before its cut links timed out. That excuses each such member once: afterwards it knows better.
     const excused = new Set(leaders.filter((leader) => this.#faults.lacksSpace(leader)));
     const began = leaders.length - excused.size;
     if (began > most)
-      throw new NotSteady(`${began} leaders took over within ${STEADY_MS} ms of the first write after ${when}`);
+      throw new NotSteady(
+        `${began} leaders took over within ${this.#bounds.steadyMs} ms of the first write after ${when}`,
+      );
     return undisturbed;
   }
 
@@ -313,7 +302,7 @@ class Simulation {
     this.#clients.stop();
     this.#administrator.stop();
     await this.#world.run(
-      this.#world.nowMs + PROGRESS_MS,
+      this.#world.nowMs + this.#bounds.recoveryMs,
       () =>
         this.#clients.open === 0 &&
         this.#clients.unanswered === 0 &&
@@ -322,22 +311,24 @@ class Simulation {
         this.#hasRaisedState(),
     );
     if (this.#administrator.busy)
-      throw new NoProgress(`a membership change did not finish within ${PROGRESS_MS} ms after everything had healed`);
+      throw new NoProgress(
+        `a membership change did not finish within ${this.#bounds.recoveryMs} ms after everything had healed`,
+      );
     if (this.#clients.open > 0)
       throw new NoProgress(
-        `${this.#clients.open} operations did not finish within ${PROGRESS_MS} ms after everything had healed`,
+        `${this.#clients.open} operations did not finish within ${this.#bounds.recoveryMs} ms after everything had healed`,
       );
     if (this.#clients.unanswered > 0)
       throw new NoProgress(
-        `running members left ${this.#clients.unanswered} requests unanswered for ${PROGRESS_MS} ms after everything had healed`,
+        `running members left ${this.#clients.unanswered} requests unanswered for ${this.#bounds.recoveryMs} ms after everything had healed`,
       );
     if (!this.#hasConverged())
       throw new NoProgress(
-        `the members did not reach the same slot and ballot within ${PROGRESS_MS} ms after everything had healed`,
+        `the members did not reach the same slot and ballot within ${this.#bounds.recoveryMs} ms after everything had healed`,
       );
     if (!this.#hasRaisedState())
       throw new NoProgress(
-        `the state did not get the version that all members understand within ${PROGRESS_MS} ms after everything had healed`,
+        `the state did not get the version that all members understand within ${this.#bounds.recoveryMs} ms after everything had healed`,
       );
   }
 
@@ -357,11 +348,13 @@ class Simulation {
     return members.every(({ member }) => member?.state.version === understood);
   }
 
-  /** Leases are no longer being renewed, so each must expire within its TTL plus one second (rule 25, leases). */
+  /** Leases are no longer being renewed, so each must expire within its TTL plus a short delay (rule 25, leases). */
   async #expectLeasesEnd(): Promise<void> {
     // A removed member keeps the state that it had when it left.
     const hasLeases = (): boolean => this.#members.some(({ member }) => member?.state.hasLeases === true);
-    const boundMs = MAX_TTL_MS * Math.max(...this.#plan.clockRates, 1 / Math.min(...this.#plan.clockRates)) + 1_000;
+    const boundMs =
+      MAX_TTL_MS * Math.max(...this.#plan.clockRates, 1 / Math.min(...this.#plan.clockRates)) +
+      this.#bounds.lateLeaseMs;
     await this.#world.run(this.#world.nowMs + boundMs, () => !hasLeases());
     if (hasLeases()) throw new NoProgress(`a lease that nobody renews did not end within ${boundMs} ms`);
   }

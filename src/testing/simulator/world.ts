@@ -11,12 +11,25 @@ export const MAX_EVENTS_PER_MOMENT = 100_000;
  */
 export type DrainPromises = () => Promise<void>;
 
+/** Seeds that differ by a multiple of this number are siblings. */
+export const SIBLING_STEP = 2 ** 24;
+
+/**
+ * The lowest sibling of a seed. Siblings share their plan and the times of their faults, and differ in the small
+ * delays. So a bug that one seed finds is likely to be found by some of its siblings, even after the code has changed.
+ */
+export function familyOf(seed: number): number {
+  return seed % SIBLING_STEP;
+}
+
 /**
  * The clock, the random numbers and the event loop of a simulated run. Nothing else in the simulator keeps time. Two
  * worlds with the same seed and the same inputs go through the same events.
  */
 export class World {
+  /** The same for all siblings of a seed. */
   readonly random: SeededRandom;
+  readonly #sibling: number;
   readonly #queue = new EventQueue();
   readonly #drainPromises: DrainPromises;
   #nowMs = 0;
@@ -27,8 +40,14 @@ export class World {
   #failure: unknown = null;
 
   constructor(seed: number, drainPromises: DrainPromises) {
-    this.random = new SeededRandom(seed);
+    this.random = new SeededRandom(familyOf(seed));
+    this.#sibling = seed - familyOf(seed);
     this.#drainPromises = drainPromises;
+  }
+
+  /** A new random stream that differs between the siblings of a seed. */
+  forkNoise(): SeededRandom {
+    return new SeededRandom(this.random.below(2 ** 32) ^ this.#sibling);
   }
 
   /** Simulated milliseconds since the start of the run. */

@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { Command, InvalidArgumentError, Option } from "commander";
+import { drawClimate } from "../climate.ts";
 import { SHAPES, type Shape } from "../partitions.ts";
 import { FAULTS, type Fault, LAST_SEED, type PlanOverrides } from "../plan.ts";
 
@@ -25,6 +26,8 @@ type Raw = Omit<Flags, "overrides" | "limitMs"> & {
   readonly tenants?: number;
   readonly keys?: number;
   readonly rate?: number;
+  readonly longValue?: number;
+  readonly climate?: string;
   readonly unhealed?: Shape;
   readonly without?: PlanOverrides["without"];
 };
@@ -55,6 +58,8 @@ export function readFlags(argv: readonly string[]): Flags {
     tenants,
     keys,
     rate,
+    longValue,
+    climate,
     unhealed,
     without,
   } = command.parse(argv).opts<Raw>();
@@ -72,6 +77,8 @@ export function readFlags(argv: readonly string[]): Flags {
     tenants,
     keys,
     perSecond: rate,
+    longValueBytes: longValue,
+    climate,
     unhealedPartition: unhealed,
     without,
   });
@@ -114,6 +121,13 @@ function addPlanOptions(command: Command): void {
     .option("--tenants <count>", "number of additional clients that have an identity and change users", parseNatural)
     .option("--keys <count>", "number of keys", parseCount)
     .option("--rate <count>", "operations per simulated second, all clients together (approximate)", parseCount)
+    .option("--long-value <bytes>", "size of one in ten values (default: 300)", parseCount)
+    .option(
+      "--climate <climate>",
+      "lasting speed of links and disks: fast, slow (the seed draws how slow), or for example rtt=110,mbit=20,sync=250; " +
+        "sync=0/0/250 differs by machine, and rtt=0+at=10,rtt=300 changes after 10 s",
+      parseClimate,
+    )
     .option("--unhealed <shape>", `partition that remains while a quorum heals: ${SHAPES.join(", ")}`, parseShape)
     .option("--without <faults>", `faults to leave out, from: ${["network", ...FAULTS].join(",")}`, parseFaults);
 }
@@ -131,6 +145,8 @@ export function replayCommand(
     tenants,
     keys,
     perSecond,
+    longValueBytes,
+    climate,
     unhealedPartition,
     without,
   }: PlanOverrides,
@@ -145,6 +161,8 @@ export function replayCommand(
     tenants,
     keys,
     rate: perSecond,
+    "long-value": longValueBytes,
+    climate,
     unhealed: unhealedPartition,
     without: without === undefined || without.length === 0 ? undefined : without.join(),
   });
@@ -200,6 +218,15 @@ function parseShape(text: string): Shape {
   const shape = SHAPES.find((known) => known === text);
   if (shape === undefined) throw new InvalidArgumentError(`It must be one of ${SHAPES.join(", ")}.`);
   return shape;
+}
+
+function parseClimate(text: string): string {
+  try {
+    drawClimate(0, text);
+    return text;
+  } catch (error) {
+    throw new InvalidArgumentError((error as RangeError).message);
+  }
 }
 
 function parseFaults(text: string): NonNullable<PlanOverrides["without"]> {

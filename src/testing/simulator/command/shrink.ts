@@ -77,6 +77,9 @@ function countOf(plan: Plan, what: Countable): number {
 const nothingLasts: Step = (seed, overrides) =>
   drawPlan(seed, overrides).unhealedPartition === "whole" ? [] : [{ ...overrides, unhealedPartition: "whole" }];
 
+const fastClimate: Step = (seed, overrides) =>
+  drawPlan(seed, overrides).stepMs === 0 ? [] : [{ ...overrides, climate: "fast" }];
+
 const nobodyJoins: Step = (seed, overrides) =>
   drawPlan(seed, overrides).spares === 0 ? [] : [{ ...overrides, spares: 0 }];
 
@@ -86,6 +89,7 @@ const without =
     drawPlan(seed, overrides)[what] === 0 ? [] : [{ ...overrides, [what]: 0 }];
 
 const STEPS: readonly Step[] = [
+  fastClimate,
   withoutAll,
   shorter,
   ...FAULTS.map(withoutOne),

@@ -11,8 +11,6 @@ import type { Journal } from "./journal.ts";
 export interface CoordinatorPort {
   readonly random: SeededRandom;
   readonly journal: Journal;
-  /** Whether to revoke some leases. */
-  readonly revokes: boolean;
   nowMs(): number;
   stopped(): boolean;
   after(ms: number, task: () => void): void;
@@ -84,7 +82,7 @@ export class Coordinator {
 
   /** A late copy of the revoke must not end the next lease with this id (rule 22, exactly once). */
   #end(session: Session): void {
-    if (!this.#port.revokes || !this.#port.random.chance(0.3)) return this.#live();
+    if (!this.#port.random.chance(0.3)) return this.#live();
     session.revoked = true;
     const retry = { kind: "key", key: `revoke ${this.#unique()}` } as const;
     this.#write({ type: "revokeLease", id: session.lease, retry }, (result) =>

@@ -1,0 +1,30 @@
+/** How long the cluster may take for what the checkers expect, in simulated milliseconds. */
+export interface Bounds {
+  /**
+   * Once a quorum is healed, a write must be acknowledged within this time. Once everything is healed, every request
+   * must also be answered. It covers restarts, elections, catch-up and client timeouts.
+   */
+  readonly recoveryMs: number;
+  /** All messages that are in flight arrive within this time. */
+  readonly underWayMs: number;
+  /** How long leadership must stay stable once the cluster has recovered. */
+  readonly steadyMs: number;
+  /** Within this time an idle leader must notice that its disk does not respond. */
+  readonly stallMs: number;
+  /** How much later than its TTL a lease may end. */
+  readonly lateLeaseMs: number;
+  /** A gap this long between entries means that no leader is serving. Slow disks and links delay entries, too. */
+  readonly silentMs: number;
+}
+
+/** Each bound is a constant plus a number of steps. A step is one round trip and one sync in the run's climate. */
+export function boundsFor(stepMs: number): Bounds {
+  return {
+    recoveryMs: 15_000 + 50 * stepMs,
+    underWayMs: 1_000 + stepMs,
+    steadyMs: 3_000 + 5 * stepMs,
+    stallMs: 3_000 + 10 * stepMs,
+    lateLeaseMs: 1_000 + 10 * stepMs,
+    silentMs: 1_500 + 10 * stepMs,
+  };
+}
