@@ -19,6 +19,7 @@ import { AwakeTime, type NodeClock } from "./clock.ts";
 import { ForwardedWrites } from "./writes/forwarded-writes.ts";
 import { HeldMessages } from "./apply/held-messages.ts";
 import { LogClock } from "./writes/log-clock.ts";
+import { LatencyMeter } from "./peers/latency-meter.ts";
 import { LinkedPeers } from "./peers/linked-peers.ts";
 import { LeaderTimers } from "./leader-timers.ts";
 import type { MemberParts } from "./member-parts.ts";
@@ -77,6 +78,7 @@ export class Member {
   readonly #snapshots: MemberSnapshots;
   readonly #logServer: LogServer;
   readonly #linked: LinkedPeers;
+  readonly #latency: LatencyMeter;
   readonly #space: SpaceGuard;
   readonly #raise: StateRaise;
   readonly #plan: MemoryPlan;
@@ -137,6 +139,11 @@ export class Member {
       state,
       snapshot: storage.recovered.snapshot,
       bootstrap,
+    });
+    this.#latency = new LatencyMeter(this.self, {
+      nowMs: () => clock.nowMs(),
+      send: (to, message) => this.#linked.send(to, message),
+      measured: (member, latency) => this.#core.step({ type: "latency", member, latency }),
     });
     this.#space = new SpaceGuard(this.self, this.#spacePort());
     this.#memory = new MemoryGuard(memory.quotaBytes, this.#memoryPort());
@@ -292,6 +299,15 @@ export class Member {
     return this.#core.status();
   }
 
+  /** The measured round trips and sync times, and the timeouts that follow from them. */
+  get timeouts(): PaxosCore["timeouts"] {
+    return this.#core.timeouts;
+  }
+
+  get electionTimeoutMs(): number {
+    return this.#core.electionTimeoutMs;
+  }
+
   /** The length of each bounded queue, by its name in the metrics. */
   queues(): Record<string, number> {
     const { held, waiting } = this.#writes.sizes;
@@ -369,6 +385,10 @@ export class Member {
         return this.#raise.asked(from, message.version);
       case "stateAdmitted":
         return this.#raise.answered(from, message.version);
+      case "ping":
+        return this.#latency.handlePing(from, message.id);
+      case "pong":
+        return this.#latency.handlePong(from, message.id, message.syncMicroseconds);
       case "memory":
         return this.#memory.peerReported(from, message.quotaBytes);
     }
@@ -391,6 +411,7 @@ export class Member {
     this.#linked.up(peer, version);
     this.#space.report([peer]);
     this.#memory.report([peer]);
+    this.#latency.linkUp(peer);
     this.#core.step({ type: "linkUp", peer });
     this.#raise.advance();
     this.#schedule();
@@ -399,6 +420,7 @@ export class Member {
   linkDown(peer: MemberId): void {
     this.#linked.down(peer);
     this.#space.forget(peer);
+    this.#latency.linkDown(peer);
     this.#core.step({ type: "linkDown", peer });
     this.#writes.linkClosed(peer);
     this.#memberRequests.linkClosed(peer);
@@ -409,6 +431,7 @@ export class Member {
   /** All log records up to number `record` are durable. */
   durable(record: number): void {
     if (this.#stopped) return;
+    this.#latency.durable(record);
     this.#core.step({ type: "durable", record });
     for (const message of this.#held.release(record)) this.#linked.transmit(message);
     // Flush at once: a whole batch of writes waits for this acknowledgement. There is only one per sync, so waiting
@@ -508,7 +531,10 @@ export class Member {
 
   #carryOut(effects: Effects): void {
     if (hasNoEffects(effects)) return;
-    if (effects.records.length > 0) this.#parts.storage.append(effects.records, effects.firstRecord);
+    if (effects.records.length > 0) {
+      this.#latency.appended(effects.firstRecord + effects.records.length - 1);
+      this.#parts.storage.append(effects.records, effects.firstRecord);
+    }
     for (const message of effects.messages) {
       if (this.#held.mustWait(message)) this.#held.add(message);
       else this.#linked.transmit(message);
@@ -620,6 +646,7 @@ export class Member {
     this.#space.tick();
     this.#raise.advance();
     this.#memory.tick();
+    this.#latency.tick();
   }
 
   #tickWatches(): void {

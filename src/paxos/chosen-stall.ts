@@ -1,4 +1,5 @@
 import type { Acceptor } from "./acceptor.ts";
+import { type Ballot, ZERO_BALLOT } from "./ballot.ts";
 import type { Context } from "./context.ts";
 import type { Slot } from "./ids.ts";
 import type { Learner } from "./learner.ts";
@@ -16,6 +17,8 @@ export class ChosenStall {
   readonly #learner: Learner;
   /** The highest slot known to be chosen at the last update. */
   #chosenThrough = 0 as Slot;
+  /** The promise at the last update. Each new leader gets the whole time. */
+  #ballot: Ballot = ZERO_BALLOT;
   /** When an accepted slot began to wait without any progress; null if none is waiting. */
   #waitingSinceMs: number | null = null;
 
@@ -27,18 +30,21 @@ export class ChosenStall {
 
   /** Call this after each group of inputs. */
   update(): void {
-    const { acceptedThrough } = this.#acceptor;
+    const { acceptedThrough, promised } = this.#acceptor;
     const { knownChosenThrough } = this.#learner;
     if (acceptedThrough <= knownChosenThrough) this.#waitingSinceMs = null;
-    else if (this.#waitingSinceMs === null || knownChosenThrough > this.#chosenThrough)
+    else if (this.#waitingSinceMs === null || knownChosenThrough > this.#chosenThrough || promised !== this.#ballot)
       this.#waitingSinceMs = this.#context.nowMs;
     this.#chosenThrough = knownChosenThrough;
+    this.#ballot = promised;
   }
 
-  /** Whether an accepted slot has been waiting for `diskStallMs` without any progress. */
+  /** Whether an accepted slot has been waiting for `chosenStallMs` without any progress. */
   isStalled(): boolean {
     this.update();
-    const { nowMs, timings } = this.#context;
-    return this.#waitingSinceMs !== null && nowMs - this.#waitingSinceMs >= timings.diskStallMs;
+    const { nowMs, timings, timeouts } = this.#context;
+    const waitedMs = nowMs - (this.#waitingSinceMs ?? nowMs);
+    // This runs for every accept, and the lower bound is cheaper to read.
+    return waitedMs >= timings.diskStallMs && waitedMs >= timeouts.chosenStallMs;
   }
 }

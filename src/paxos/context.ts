@@ -3,11 +3,13 @@ import type { MemberId } from "./ids.ts";
 import type { Limits, Timings } from "./interface.ts";
 import type { Outbox } from "./outbox.ts";
 import type { ReplicaLog } from "./replica-log.ts";
+import type { Timeouts } from "./timeouts.ts";
 
 /** State that the parts of one core share. Each field has one writer. */
 export interface Context {
   readonly self: MemberId;
   readonly timings: Timings;
+  readonly timeouts: Timeouts;
   readonly limits: Limits;
   readonly thrifty: boolean;
   readonly outbox: Outbox;

@@ -13,6 +13,7 @@ import {
 import type { Context } from "./context.ts";
 import { DiskStall } from "./disk-stall.ts";
 import { Election } from "./election.ts";
+import { ForwardedReads } from "./forwarded-reads.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import {
   DEFAULT_LIMITS,
@@ -43,9 +44,10 @@ import type {
 import { Outbox } from "./outbox.ts";
 import { PhaseOne } from "./phase-one.ts";
 import { Proposals } from "./proposals.ts";
-import { ForwardedReads, ReadRounds } from "./read-rounds.ts";
+import { ReadRounds } from "./read-rounds.ts";
 import type { RecoveredState, SnapshotHandle } from "./records.ts";
 import { ReplicaLog } from "./replica-log.ts";
+import { Timeouts } from "./timeouts.ts";
 import { TransferBackOff } from "./transfer-back-off.ts";
 import { Transfer } from "./transfer.ts";
 
@@ -144,6 +146,8 @@ export class PaxosCore {
   #diskFull = false;
   /** A peer is receiving a snapshot at this slot and will need the entries above it. */
   #snapshotWantedAbove: Slot | null = null;
+  /** The record of the last promise to another candidate. */
+  #promiseRecord = 0;
   /** The ballot in the last `leaderChanged` event. */
   #announcedBallot: Ballot = ZERO_BALLOT;
 
@@ -158,9 +162,11 @@ export class PaxosCore {
       snapshot !== null && snapshot.configurationSlot >= bootstrap.configurationSlot ? snapshot : bootstrap;
     assertConfiguration(configuration);
     let nonce = options.nonceSeed;
+    const timings = { ...DEFAULT_TIMINGS, ...options.timings };
     this.#context = {
       self: options.self,
-      timings: { ...DEFAULT_TIMINGS, ...options.timings },
+      timings,
+      timeouts: new Timeouts(options.self, timings, () => this.#context.configuration),
       limits: { ...DEFAULT_LIMITS, ...options.limits },
       thrifty: options.thrifty ?? false,
       outbox: this.#outbox,
@@ -203,6 +209,16 @@ export class PaxosCore {
       unchosenBytes: this.#leader?.unchosenBytes ?? 0,
       pendingProposals: this.#proposals.size,
     };
+  }
+
+  /** The election timeout in force. On a follower it follows the link to the leader. */
+  get electionTimeoutMs(): number {
+    return this.#election.timeoutMs;
+  }
+
+  /** The measurements, and the timeouts that follow from them. */
+  get timeouts(): Omit<Timeouts, "note" | "forget"> {
+    return this.#context.timeouts;
   }
 
   /** The progress of each member. Empty while this member does not lead. */
@@ -335,6 +351,8 @@ export class PaxosCore {
         return;
       case "snapshotInstalled":
         return this.#installSnapshot(input.handle);
+      case "latency":
+        return this.#context.timeouts.note(input.member, input.latency);
       case "linkUp":
         return this.#linkChanged(input.peer, true);
       case "linkDown":
@@ -381,14 +399,17 @@ export class PaxosCore {
    * work that follows a tick. The value can be too early, but is never too late. Valid after `takeEffects`.
    */
   get quietUntilMs(): number {
-    return Math.min(this.#roleQuietUntilMs(), this.#learner.quietUntilMs, this.#forwardedReads.quietUntilMs);
+    const { leader } = this.#election;
+    const readsMs =
+      this.#readRounds?.quietUntilMs ?? (leader === null ? Infinity : this.#forwardedReads.quietUntilMs(leader));
+    return Math.min(this.#roleQuietUntilMs(), this.#learner.quietUntilMs, readsMs);
   }
 
   #roleQuietUntilMs(): number {
     if (this.#fenced) return Infinity;
     if (this.#leader !== null)
       return Math.min(this.#leader.quietUntilMs, this.#diskStall.quietUntilMs, this.#transfer?.deadlineMs ?? Infinity);
-    if (this.#phaseOne !== null) return this.#phaseOne.progressAtMs + this.#context.timings.electionTimeoutMs;
+    if (this.#phaseOne !== null) return this.#campaignDeadlineMs(this.#phaseOne);
     return this.#election.quietUntilMs;
   }
 
@@ -399,6 +420,7 @@ export class PaxosCore {
     if (this.#fenced) return;
     if (this.#leader !== null) return this.#tickLeader(this.#leader);
     if (this.#phaseOne !== null) return this.#tickCandidate(this.#phaseOne);
+    if (this.#diskStall.isSyncing(this.#promiseRecord)) this.#election.extendSupport();
     const { start, leaderLost } = this.#election.tick({ chosenStalled: this.#chosenStall.isStalled() });
     if (leaderLost) this.#announceLeader(null);
     if (start) this.#startPreVote();
@@ -412,8 +434,14 @@ export class PaxosCore {
   }
 
   #tickCandidate(phaseOne: PhaseOne): void {
-    if (this.#context.nowMs - phaseOne.progressAtMs < this.#context.timings.electionTimeoutMs) return;
+    if (this.#context.nowMs < this.#campaignDeadlineMs(phaseOne)) return;
+    this.#election.noteTimedOutCampaign();
     this.#loseElection(phaseOne.ballot, "timeout");
+  }
+
+  /** No prepare leaves before the ballot is durable. Until then a candidate waits only for its own disk. */
+  #campaignDeadlineMs({ progressAtMs, hasOwnPromise }: PhaseOne): number {
+    return progressAtMs + (hasOwnPromise ? this.#election.campaignMs : this.#context.timeouts.diskStallMs);
   }
 
   #startPreVote(): void {
@@ -558,7 +586,8 @@ export class PaxosCore {
   #receivePreVote(from: MemberId, { nonce }: PreVote): void {
     if (this.#diskStall.isStalled()) return;
     const chosenStalled = this.#chosenStall.isStalled();
-    const granted = (this.#leader === null || chosenStalled) && this.#election.grantsPreVote(from, { chosenStalled });
+    const isFree = this.#phaseOne === null && (this.#leader === null || chosenStalled);
+    const granted = isFree && this.#election.grantsPreVote(from, { chosenStalled });
     this.#outbox.send(from, {
       type: "preVoteReply",
       nonce,
@@ -571,8 +600,10 @@ export class PaxosCore {
   #receivePrepare(from: MemberId, message: Prepare): void {
     const raises = compareBallots(message.ballot, this.#acceptor.promised) > 0;
     this.#yieldTo(message.ballot);
-    if (raises) this.#election.noteCampaign(from);
     this.#acceptor.answerPrepare(from, message);
+    if (!raises) return;
+    this.#election.noteCampaign(from);
+    this.#promiseRecord = this.#outbox.lastRecord;
   }
 
   /**
@@ -769,6 +800,7 @@ export class PaxosCore {
     else this.#linksDown.add(peer);
     this.#leader?.linkChanged(peer, up);
     if (!up) this.#election.linkClosed(peer);
+    if (!up) this.#context.timeouts.forget(peer);
     if (up) this.#learner.linkOpened();
   }
 

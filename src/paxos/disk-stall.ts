@@ -33,20 +33,25 @@ export class DiskStall {
   }
 
   isStalled(): boolean {
-    const { nowMs, timings } = this.#context;
-    return this.#durable < this.#recordedThrough && nowMs - this.#progressAtMs >= timings.diskStallMs;
+    const { nowMs, timeouts } = this.#context;
+    return this.#durable < this.#recordedThrough && nowMs - this.#progressAtMs >= timeouts.diskStallMs;
+  }
+
+  /** Whether `record` is not durable yet, on a disk that still responds. */
+  isSyncing(record: number): boolean {
+    return this.#durable < record && !this.isStalled();
   }
 
   /** The earliest time at which the disk could be considered stalled or a probe is due. */
   get quietUntilMs(): number {
-    const { diskStallMs } = this.#context.timings;
+    const { diskStallMs } = this.#context.timeouts;
     const stalledAtMs = this.#durable < this.#recordedThrough ? this.#progressAtMs + diskStallMs : Infinity;
     return Math.min(stalledAtMs, this.#recordedAtMs + diskStallMs / 2);
   }
 
   /** Writes a probe if nothing was recorded for half of `diskStallMs`. */
   probeIfIdle(): void {
-    const { outbox, nowMs, timings } = this.#context;
-    if (nowMs - this.#recordedAtMs >= timings.diskStallMs / 2) outbox.record({ type: "probe" });
+    const { outbox, nowMs, timeouts } = this.#context;
+    if (nowMs - this.#recordedAtMs >= timeouts.diskStallMs / 2) outbox.record({ type: "probe" });
   }
 }

@@ -10,6 +10,20 @@ import type { PreVoteReply } from "./messages.ts";
  */
 const LINK_LOSS_DELAY_MS = 20;
 
+/** Answers count for this many of the latest rounds of pre-votes. A round trip can be longer than the time between two. */
+const MAX_OPEN_PRE_VOTES = 16;
+
+/**
+ * One round of pre-votes. `invitation` is the ballot of the leader that asked this member to take over, if one did
+ * (rule 12, leadership transfer).
+ */
+interface PreVoteRound {
+  readonly nonce: number;
+  readonly granted: Set<MemberId>;
+  readonly startedAtMs: number;
+  readonly invitation: Ballot | null;
+}
+
 /** `chosenStalled`: this member accepted something, and nothing was chosen for too long. See `ChosenStall`. */
 interface StallState {
   readonly chosenStalled: boolean;
@@ -31,11 +45,10 @@ export class Election {
   #candidate: { readonly memberId: MemberId; readonly untilMs: number } | null = null;
   /** When to ask for pre-votes. Null: not decided yet. */
   #deadlineMs: number | null = null;
-  /**
-   * The pre-votes that this member is collecting. `invitation` is the ballot of the leader that asked this member to
-   * take over, if one did (rule 12, leadership transfer).
-   */
-  #preVote: { nonce: number; granted: Set<MemberId>; startedAtMs: number; invitation: Ballot | null } | null = null;
+  /** The rounds of pre-votes that can still win, oldest first. */
+  #preVotes: PreVoteRound[] = [];
+  /** This member's campaigns that timed out since it last had a leader. */
+  #timedOutCampaigns = 0;
   /** The highest round in any reply. The next campaign uses a higher one. */
   #highestSeenRound = 0;
   /** Linked peers whose disk is full. */
@@ -56,8 +69,25 @@ export class Election {
 
   /** Whether the leader sent something within the last election timeout. */
   get inContactWithLeader(): boolean {
-    const { nowMs, timings } = this.#context;
-    return this.#leader !== null && this.#heardAtMs !== null && nowMs - this.#heardAtMs < timings.electionTimeoutMs;
+    const { nowMs } = this.#context;
+    return this.#leader !== null && this.#heardAtMs !== null && nowMs - this.#heardAtMs < this.timeoutMs;
+  }
+
+  /** The election timeout in force. It follows the link to the leader, if there is one. */
+  get timeoutMs(): number {
+    const { timeouts, self } = this.#context;
+    return this.#leader === null || this.#leader === self
+      ? timeouts.electionTimeoutMs
+      : timeouts.contactMs(this.#leader);
+  }
+
+  /** How long this member's campaign may wait for the next promise. */
+  get campaignMs(): number {
+    return this.#context.timeouts.campaignMs(this.#timedOutCampaigns);
+  }
+
+  noteTimedOutCampaign(): void {
+    this.#timedOutCampaigns += 1;
   }
 
   /** Another member whose campaign this member supports, and which may be about to win; null if there is none. */
@@ -69,7 +99,7 @@ export class Election {
   }
 
   get preVoting(): boolean {
-    return this.#preVote !== null;
+    return this.#preVotes.length > 0;
   }
 
   /** The highest round that any reply mentioned. */
@@ -90,20 +120,18 @@ export class Election {
     this.#heardAtMs = this.#context.nowMs;
     this.#leaderLinkClosed = false;
     this.#candidate = null;
+    this.#timedOutCampaigns = 0;
     if (chosenStalled) return;
-    if (!this.#isInvitedBy(leader)) this.#preVote = null;
+    if (this.preVoting) this.#preVotes = this.#preVotes.filter((round) => this.#isInvitedBy(leader, round));
     this.#waitElectionTimeout();
   }
 
   /**
-   * Whether this member is collecting pre-votes because `leader` asked it to take over. The leader keeps leading in the
-   * meantime, and gives up after one election timeout.
+   * Whether this member collects these pre-votes because `leader` asked it to take over. The leader keeps leading in
+   * the meantime. The invitation lapses after one election timeout.
    */
-  #isInvitedBy(leader: MemberId): boolean {
-    const { nowMs, timings } = this.#context;
-    return (
-      this.#preVote?.invitation?.memberId === leader && nowMs - this.#preVote.startedAtMs < timings.electionTimeoutMs
-    );
+  #isInvitedBy(leader: MemberId, { invitation, startedAtMs }: PreVoteRound): boolean {
+    return invitation?.memberId === leader && this.#context.nowMs - startedAtMs < this.timeoutMs;
   }
 
   /**
@@ -112,10 +140,14 @@ export class Election {
    * pre-vote).
    */
   noteCampaign(candidate: MemberId): void {
-    const { nowMs, timings } = this.#context;
-    this.#candidate = { memberId: candidate, untilMs: nowMs + timings.electionTimeoutMs / 2 };
-    if (this.#preVote !== null && this.#preVote.invitation !== null) this.#preVote = null;
+    this.#candidate = { memberId: candidate, untilMs: this.#context.nowMs + this.timeoutMs / 2 };
+    this.#preVotes = [];
     this.#waitElectionTimeout();
+  }
+
+  /** The promise to the candidate is not durable yet. The candidate's time begins only when the promise leaves. */
+  extendSupport(): void {
+    if (this.#candidate !== null) this.noteCampaign(this.#candidate.memberId);
   }
 
   /** Called when this member becomes the leader. */
@@ -124,7 +156,8 @@ export class Election {
     this.#heardAtMs = null;
     this.#leaderLinkClosed = false;
     this.#candidate = null;
-    this.#preVote = null;
+    this.#preVotes = [];
+    this.#timedOutCampaigns = 0;
     this.#deadlineMs = null;
   }
 
@@ -132,7 +165,7 @@ export class Election {
   lost(retry: "soon" | "later"): void {
     if (this.#leader === this.#context.self) this.#leader = null;
     this.#candidate = null;
-    this.#preVote = null;
+    this.#preVotes = [];
     if (retry === "soon") this.#waitRetry();
     else this.#waitElectionTimeout();
   }
@@ -164,7 +197,7 @@ export class Election {
    * cannot get any value chosen. Logs are never compared (rule 8, quorum-connected leader).
    */
   grantsPreVote(candidate: MemberId, { chosenStalled }: StallState): boolean {
-    const { nowMs, timings } = this.#context;
+    const { nowMs } = this.#context;
     const rival = this.#candidate !== null && this.#candidate.memberId !== candidate && nowMs < this.#candidate.untilMs;
     if (rival) return false;
     const hasMoreRoom = this.#leader !== null && this.#full.has(this.#leader) && !this.#full.has(candidate);
@@ -176,7 +209,7 @@ export class Election {
       chosenStalled
     )
       return true;
-    return nowMs - this.#heardAtMs >= timings.electionTimeoutMs;
+    return nowMs - this.#heardAtMs >= this.timeoutMs;
   }
 
   /** The earliest time at which a pre-vote may be due. */
@@ -203,29 +236,31 @@ export class Election {
 
   /**
    * Asks every voter for its pre-vote. `invitation` is the ballot of the leader that asked this member to take over, if
-   * one did. Returns true if this member is a quorum by itself.
+   * one did. The invitation is that leader's pre-vote. Returns true if no other one is needed.
    */
   startPreVote(invitation: Ballot | null = null): boolean {
     const { outbox, configuration, self, nowMs } = this.#context;
     const nonce = this.#context.nextNonce();
-    this.#preVote = { nonce, granted: new Set([self]), startedAtMs: nowMs, invitation };
+    const round = { nonce, granted: new Set([self, invitation?.memberId ?? self]), startedAtMs: nowMs, invitation };
+    this.#preVotes = [...this.#preVotes.slice(1 - MAX_OPEN_PRE_VOTES), round];
     // The leader stays in place meanwhile and can answer reads, so there is no hurry.
     if (invitation === null && this.inContactWithLeader) this.#waitElectionTimeout();
     else if (invitation === null) this.#waitRetry();
     outbox.emit({ type: "preVoteStarted" });
+    if (this.#hasPreVotes(round)) return true;
     for (const { id } of configuration.voters) {
-      if (id !== self) outbox.send(id, { type: "preVote", nonce });
+      if (!round.granted.has(id)) outbox.send(id, { type: "preVote", nonce });
     }
-    return this.#hasPreVotes();
+    return false;
   }
 
-  /** Returns true if a quorum supports a campaign. Each nonce wins at most once. */
+  /** Returns true if a quorum supports a campaign. A reply counts only for its own round. One round wins at most. */
   handlePreVoteReply(from: MemberId, message: PreVoteReply): boolean {
     this.noteRound(message.promised.round);
-    if (this.#preVote === null || this.#preVote.nonce !== message.nonce || !this.#countsAsGranted(message))
-      return false;
-    this.#preVote.granted.add(from);
-    return this.#hasPreVotes();
+    const round = this.#preVotes.find(({ nonce }) => nonce === message.nonce);
+    if (round === undefined || !this.#countsAsGranted(message, round)) return false;
+    round.granted.add(from);
+    return this.#hasPreVotes(round);
   }
 
   /**
@@ -233,14 +268,13 @@ export class Election {
    * it follows that leader counts too. Its reply shows that it is alive and will promise. If it has promised a higher
    * ballot, it does not count.
    */
-  #countsAsGranted({ granted, promised }: PreVoteReply): boolean {
-    const invitation = this.#preVote?.invitation ?? null;
+  #countsAsGranted({ granted, promised }: PreVoteReply, { invitation }: PreVoteRound): boolean {
     return granted || (invitation !== null && compareBallots(promised, invitation) <= 0);
   }
 
-  #hasPreVotes(): boolean {
-    if (!isQuorum(this.#context.configuration, (voter) => this.#preVote?.granted.has(voter) === true)) return false;
-    this.#preVote = null;
+  #hasPreVotes({ granted }: PreVoteRound): boolean {
+    if (!isQuorum(this.#context.configuration, (voter) => granted.has(voter))) return false;
+    this.#preVotes = [];
     return true;
   }
 
@@ -253,8 +287,8 @@ export class Election {
   }
 
   #waitElectionTimeout(): void {
-    const { nowMs, random, timings } = this.#context;
-    this.#deadlineMs = nowMs + timings.electionTimeoutMs * (1 + random);
+    const { nowMs, random } = this.#context;
+    this.#deadlineMs = nowMs + this.timeoutMs * (1 + random);
   }
 
   /**
@@ -262,7 +296,7 @@ export class Election {
    * (rule 7, pre-vote).
    */
   #waitRetry(): void {
-    const { nowMs, random, timings } = this.#context;
-    this.#deadlineMs = nowMs + timings.electionTimeoutMs * (0.125 + 0.375 * random);
+    const { nowMs, random } = this.#context;
+    this.#deadlineMs = nowMs + this.timeoutMs * (0.125 + 0.375 * random);
   }
 }

@@ -57,6 +57,8 @@ export type Input =
   | { readonly type: "snapshotWanted"; readonly above: Slot | null }
   /** A snapshot received from a peer is durable, verified and loaded into the state. */
   | { readonly type: "snapshotInstalled"; readonly handle: SnapshotHandle }
+  /** New measurements, of this member or of a peer. A peer's are valid until the link to it closes. */
+  | { readonly type: "latency"; readonly member: MemberId; readonly latency: Latency }
   | { readonly type: "linkUp"; readonly peer: MemberId }
   | { readonly type: "linkDown"; readonly peer: MemberId }
   /** Hand leadership over to `target`, or to the most caught-up voter if null (rule 12, leadership transfer). */
@@ -68,6 +70,14 @@ export type Input =
   | { readonly type: "changeConfiguration"; readonly request: ChangeRequest }
   /** Campaign now, without waiting for a timeout. For tests and operators. The pre-vote still comes first. */
   | { readonly type: "campaign" };
+
+/** How slow a member has been at times in the last seconds, in milliseconds. */
+export interface Latency {
+  /** The round trip to the member. */
+  readonly roundTripMs: number;
+  /** One sync of the member's log. */
+  readonly syncMs: number;
+}
 
 /** An entry to apply. Entries come in slot order without gaps. `proposalId` is set if this boot proposed the entry. */
 export interface ChosenEntry {
@@ -217,7 +227,7 @@ export interface Effects {
 /** The role of a member. `removed`: its latest configuration does not contain it. `fenced`: its disk failed. */
 export type Role = "leader" | "follower" | "candidate" | "learner" | "removed" | "fenced";
 
-/** Time limits, in milliseconds of the core's clock. */
+/** Time limits, in milliseconds of the core's clock. The two timeouts are lower bounds: see `Timeouts`. */
 export interface Timings {
   /** How often the core expects a tick. */
   readonly tickMs: number;
@@ -235,7 +245,7 @@ export const DEFAULT_TIMINGS: Timings = Object.freeze({
   tickMs: 10,
   heartbeatMs: 80,
   electionTimeoutMs: 400,
-  diskStallMs: 1_000,
+  diskStallMs: 1_500,
 });
 
 /** Limits on what the core holds and sends (rule 26, bounded work). */

@@ -601,11 +601,11 @@ export class Leader {
 
   /** The next time at which a tick has something to do, if no message arrives first. */
   get quietUntilMs(): number {
-    const { nowMs, timings } = this.#context;
+    const { nowMs, timings, timeouts } = this.#context;
     if (this.holdsBack || this.#owesAnnouncement || !this.inContactWithQuorum()) return nowMs;
     let untilMs = this.#heartbeatAtMs + timings.heartbeatMs;
     for (const progress of this.#peers.values()) {
-      const silentAtMs = progress.heardAtMs + timings.electionTimeoutMs;
+      const silentAtMs = progress.heardAtMs + timeouts.contactMs(progress.peer);
       if (silentAtMs >= nowMs) untilMs = Math.min(untilMs, silentAtMs);
       untilMs = Math.min(untilMs, this.#resendAtMs(progress));
     }
@@ -628,8 +628,8 @@ export class Leader {
   }
 
   #isInContact(progress: Progress): boolean {
-    const { nowMs, timings } = this.#context;
-    return nowMs - progress.heardAtMs <= timings.electionTimeoutMs;
+    const { nowMs, timeouts } = this.#context;
+    return nowMs - progress.heardAtMs <= timeouts.contactMs(progress.peer);
   }
 
   linkChanged(peer: MemberId, up: boolean): void {

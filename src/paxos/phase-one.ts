@@ -55,7 +55,12 @@ export class PhaseOne {
     if (options.ownRecord === 0) this.#promisedBy.add(context.self);
   }
 
-  /** When the last reply arrived, or the campaign started. */
+  /** Whether the ballot is durable here. */
+  get hasOwnPromise(): boolean {
+    return this.#promisedBy.has(this.#context.self);
+  }
+
+  /** When the campaign started, its ballot became durable, or the last reply arrived. */
   get progressAtMs(): number {
     return this.#progressAtMs;
   }
@@ -86,7 +91,9 @@ export class PhaseOne {
 
   /** Records up to number `record` are durable. This can make this member's own promise count. */
   ownDurable(record: number): void {
-    if (record >= this.#options.ownRecord) this.#promisedBy.add(this.#context.self);
+    if (record < this.#options.ownRecord || this.hasOwnPromise) return;
+    this.#promisedBy.add(this.#context.self);
+    this.#progressAtMs = this.#context.nowMs;
   }
 
   handlePromise(from: MemberId, message: PromiseReply): void {

@@ -1,7 +1,11 @@
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { Leader } from "./leader.ts";
-import type { ReadIndexReply } from "./messages.ts";
+
+/** While a round is open, the next one starts at the first later tick. */
+export const OVERLAP_AFTER_MS = 1;
+/** Enough for a round at every tick during a round trip of 600 ms. Further reads wait. */
+export const MAX_OPEN_ROUNDS = 64;
 
 /** A waiting read: a local one, or a follower's request. */
 type Waiting = { readonly readId: number } | { readonly follower: MemberId; readonly nonce: number };
@@ -12,12 +16,16 @@ type Waiting = { readonly readId: number } | { readonly follower: MemberId; read
  * Waiting reads share one round of heartbeats, which starts after they arrived. When a quorum has answered it, no other
  * leader can have served in the meantime. So everything acknowledged before the reads is at or below the slot that was
  * chosen when the round began, and the reads may be answered as of that slot.
+ *
+ * Rounds overlap. Otherwise a read would wait for the round before its own, which is up to two round trips in all. A
+ * new round starts when none is open, or at the next tick.
  */
 export class ReadRounds {
   readonly #context: Context;
   readonly #leader: Leader;
   #waiting: Waiting[] = [];
-  #round: { nonce: number; slot: Slot; reads: Waiting[] } | null = null;
+  /** The open rounds, oldest first. */
+  #rounds: { nonce: number; slot: Slot; reads: Waiting[]; startedAtMs: number }[] = [];
 
   constructor(context: Context, leader: Leader) {
     this.#context = context;
@@ -28,21 +36,30 @@ export class ReadRounds {
     this.#waiting.push(waiting);
   }
 
-  /**
-   * Completes the current round if a quorum confirmed it, then starts the next one if reads are waiting and the leader
-   * can serve them.
-   */
+  /** Completes the rounds that a quorum has confirmed, and starts another one if it is due. */
   pump(): void {
-    if (this.#round !== null && this.#leader.confirmed(this.#round.nonce)) {
-      const { slot, reads } = this.#round;
-      this.#round = null;
-      for (const read of reads) this.#answer(read, slot);
-    }
-    if (this.#round !== null || this.#waiting.length === 0 || !this.#leader.servesReads) return;
+    this.#complete();
+    const { nowMs, log } = this.#context;
+    if (nowMs < this.quietUntilMs) return;
     this.#leader.heartbeat();
-    this.#round = { nonce: this.#leader.nonce, slot: this.#context.log.chosenThrough, reads: this.#waiting };
+    this.#rounds.push({ nonce: this.#leader.nonce, slot: log.chosenThrough, reads: this.#waiting, startedAtMs: nowMs });
     this.#waiting = [];
-    if (this.#leader.confirmed(this.#round.nonce)) this.pump();
+    this.#complete();
+  }
+
+  /** When the next round is due. */
+  get quietUntilMs(): number {
+    if (this.#waiting.length === 0 || !this.#leader.servesReads) return Infinity;
+    const { length } = this.#rounds;
+    return length >= MAX_OPEN_ROUNDS ? Infinity : (this.#rounds.at(-1)?.startedAtMs ?? -Infinity) + OVERLAP_AFTER_MS;
+  }
+
+  #complete(): void {
+    for (let round = this.#rounds[0]; round !== undefined; round = this.#rounds[0]) {
+      if (!this.#leader.confirmed(round.nonce)) return;
+      this.#rounds.shift();
+      for (const read of round.reads) this.#answer(read, round.slot);
+    }
   }
 
   #answer(read: Waiting, slot: Slot): void {
@@ -53,65 +70,10 @@ export class ReadRounds {
 
   /** The leadership ended. Local reads fail and can be retried; followers notice by themselves. */
   abandon(): void {
-    for (const read of [...(this.#round?.reads ?? []), ...this.#waiting]) {
+    for (const read of [...this.#rounds.flatMap(({ reads }) => reads), ...this.#waiting]) {
       if ("readId" in read) this.#context.outbox.answerRead({ readId: read.readId, ok: false });
     }
-    this.#round = null;
-    this.#waiting = [];
-  }
-}
-
-/**
- * Linearizable reads at a follower. Waiting reads share one request to the leader. Each attempt has a new nonce, so a
- * late reply to an earlier attempt is ignored.
- */
-export class ForwardedReads {
-  readonly #context: Context;
-  #waiting: number[] = [];
-  #asked: { nonce: number; reads: number[]; atMs: number } | null = null;
-
-  constructor(context: Context) {
-    this.#context = context;
-  }
-
-  add(readId: number): void {
-    this.#waiting.push(readId);
-  }
-
-  /**
-   * Sends a request for the waiting reads. If no reply arrives within half an election timeout, it is sent again with a
-   * new nonce.
-   */
-  pump(leader: MemberId | null): void {
-    const { nowMs, timings, outbox } = this.#context;
-    if (leader === null) return this.abandon();
-    if (this.#asked !== null && nowMs - this.#asked.atMs >= timings.electionTimeoutMs / 2) {
-      this.#waiting = [...this.#asked.reads, ...this.#waiting];
-      this.#asked = null;
-    }
-    if (this.#asked !== null || this.#waiting.length === 0) return;
-    this.#asked = { nonce: this.#context.nextNonce(), reads: this.#waiting, atMs: nowMs };
-    this.#waiting = [];
-    outbox.send(leader, { type: "readIndexRequest", nonce: this.#asked.nonce });
-  }
-
-  /** When the outstanding request must be resent. */
-  get quietUntilMs(): number {
-    return this.#asked === null ? Infinity : this.#asked.atMs + this.#context.timings.electionTimeoutMs / 2;
-  }
-
-  handleReply({ nonce, slot }: ReadIndexReply): void {
-    if (this.#asked === null || this.#asked.nonce !== nonce) return;
-    for (const readId of this.#asked.reads) this.#context.outbox.answerRead({ readId, ok: true, slot });
-    this.#asked = null;
-  }
-
-  /** The leader is lost or another one took over. All reads fail and can be retried. */
-  abandon(): void {
-    for (const readId of [...(this.#asked?.reads ?? []), ...this.#waiting]) {
-      this.#context.outbox.answerRead({ readId, ok: false });
-    }
-    this.#asked = null;
+    this.#rounds = [];
     this.#waiting = [];
   }
 }

@@ -209,8 +209,8 @@ export class Reconfiguration {
   }
 
   #isAlive(progress: Progress | undefined): boolean {
-    const { nowMs, timings } = this.#context;
-    return progress?.heard === true && nowMs - progress.heardAtMs <= timings.electionTimeoutMs;
+    const { nowMs, timeouts } = this.#context;
+    return progress?.heard === true && nowMs - progress.heardAtMs <= timeouts.contactMs(progress.peer);
   }
 
   /** Whether a member is in contact and close enough to the end of the log to vote (rule 17, learner first). */

@@ -4,8 +4,8 @@ import type { Leader } from "./leader.ts";
 
 /**
  * A transfer of leadership (rule 12, leadership transfer). The leader holds new proposals back, waits until the target
- * has acknowledged everything, and then asks it to campaign. If no higher ballot appears within an election timeout,
- * the transfer has failed and the leader continues.
+ * has acknowledged everything, and then asks it to campaign. If no higher ballot appears within `transferMs`, the
+ * transfer has failed and the leader continues.
  */
 export class Transfer {
   readonly target: MemberId;
@@ -18,7 +18,7 @@ export class Transfer {
     this.#context = context;
     this.#leader = leader;
     this.target = target;
-    this.#deadlineMs = context.nowMs + context.timings.electionTimeoutMs;
+    this.#deadlineMs = context.nowMs + context.timeouts.transferMs(target);
     leader.paused = true;
     context.outbox.emit({ type: "transferStarted", ballot: leader.ballot, to: target });
   }

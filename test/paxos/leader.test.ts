@@ -125,14 +125,14 @@ describe("a leader", () => {
     expect(core.events).toContainEqual(expect.objectContaining({ type: "steppedDown", reason: "quorumLost" }));
   });
 
-  it("steps down when its disk does not respond for a second, and probes the disk when idle", () => {
+  it("steps down when its disk does not respond for 1.5 s, and probes the disk when idle", () => {
     const core = new LoneCore().serve();
     core.fastDisk = false;
-    core.passInContact(900);
+    core.passInContact(1_400);
     expect(core.records).toContainEqual({ type: "probe" });
-    core.sync().passInContact(900);
+    core.sync().passInContact(1_400);
     expect(core.core.leads).toBe(true);
-    core.passInContact(1_200);
+    core.passInContact(900);
     expect(core.core.leads).toBe(false);
     expect(core.events).toContainEqual(expect.objectContaining({ type: "steppedDown", reason: "diskStalled" }));
   });
@@ -191,7 +191,7 @@ describe("a linearizable read", () => {
     expect(core.reads).toEqual([{ readId: 1, ok: false }]);
   });
 
-  it("at a follower uses a new nonce for every attempt, and ignores late replies", () => {
+  it("at a follower uses a new nonce for every request, and a late reply answers only the reads before it", () => {
     const core = new LoneCore().receive(2, {
       type: "heartbeat",
       ballot: ballot(1, 2),
@@ -200,13 +200,14 @@ describe("a linearizable read", () => {
     });
     core.input({ type: "read", readId: 1 });
     const { nonce: first } = core.last("readIndexRequest");
-    core.pass(210);
+    core.pass(210).input({ type: "read", readId: 2 }).pass(10);
     const { nonce: second } = core.last("readIndexRequest");
     expect(second).toBeGreaterThan(first);
     core.receive(2, { type: "readIndexReply", ballot: ballot(1, 2), nonce: first, slot: slot(4) });
-    expect(core.reads).toEqual([]);
+    core.receive(2, { type: "readIndexReply", ballot: ballot(1, 2), nonce: first, slot: slot(4) });
+    expect(core.reads).toEqual([{ readId: 1, ok: true, slot: 4 }]);
     core.receive(2, { type: "readIndexReply", ballot: ballot(1, 2), nonce: second, slot: slot(5) });
-    expect(core.reads).toEqual([{ readId: 1, ok: true, slot: 5 }]);
+    expect(core.reads.slice(1)).toEqual([{ readId: 2, ok: true, slot: 5 }]);
   });
 });
 
@@ -289,6 +290,12 @@ describe("a member that is asked to take over", () => {
     expect(refuse(core, 3).last("prepare").ballot).toEqual(ballot(5, 1));
   });
 
+  it("campaigns at once if it is a quorum together with the leader", () => {
+    const core = follow(3).receive(2, request());
+    expect(core.all("preVote")).toEqual([]);
+    expect(core.last("prepare").ballot).toEqual(ballot(5, 1));
+  });
+
   it("keeps following its leader if no quorum answers", () => {
     const core = refuse(asked(), 2);
     for (let heard = 0; heard < 10; heard++) core.pass(80).receive(2, heartbeat());
@@ -311,13 +318,13 @@ describe("a member that is asked to take over", () => {
     const core = follow();
     core.fastDisk = false;
     core.receive(2, heartbeat(5));
-    for (let heard = 0; heard < 13; heard++) core.pass(80).receive(2, heartbeat(5));
+    for (let heard = 0; heard < 20; heard++) core.pass(80).receive(2, heartbeat(5));
     expect(core.receive(2, request(5)).all("preVote")).toEqual([]);
     expect(core.sync().receive(2, request(5)).all("preVote", 3)).toHaveLength(1);
   });
 
   it("campaigns once, even if the request arrives several times", () => {
-    const core = refuse(follow(3).receive(2, request()), 3).pass(2_000).receive(2, request());
+    const core = follow(3).receive(2, request()).pass(2_000).receive(2, request());
     expect(core.all("prepare", 3)).toHaveLength(1);
   });
 });

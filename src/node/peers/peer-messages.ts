@@ -55,6 +55,9 @@ export type PeerMessage =
   | { readonly type: "admitState"; readonly version: number }
   /** The member confirms that it has locked out those releases (rule 25a, rolling updates). */
   | { readonly type: "stateAdmitted"; readonly version: number }
+  /** Measures the round trip. The pong repeats `id`, and tells how long its sender's syncs take. */
+  | { readonly type: "ping"; readonly id: number }
+  | { readonly type: "pong"; readonly id: number; readonly syncMicroseconds: number }
   /** How much memory the sender's state may use (rule 15a, full memory). */
   | { readonly type: "memory"; readonly quotaBytes: number };
 
@@ -72,6 +75,8 @@ export const DISK = 9;
 const ADMIT_STATE = 10;
 const STATE_ADMITTED = 11;
 const MEMORY = 12;
+const PING = 13;
+const PONG = 14;
 
 /**
  * Most messages are small. They share buffers of this size, because allocating memory for each one costs more than
@@ -122,6 +127,10 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       return writer.u8(ADMIT_STATE).u32(message.version).take();
     case "stateAdmitted":
       return writer.u8(STATE_ADMITTED).u32(message.version).take();
+    case "ping":
+      return writer.u8(PING).u53(message.id).take();
+    case "pong":
+      return writer.u8(PONG).u53(message.id).u53(message.syncMicroseconds).take();
     case "memory":
       return writer.u8(MEMORY).u53(message.quotaBytes).take();
     default:
@@ -185,6 +194,10 @@ function readNodeMessage(reader: ByteReader, kind: number): PeerMessage {
       return { type: "admitState", version: reader.u32() };
     case STATE_ADMITTED:
       return { type: "stateAdmitted", version: reader.u32() };
+    case PING:
+      return { type: "ping", id: reader.u53() };
+    case PONG:
+      return { type: "pong", id: reader.u53(), syncMicroseconds: reader.u53() };
     case MEMORY:
       return { type: "memory", quotaBytes: reader.u53() };
     default:
@@ -233,6 +246,8 @@ const URGENT: ReadonlySet<PeerMessage["type"]> = new Set([
   "checksum",
   "disk",
   "memory",
+  "ping",
+  "pong",
   "snapshotRequest",
   "snapshotUnavailable",
   "admitState",

@@ -18,7 +18,7 @@ import { memberIdOf } from "../../../src/scenario/names.ts";
 import type { Result } from "../../../src/state/results.ts";
 import { anyBallot, anyConfiguration, anyMemberId, anyMessage, anyNumber, anySlot } from "../../paxos/arbitraries.ts";
 
-const KINDS = 13;
+const KINDS = 15;
 const anyBytes = fc.uint8Array({ maxLength: 40 });
 const anyChecksum = fc.nat({ max: 0xffffffff });
 const anyCode = fc.constantFrom(...(Object.keys(ERRORS) as ErrorCode[]));
@@ -85,6 +85,8 @@ const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({ type: type("disk"), records: anySlot, full: fc.boolean() }),
   fc.record({ type: type("admitState"), version: fc.nat() }),
   fc.record({ type: type("stateAdmitted"), version: fc.nat() }),
+  fc.record({ type: type("ping"), id: fc.nat() }),
+  fc.record({ type: type("pong"), id: fc.nat(), syncMicroseconds: fc.nat() }),
 );
 
 /** Replaces errors by the fields that are sent, for comparison. */

@@ -95,8 +95,8 @@ export const AGREEMENT: readonly Plant[] = [
     patches: [
       {
         file: "paxos/read-rounds.ts",
-        replace: "this.#waiting.length === 0 || !this.#leader.servesReads) return;",
-        by: "this.#waiting.length === 0) return;",
+        replace: "this.#waiting.length === 0 || !this.#leader.servesReads) return Infinity;",
+        by: "this.#waiting.length === 0) return Infinity;",
       },
     ],
   },

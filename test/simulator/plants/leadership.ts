@@ -9,8 +9,8 @@ const STAYS_WITHOUT_QUORUM: Patch = {
 
 const NO_CHOSEN_STALL: Patch = {
   file: "paxos/chosen-stall.ts",
-  replace: "    return this.#waitingSinceMs !== null && nowMs",
-  by: "    return this.#waitingSinceMs !== null && nowMs < 0 && nowMs",
+  replace: "return waitedMs >= timings",
+  by: "return waitedMs < 0 && waitedMs >= timings",
 };
 
 /** Rules 7 to 12: who leads, and what a leader may answer. */
@@ -93,8 +93,8 @@ export const LEADERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/election.ts",
-        replace: "this.#preVote.nonce !== message.nonce || !this.#countsAsGranted(message)) return false;",
-        by: "this.#preVote.nonce !== message.nonce || !this.#countsAsGranted(message) || message.chosenThrough > this.#context.log.chosenThrough) return false;",
+        replace: "!this.#countsAsGranted(message, round)) return false;",
+        by: "!this.#countsAsGranted(message, round) || message.chosenThrough > this.#context.log.chosenThrough) return false;",
       },
       {
         file: "paxos/core.ts",
@@ -161,8 +161,8 @@ export const LEADERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/disk-stall.ts",
-        replace: "    if (nowMs - this.#recordedAtMs >= timings.diskStallMs / 2) outbox",
-        by: "    if (nowMs < 0 && timings.diskStallMs > 0) outbox",
+        replace: "    if (nowMs - this.#recordedAtMs >= timeouts.diskStallMs / 2) outbox",
+        by: "    if (nowMs < 0 && timeouts.diskStallMs > 0) outbox",
       },
     ],
   },
@@ -235,8 +235,8 @@ export const LEADERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/read-rounds.ts",
-        replace: "    this.#leader.heartbeat();\n    this.#round = { nonce: this.#leader.nonce,",
-        by: "    this.#leader.heartbeat();\n    this.#round = { nonce: this.#leader.nonce - 1,",
+        replace: "this.#rounds.push({ nonce: this.#leader.nonce,",
+        by: "this.#rounds.push({ nonce: this.#leader.nonce - 1,",
       },
     ],
   },
@@ -246,9 +246,9 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "Each boot numbers its read index requests from 1, and an answer to an older request counts.",
     patches: [
       {
-        file: "paxos/read-rounds.ts",
-        replace: "    if (this.#asked === null || this.#asked.nonce !== nonce) return;",
-        by: "    if (this.#asked === null) return;",
+        file: "paxos/forwarded-reads.ts",
+        replace: "this.#asked.findIndex((request) => request.nonce === nonce) + 1",
+        by: "nonce < 0 ? 0 : this.#asked.length",
       },
     ],
   },
