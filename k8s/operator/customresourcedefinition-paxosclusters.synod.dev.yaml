@@ -1245,7 +1245,7 @@ spec:
                   description: The DNS domain of the Kubernetes cluster. By default, the controller detects it.
                 timings:
                   type: object
-                  description: How fast members notice the loss of their leader. The defaults are for networks with round trips below 10 ms.
+                  description: How fast members notice the loss of their leader. The timeout is a lower bound, which rises by itself on a slow network.
                   properties:
                     heartbeatMs:
                       type: integer

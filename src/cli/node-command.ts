@@ -57,7 +57,7 @@ export function nodeCommand(): Command {
     .option("--heartbeat-ms <ms>", "interval of the leader's heartbeats (default: 80)", parseCount)
     .option(
       "--election-timeout-ms <ms>",
-      "time without a heartbeat before an election, at least three heartbeats (default: 400)",
+      "lower bound of the time without a heartbeat before an election, at least three heartbeats (default: 400)",
       parseCount,
     )
     .addOption(

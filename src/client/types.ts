@@ -19,6 +19,9 @@ export interface PeerStatus extends MemberStatus {
   readonly link: LinkState;
   /** The peer's clock minus this member's, in milliseconds. Set only if they differ by over a minute. */
   readonly clockSkewMs?: number;
+  /** The recent peaks of the round trip to the peer and of its syncs, in milliseconds. Unset until measured. */
+  readonly roundTripMs?: number;
+  readonly syncMs?: number;
   /** The reason why either side refused the last attempt to connect, or null. */
   readonly refused: string | null;
 }
@@ -134,6 +137,8 @@ export interface Status {
    * its CPU limit.
    */
   readonly cpuThrottled: number;
+  /** The recent peak of the member's own syncs, and the timeouts in force. Unset until it is bootstrapped. */
+  readonly timings?: { readonly syncMs: number; readonly electionTimeoutMs: number; readonly diskStallMs: number };
   /** The URL at which the member serves etcd's API, if it does. */
   readonly etcd?: string;
   readonly version: string;

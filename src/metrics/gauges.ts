@@ -21,6 +21,15 @@ const NUMBERS: Readonly<Record<NumberField, readonly [name: string, help: string
     "synod_cpu_throttled_ratio",
     "The share of scheduling periods in the last minute, from 0 to 1, in which the CPU limit throttled the member.",
   ],
+  syncPeakSeconds: ["synod_sync_peak_seconds", "The slowest of the member's recent syncs. Its timeouts follow this."],
+  electionTimeoutSeconds: [
+    "synod_election_timeout_seconds",
+    "The election timeout in force, or 0 before the bootstrap.",
+  ],
+  diskStallSeconds: [
+    "synod_disk_stall_timeout_seconds",
+    "How long a sync may take before the disk counts as stalled, or 0 before the bootstrap.",
+  ],
   ballotRound: [
     "synod_ballot_round",
     "The round of the highest ballot the member has seen. It grows with each election.",

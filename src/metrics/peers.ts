@@ -23,6 +23,7 @@ export class PeerMetrics {
   readonly #linkUp: Gauge<"peer">;
   readonly #refused: Gauge<"peer">;
   readonly #lag: Gauge<"peer">;
+  readonly #roundTrip: Gauge<"peer">;
   readonly #queuedBytes: Gauge<"peer">;
   readonly #counts: readonly (readonly [CountField, Counter<"peer">])[];
 
@@ -38,6 +39,7 @@ export class PeerMetrics {
       "synod_peer_lag_slots",
       "The number of chosen slots the peer is missing. Only the leader reports this.",
     );
+    this.#roundTrip = gauge("synod_peer_round_trip_seconds", "The recent peak of the round trip to the peer.");
     this.#queuedBytes = gauge("synod_peer_queued_bytes", "The bytes in the send queue to the peer.");
     this.#counts = (Object.keys(COUNTS) as CountField[]).map((field) => {
       const [name, help] = COUNTS[field];
@@ -47,7 +49,7 @@ export class PeerMetrics {
 
   /** Removes the series for peers that are no longer in the sample. */
   set(peers: readonly PeerSample[]): void {
-    for (const gauge of [this.#linkUp, this.#refused, this.#lag, this.#queuedBytes]) gauge.reset();
+    for (const gauge of [this.#linkUp, this.#refused, this.#lag, this.#roundTrip, this.#queuedBytes]) gauge.reset();
     for (const [, counter] of this.#counts) counter.reset();
     for (const sample of peers) this.#set(sample);
   }
@@ -57,6 +59,7 @@ export class PeerMetrics {
     this.#linkUp.set({ peer }, sample.up ? 1 : 0);
     this.#refused.set({ peer }, sample.refused ? 1 : 0);
     if (sample.lagSlots !== null) this.#lag.set({ peer }, sample.lagSlots);
+    if (sample.roundTripSeconds !== null) this.#roundTrip.set({ peer }, sample.roundTripSeconds);
     this.#queuedBytes.set({ peer }, sample.queuedBytes);
     for (const [field, counter] of this.#counts) counter.inc({ peer }, sample[field]);
   }

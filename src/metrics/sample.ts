@@ -12,6 +12,8 @@ export interface PeerSample {
    * peer.
    */
   readonly lagSlots: number | null;
+  /** The recent peak. Null until it is measured. */
+  readonly roundTripSeconds: number | null;
   readonly queuedBytes: number;
   readonly sentMessages: number;
   readonly sentBytes: number;
@@ -37,6 +39,10 @@ export interface MemberSample extends StateCounts {
   readonly diskFull: boolean;
   /** The share of the last minute's scheduling periods in which the CPU limit throttled the member. */
   readonly cpuThrottled: number;
+  /** The recent peak of the syncs, and the timeouts in force. 0 before the bootstrap. */
+  readonly syncPeakSeconds: number;
+  readonly electionTimeoutSeconds: number;
+  readonly diskStallSeconds: number;
   readonly ballotRound: number;
   /** Highest slot known to be chosen. */
   readonly chosenSlot: number;

@@ -304,8 +304,14 @@ export class Member {
     return this.#core.timeouts;
   }
 
-  get electionTimeoutMs(): number {
-    return this.#core.electionTimeoutMs;
+  /** This member's own sync time, and its two main timeouts in force. */
+  get timings(): { readonly syncMs: number; readonly electionTimeoutMs: number; readonly diskStallMs: number } {
+    const { syncMs, diskStallMs } = this.#core.timeouts;
+    return {
+      syncMs,
+      electionTimeoutMs: Math.round(this.#core.electionTimeoutMs),
+      diskStallMs: Math.round(diskStallMs),
+    };
   }
 
   /** The length of each bounded queue, by its name in the metrics. */

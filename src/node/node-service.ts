@@ -244,6 +244,7 @@ export class NodeService implements Service {
       security: this.#options.security(),
       diskFull: this.#member?.diskFull ?? false,
       cpuThrottled: this.#options.cpu.share,
+      ...(this.#member === null ? {} : { timings: this.#member.timings }),
       ...(etcd === null ? {} : { etcd }),
       version: this.#options.version,
       stateVersion: this.#member?.state.version ?? this.#storage.stateVersion,
@@ -269,6 +270,7 @@ export class NodeService implements Service {
           address: link?.address ?? peer.address,
           link: link?.state ?? "down",
           refused: link?.refused ?? null,
+          ...this.#member?.timeouts.latencyOf(id),
           ...this.peerClocks.statusOf(id),
         };
       });

@@ -10,7 +10,7 @@ import type { PreVoteReply } from "./messages.ts";
  */
 const LINK_LOSS_DELAY_MS = 20;
 
-/** Answers count for this many of the latest rounds of pre-votes. A round trip can be longer than the time between two. */
+/** Answers count for this many of the latest rounds of pre-votes. A round trip can span several. */
 const MAX_OPEN_PRE_VOTES = 16;
 
 /**

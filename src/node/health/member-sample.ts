@@ -1,6 +1,7 @@
 import type { Ledger } from "../../ledger/ledger.ts";
 import type { MemberSample, PeerSample } from "../../metrics/sample.ts";
 import { allMembers, type Configuration, quorumSize } from "../../paxos/configuration.ts";
+import type { Latency } from "../../paxos/interface.ts";
 import type { MemberProgress } from "../../paxos/leader.ts";
 import type { Fence } from "../../storage/folder/fence-file.ts";
 import type { MemberFolder } from "../../storage/interface.ts";
@@ -48,7 +49,10 @@ export function sampleMember(sources: SampleSources): MemberSample {
     bytesSinceSnapshot,
     snapshotBytes,
     unsyncedBytes: waitingBytes,
-    peers: samplePeers(links, slotsBehind(member, configuration)),
+    peers: samplePeers(links, slotsBehind(member, configuration), member),
+    syncPeakSeconds: (member?.timings.syncMs ?? 0) / 1_000,
+    electionTimeoutSeconds: (member?.timings.electionTimeoutMs ?? 0) / 1_000,
+    diskStallSeconds: (member?.timings.diskStallMs ?? 0) / 1_000,
     ...sampleCore(member, fence),
   };
 }
@@ -144,18 +148,22 @@ function slotsBehind(member: Member | null, configuration: Configuration): Reado
  * Makes one sample per member name. While a member is being replaced, the old and the new one share a name. Two series
  * with the same label would be ambiguous, and a label with the member id would add a series with every replacement.
  */
-function samplePeers(links: readonly LinkStatus[], lags: ReadonlyMap<string, number>): PeerSample[] {
+function samplePeers(
+  links: readonly LinkStatus[],
+  lags: ReadonlyMap<string, number>,
+  member: Member | null,
+): PeerSample[] {
   const byName = new Map<string, PeerSample>();
   for (const link of links) {
     const name = link.name === "" ? "unknown" : link.name;
-    const sample = samplePeer(name, link, lags.get(name) ?? null);
+    const sample = samplePeer(name, link, lags.get(name) ?? null, member?.timeouts.latencyOf(link.peer) ?? null);
     const other = byName.get(name);
     byName.set(name, other === undefined ? sample : merge(sample, other));
   }
   return [...byName.values()];
 }
 
-function samplePeer(name: string, link: LinkStatus, lagSlots: number | null): PeerSample {
+function samplePeer(name: string, link: LinkStatus, lagSlots: number | null, latency: Latency | null): PeerSample {
   const { queuedBytes, sentMessages, sentBytes, receivedMessages, receivedBytes, dropped, connects } = link;
   const up = link.state === "up";
   return {
@@ -163,6 +171,7 @@ function samplePeer(name: string, link: LinkStatus, lagSlots: number | null): Pe
     up,
     refused: !up && link.refused !== null,
     lagSlots,
+    roundTripSeconds: latency === null ? null : latency.roundTripMs / 1_000,
     queuedBytes,
     sentMessages,
     sentBytes,
@@ -179,6 +188,7 @@ function merge(one: PeerSample, other: PeerSample): PeerSample {
     up: one.up || other.up,
     refused: !(one.up || other.up) && (one.refused || other.refused),
     lagSlots: one.lagSlots,
+    roundTripSeconds: one.roundTripSeconds ?? other.roundTripSeconds,
     queuedBytes: one.queuedBytes + other.queuedBytes,
     sentMessages: one.sentMessages + other.sentMessages,
     sentBytes: one.sentBytes + other.sentBytes,

@@ -6,7 +6,7 @@ import type { PeerMessage } from "./peer-messages.ts";
 const WINDOW = 8;
 /** The slowest sync of this period is one sample. */
 const SYNC_PERIOD_MS = 1_000;
-/** A ping without a pong counts as lost after this time. It is far above any round trip that a cluster can work with. */
+/** A ping without a pong counts as lost after this time. No cluster works with such a round trip. */
 const PING_LOST_MS = 5_000;
 
 export interface LatencyMeterPort {
@@ -70,7 +70,7 @@ export class LatencyMeter {
   handlePong(from: MemberId, id: number, syncMicroseconds: number): void {
     const link = this.#links.get(from);
     if (link === undefined || link.pingedAtMs === null || idOf(link.pingedAtMs) !== id) return;
-    addSample(link.roundTripsMs, this.#port.nowMs() - link.pingedAtMs);
+    addSample(link.roundTripsMs, toMicrosecond(this.#port.nowMs() - link.pingedAtMs));
     link.pingedAtMs = null;
     // One slow sample is ignored. A peer that was paused once must not slow down the next failover.
     const [slowestMs = 0, roundTripMs = slowestMs] = link.roundTripsMs.toSorted((a, b) => b - a);
@@ -87,7 +87,7 @@ export class LatencyMeter {
   durable(record: number): void {
     if (this.#syncingSinceMs === null) return;
     const nowMs = this.#port.nowMs();
-    const tookMs = nowMs - this.#syncingSinceMs;
+    const tookMs = toMicrosecond(nowMs - this.#syncingSinceMs);
     this.#syncingSinceMs = record < this.#appendedThrough ? nowMs : null;
     if (nowMs - this.#periodStartMs >= SYNC_PERIOD_MS) this.#periodStartMs = nowMs;
     else if (tookMs > (this.#syncsMs.at(-1) ?? 0)) this.#syncsMs.pop();
@@ -100,6 +100,8 @@ export class LatencyMeter {
 
 /** A link has at most one ping a second, so the time of a ping identifies it. */
 const idOf = (pingedAtMs: number): number => Math.floor(Math.abs(pingedAtMs));
+
+const toMicrosecond = (ms: number): number => Math.round(ms * 1_000) / 1_000;
 
 function addSample(samples: number[], ms: number): void {
   samples.push(ms);

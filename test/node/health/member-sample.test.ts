@@ -57,6 +57,8 @@ function leader(
       bytes: { current: 100, history: 20, store: 150, heap: 5 },
     },
     memoryUse: { usedBytes: 160, quotaBytes: 1_000 },
+    timings: { syncMs: 2, electionTimeoutMs: 400, diskStallMs: 1_500 },
+    timeouts: { latencyOf: () => null },
     queues: () => ({ writes: 1 }),
     watches: { size: 0, lag: 0 },
     status: () => ({
