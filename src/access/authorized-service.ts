@@ -8,7 +8,7 @@ import type {
   PeerAddress,
   Query,
   QueryResult,
-  Readiness,
+  Health,
   Service,
   ServiceEvent,
   Status,
@@ -209,8 +209,8 @@ export class AuthorizedService implements Service {
     return this.#service.identity();
   }
 
-  readiness(): Readiness {
-    return this.#service.readiness();
+  health(): Health {
+    return this.#service.health();
   }
 
   leaderNews(): LeaderNews {

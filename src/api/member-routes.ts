@@ -75,8 +75,8 @@ export function probeRoutes(service: Service): readonly Route[] {
       probe: true,
       head: true,
       handler: (_request, reply) => {
-        const { live, reason } = service.readiness();
-        void reply.code(live ? 200 : 503).send({ live, reason });
+        // A process that answers is live. A restart would bring back neither a quorum nor a disk.
+        void reply.send({ live: true, reason: service.health().reason });
       },
     },
     {
@@ -86,8 +86,8 @@ export function probeRoutes(service: Service): readonly Route[] {
       probe: true,
       head: true,
       handler: (_request, reply) => {
-        const { ready, reason } = service.readiness();
-        void reply.code(ready ? 200 : 503).send({ ready, reason });
+        const health = service.health();
+        void reply.code(health.ready ? 200 : 503).send(health);
       },
     },
     {

@@ -1,5 +1,6 @@
 import type {
   Consistency,
+  Health,
   MemberIdentity,
   Members,
   NamedBallot,
@@ -19,6 +20,7 @@ import type { BootstrapRecord } from "../storage/interface.ts";
 
 export type {
   Consistency,
+  Health,
   KeyRecord,
   LinkState,
   MemberEntry,
@@ -38,14 +40,6 @@ export type {
 
 /** The result of a write, or an error. If the error has `outcomeUnknown`, the write may have taken effect. */
 export type WriteOutcome = Result | SynodError;
-
-export interface Readiness {
-  /** The member can serve requests: it is a voter, not fenced, not far behind, and in contact with a quorum. */
-  readonly ready: boolean;
-  /** The member does not need a restart. A fenced member is live, as a restart would not help it. */
-  readonly live: boolean;
-  readonly reason: string;
-}
 
 /** An event in the life of a member, for people and tools that follow it. `type` determines the other fields. */
 export interface ServiceEvent {
@@ -187,7 +181,7 @@ export interface Service {
    */
   reset(memberId: MemberId): Promise<void>;
 
-  readiness(): Readiness;
+  health(): Health;
 
   /**
    * Follows this member's events, starting after the event `afterId` if that is given. Missed events that are still

@@ -30,6 +30,7 @@ const MEMBER_ERRORS: ReadonlySet<string> = new Set([
   "SYNOD_ERR_DIVERGED",
   "SYNOD_ERR_NOT_BOOTSTRAPPED",
   "SYNOD_ERR_STARTING",
+  "SYNOD_ERR_DISK_STALLED",
 ]);
 
 export interface ClientOptions {

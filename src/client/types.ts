@@ -36,6 +36,16 @@ export interface NamedBallot {
   readonly memberId: string;
 }
 
+/** The health of a member. */
+export interface Health {
+  /** Its disk and its applying make progress. */
+  readonly works: boolean;
+  /** It works, votes, and can serve a linearizable read now. */
+  readonly ready: boolean;
+  /** Why it does not work, or else why it is not ready. "ok" if it is ready. */
+  readonly reason: string;
+}
+
 /**
  * A member of the configuration and its progress. The progress comes from the leader: it is null if no leader responds,
  * or if the leader has not heard from the member yet.

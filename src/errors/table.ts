@@ -125,6 +125,10 @@ export const ERRORS = {
   // The member cannot serve requests
   SYNOD_ERR_NOT_BOOTSTRAPPED: temporary(503, "This member does not belong to a cluster yet."),
   SYNOD_ERR_STARTING: temporary(503, "This member is still loading its state. The request was not executed."),
+  SYNOD_ERR_DISK_STALLED: temporary(
+    503,
+    "This member's disk does not respond. The request was not executed. Ask another member.",
+  ),
   SYNOD_ERR_STOPPING: temporary(503, "This member is shutting down. The request was not executed. Ask another member."),
   SYNOD_ERR_LEFT: temporary(
     503,

@@ -67,7 +67,7 @@ async function alarm(request: { readonly action: number; readonly alarm: number 
 }
 
 function health({ member }: Store): { readonly status: number } {
-  return { status: member.host.service.readiness().ready ? ServingStatus.serving : ServingStatus.notServing };
+  return { status: member.host.service.health().ready ? ServingStatus.serving : ServingStatus.notServing };
 }
 
 async function* followHealth(_request: unknown, store: Store): AsyncIterable<object> {

@@ -48,6 +48,8 @@ export interface MemberObserver {
   brokeRules(peer: MemberId, fault: string): void;
   /** The member's disk became full, or has free space again. */
   diskSpace(full: boolean): void;
+  /** The member's disk stopped responding, or responds again. */
+  diskStalled?(stalled: boolean): void;
   /**
    * The state of some member has reached its memory quota, or all members have room again. Only the leader reports it.
    */

@@ -1,6 +1,7 @@
 import { assert } from "../codec/assert.ts";
 import { STATE_VERSIONS } from "../codec/formats.ts";
 import type { Watch, WatchReader, WatchRequest } from "../api/service.ts";
+import type { Health } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import { ballotsEqual } from "../paxos/ballot.ts";
 import { isMember, isVoter, type MemberInfo } from "../paxos/configuration.ts";
@@ -33,6 +34,8 @@ import { DEFAULT_KEEP_HISTORY_MS, HistoryKeeper } from "./memory/history-keeper.
 import { MemoryGuard, type MemoryUse } from "./memory/memory-guard.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "./memory/memory-plan.ts";
 import { MemberSnapshots, type MemberSnapshotsPort } from "./snapshots/member-snapshots.ts";
+import { type HealthPort, MemberHealth } from "./health/member-health.ts";
+import { healthOf, type Problem } from "./health/verdict.ts";
 import { SpaceGuard } from "./health/space-guard.ts";
 import { StateAgreement } from "./health/state-agreement.ts";
 import { WatchHub } from "./watches/watch-hub.ts";
@@ -45,13 +48,15 @@ const MAX_TICK_STEPS = 3;
 const SWEEP_MS = 50;
 /** A margin that covers the rounding errors from adding up times. */
 const ROUNDING_MS = 0.001;
+/** How many messages may wait for a disk that does not respond. Further ones are dropped, as if they had been lost. */
+const MAX_STALLED_MESSAGES = 16;
 const DRAIN_POLL_MS = 5;
 /**
  * After this many election timeouts without contact, a member ends its watches. Contact is considered lost only after
  * one timeout, so that is three timeouts in total without hearing from a leader.
  */
 const LONELY_TIMEOUTS = 2;
-/** How often a member sends its peers its state checksums and disk status. */
+/** How often a member sends its peers its state checksums, disk status and health. */
 const REPORT_MS = 1_000;
 
 /**
@@ -80,6 +85,9 @@ export class Member {
   readonly #linked: LinkedPeers;
   readonly #latency: LatencyMeter;
   readonly #space: SpaceGuard;
+  readonly #health: MemberHealth;
+  /** The last slot that the log marked as chosen when this member started. */
+  readonly #replayThrough: Slot;
   readonly #raise: StateRaise;
   readonly #plan: MemoryPlan;
   readonly #memory: MemoryGuard;
@@ -131,6 +139,7 @@ export class Member {
       nonceSeed,
     });
     storage.forgetEntries();
+    this.#replayThrough = this.#core.status().chosenThrough;
     this.#left = this.#hasLeft();
     this.#maxLonelyMs = timings.electionTimeoutMs * LONELY_TIMEOUTS;
     this.#awake = new AwakeTime(clock.nowMs(), timings.tickMs * MAX_TICK_STEPS);
@@ -146,6 +155,7 @@ export class Member {
       measured: (member, latency) => this.#core.step({ type: "latency", member, latency }),
     });
     this.#space = new SpaceGuard(this.self, this.#spacePort());
+    this.#health = new MemberHealth(this.self, this.#core, this.#healthPort());
     this.#memory = new MemoryGuard(memory.quotaBytes, this.#memoryPort());
     this.#history = new HistoryKeeper(this.#historyPort(), { keepMs, maxBytes: memory.historyBytes });
     this.#writes = new WriteRouter(this.#writePort(), nonceSeed, {
@@ -195,6 +205,23 @@ export class Member {
     this.#schedule();
   }
 
+  /**
+   * Starts a read that needs no other member. After a restart it waits until the log is replayed, so that no client
+   * sees the state go back (rule 11a, no read before the replay).
+   */
+  readLocally(answer: ReadAnswer): void {
+    const refusal = this.#refusal();
+    if (refusal !== null || !this.replaying) return answer(refusal);
+    this.#reads.submitAt(this.#replayThrough, (error) =>
+      answer(this.#refusal() ?? (error === null ? null : new SynodError("SYNOD_ERR_STARTING"))),
+    );
+  }
+
+  /** Whether this member has yet to apply entries that its log marked as chosen when it started. */
+  get replaying(): boolean {
+    return this.#applier.slot < this.#replayThrough;
+  }
+
   /** Begins a watch. Throws a `SynodError` if this member cannot serve it now. */
   watch(request: WatchRequest, reader: WatchReader): Watch {
     const refusal = this.#watchRefusal();
@@ -225,6 +252,7 @@ export class Member {
   #watchRefusal(): SynodError | null {
     const refusal = this.#refusal();
     if (refusal !== null) return refusal;
+    if (this.replaying) return new SynodError("SYNOD_ERR_STARTING");
     if (this.#core.status().inContact) this.#contactMs = this.#awake.awakeMs;
     if (this.#awake.awakeMs - this.#contactMs > this.#maxLonelyMs) return new SynodError("SYNOD_ERR_NO_LEADER");
     return null;
@@ -266,7 +294,27 @@ export class Member {
     if (this.#left) return new SynodError("SYNOD_ERR_LEFT");
     if (this.#applier.replacing) return new SynodError("SYNOD_ERR_STARTING");
     if (this.#agreement.undecided || this.#applier.paused) return new SynodError("SYNOD_ERR_DIVERGED");
+    if (this.#health.diskStalled) return new SynodError("SYNOD_ERR_DISK_STALLED");
     return null;
+  }
+
+  #ownProblem(): Problem | null {
+    if (this.#stopped) return "stopping";
+    if (this.#fence !== null) return "fenced";
+    if (this.#applier.paused) return "diverged";
+    if (this.#left) return "removed";
+    if (this.#applier.replacing || this.replaying) return "loading";
+    return this.#agreement.undecided ? "disputed" : null;
+  }
+
+  /** Whether this member works, and whether it is ready (rule 9a, health). */
+  health(): Health {
+    return healthOf(this.#health.problem());
+  }
+
+  /** Whether `member` works, as far as this member knows. A peer that has not reported counts as working. */
+  works(member: MemberId): boolean {
+    return member === this.self ? this.health().works : this.#health.peerWorks(member);
   }
 
   get refusal(): SynodError | null {
@@ -338,10 +386,10 @@ export class Member {
   refuseSuccessor(target: MemberId): SynodError | null {
     if (!isVoter(this.#core.configuration, target))
       return new SynodError("SYNOD_ERR_NO_SUCH_MEMBER", "Only a voter can lead. GET /v1/members lists the voters.");
-    if (target === this.self || this.#core.inContactWith(target)) return null;
+    if (target === this.self || (this.#core.inContactWith(target) && this.works(target))) return null;
     return new SynodError(
       "SYNOD_ERR_NO_SUCCESSOR",
-      "That member is not responding, so it cannot lead. Nothing was changed. Restart or reconnect it, or replace it if it is fenced.",
+      "That member does not respond or does not work, so it cannot lead. Nothing was changed. Restart or reconnect it, or replace it if it is fenced.",
     );
   }
 
@@ -358,8 +406,8 @@ export class Member {
       return;
     }
     const fault = faultOfPeer(message, this.#parts.bootstrap.cluster, (paxos) => this.#core.faultIn(from, paxos));
-    if (fault === null) this.#handle(from, message);
-    else this.#refusePeer(from, fault);
+    if (fault !== null) this.#refusePeer(from, fault);
+    else if (this.#health.mayTake(message)) this.#handle(from, message);
     this.#schedule();
   }
 
@@ -387,6 +435,8 @@ export class Member {
       case "disk":
         this.#parts.links.noteRecords?.(from, message.records);
         return this.#space.peerReported(from, message.full);
+      case "health":
+        return this.#health.peerReported(from, message);
       case "admitState":
         return this.#raise.asked(from, message.version);
       case "stateAdmitted":
@@ -415,6 +465,7 @@ export class Member {
   /** A link to `peer` is up, and both sides use `version` of the message format. */
   linkUp(peer: MemberId, version: number): void {
     this.#linked.up(peer, version);
+    this.#health.linkUp(peer);
     this.#space.report([peer]);
     this.#memory.report([peer]);
     this.#latency.linkUp(peer);
@@ -427,6 +478,7 @@ export class Member {
     this.#linked.down(peer);
     this.#space.forget(peer);
     this.#latency.linkDown(peer);
+    this.#health.linkDown(peer);
     this.#core.step({ type: "linkDown", peer });
     this.#writes.linkClosed(peer);
     this.#memberRequests.linkClosed(peer);
@@ -439,6 +491,7 @@ export class Member {
     if (this.#stopped) return;
     this.#latency.durable(record);
     this.#core.step({ type: "durable", record });
+    this.#health.diskResponded();
     for (const message of this.#held.release(record)) this.#linked.transmit(message);
     // Flush at once: a whole batch of writes waits for this acknowledgement. There is only one per sync, so waiting
     // would batch nothing.
@@ -513,8 +566,10 @@ export class Member {
     const startedMs = this.#clock.nowMs();
     const moreWrites = !this.#core.collects && this.#writes.route();
     this.#reads.route();
-    this.#carryOut(this.#core.takeEffects());
+    const effects = this.#core.takeEffects();
+    this.#carryOut(effects);
     const moreToApply = this.#applier.run();
+    this.#health.turnEnded(effects.events.length > 0);
     this.#reads.release();
     this.#watches.changed();
     if (this.#writes.holdsBack) this.#forwardedWrites.flush();
@@ -542,8 +597,8 @@ export class Member {
       this.#parts.storage.append(effects.records, effects.firstRecord);
     }
     for (const message of effects.messages) {
-      if (this.#held.mustWait(message)) this.#held.add(message);
-      else this.#linked.transmit(message);
+      if (!this.#held.mustWait(message)) this.#linked.transmit(message);
+      else if (!this.#health.diskStalled || this.#held.size < MAX_STALLED_MESSAGES) this.#held.add(message);
     }
     this.#applier.push(effects.chosen);
     for (const { proposalId, failure } of effects.failedProposals) this.#writes.failed(proposalId, failure);
@@ -556,7 +611,10 @@ export class Member {
       this.#followConfiguration();
     for (const read of effects.logReads) this.#logServer.serve(read);
     if (effects.fetchSnapshot !== null) this.#snapshots.fetch(effects.fetchSnapshot.from, effects.fetchSnapshot.slot);
-    if (effects.events.some(({ type }) => type === "leaderChanged")) this.#probeFormerLeaders();
+    if (effects.events.some(({ type }) => type === "leaderChanged")) {
+      this.#probeFormerLeaders();
+      this.#health.leaderChanged();
+    }
     this.#publish(effects.events);
     // Run another turn: writes that were definitely not executed go to the next leader, if there is one by then.
     if (effects.failedProposals.length > 0 || effects.events.length > 0) this.#schedule();
@@ -649,6 +707,7 @@ export class Member {
     this.#reportedAtMs = nowMs;
     this.#noteFirstContact();
     this.#agreement.report();
+    this.#health.tick();
     this.#space.tick();
     this.#raise.advance();
     this.#memory.tick();
@@ -728,7 +787,7 @@ export class Member {
     const { slot, paused, canSnapshot, state } = this.#applier;
     if (paused || this.#agreement.undecided || !canSnapshot || slot <= this.#core.status().snapshotSlot) return null;
     // After a restart, replay the log on disk first. A snapshot taken halfway would barely shorten it.
-    if (slot < this.#parts.storage.recovered.chosenThrough) return null;
+    if (this.replaying) return null;
     state.forgetWork();
     return { handle: { ...this.#applier.handle(), promised: this.#core.ballot }, snapshot: state.snapshot() };
   }
@@ -812,6 +871,20 @@ export class Member {
       send: (to, message) => this.#linked.send(to, message),
       step: (input) => this.#core.step(input),
       requestSnapshot: () => this.#snapshots.request(),
+    };
+  }
+
+  #healthPort(): HealthPort {
+    return {
+      nowMs: () => this.#awake.awakeMs,
+      ownProblem: () => this.#ownProblem(),
+      appliedSlot: () => this.#applier.slot,
+      stats: () => this.#parts.storage.stats(),
+      send: (to, message) => this.#linked.send(to, message),
+      diskStalled: (stalled) => {
+        this.#parts.observer.diskStalled?.(stalled);
+        if (stalled) this.#reads.stop(new SynodError("SYNOD_ERR_DISK_STALLED"));
+      },
     };
   }
 

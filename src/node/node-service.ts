@@ -9,7 +9,6 @@ import type {
   Members,
   PeerAddress,
   Query,
-  Readiness,
   QueryResult,
   Service,
   ServiceEvent,
@@ -22,7 +21,7 @@ import type {
 } from "../api/service.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Fetch } from "../client/http-call.ts";
-import type { SecurityStatus } from "../client/types.ts";
+import type { Health, SecurityStatus } from "../client/types.ts";
 import { MemberMetrics, type MemberSample } from "../metrics/metrics.ts";
 import { shareScrapes } from "../metrics/shared-scrapes.ts";
 import { ZERO_BALLOT } from "../paxos/ballot.ts";
@@ -48,7 +47,7 @@ import type { Ledger } from "../ledger/ledger.ts";
 import type { CpuThrottling } from "./health/cpu-throttling.ts";
 import { PeerClocks } from "./peers/peer-clocks.ts";
 import { sampleMember } from "./health/member-sample.ts";
-import { judgeReadiness } from "./health/readiness.ts";
+import { healthOf } from "./health/verdict.ts";
 import { checkReset } from "./members/reset.ts";
 
 /** How long to wait for a leadership transfer. */
@@ -200,7 +199,7 @@ export class NodeService implements Service {
     };
     // A lagging member may not have reached this revision yet.
     const mayLag = query.type === "range" && query.revision > member.state.revision;
-    if (consistency === "local" && !mayLag) return finish(member.refusal);
+    if (consistency === "local" && !mayLag) return member.readLocally(finish);
     member.read(finish);
   }
 
@@ -333,18 +332,9 @@ export class NodeService implements Service {
     await this.#options.reset();
   }
 
-  readiness(): Readiness {
-    if (this.fence !== null) return { ready: false, live: true, reason: this.fence.reason };
-    if (this.#member === null) {
-      return {
-        ready: false,
-        live: true,
-        reason: this.#storage.bootstrap === null ? "not bootstrapped" : "restoring its state",
-      };
-    }
-    const refusal = this.#member.refusal;
-    if (refusal !== null) return { ready: false, live: true, reason: refusal.message };
-    return judgeReadiness(this.#member.status(), this.#member.appliedSlot);
+  health(): Health {
+    if (this.fence !== null) return { ...healthOf("fenced"), reason: this.fence.reason };
+    return this.#member?.health() ?? healthOf(this.#storage.bootstrap === null ? "notBootstrapped" : "loading");
   }
 
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {
@@ -385,7 +375,7 @@ export class NodeService implements Service {
       links: this.#links(),
       configuration: this.configuration,
       fence: this.fence,
-      ready: this.readiness().ready,
+      ready: this.health().ready,
       version: this.#options.version,
       cpuThrottled: this.#options.cpu.share,
       ledger: this.#options.ledger,

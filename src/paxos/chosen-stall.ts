@@ -39,6 +39,11 @@ export class ChosenStall {
     this.#ballot = promised;
   }
 
+  /** For how many milliseconds accepted slots have waited without any progress, as of the last update. */
+  get waitMs(): number {
+    return this.#waitingSinceMs === null ? 0 : this.#context.nowMs - this.#waitingSinceMs;
+  }
+
   /** Whether an accepted slot has been waiting for `chosenStallMs` without any progress. */
   isStalled(): boolean {
     this.update();

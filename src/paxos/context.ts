@@ -14,6 +14,9 @@ export interface Context {
   readonly thrifty: boolean;
   readonly outbox: Outbox;
   readonly log: ReplicaLog;
+  /** The members that do not work, and those that lag (rule 9a, health). Only `PaxosCore` sets them. */
+  readonly sick: Set<MemberId>;
+  readonly behind: Set<MemberId>;
   /** The time and the random number of the last tick. Only `PaxosCore` sets them. */
   nowMs: number;
   random: number;

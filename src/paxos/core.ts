@@ -108,6 +108,10 @@ export interface CoreStatus {
   readonly configurationDone: boolean | null;
   readonly unchosenBytes: number;
   readonly pendingProposals: number;
+  /** For how many milliseconds records have waited for the disk without any progress. 0: none waits. */
+  readonly diskWaitMs: number;
+  /** For how many milliseconds accepted slots have waited to be chosen without any progress. 0: none waits. */
+  readonly chosenWaitMs: number;
 }
 
 /**
@@ -171,6 +175,8 @@ export class PaxosCore {
       thrifty: options.thrifty ?? false,
       outbox: this.#outbox,
       log: new ReplicaLog(recovered),
+      sick: new Set(),
+      behind: new Set(),
       nowMs: 0,
       random: 0,
       configuration,
@@ -208,6 +214,8 @@ export class PaxosCore {
       configurationDone: this.#leader?.configurationDone ?? null,
       unchosenBytes: this.#leader?.unchosenBytes ?? 0,
       pendingProposals: this.#proposals.size,
+      diskWaitMs: this.#diskStall.waitMs,
+      chosenWaitMs: this.#chosenStall.waitMs,
     };
   }
 
@@ -272,6 +280,11 @@ export class PaxosCore {
   /** Whether some entries above the newest snapshot are only on disk. */
   get hasEvicted(): boolean {
     return this.#context.log.cutThrough > this.#context.log.snapshotSlot;
+  }
+
+  /** As in `CoreStatus`. Cheap enough to call in every turn. */
+  get knownChosenThrough(): Slot {
+    return this.#learner.knownChosenThrough;
   }
 
   /** The configuration in force. */
@@ -342,6 +355,11 @@ export class PaxosCore {
         return;
       case "peerDisk":
         return this.#election.setPeerDiskFull(input.peer, input.full);
+      case "health":
+        return this.#noteHealth(input.member, input);
+      case "probeDisk":
+        if (!this.#fenced) this.#diskStall.probeIfQuiet();
+        return;
       case "logRead":
         return this.#answerFromDisk(input.read, input.values);
       case "snapshotTaken":
@@ -795,7 +813,16 @@ export class PaxosCore {
     else this.#outbox.send(peer, { type: "needsSnapshot", snapshotSlot: request.fromSlot });
   }
 
+  #noteHealth(member: MemberId, health: { readonly works: boolean; readonly behind: boolean }): void {
+    const { sick, behind } = this.#context;
+    if (health.works) sick.delete(member);
+    else sick.add(member);
+    if (health.behind) behind.add(member);
+    else behind.delete(member);
+  }
+
   #linkChanged(peer: MemberId, up: boolean): void {
+    if (!up) this.#noteHealth(peer, { works: true, behind: false });
     if (up) this.#linksDown.delete(peer);
     else this.#linksDown.add(peer);
     this.#leader?.linkChanged(peer, up);

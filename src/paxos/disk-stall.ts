@@ -1,5 +1,8 @@
 import type { Context } from "./context.ts";
 
+/** A disk that responded within this time needs no probe. */
+const QUIET_MS = 500;
+
 /**
  * Detects when this member's disk no longer responds (rule 9, stalled disk): records are waiting, and none became
  * durable for `diskStallMs`. An idle leader writes a probe periodically; otherwise a dead disk would go unnoticed until
@@ -32,6 +35,11 @@ export class DiskStall {
     this.#recordedAtMs = nowMs;
   }
 
+  /** For how many milliseconds records have waited without any progress. 0: none waits. */
+  get waitMs(): number {
+    return this.#durable < this.#recordedThrough ? this.#context.nowMs - this.#progressAtMs : 0;
+  }
+
   isStalled(): boolean {
     const { nowMs, timeouts } = this.#context;
     return this.#durable < this.#recordedThrough && nowMs - this.#progressAtMs >= timeouts.diskStallMs;
@@ -47,6 +55,12 @@ export class DiskStall {
     const { diskStallMs } = this.#context.timeouts;
     const stalledAtMs = this.#durable < this.#recordedThrough ? this.#progressAtMs + diskStallMs : Infinity;
     return Math.min(stalledAtMs, this.#recordedAtMs + diskStallMs / 2);
+  }
+
+  /** Writes a probe unless a record is waiting, or became durable a moment ago. */
+  probeIfQuiet(): void {
+    const { outbox, nowMs } = this.#context;
+    if (this.#durable === outbox.lastRecord && nowMs - this.#progressAtMs >= QUIET_MS) outbox.record({ type: "probe" });
   }
 
   /** Writes a probe if nothing was recorded for half of `diskStallMs`. */

@@ -44,6 +44,13 @@ export type Input =
   /** Whether a peer's disk is full. Valid until the link to that peer closes. */
   | { readonly type: "peerDisk"; readonly peer: MemberId; readonly full: boolean }
   /**
+   * The health of a member, which may be this one (rule 9a, health). Valid until the link to it closes. It decides
+   * which membership changes are safe and who may take over, and never what counts as a quorum.
+   */
+  | { readonly type: "health"; readonly member: MemberId; readonly works: boolean; readonly behind: boolean }
+  /** Write a probe if the disk is idle, to find out whether it still responds. */
+  | { readonly type: "probeDisk" }
+  /**
    * The result of a `LogRead`: the values of consecutive slots, from the first one that was requested. There are none
    * if a snapshot covers that slot by now.
    */
@@ -144,9 +151,9 @@ export type ChangeFailure =
   | "changePending"
   /** The members have changed since the change was planned. */
   | "stalePlan"
-  /** The learner has not caught up, or the leader has no contact with it. */
+  /** The learner has not caught up or does not work, or the leader has no contact with it. */
   | "learnerLags"
-  /** The leader has no contact with a quorum of the new configuration. */
+  /** Too few voters of the new configuration are in contact and work to form a quorum. */
   | "noLiveQuorum"
   /** The change removes this leader, and no other voter was able to take over. */
   | "noSuccessor"

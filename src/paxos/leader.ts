@@ -652,6 +652,7 @@ export class Leader {
     for (const { id } of this.#context.configuration.voters) {
       const progress = this.#peers.get(id);
       if (progress === undefined || !progress.linkUp || !this.#isInContact(progress) || !fits(id)) continue;
+      if (this.#context.sick.has(id)) continue;
       if (best === null || progress.through > best.through) best = progress;
     }
     return best?.peer ?? null;

@@ -204,8 +204,12 @@ export class Reconfiguration {
     { progressOf }: LeaderView,
   ): ChangeFailure | null {
     if (change.type === "promote" && !this.isCaughtUp(progressOf(change.memberId))) return "learnerLags";
-    const isAlive = (voter: MemberId): boolean => voter === this.#context.self || this.#isAlive(progressOf(voter));
-    return force || isQuorum(next, isAlive) ? null : "noLiveQuorum";
+    const { self, sick, configuration } = this.#context;
+    // Adding or removing a learner risks no quorum. It must stay possible, because it is how a sick voter is replaced.
+    const keepsVoters = change.type !== "promote" && next.voters.length === configuration.voters.length;
+    const counts = (voter: MemberId): boolean =>
+      (voter === self || this.#isAlive(progressOf(voter))) && (keepsVoters || !sick.has(voter));
+    return force || isQuorum(next, counts) ? null : "noLiveQuorum";
   }
 
   #isAlive(progress: Progress | undefined): boolean {
@@ -213,9 +217,10 @@ export class Reconfiguration {
     return progress?.heard === true && nowMs - progress.heardAtMs <= timeouts.contactMs(progress.peer);
   }
 
-  /** Whether a member is in contact and close enough to the end of the log to vote (rule 17, learner first). */
+  /** Whether a member is in contact, works, and has caught up well enough to vote (rule 17, learner first). */
   isCaughtUp(progress: Progress | undefined): boolean {
     if (progress === undefined || progress.answeredNonce === 0 || !this.#isAlive(progress)) return false;
+    if (this.#context.sick.has(progress.peer) || this.#context.behind.has(progress.peer)) return false;
     return this.#context.log.chosenThrough - progress.chosenThrough <= MAX_LEARNER_LAG_SLOTS;
   }
 

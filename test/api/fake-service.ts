@@ -9,7 +9,7 @@ import type {
   Membership,
   PeerAddress,
   Query,
-  Readiness,
+  Health,
   QueryResult,
   Service,
   ServiceEvent,
@@ -83,7 +83,7 @@ export class FakeService implements Service {
   refuse: (request: number) => SynodError | null = () => null;
   /** Returns an error for the request with this number to execute it but lose its result. */
   mislay: (request: number) => SynodError | null = () => null;
-  ready: Readiness = { ready: true, live: true, reason: "serving" };
+  ready: Health = { works: true, ready: true, reason: "ok" };
   cluster: string | null = null;
   thrown: Error | null = null;
   /** Two services with the same state are two members of a cluster that never lag. */
@@ -215,7 +215,7 @@ export class FakeService implements Service {
     this.resets += 1;
   }
 
-  readiness(): Readiness {
+  health(): Health {
     return this.ready;
   }
 

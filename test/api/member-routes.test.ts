@@ -88,18 +88,18 @@ describe("bootstrap", () => {
 });
 
 describe("probes and metrics", () => {
-  it("/healthz and /readyz answer 200 or 503, as the member says", async () => {
+  it("/readyz answers 200 or 503, as the member says, and /healthz always 200", async () => {
     const { url, service } = await startApi();
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
     expect((await fetch(`${url}/readyz`)).status).toBe(200);
-    service.ready = { ready: false, live: true, reason: "no leader is known" };
+    service.ready = { works: true, ready: false, reason: "no leader is known" };
     expect((await fetch(`${url}/healthz`)).status).toBe(200);
     expect(await json(fetch(`${url}/readyz`))).toEqual({
       status: 503,
-      body: { ready: false, reason: "no leader is known" },
+      body: { works: true, ready: false, reason: "no leader is known" },
     });
-    service.ready = { ready: false, live: false, reason: "stuck" };
-    expect((await fetch(`${url}/healthz`)).status).toBe(503);
+    service.ready = { works: false, ready: false, reason: "its disk does not respond" };
+    expect((await fetch(`${url}/healthz`)).status).toBe(200);
   });
 
   it("/metrics has the member's metrics", async () => {

@@ -28,18 +28,17 @@ export function json(status: number, body: object): Page {
 }
 
 async function health(member: EtcdMember, query: URLSearchParams): Promise<Page> {
-  const reason = await findProblem(member, query);
+  const reason = findProblem(member, query);
   return json(reason === "" ? 200 : 503, { health: String(reason === ""), reason });
 }
 
-async function findProblem(member: EtcdMember, query: URLSearchParams): Promise<string> {
+function findProblem(member: EtcdMember, query: URLSearchParams): string {
   if (hasNoSpace(member) && !query.getAll("exclude").includes("NOSPACE")) return "ALARM NOSPACE";
+  // Liveness probes ask in this way, for example those of kubeadm.
   if (query.get("serializable") === "true") return "";
-  if (!member.hasLeader) return "RAFT NO LEADER";
-  return member.catchUp().then(
-    () => "",
-    (error: Error) => `RANGE ERROR:${error.message}`,
-  );
+  const { works, ready, reason } = member.host.service.health();
+  if (works && !member.hasLeader) return "RAFT NO LEADER";
+  return ready ? "" : `RANGE ERROR:${reason}`;
 }
 
 /** A probe's page, plus a subpage for each of its checks. */
@@ -50,10 +49,11 @@ function probePages(path: string, checks: readonly Check[]): [string, PageHandle
 
 function probe(checks: readonly Check[]): PageHandler {
   return async ({ host }, query) => {
-    const { live, ready, reason } = host.service.readiness();
+    const { ready, reason } = host.service.health();
     const { fenced, role } = host.service.status();
     const passes = {
-      serializable_read: live,
+      // This is the check of /livez. A restart would bring back neither a quorum nor a disk.
+      serializable_read: true,
       linearizable_read: ready,
       data_corruption: fenced === null,
       non_learner: role !== "learner",

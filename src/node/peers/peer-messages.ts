@@ -14,6 +14,7 @@ import {
   writeMemberRequest,
 } from "../members/member-request-codec.ts";
 import type { MemberAnswer, MemberRequest } from "../members/member-requests.ts";
+import { type HealthReport, readProblem, writeProblem } from "../health/verdict.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
 import { readResult, writeResult, type Result } from "../../state/results.ts";
 
@@ -51,6 +52,8 @@ export type PeerMessage =
    * 15, full disk).
    */
   | { readonly type: "disk"; readonly records: number; readonly full: boolean }
+  /** The sender's health (rule 9a, health). Sent every second, and when it changes. */
+  | ({ readonly type: "health" } & HealthReport)
   /** The leader asks a member to lock out releases that do not support this state version. */
   | { readonly type: "admitState"; readonly version: number }
   /** The member confirms that it has locked out those releases (rule 25a, rolling updates). */
@@ -77,6 +80,7 @@ const STATE_ADMITTED = 11;
 const MEMORY = 12;
 const PING = 13;
 const PONG = 14;
+export const HEALTH = 15;
 
 /**
  * Most messages are small. They share buffers of this size, because allocating memory for each one costs more than
@@ -122,6 +126,11 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
         .u8(DISK)
         .u53(message.records)
         .u8(message.full ? 1 : 0)
+        .take();
+    case "health":
+      return writeProblem(writer.u8(HEALTH), message.problem)
+        .u8(message.behind ? 1 : 0)
+        .u8(message.hears ? 1 : 0)
         .take();
     case "admitState":
       return writer.u8(ADMIT_STATE).u32(message.version).take();
@@ -190,6 +199,8 @@ function readNodeMessage(reader: ByteReader, kind: number): PeerMessage {
       return { type: "memberAnswer", id: reader.u53(), answer: readMemberAnswer(reader) };
     case DISK:
       return { type: "disk", records: reader.u53(), full: reader.boolean() };
+    case HEALTH:
+      return { type: "health", problem: readProblem(reader), behind: reader.boolean(), hears: reader.boolean() };
     case ADMIT_STATE:
       return { type: "admitState", version: reader.u32() };
     case STATE_ADMITTED:
@@ -245,6 +256,7 @@ const URGENT: ReadonlySet<PeerMessage["type"]> = new Set([
   "memberAnswer",
   "checksum",
   "disk",
+  "health",
   "memory",
   "ping",
   "pong",

@@ -30,6 +30,11 @@ export function memberObserver(service: NodeService, log: Logger): Omit<MemberOb
       else log.info("the disk has free space again");
       service.noteDiskSpace(full);
     },
+    diskStalled: (stalled) => {
+      if (stalled)
+        log.error("SYNOD_ERR_DISK_STALLED: the disk does not respond; this member serves no clients until it does");
+      else log.info("the disk responds again");
+    },
     memorySpace: (full) => {
       if (full)
         log.warn("SYNOD_ERR_NO_SPACE: the state has reached a member's memory quota; writes that grow it are refused");

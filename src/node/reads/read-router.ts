@@ -64,6 +64,16 @@ export class ReadRouter {
     this.#waiting.push({ answer, deadlineMs: this.#port.nowMs() + this.#limits.timeoutMs });
   }
 
+  /** Holds a read until `slot` is applied, without asking the leader. */
+  submitAt(slot: number, answer: ReadAnswer): void {
+    if (this.#held >= this.#limits.maxReads) return answer(new SynodError("SYNOD_ERR_BUSY"));
+    this.#held += 1;
+    const read = { answer, deadlineMs: this.#port.nowMs() + this.#limits.timeoutMs };
+    const waiting = this.#confirmed.find((confirmed) => confirmed.slot === slot);
+    if (waiting === undefined) this.#confirm(slot, [read]);
+    else waiting.reads.push(read);
+  }
+
   /** Sends the core one request for all reads since the last turn, if there is a leader. */
   route(): void {
     if (this.#waiting.length === 0 || !this.#port.knowsLeader()) return;
@@ -83,7 +93,11 @@ export class ReadRouter {
       this.#waiting = [...reads, ...this.#waiting];
       return;
     }
-    this.#confirmed.push({ slot: outcome.slot, reads });
+    this.#confirm(outcome.slot, reads);
+  }
+
+  #confirm(slot: number, reads: Read[]): void {
+    this.#confirmed.push({ slot, reads });
     // Nearly sorted already: slots only decrease when the leader changes.
     this.#confirmed.sort((a, b) => a.slot - b.slot);
   }

@@ -5,7 +5,7 @@ import { checkNamed } from "../../node/members/bootstrap-check.ts";
 import { Member } from "../../node/member.ts";
 import type { MemberObserver } from "../../node/member-parts.ts";
 import { PEER_CODEC, type PeerCodec } from "../../node/peers/peer-codec.ts";
-import { CHECKSUM, DISK, FORWARD, FORWARDED, PAXOS, type PeerMessage } from "../../node/peers/peer-messages.ts";
+import { CHECKSUM, DISK, FORWARD, FORWARDED, HEALTH, PAXOS, type PeerMessage } from "../../node/peers/peer-messages.ts";
 import { restoreState } from "../../node/apply/restore-state.ts";
 import { SNAPSHOT_PART_BYTES } from "../../node/snapshots/snapshot-server.ts";
 import { type MemberId, memberId, NO_MEMBER_ID } from "../../paxos/ids.ts";
@@ -62,7 +62,7 @@ const NOTICE_MS = 50;
 /** Errors that an undamaged disk can cause at startup. */
 const TRANSIENT_ERRORS: ReadonlySet<unknown> = new Set(["SYNOD_ERR_DISK", "SYNOD_ERR_NO_SPACE", "EIO", "ENOSPC"]);
 /** First bytes of messages that never settle a promise. Other messages, such as snapshot parts, can settle one. */
-const NEVER_WAITED_FOR: ReadonlySet<number | undefined> = new Set([PAXOS, FORWARD, FORWARDED, CHECKSUM, DISK]);
+const NEVER_WAITED_FOR: ReadonlySet<number | undefined> = new Set([PAXOS, FORWARD, FORWARDED, CHECKSUM, DISK, HEALTH]);
 /** Messages that rely on the sender remembering its promises. */
 const VOTING_MESSAGES: ReadonlySet<Message["type"]> = new Set([
   "prepare",

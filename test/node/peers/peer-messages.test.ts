@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { DecodeError } from "../../../src/codec/byte-reader.ts";
 import { ByteWriter } from "../../../src/codec/byte-writer.ts";
+import { PROBLEMS } from "../../../src/node/health/verdict.ts";
 import { SynodError } from "../../../src/errors/synod-error.ts";
 import { ERRORS, type ErrorCode } from "../../../src/errors/table.ts";
 import {
@@ -18,7 +19,7 @@ import { memberIdOf } from "../../../src/scenario/names.ts";
 import type { Result } from "../../../src/state/results.ts";
 import { anyBallot, anyConfiguration, anyMemberId, anyMessage, anyNumber, anySlot } from "../../paxos/arbitraries.ts";
 
-const KINDS = 15;
+const KINDS = 16;
 const anyBytes = fc.uint8Array({ maxLength: 40 });
 const anyChecksum = fc.nat({ max: 0xffffffff });
 const anyCode = fc.constantFrom(...(Object.keys(ERRORS) as ErrorCode[]));
@@ -82,6 +83,7 @@ const anyPeerMessage: fc.Arbitrary<PeerMessage> = fc.oneof(
   fc.record({ type: type("checksum"), slot: anySlot, checksum: anyChecksum }),
   fc.record({ type: type("memberRequest"), id: anyNumber, request: anyMemberRequest }),
   fc.record({ type: type("memberAnswer"), id: anyNumber, answer: anyMemberAnswer }),
+  fc.record({ type: type("health"), problem: fc.constantFrom(...PROBLEMS), behind: fc.boolean(), hears: fc.boolean() }),
   fc.record({ type: type("disk"), records: anySlot, full: fc.boolean() }),
   fc.record({ type: type("admitState"), version: fc.nat() }),
   fc.record({ type: type("stateAdmitted"), version: fc.nat() }),

@@ -30,5 +30,5 @@ it("a process that is stopping refuses a bootstrap", async () => {
 it("a process that stops during a bootstrap leaves no member running on its closed folder", async () => {
   const { node, bootstrap } = await start();
   await Promise.all([bootstrap(), node.stop()]);
-  expect(node.service.readiness().reason).toMatch(/shutting down/);
+  expect(node.service.health().reason).toMatch(/shutting down/);
 });

@@ -2,6 +2,7 @@ import { expect, it, vi } from "vitest";
 import { encodeValue } from "../../../src/paxos/value.ts";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
 import { type Slot, slot } from "../../../src/paxos/ids.ts";
+import { ALL_KEYS } from "../../../src/state/key-range.ts";
 import { put } from "../../state/helpers.ts";
 import { LEADER, LoneMember } from "../lone-member.ts";
 
@@ -31,4 +32,21 @@ it("a restarted member applies the log that it found on disk before it takes a s
   expect(lone.member.appliedSlot).toBeLessThan(ENTRIES / 2);
   while (slots.length === 0) await lone.passes(100);
   expect(slots[0]).toBe(ENTRIES);
+});
+
+it("a restarted member answers no local read and no watch until it has replayed its log, and needs no leader for that", async () => {
+  const value = encodeValue({ kind: "commands", origin: ballot, commands: [put("k", "v")] });
+  const entries = Array.from({ length: ENTRIES }, (_, index) => {
+    return { slot: slot(index + 1), ballot, value, learned: false };
+  });
+  const lone = new LoneMember({
+    recovered: { promised: ZERO_BALLOT, ownRound: 0, snapshot: null, entries, chosenThrough: slot(ENTRIES) },
+  });
+  const { member } = lone;
+  const read = new Promise((resolve) => member.readLocally((error) => resolve(error ?? member.appliedSlot)));
+  const request = { ...ALL_KEYS, from: { revision: 1, skip: 0 } };
+  expect(() => member.watch(request, { take: () => true, ended: () => {} })).toThrow(/still loading/);
+  expect(member.health()).toEqual({ works: true, ready: false, reason: "it is loading its state" });
+  expect(await read).toBe(ENTRIES);
+  expect(lone.records).toEqual([]);
 });

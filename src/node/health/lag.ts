@@ -1,0 +1,42 @@
+/**
+ * Measures how far a member's state is behind the cluster's, in time. A count of slots says little: a slot can hold one
+ * byte or several MiB, and a busy cluster fills thousands in a second.
+ *
+ * The member takes the highest slot that it knows to be chosen as its target, and measures how long it takes to apply
+ * that slot. A linearizable read would wait just as long. Then it takes the next target.
+ */
+export class Lag {
+  /** The slot to reach; null while everything that is known to be chosen is applied. */
+  #target: number | null = null;
+  #sinceMs = 0;
+  /** How long the last target took. Infinity until the first is reached, because the state can be hours old. */
+  #tookMs = Infinity;
+
+  /** Call this when the leader changes: the member may have missed a lot. */
+  reset(): void {
+    this.#target = null;
+    this.#tookMs = Infinity;
+  }
+
+  /** Call this after each turn in which the member knows a leader. */
+  update(applied: number, chosen: number, nowMs: number): void {
+    if (applied >= chosen) {
+      this.#target = null;
+      this.#tookMs = 0;
+    } else if (this.#target === null || applied >= this.#target) {
+      if (this.#target !== null) this.#tookMs = nowMs - this.#sinceMs;
+      this.#target = chosen;
+      this.#sinceMs = nowMs;
+    }
+  }
+
+  /** Whether the member has reached a target since the last reset. */
+  get isKnown(): boolean {
+    return this.#tookMs !== Infinity;
+  }
+
+  /** The lag in milliseconds; Infinity if it is not known. */
+  ms(nowMs: number): number {
+    return Math.max(this.#tookMs, this.#target === null ? 0 : nowMs - this.#sinceMs);
+  }
+}
