@@ -1,3 +1,6 @@
+import { slowestStepMs } from "./climate.ts";
+import { BACKLOG_BYTES, type Plan } from "./plan.ts";
+
 /** How long the cluster may take for what the checkers expect, in simulated milliseconds. */
 export interface Bounds {
   /**
@@ -15,10 +18,19 @@ export interface Bounds {
   readonly lateLeaseMs: number;
   /** A gap this long between entries means that no leader is serving. Slow disks and links delay entries, too. */
   readonly silentMs: number;
+  /** A request at a member of a working quorum succeeds within this time. */
+  readonly requestMs: number;
+  /** Links that are cut have closed after this time. */
+  readonly noticeMs: number;
+  /** The writes of a backlog end within this time. */
+  readonly backlogMs: number;
+  /** A member that missed a backlog restarts, catches up and serves within this time. */
+  readonly catchUpMs: number;
 }
 
 /** Each bound is a constant plus a number of steps. A step is one round trip and one sync in the run's climate. */
-export function boundsFor(stepMs: number): Bounds {
+export function boundsFor({ stepMs, climate }: Pick<Plan, "stepMs" | "climate">): Bounds {
+  const transferMs = slowestStepMs(climate, BACKLOG_BYTES) - slowestStepMs(climate, 0);
   return {
     recoveryMs: 15_000 + 50 * stepMs,
     underWayMs: 1_000 + stepMs,
@@ -26,5 +38,9 @@ export function boundsFor(stepMs: number): Bounds {
     stallMs: 3_000 + 10 * stepMs,
     lateLeaseMs: 1_000 + 10 * stepMs,
     silentMs: 1_500 + 10 * stepMs,
+    requestMs: 1_000 + 10 * stepMs,
+    noticeMs: 2_500,
+    backlogMs: 5_000 + 100 * stepMs + 2 * transferMs,
+    catchUpMs: 3_000 + 40 * stepMs + 2 * transferMs,
   };
 }

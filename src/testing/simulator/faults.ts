@@ -62,7 +62,8 @@ export class Faults {
   readonly #laterRandom: SeededRandom;
   readonly #random: SeededRandom;
   readonly #slow = new Set<Machine>();
-  readonly #hung = new Set<Machine>();
+  /** The machines whose disks hang, and since when. */
+  readonly #hung = new Map<Machine, number>();
   #healed = false;
   #unhealedPaths: readonly Path[] = [];
   /** The machine whose disk stays broken while only a quorum is healed. */
@@ -100,6 +101,18 @@ export class Faults {
     return this.#healed || !this.#random.chance(0.05) ? 0 : this.#parts.plan.syncMs * 2 * this.#random.next();
   }
 
+  /** No sync of this machine returns until its disk is healed. */
+  hang(machine: Machine): void {
+    this.#parts.log(`the disk of ${machine.number} hangs`);
+    if (!this.#hung.has(machine)) this.#hung.set(machine, this.#world.nowMs);
+  }
+
+  /** For how long the machine's disk has hung; null if it answers. */
+  hungMs(machine: Machine): number | null {
+    const sinceMs = this.#hung.get(machine);
+    return sinceMs === undefined ? null : this.#world.nowMs - sinceMs;
+  }
+
   start(): void {
     for (const fault of FAULTS) if (this.#parts.plan.faults[fault] > 0) this.#scheduleNext(fault);
     this.#restartFenced();
@@ -125,7 +138,7 @@ export class Faults {
     );
     this.#repair();
     if (this.#brokenDisk !== null && plan.unhealedDisk === "full") this.#keepFull(this.#brokenDisk);
-    else if (this.#brokenDisk !== null) this.#hung.add(this.#brokenDisk);
+    else if (this.#brokenDisk !== null) this.hang(this.#brokenDisk);
     this.#parts.network().cut(paths);
     this.#quorumCheck = null;
     return true;
@@ -344,11 +357,11 @@ export class Faults {
   ): void {
     switch (fault) {
       case "slowDisk":
-      case "hungDisk": {
-        const affected = fault === "slowDisk" ? this.#slow : this.#hung;
-        affected.add(machine);
-        return this.#endLater(random, () => affected.delete(machine));
-      }
+        this.#slow.add(machine);
+        return this.#endLater(random, () => this.#slow.delete(machine));
+      case "hungDisk":
+        this.hang(machine);
+        return this.#endLater(random, () => this.#hung.delete(machine));
       case "fullDisk":
         machine.full = true;
         return this.#endLater(random, () => (machine.full = false));

@@ -270,8 +270,17 @@ export class Machine {
       nonceSeed: this.#random.below(2 ** 40),
       observer: this.#observer(),
     });
+    this.#expectReplayed(this.#member, storage.recovered.chosenThrough);
     this.#options.network().open(this.number);
     world.expectPromises();
+  }
+
+  /** A client reads as soon as the process runs. It must not see the state go back behind what the log marks as chosen. */
+  #expectReplayed(member: Member, chosenThrough: number): void {
+    member.readLocally((error) => {
+      if (error !== null || member.appliedSlot >= chosenThrough) return;
+      this.#options.world.fail(new Violation(`member ${this.number} answered a read before it had replayed its log`));
+    });
   }
 
   /**

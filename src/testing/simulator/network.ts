@@ -125,6 +125,11 @@ export class Network {
     return this.#cuts.has(this.#path(from, to));
   }
 
+  /** Whether neither direction between two machines is cut. */
+  connects(a: number, b: number): boolean {
+    return !this.#isCut(a, b) && !this.#isCut(b, a);
+  }
+
   isUp(a: number, b: number): boolean {
     return this.#pair(a, b).up;
   }
@@ -217,8 +222,7 @@ export class Network {
 
   #connect(a: number, b: number): void {
     const pair = this.#pair(a, b);
-    const open = !this.#isCut(a, b) && !this.#isCut(b, a);
-    if (pair.up || !open || !this.#end(a).reachable || !this.#end(b).reachable) return;
+    if (pair.up || !this.connects(a, b) || !this.#end(a).reachable || !this.#end(b).reachable) return;
     const version = linkVersion(this.#end(a), this.#end(b));
     if (version === null) return;
     if (!this.#admits(a, b) || !this.#admits(b, a)) return;

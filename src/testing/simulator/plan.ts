@@ -39,6 +39,14 @@ export const FAULTS = [
 export const LATER_FAULTS: ReadonlySet<Fault> = new Set(["flap", "changeTwice", "replace", "restoredDisk", "lull"]);
 export type Fault = (typeof FAULTS)[number];
 
+/**
+ * Faults that last long enough to judge progress and health. `backlog`: a follower misses `BACKLOG_BYTES` of writes,
+ * and then catches up.
+ */
+export const SPELLS = ["none", "partition", "hungDisk", "noQuorum", "backlog"] as const;
+export type Spell = (typeof SPELLS)[number];
+export const BACKLOG_BYTES = 32 * 1024 * 1024;
+
 /** Seeds have 32 bits. Higher numbers would repeat the runs of lower ones. */
 export const LAST_SEED = 0xffff_ffff;
 
@@ -75,6 +83,8 @@ export interface Plan {
   readonly unhealedDisk: "works" | "full" | "hung";
   /** Whether clients stop writing around the time that the quorum heals. */
   readonly quiet: boolean;
+  /** The lasting fault at the end of the run. */
+  readonly spell: Spell;
   readonly network: NetworkFaults;
   /** The mean time that a sync takes beyond its time in the climate, until the faults heal. */
   readonly syncMs: number;
@@ -110,6 +120,7 @@ export interface PlanOverrides extends Partial<
     | "keys"
     | "longValueBytes"
     | "unhealedPartition"
+    | "spell"
   >
 > {
   /** Operations per simulated second, all clients together, sessions included. Approximate, and bursts are extra. */
@@ -136,12 +147,20 @@ export const NO_NETWORK_FAULTS: NetworkFaults = {
 export function drawPlan(wholeSeed: number, { climate: wanted, ...overrides }: PlanOverrides = {}): Plan {
   const seed = familyOf(wholeSeed);
   const climate = drawClimate(seed, wanted);
-  const { longValueBytes = 300 } = overrides;
-  const plan = { ...drawFastPlan(seed), climate, longValueBytes, stepMs: slowestStepMs(climate, longValueBytes) };
-  return override(plan.stepMs === 0 ? plan : slowedDown(plan), overrides);
+  const { longValueBytes = 300, spell = drawSpell(seed) } = overrides;
+  const stepMs = slowestStepMs(climate, longValueBytes);
+  const fast = { ...drawFastPlan(seed), climate, longValueBytes, stepMs, spell };
+  const plan = stepMs === 0 ? fast : slowedDown(fast);
+  return override(stepMs === 0 && spell !== "backlog" ? plan : withRealSizes(plan), overrides);
 }
 
-type FastPlan = Omit<Plan, "climate" | "longValueBytes" | "stepMs">;
+function drawSpell(seed: number): Spell {
+  const random = new SeededRandom(seed ^ 0x45282238);
+  if (random.chance(1)) return "none";
+  return random.chance(0.1) ? "backlog" : random.pick(["partition", "hungDisk", "noQuorum"]);
+}
+
+type FastPlan = Omit<Plan, "climate" | "longValueBytes" | "stepMs" | "spell">;
 
 function drawFastPlan(seed: number): FastPlan {
   const random = new SeededRandom(seed ^ 0x5bd1e995);
@@ -200,22 +219,28 @@ function drawFastPlan(seed: number): FastPlan {
   };
 }
 
-/**
- * Fits a plan to a slow climate. Faults are rarer and clients wait longer, or nothing would ever succeed. The limits on
- * what is in flight are those of production, because tiny ones allow only a few writes per round trip.
- */
+/** In a slow climate faults are rarer and clients wait longer. Otherwise nothing would ever succeed. */
 function slowedDown(plan: Plan): Plan {
-  const { stepMs, faults, limits } = plan;
-  const { maxMessageBytes, maxUnchosenBytes } = DEFAULT_LIMITS;
+  const { stepMs, faults } = plan;
   const rates = FAULTS.map((fault) => [fault, faults[fault] / (1 + stepMs / 100)]);
   return {
     ...plan,
-    faultPhaseMs: plan.faultPhaseMs + Math.round(10 * stepMs),
+    faultPhaseMs: plan.faultPhaseMs + 10 * stepMs,
     timeoutMs: plan.timeoutMs + 5 * stepMs,
     faults: Object.fromEntries(rates) as Plan["faults"],
-    limits: { ...limits, maxMessageBytes, maxUnchosenBytes },
+  };
+}
+
+/** Tiny limits allow only a few writes for each round trip or sync. So runs that depend on speed get larger ones. */
+function withRealSizes(plan: Plan): Plan {
+  const { maxMessageBytes, maxUnchosenBytes } = DEFAULT_LIMITS;
+  const isLarge = plan.spell === "backlog" || plan.longValueBytes > plan.segmentBytes / 8;
+  return {
+    ...plan,
+    limits: { ...plan.limits, maxMessageBytes, maxUnchosenBytes },
     snapshotPartBytes: SNAPSHOT_PART_BYTES,
-    snapshotBytes: Math.max(plan.snapshotBytes, 20 * plan.longValueBytes),
+    segmentBytes: isLarge ? 4 * 1024 * 1024 : 65_536,
+    snapshotBytes: plan.snapshotBytes * (isLarge ? 1_000 : 1),
   };
 }
 

@@ -10,7 +10,6 @@ import { Checker, Violation } from "../../scenario/checker.ts";
 import { describeEvent } from "../../scenario/describe.ts";
 import { Disk } from "../../scenario/disk.ts";
 import { memberIdOf, memberNumber } from "../../scenario/names.ts";
-import { boundsFor } from "./bounds.ts";
 import { countCommands } from "./decided-commands.ts";
 import { UnchosenBound } from "./unchosen-bound.ts";
 import { OutOfBounds, StatesDiffer } from "./violations.ts";
@@ -50,7 +49,7 @@ export class SafetyChecker {
     configuration: Configuration,
     limits: Pick<Limits, "maxMessageBytes" | "maxUnchosenBytes">,
     log: (line: string) => void,
-    { silentMs } = boundsFor(0),
+    silentMs = Infinity,
   ) {
     this.#silentMs = silentMs;
     this.#checker = new Checker(configuration);

@@ -3,7 +3,7 @@ import { MAX_STEP_MS } from "../../node/writes/log-clock.ts";
 import { STATE_VERSIONS } from "../../codec/formats.ts";
 import { PEER_CODEC, type PeerCodec } from "../../node/peers/peer-codec.ts";
 import { ballotsEqual, ZERO_BALLOT } from "../../paxos/ballot.ts";
-import { allMembers } from "../../paxos/configuration.ts";
+import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
 import { slot } from "../../paxos/ids.ts";
 import { memberNumber, scenarioConfiguration } from "../../scenario/names.ts";
 import { SeededRandom } from "../../scenario/seeded-random.ts";
@@ -22,6 +22,7 @@ import { drawPlan, type Plan, type PlanOverrides } from "./plan.ts";
 import { checkRestores } from "./restores.ts";
 import { NoProgress, NotLinearizable, NotSteady } from "./violations.ts";
 import { SafetyChecker } from "./safety-checker.ts";
+import { runSpell } from "./spells/spell.ts";
 import { type DrainPromises, familyOf, World } from "./world.ts";
 
 export interface SimulationOptions {
@@ -66,8 +67,8 @@ export interface SimulationReport {
 
 /**
  * Runs one cluster from one seed. During the fault phase faults are injected at random, and nothing unsafe may happen.
- * Then a quorum heals, and later everything, and each time the cluster must make progress within a bound. Throws the
- * violation that it finds.
+ * Then a quorum heals, and later everything, and each time the cluster must make progress within a bound. Some runs end
+ * with a spell. Throws the violation that it finds.
  */
 export async function simulate(options: SimulationOptions): Promise<SimulationReport> {
   const run = new Simulation(options);
@@ -93,11 +94,11 @@ class Simulation {
     this.#options = options;
     const world = (this.#world = new World(options.seed, options.drainPromises));
     const plan = (this.#plan = drawPlan(options.seed, options.overrides));
-    this.#bounds = boundsFor(plan.stepMs);
+    this.#bounds = boundsFor(plan);
     const log = (line: string): void => this.#log(line);
     const configuration = scenarioConfiguration(plan.size);
     const bootstrap = { cluster: "c".repeat(32), configuration, configurationSlot: slot(0) };
-    this.#checker = new SafetyChecker(configuration, plan.limits, log, this.#bounds);
+    this.#checker = new SafetyChecker(configuration, plan.limits, log, this.#bounds.silentMs);
     const { limits, stateLimits, segmentBytes, snapshotBytes, snapshotPartBytes } = plan;
     // Faults added later draw from their own stream, so that older seeds still lead to the same run.
     const laterRandom = new SeededRandom(familyOf(options.seed) ^ 0x1b873593);
@@ -223,6 +224,16 @@ class Simulation {
     checkJournal(this.#clients.journal, this.#checker, state, { drift, jumpMs });
     const restoreRandom = new SeededRandom(this.#options.seed ^ 0x2748774c);
     checkRestores(this.#checker, new StateMachine(this.#plan.stateLimits), restoreRandom);
+    await runSpell({
+      world: this.#world,
+      plan: this.#plan,
+      bounds: this.#bounds,
+      faults: this.#faults,
+      network: this.#network,
+      voters: this.#machinesOf(this.#checker.configuration.voters),
+      random: this.#world.random.fork(),
+      log: (line) => this.#log(line),
+    });
     return this.#report();
   }
 
@@ -334,7 +345,11 @@ class Simulation {
 
   /** The machines of all members, including those that are gone for good. */
   get #members(): Machine[] {
-    return allMembers(this.#checker.configuration).map(({ id }) => this.#machines[memberNumber(id) - 1] as Machine);
+    return this.#machinesOf(allMembers(this.#checker.configuration));
+  }
+
+  #machinesOf(members: readonly MemberInfo[]): Machine[] {
+    return members.map(({ id }) => this.#machines[memberNumber(id) - 1] as Machine);
   }
 
   /**

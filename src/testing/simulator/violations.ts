@@ -5,6 +5,11 @@ export class NoProgress extends Violation {
   override name = "NoProgress";
 }
 
+/** What a member says about its health, or does because of it, does not match what it can do. */
+export class DishonestHealth extends Violation {
+  override name = "DishonestHealth";
+}
+
 /** Leadership moved without a reason. */
 export class NotSteady extends Violation {
   override name = "NotSteady";

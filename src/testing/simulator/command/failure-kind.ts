@@ -18,6 +18,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
   StatesDiffer: "Two members applied the same log and have different states.",
   NotLinearizable: "Clients got answers that no correct store could give.",
   NoProgress: "The cluster did not recover in time after the faults had ended.",
+  DishonestHealth: "A sick member looked well, or a well one looked sick.",
   NotSteady: "Leadership moved without a reason.",
   OutOfBounds: "A member exceeded a size limit.",
   InvariantError: "An assertion in a member failed.",

@@ -2,7 +2,7 @@ import { availableParallelism } from "node:os";
 import { Command, InvalidArgumentError, Option } from "commander";
 import { drawClimate } from "../climate.ts";
 import { SHAPES, type Shape } from "../partitions.ts";
-import { FAULTS, type Fault, LAST_SEED, type PlanOverrides } from "../plan.ts";
+import { FAULTS, type Fault, LAST_SEED, type PlanOverrides, type Spell, SPELLS } from "../plan.ts";
 
 export interface Flags {
   readonly seed?: number;
@@ -28,6 +28,7 @@ type Raw = Omit<Flags, "overrides" | "limitMs"> & {
   readonly rate?: number;
   readonly longValue?: number;
   readonly climate?: string;
+  readonly spell?: Spell;
   readonly unhealed?: Shape;
   readonly without?: PlanOverrides["without"];
 };
@@ -60,6 +61,7 @@ export function readFlags(argv: readonly string[]): Flags {
     rate,
     longValue,
     climate,
+    spell,
     unhealed,
     without,
   } = command.parse(argv).opts<Raw>();
@@ -79,6 +81,7 @@ export function readFlags(argv: readonly string[]): Flags {
     perSecond: rate,
     longValueBytes: longValue,
     climate,
+    spell,
     unhealedPartition: unhealed,
     without,
   });
@@ -128,6 +131,7 @@ function addPlanOptions(command: Command): void {
         "sync=0/0/250 differs by machine, and rtt=0+at=10,rtt=300 changes after 10 s",
       parseClimate,
     )
+    .addOption(new Option("--spell <fault>", "lasting fault at the end of the run").choices(SPELLS))
     .option("--unhealed <shape>", `partition that remains while a quorum heals: ${SHAPES.join(", ")}`, parseShape)
     .option("--without <faults>", `faults to leave out, from: ${["network", ...FAULTS].join(",")}`, parseFaults);
 }
@@ -147,6 +151,7 @@ export function replayCommand(
     perSecond,
     longValueBytes,
     climate,
+    spell,
     unhealedPartition,
     without,
   }: PlanOverrides,
@@ -163,6 +168,7 @@ export function replayCommand(
     rate: perSecond,
     "long-value": longValueBytes,
     climate,
+    spell,
     unhealed: unhealedPartition,
     without: without === undefined || without.length === 0 ? undefined : without.join(),
   });

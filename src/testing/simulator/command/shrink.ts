@@ -80,6 +80,9 @@ const nothingLasts: Step = (seed, overrides) =>
 const fastClimate: Step = (seed, overrides) =>
   drawPlan(seed, overrides).stepMs === 0 ? [] : [{ ...overrides, climate: "fast" }];
 
+const noSpell: Step = (seed, overrides) =>
+  drawPlan(seed, overrides).spell === "none" ? [] : [{ ...overrides, spell: "none" }];
+
 const nobodyJoins: Step = (seed, overrides) =>
   drawPlan(seed, overrides).spares === 0 ? [] : [{ ...overrides, spares: 0 }];
 
@@ -89,6 +92,7 @@ const without =
     drawPlan(seed, overrides)[what] === 0 ? [] : [{ ...overrides, [what]: 0 }];
 
 const STEPS: readonly Step[] = [
+  noSpell,
   fastClimate,
   withoutAll,
   shorter,

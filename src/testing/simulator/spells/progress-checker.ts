@@ -1,0 +1,59 @@
+import type { Machine } from "../machine.ts";
+import { NoProgress } from "../violations.ts";
+import type { Probe } from "./probes.ts";
+
+/** What is true of the cluster, whatever its members believe. */
+export interface Truth {
+  readonly voters: readonly Machine[];
+  /** Whether a process runs on the machine, and its disk answers. */
+  works(machine: Machine): boolean;
+  /** Whether messages pass in both directions. */
+  connects(a: Machine, b: Machine): boolean;
+}
+
+/**
+ * The voters that must serve, whoever leads. A voter that reaches a quorum but not its leader need not serve: members
+ * do not relay for each other. Nobody counts on a damaged machine, but one may lead.
+ */
+export function mustServe({ voters, works, connects }: Truth): Machine[] {
+  const reachesQuorum = (machine: Machine, among: readonly Machine[]): boolean =>
+    among.filter((other) => connects(machine, other)).length > voters.length / 2;
+  const working = voters.filter(works);
+  const sound = working.filter(({ damaged }) => !damaged);
+  if (!sound.some((machine) => reachesQuorum(machine, sound))) return [];
+  const mayLead = working.filter((machine) => reachesQuorum(machine, working));
+  return sound.filter((machine) => mayLead.every((leader) => connects(machine, leader)));
+}
+
+/**
+ * Progress: while a quorum is connected and its disks answer, every request at a member of it succeeds at the first
+ * attempt, within a bound that follows from the climate.
+ */
+export class ProgressChecker {
+  readonly #requestMs: number;
+  #open: Probe[] = [];
+
+  constructor(requestMs: number) {
+    this.#requestMs = requestMs;
+  }
+
+  /** Whether every request that must succeed has done so. */
+  get isDone(): boolean {
+    return this.#open.length === 0;
+  }
+
+  expect(probes: readonly Probe[]): void {
+    this.#open.push(...probes);
+  }
+
+  check(nowMs: number): void {
+    this.#open = this.#open.filter(({ outcome }) => outcome !== "ok");
+    for (const { machine, kind, begunMs, outcome } of this.#open) {
+      if (outcome === null && nowMs - begunMs <= this.#requestMs) continue;
+      const end = outcome === null ? `got no answer within ${this.#requestMs} ms` : `failed with ${outcome}`;
+      throw new NoProgress(
+        `a ${kind} at member ${machine.number} ${end}, although a quorum works (it began at ${begunMs.toFixed(0)})`,
+      );
+    }
+  }
+}
