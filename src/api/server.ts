@@ -106,10 +106,10 @@ export interface Api {
   }): Promise<{ readonly host: string; readonly port: number }>;
   /**
    * Stops accepting requests, answers the outstanding ones, ends event streams and watches, and closes client
-   * connections (code 1001). After `closeGraceMs` it force-closes whatever is still open. Repeated calls return the
-   * same promise.
+   * connections (code 1001). Once `closeGraceMs` has passed and `answered` has resolved, it force-closes whatever is
+   * still open. Repeated calls return the same promise.
    */
-  close(): Promise<void>;
+  close(answered?: Promise<void>): Promise<void>;
 }
 
 /** The routes that take JSON bodies, by resource. To add a resource, write a similar routes file and list it here. */
@@ -200,18 +200,19 @@ class ApiServer implements Api {
     return { host, port: typeof address === "object" && address !== null ? address.port : port };
   }
 
-  close(): Promise<void> {
-    this.#closed ??= this.#close();
+  close(answered = Promise.resolve()): Promise<void> {
+    this.#closed ??= this.#close(answered);
     return this.#closed;
   }
 
-  async #close(): Promise<void> {
+  async #close(answered: Promise<void>): Promise<void> {
     const ended = new Promise<void>((resolve) => void this.server.close(() => resolve()));
     this.#streams.close();
     this.#watches.close();
     this.#gateway.close();
     this.server.closeIdleConnections();
-    const cut = setTimeout(() => this.#connections.closeAll(), this.#options.closeGraceMs ?? DEFAULT_CLOSE_GRACE_MS);
+    const cutAll = (): void => void answered.then(() => this.#connections.closeAll());
+    const cut = setTimeout(cutAll, this.#options.closeGraceMs ?? DEFAULT_CLOSE_GRACE_MS);
     await ended;
     clearTimeout(cut);
     clearInterval(this.#closeSilent);

@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { runNodeProcess } from "../node/process/run.ts";
+import { type RunningNode, runNodeProcess } from "../node/process/run.ts";
 import { logLevelOption } from "./options.ts";
 import { parseAddress, parseKubernetesName } from "./values.ts";
 
@@ -40,9 +40,12 @@ export function controllerCommand(): Command {
 
 async function run(flags: ControllerFlags): Promise<void> {
   const { startController } = await import("../controller/start.ts");
-  await runNodeProcess(() => startController(flags), {
+  const start = async (): Promise<RunningNode> => {
+    const controller = await startController(flags);
+    return { url: controller.url, stop: () => controller.stop(), stopTimeoutMs: () => STOP_MS };
+  };
+  await runNodeProcess(start, {
     name: flags.identity ?? "controller",
     stopWithParent: false,
-    stopTimeoutMs: STOP_MS,
   });
 }

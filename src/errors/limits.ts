@@ -76,7 +76,7 @@ const MEMBER = {
   runningReads: count(4, "Expensive reads and JSON bodies that run at once", "The others wait for their turn."),
   waitingReads: count(8_192, "Expensive reads and JSON bodies that wait", "SYNOD_ERR_BUSY"),
   waitingPasswords: count(256, "Passwords that wait for their check", "The etcd port says: too many requests."),
-  writeWaitMs: time(5 * SECOND, "The time for which a write waits to be proposed", "SYNOD_ERR_BUSY"),
+  writeWaitMs: time(5 * SECOND, "The wait of a write, unless commits are slow", "SYNOD_ERR_BUSY"),
   linkRequests: count(4_096, "Unanswered requests on one WebSocket", "SYNOD_ERR_BUSY"),
   linkWatches: count(10_000, "Watches on one WebSocket", "SYNOD_ERR_BUSY"),
   linkUnsentBytes: bytes(16 * MIB, "Unread answers on one WebSocket", "SYNOD_ERR_BUSY"),

@@ -31,7 +31,8 @@ export interface EtcdHost {
   onFault(error: unknown, method: string): void;
   /** How often idle watches get a progress notification, in milliseconds. */
   readonly progressMs: number;
-  readonly electionTimeoutMs: number;
+  /** How long an ordinary election may take now, in milliseconds. */
+  electionMs(): number;
 }
 
 export interface ResponseHeader {
@@ -64,7 +65,7 @@ export class EtcdMember {
   constructor(host: EtcdHost) {
     this.host = host;
     this.id = shortId(host.service.identity().id);
-    this.leaderMonitor = new LeaderMonitor(this, host.electionTimeoutMs);
+    this.leaderMonitor = new LeaderMonitor(this, () => host.electionMs());
     this.#unfollow = host.service.events(() => (this.#stale = true));
   }
 

@@ -38,6 +38,7 @@ import { type HealthPort, MemberHealth } from "./health/member-health.ts";
 import { healthOf, type Problem } from "./health/verdict.ts";
 import { SpaceGuard } from "./health/space-guard.ts";
 import { StateAgreement } from "./health/state-agreement.ts";
+import { type Wait, waitMs } from "./waits.ts";
 import { WatchHub } from "./watches/watch-hub.ts";
 import { StateRaise, type StateRaisePort } from "./members/state-raise.ts";
 import { DEFAULT_WRITE_LIMITS, THIS_LEADER, type WriteDone, WriteRouter } from "./writes/write-router.ts";
@@ -51,11 +52,8 @@ const ROUNDING_MS = 0.001;
 /** How many messages may wait for a disk that does not respond. Further ones are dropped, as if they had been lost. */
 const MAX_STALLED_MESSAGES = 16;
 const DRAIN_POLL_MS = 5;
-/**
- * After this many election timeouts without contact, a member ends its watches. Contact is considered lost only after
- * one timeout, so that is three timeouts in total without hearing from a leader.
- */
-const LONELY_TIMEOUTS = 2;
+/** With fast disks, an ordinary election is over within this many election timeouts. */
+const ELECTION_TIMEOUTS = 2;
 /** How often a member sends its peers its state checksums, disk status and health. */
 const REPORT_MS = 1_000;
 
@@ -78,7 +76,7 @@ export class Member {
   readonly #memberRequests: MemberRequests;
   readonly #applier: Applier;
   readonly #held = new HeldMessages();
-  readonly #logClock = new LogClock();
+  readonly #logClock = new LogClock(() => this.waitMs("logAhead"));
   readonly #agreement: StateAgreement;
   readonly #snapshots: MemberSnapshots;
   readonly #logServer: LogServer;
@@ -94,8 +92,6 @@ export class Member {
   readonly #history: HistoryKeeper;
   readonly #awake: AwakeTime;
   readonly #leaderTimers: LeaderTimers;
-  /** How long a member serves watches without a leader, in milliseconds. */
-  readonly #maxLonelyMs: number;
   /** When this member was last in contact with a leader, in awake time. */
   #contactMs = 0;
   /**
@@ -141,7 +137,6 @@ export class Member {
     storage.forgetEntries();
     this.#replayThrough = this.#core.status().chosenThrough;
     this.#left = this.#hasLeft();
-    this.#maxLonelyMs = timings.electionTimeoutMs * LONELY_TIMEOUTS;
     this.#awake = new AwakeTime(clock.nowMs(), timings.tickMs * MAX_TICK_STEPS);
     this.#agreement = new StateAgreement(this.self, this.#agreementPort());
     this.#applier = new Applier(this.#applierPort(), {
@@ -254,7 +249,7 @@ export class Member {
     if (refusal !== null) return refusal;
     if (this.replaying) return new SynodError("SYNOD_ERR_STARTING");
     if (this.#core.status().inContact) this.#contactMs = this.#awake.awakeMs;
-    if (this.#awake.awakeMs - this.#contactMs > this.#maxLonelyMs) return new SynodError("SYNOD_ERR_NO_LEADER");
+    else if (this.#awake.awakeMs - this.#contactMs > this.electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");
     return null;
   }
 
@@ -360,6 +355,16 @@ export class Member {
       electionTimeoutMs: Math.round(this.#core.electionTimeoutMs),
       diskStallMs: Math.round(diskStallMs),
     };
+  }
+
+  /** How long this member waits for something at the measured speed, in milliseconds. */
+  waitMs(wait: Wait): number {
+    return waitMs(wait, this.#core.timeouts);
+  }
+
+  /** How long an ordinary election may take. A member that has no leader for longer ends its watches and streams. */
+  get electionMs(): number {
+    return Math.max(ELECTION_TIMEOUTS * this.#core.timeouts.electionTimeoutMs, this.waitMs("election"));
   }
 
   /** The length of each bounded queue, by its name in the metrics. */
@@ -866,6 +871,7 @@ export class Member {
       nowMs: () => this.#clock.nowMs(),
       configuration: () => this.#core.configuration,
       leads: () => this.#core.leads,
+      handOverMs: () => this.waitMs("handOver"),
       stats: () => this.#parts.storage.stats(),
       peers: () => this.#linked.all(),
       send: (to, message) => this.#linked.send(to, message),
@@ -930,6 +936,7 @@ export class Member {
     const { observer } = this.#parts;
     return {
       nowMs: () => this.#clock.nowMs(),
+      timeoutMs: () => this.waitMs("request"),
       logTime: () => this.#logClock.read(this.#core.ballot, this.#applier.state, this.#clock.nowMs()),
       hasLeases: () => this.#applier.state.hasLeases,
       leads: () => this.#leads,
@@ -956,6 +963,7 @@ export class Member {
   #readPort(): ConstructorParameters<typeof ReadRouter>[0] {
     return {
       nowMs: () => this.#clock.nowMs(),
+      timeoutMs: () => this.waitMs("request"),
       knowsLeader: () => this.#core.leads || this.#linkedLeader() !== null,
       ask: (readId) => this.#core.step({ type: "read", readId }),
       appliedSlot: () => this.#applier.slot,
@@ -966,6 +974,7 @@ export class Member {
     return {
       nowMs: () => this.#clock.nowMs(),
       leads: () => this.#core.leads,
+      waitMs: (wait) => this.waitMs(wait),
       left: () => this.#left,
       linkedLeader: () => this.#linkedLeader(),
       ask: (leader, id, request) => this.#linked.send(leader, { type: "memberRequest", id, request }),
@@ -991,9 +1000,9 @@ export class Member {
     return candidate !== null && this.#linked.has(candidate) ? candidate : null;
   }
 
-  /** Resolves when every read and write has been answered, or after `timeoutMs`. */
-  drained(timeoutMs: number): Promise<void> {
-    const untilMs = this.#clock.nowMs() + timeoutMs;
+  /** Resolves when every read and write has been answered, or after a few commits. */
+  drained(): Promise<void> {
+    const untilMs = this.#clock.nowMs() + this.waitMs("drain");
     return new Promise((resolve) => {
       const stopPolling = this.#clock.every(DRAIN_POLL_MS, () => {
         const open = this.#writes.sizes.held + this.#reads.held;

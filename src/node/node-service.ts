@@ -50,8 +50,6 @@ import { sampleMember } from "./health/member-sample.ts";
 import { healthOf } from "./health/verdict.ts";
 import { checkReset } from "./members/reset.ts";
 
-/** How long to wait for a leadership transfer. */
-const TRANSFER_WAIT_MS = 1_000;
 const NO_MEMBERS: Configuration = { voters: [], learners: [], removed: [] };
 
 export interface NodeServiceOptions {
@@ -355,7 +353,7 @@ export class NodeService implements Service {
         unfollow();
         resolve();
       };
-      const timer = setTimeout(finish, TRANSFER_WAIT_MS);
+      const timer = setTimeout(finish, member.waitMs("handOver"));
       const unfollow = this.eventHistory.follow((event) => {
         const another = event.type === "leaderChanged" && event["leader"] !== null && event["leader"] !== self;
         if (another || event.type === "transferFailed") finish();

@@ -60,6 +60,11 @@ export class Timeouts {
     return Math.min(MAX_DISK_WAIT_MS, this.#ofQuorum(voteMs));
   }
 
+  /** How long a vote of the slowest member takes, whether a quorum needs it or not. */
+  get slowestVoteMs(): number {
+    return Math.max(0, ...Array.from(this.#measured.values(), voteMs));
+  }
+
   /** How long `peer` may be silent before it counts as out of contact. */
   contactMs(peer: MemberId): number {
     return this.#silenceMs(this.roundTripMs(peer));

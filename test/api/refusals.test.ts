@@ -186,6 +186,19 @@ describe("closing", () => {
     await api.close();
   });
 
+  it("cuts no connection after the time limit while the member still answers requests", async () => {
+    const { api, url, service } = await startApi({ closeGraceMs: 0 });
+    service.holding = true;
+    const put = fetch(`${url}/v1/kv/a`, { method: "PUT", body: "1" });
+    while (service.heldCount === 0) await new Promise<void>((resolve) => void setImmediate(resolve));
+    const closed = api.close(put.then(() => {}));
+    // Timers of the same length fire in order, so the time limit has passed after this one.
+    await new Promise((resolve) => setTimeout(resolve, 0));
+    service.release();
+    expect((await put).status).toBe(200);
+    await closed;
+  });
+
   it("answers an outstanding request, and frees the port", async () => {
     const { api, url, port, service } = await startApi({ closeGraceMs: 60_000 });
     service.holding = true;

@@ -185,6 +185,7 @@ await runNodeProcess(
     lead();
     return {
       url: `http://${host}:${port}`,
+      stopTimeoutMs: () => 5_000,
       stop: async () => {
         if (process.env["FAKE_DEAF"] === name) await new Promise(() => {});
         server.closeAllConnections();

@@ -6,18 +6,15 @@ import { TransferBackOff } from "../../paxos/transfer-back-off.ts";
 import type { StorageStats } from "../../storage/interface.ts";
 import { bringsGrowth, DiskSpace } from "./disk-space.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
+import { WAITS } from "../waits.ts";
 
-/**
- * How long a leader with a full disk waits for a voter to take over before it asks another. That is longer than the
- * core waits for a transfer. A voter that did not take over is skipped for a back-off period that doubles after each
- * attempt.
- */
-const HAND_OVER_MS = 1_000;
 /** How often a member with a full disk takes a snapshot, if it has applied anything since the last one. */
 const FREE_SPACE_MS = 10_000;
 
 export interface SpaceGuardPort {
   nowMs(): number;
+  /** How long a leader with a full disk waits for a voter to take over before it asks another. */
+  handOverMs(): number;
   configuration(): Configuration;
   leads(): boolean;
   stats(): Pick<StorageStats, "records" | "full" | "scarce">;
@@ -39,8 +36,8 @@ export interface SpaceGuardPort {
 export class SpaceGuard {
   readonly #port: SpaceGuardPort;
   readonly #space: DiskSpace;
-  readonly #backOff = new TransferBackOff(HAND_OVER_MS);
-  #handedOverAtMs = -HAND_OVER_MS;
+  readonly #backOff = new TransferBackOff(WAITS.handOver.leastMs);
+  #handedOverAtMs = -Infinity;
   #freedSpaceAtMs = -FREE_SPACE_MS;
   /** The last decision passed to the core. */
   #refusesGrowth = false;
@@ -98,10 +95,10 @@ export class SpaceGuard {
     if (refuses && this.#port.leads()) this.#handOver(configuration);
   }
 
-  /** Offers leadership to the next suitable voter. */
+  /** Offers leadership to the next suitable voter. One that did not take over is skipped for ever longer times. */
   #handOver(configuration: Configuration): void {
     const nowMs = this.#port.nowMs();
-    if (nowMs - this.#handedOverAtMs < HAND_OVER_MS) return;
+    if (nowMs - this.#handedOverAtMs < this.#port.handOverMs()) return;
     const successor = this.#space.successor(configuration, (voter) => this.#backOff.canAsk(voter, nowMs));
     if (successor === null) return;
     this.#handedOverAtMs = nowMs;

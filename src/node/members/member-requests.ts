@@ -28,6 +28,7 @@ export type MemberAnswer = MembersView | SynodError;
 /** The parts of the member that `MemberRequests` uses. */
 export interface MemberRequestPort {
   nowMs(): number;
+  waitMs(wait: "change" | "askAgain"): number;
   leads(): boolean;
   /** Whether this member was removed. The leader no longer talks to it, and it will not learn of a new leader. */
   left(): boolean;
@@ -42,24 +43,23 @@ export interface MemberRequestPort {
 
 /** The maximum number of open requests, counted separately for clients and for peers. */
 const MAX_REQUESTS = 64;
-/** The timeout for a request. */
-const TIMEOUT_MS = 10_000;
-/** The timeout for listing the members. It is short, because the caller can fall back on what this member knows. */
+/** The timeout for listing the members: one round trip. The caller can fall back on what this member knows. */
 const VIEW_TIMEOUT_MS = 1_000;
 /** The pause before the next attempt when there is no leader to ask. */
 const RETRY_MS = 50;
-/** How long to wait for the leader's response before asking again. */
+/** How long to wait for the leader's response before asking a new leader. */
 const UNANSWERED_MS = 1_000;
 
 interface Open {
   readonly request: MemberRequest;
   readonly done: (answer: MemberAnswer) => void;
-  readonly deadlineMs: number;
+  readonly acceptedAtMs: number;
   attemptAtMs: number;
   /** Whether the request was ever sent or begun, so that it may have been executed. */
   attempted: boolean;
   /** The leader that was asked and has not responded yet. */
   asked: MemberId | null;
+  askedAtMs: number;
 }
 
 /**
@@ -89,14 +89,14 @@ export class MemberRequests {
   submit(request: MemberRequest, done: (answer: MemberAnswer) => void): void {
     if (this.#open.size >= MAX_REQUESTS) return done(new SynodError("SYNOD_ERR_BUSY"));
     const nowMs = this.#port.nowMs();
-    const timeoutMs = request.type === "members" ? VIEW_TIMEOUT_MS : TIMEOUT_MS;
     this.#open.set(this.#nextId++, {
       request,
       done,
-      deadlineMs: nowMs + timeoutMs,
+      acceptedAtMs: nowMs,
       attemptAtMs: nowMs,
       attempted: false,
       asked: null,
+      askedAtMs: nowMs,
     });
     this.tick();
   }
@@ -105,16 +105,23 @@ export class MemberRequests {
   tick(): void {
     const nowMs = this.#port.nowMs();
     for (const [id, open] of this.#open) {
-      if (nowMs >= open.deadlineMs) this.#finish(id, unanswered(open, "SYNOD_ERR_NO_LEADER", TIMED_OUT));
-      else if (nowMs >= open.attemptAtMs) this.#attempt(id, open, nowMs);
+      const timeoutMs = open.request.type === "members" ? VIEW_TIMEOUT_MS : this.#port.waitMs("change");
+      if (nowMs - open.acceptedAtMs >= timeoutMs) this.#finish(id, unanswered(open, "SYNOD_ERR_NO_LEADER", TIMED_OUT));
+      else if (nowMs >= open.attemptAtMs && !this.#awaitsAnswer(open, nowMs)) this.#attempt(id, open, nowMs);
     }
+  }
+
+  /** Whether the leader that was asked may just be slow, and no other one is known. */
+  #awaitsAnswer({ asked, askedAtMs }: Open, nowMs: number): boolean {
+    if (asked === null || this.#port.leads() || (this.#port.linkedLeader() ?? asked) !== asked) return false;
+    return nowMs - askedAtMs < this.#port.waitMs("askAgain");
   }
 
   #attempt(id: number, open: Open, nowMs: number): void {
     open.attemptAtMs = nowMs + RETRY_MS;
     open.asked = null;
     if (this.#port.leads()) {
-      open.attemptAtMs = open.deadlineMs;
+      open.attemptAtMs = Infinity;
       open.attempted = true;
       return this.#serve(open.request, (answer) => this.#answered(id, answer));
     }
@@ -123,6 +130,7 @@ export class MemberRequests {
     if (leader === null || !this.#port.ask(leader, id, open.request)) return;
     open.attempted = true;
     open.asked = leader;
+    open.askedAtMs = nowMs;
     open.attemptAtMs = nowMs + UNANSWERED_MS;
   }
 
@@ -165,7 +173,11 @@ export class MemberRequests {
     if (open === undefined) return;
     const tryNextLeader =
       answer instanceof SynodError && (answer.code === "SYNOD_ERR_NO_LEADER" || answer.code === "SYNOD_ERR_STOPPING");
-    if (!tryNextLeader) return this.#finish(id, answer);
+    if (tryNextLeader) this.#retrySoon(open);
+    else this.#finish(id, answer);
+  }
+
+  #retrySoon(open: Open): void {
     open.asked = null;
     open.attemptAtMs = this.#port.nowMs() + RETRY_MS;
   }
@@ -178,7 +190,7 @@ export class MemberRequests {
 
   /** The link to `peer` closed, so unanswered requests to that peer go to the next leader. */
   linkClosed(peer: MemberId): void {
-    for (const open of this.#open.values()) if (open.asked === peer) open.attemptAtMs = this.#port.nowMs() + RETRY_MS;
+    for (const open of this.#open.values()) if (open.asked === peer) this.#retrySoon(open);
   }
 
   /** Fails all requests, because this member is stopping. A change in progress may still be made. */

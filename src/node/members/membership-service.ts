@@ -12,8 +12,6 @@ import type { MemberRequest, MembersView } from "./member-requests.ts";
 
 /** How often to check whether a leadership transfer has succeeded. */
 const TRANSFER_POLL_MS = 10;
-/** How long to wait for a leadership transfer. */
-const TRANSFER_WAIT_MS = 2_000;
 /** The message when a transfer does not succeed in time. */
 const NOT_HANDED_OVER =
   "The other member has not taken over in time, but may still do so. It may be lagging or have a slow disk: check GET /v1/members, then retry.";
@@ -97,7 +95,7 @@ export class MembershipService implements Membership {
   async transferLeadership(id: string): Promise<Members> {
     const target = await this.#resolve(id, "voter");
     await this.#ask({ type: "transfer", target });
-    for (let waitedMs = 0; waitedMs < TRANSFER_WAIT_MS; waitedMs += TRANSFER_POLL_MS) {
+    for (let waitedMs = 0; waitedMs < this.#port.member().waitMs("transfer"); waitedMs += TRANSFER_POLL_MS) {
       if (this.#port.member().status().leader === target) return this.members();
       await this.#port.pause(TRANSFER_POLL_MS);
     }

@@ -120,7 +120,7 @@ export class EtcdEndpoint {
       clientUrl: async (member) => (member.id === service.identity().id ? this.url : this.#peerUrls.get(member.id)),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
       progressMs,
-      electionTimeoutMs,
+      electionMs: () => service.member?.electionMs ?? 2 * electionTimeoutMs,
     };
   }
 }

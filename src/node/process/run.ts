@@ -9,6 +9,8 @@ export interface RunningNode {
   /** Resolves when the process must exit and be started again. Absent if that never happens. */
   readonly reset?: Promise<void>;
   stop(): Promise<void>;
+  /** How long a graceful stop may take before the process is killed, in milliseconds. */
+  stopTimeoutMs(): number;
 }
 
 /** Asks the process manager for a restart: EX_TEMPFAIL of sysexits.h. */
@@ -21,8 +23,6 @@ export interface NodeProcessOptions {
    * manager dies.
    */
   readonly stopWithParent: boolean;
-  /** How long a graceful stop may take before the process is killed, in milliseconds. */
-  readonly stopTimeoutMs?: number;
 }
 
 /**
@@ -42,7 +42,7 @@ export async function runNodeProcess(
     stopping.abort();
     // A failed start is reported below.
     void started.then(
-      (node) => exitAfter(node, options.stopTimeoutMs ?? 5_000, exitCode),
+      (node) => exitAfter(node, exitCode),
       () => {},
     );
   };
@@ -65,7 +65,8 @@ export async function runNodeProcess(
   }
 }
 
-async function exitAfter(node: RunningNode, timeoutMs: number, exitCode: number): Promise<void> {
+async function exitAfter(node: RunningNode, exitCode: number): Promise<void> {
+  const timeoutMs = node.stopTimeoutMs();
   const timer = setTimeout(
     () => killProcess(`The node did not stop within ${timeoutMs} ms. Killing its process.`),
     timeoutMs,

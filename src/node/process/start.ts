@@ -41,12 +41,11 @@ import { connectionLimit, openFilesLimit } from "../health/open-files.ts";
 import { DeferredListener, type Folder, openFolder } from "./open-folder.ts";
 import { createTransport, fetchByName } from "./peer-transport.ts";
 import { memberObserver, storageListener } from "./reports.ts";
+import { WAITS } from "../waits.ts";
 import { readSettings, type Settings } from "./settings.ts";
 import { tryPorts } from "./try-ports.ts";
 import { VERSION } from "./version.ts";
 
-/** How long a stopping member waits for its unanswered requests. */
-const DRAIN_MS = 500;
 /** How long a stopping process waits until its last log lines are written. */
 const LOG_FLUSH_MS = 500;
 /** How long to wait for the status of a peer. The call takes four round trips and no sync. */
@@ -95,8 +94,10 @@ export interface RunningNode {
   readonly service: NodeService;
   /** Resolves once the member's data is marked for deletion. The process must then exit and start again. */
   readonly reset: Promise<void>;
-  /** Hands leadership over, answers open requests, and closes all sockets and files. Takes up to three seconds. */
+  /** Hands leadership over, answers open requests, and closes all sockets and files. */
   stop(): Promise<void>;
+  /** How long `stop` may take at the measured speed of disks and links, in milliseconds. */
+  stopTimeoutMs(): number;
 }
 
 /**
@@ -203,6 +204,7 @@ class Node {
       service: this.#service,
       reset: this.#reset.promise,
       stop: () => (this.#stopping ??= this.#stop()),
+      stopTimeoutMs: () => this.#service.member?.waitMs("stop") ?? WAITS.stop.leastMs,
     };
   }
 
@@ -223,13 +225,15 @@ class Node {
     await this.#service.handOver();
     // The API now refuses new requests and waits for open ones. Those may need the next leader, so the links stay up
     // until they are answered.
-    const closed = this.#api.close();
+    const answered = Promise.withResolvers<void>();
+    const closed = this.#api.close(answered.promise);
     this.#etcd?.drain();
-    await this.#service.member?.drained(DRAIN_MS);
+    await this.#service.member?.drained();
     await this.#service.member?.stop();
     await this.#etcd?.close();
     this.#stopCollecting();
     await this.#transport?.close();
+    answered.resolve();
     await closed;
     await folder.close();
     this.#service.memberMetrics.close();

@@ -7,20 +7,20 @@ export type ReadAnswer = (error: SynodError | null) => void;
 export interface ReadLimits {
   /** The maximum number of unanswered reads. Further ones are refused as busy. */
   readonly maxReads: number;
-  /** The maximum time from accepting a read to answering it. */
-  readonly timeoutMs: number;
 }
 
-export const DEFAULT_READ_LIMITS: ReadLimits = Object.freeze({ maxReads: 65_536, timeoutMs: 5_000 });
+export const DEFAULT_READ_LIMITS: ReadLimits = Object.freeze({ maxReads: 65_536 });
 
 interface Read {
   readonly answer: ReadAnswer;
-  readonly deadlineMs: number;
+  readonly acceptedAtMs: number;
 }
 
 /** The parts of the member that `ReadRouter` uses. */
 export interface ReadPort {
   nowMs(): number;
+  /** The maximum time from accepting a read to answering it. It can change while the read waits. */
+  timeoutMs(): number;
   /** Whether this member leads or has a link to the leader. */
   knowsLeader(): boolean;
   /** Asks the core for the slot that must be applied before the read. */
@@ -61,14 +61,14 @@ export class ReadRouter {
   submit(answer: ReadAnswer): void {
     if (this.#held >= this.#limits.maxReads) return answer(new SynodError("SYNOD_ERR_BUSY"));
     this.#held += 1;
-    this.#waiting.push({ answer, deadlineMs: this.#port.nowMs() + this.#limits.timeoutMs });
+    this.#waiting.push({ answer, acceptedAtMs: this.#port.nowMs() });
   }
 
   /** Holds a read until `slot` is applied, without asking the leader. */
   submitAt(slot: number, answer: ReadAnswer): void {
     if (this.#held >= this.#limits.maxReads) return answer(new SynodError("SYNOD_ERR_BUSY"));
     this.#held += 1;
-    const read = { answer, deadlineMs: this.#port.nowMs() + this.#limits.timeoutMs };
+    const read = { answer, acceptedAtMs: this.#port.nowMs() };
     const waiting = this.#confirmed.find((confirmed) => confirmed.slot === slot);
     if (waiting === undefined) this.#confirm(slot, [read]);
     else waiting.reads.push(read);
@@ -119,11 +119,11 @@ export class ReadRouter {
   /** Fails reads whose deadline has passed. Retrying a read is always safe. */
   expire(): void {
     if (this.#held === 0) return;
-    const nowMs = this.#port.nowMs();
+    const cutoffMs = this.#port.nowMs() - this.#port.timeoutMs();
     // Fail the expired reads at the end, because `answer` may submit another read.
     const expired: Read[] = [];
     const inTime = (read: Read): boolean => {
-      if (read.deadlineMs > nowMs) return true;
+      if (read.acceptedAtMs > cutoffMs) return true;
       expired.push(read);
       return false;
     };

@@ -20,13 +20,6 @@ export interface LogTimeState {
 export const MAX_STEP_MS = 250;
 
 /**
- * Limit on how far log time can be ahead of the state while there are leases. A healthy leader applies a log time
- * update several times per second. A leader that has lost its quorum does not, and its successor may adopt what it
- * proposed: without this bound, those proposals would expire the leases of clients that could not renew them.
- */
-const MAX_AHEAD_MS = 1_000;
-
-/**
  * Computes log time for a leader. Log time starts at the value in the state when the leader takes over, and then
  * follows the leader's monotonic clock.
  *
@@ -42,6 +35,16 @@ export class LogClock {
   #ballotBytes: Uint8Array = new Uint8Array();
   /** Log time minus awake time, for the leader of `#ballot`. */
   #offsetMs = 0;
+  readonly #maxAheadMs: () => number;
+
+  /**
+   * `maxAheadMs` limits how far log time can be ahead of the state while there are leases. A leader that has lost its
+   * quorum applies nothing, and its successor may adopt what it proposed. Without this limit, those proposals would end
+   * the leases of clients that could not renew them. With a limit below one commit, log time would run slow.
+   */
+  constructor(maxAheadMs: () => number) {
+    this.#maxAheadMs = maxAheadMs;
+  }
 
   /** Call this on every tick, whether or not this member is the leader. */
   tick(nowMs: number): void {
@@ -63,7 +66,7 @@ export class LogClock {
     // A leader that has just restarted applies the log of earlier leaders only after it has won. Until then, its state
     // has an old log time.
     if (aheadMs < 0) this.#offsetMs -= aheadMs;
-    if (applied.hasLeases && aheadMs > MAX_AHEAD_MS) this.#offsetMs -= aheadMs - MAX_AHEAD_MS;
+    if (applied.hasLeases) this.#offsetMs -= Math.max(0, aheadMs - this.#maxAheadMs());
     const timeMs = Math.floor(this.#offsetMs + this.#awakeMs);
     return { timeMs, ballot: this.#ballotBytes };
   }

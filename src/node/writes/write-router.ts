@@ -42,8 +42,6 @@ export interface WriteLimits {
    * work).
    */
   readonly turnBytes: number;
-  /** The maximum time from accepting a write to answering it. */
-  readonly timeoutMs: number;
   /** How often log time advances while there are writes. */
   readonly logTimeMs: number;
   /** How often log time advances while there are leases, even without writes. */
@@ -56,7 +54,6 @@ export const DEFAULT_WRITE_LIMITS: WriteLimits = Object.freeze({
   batchCommands: 1_024,
   batchBytes: 256 * 1024,
   turnBytes: 1024 * 1024,
-  timeoutMs: LIMITS.writeWaitMs.value,
   logTimeMs: 1_000,
   leaseTimeMs: 250,
 });
@@ -97,7 +94,7 @@ interface Write extends PacedWrite {
   readonly order: number;
   readonly command: Uint8Array;
   readonly done: WriteDone;
-  readonly deadlineMs: number;
+  readonly acceptedAtMs: number;
   /** Null for a write from one of this member's clients. */
   readonly source: WriteSource | null;
   /** An earlier attempt may have been executed. No later response may then say that the write was not executed. */
@@ -110,7 +107,7 @@ const ANSWERED: Write = {
   order: 0,
   command: new Uint8Array(0),
   done: () => {},
-  deadlineMs: Infinity,
+  acceptedAtMs: Infinity,
   source: null,
   weight: 0,
   party: "",
@@ -127,13 +124,15 @@ interface Batch {
   readonly leader: MemberId | null;
   /** The number of commands that this member added before the first write. */
   readonly prefix: number;
-  /** The earliest deadline of its unanswered writes. */
-  deadlineMs: number;
+  /** When the oldest of its unanswered writes was accepted. */
+  oldestAtMs: number;
 }
 
 /** The parts of the member that `WriteRouter` uses. */
 export interface WritePort {
   nowMs(): number;
+  /** The maximum time from accepting a write to answering it. It can change while the write waits. */
+  timeoutMs(): number;
   /** The current log time, with this leader's ballot. Only valid while this member leads. */
   logTime(): LogTime;
   /** Whether there are leases, which expire by log time. */
@@ -198,6 +197,8 @@ export class WriteRouter {
   #logTimeAtMs = -Infinity;
   /** The last batch that only advanced log time. */
   #timeBatch = 0;
+  /** How long the last batch took from its proposal until it was applied. */
+  #lastBatchMs = 0;
   /** Members that refused a batch because they do not lead, and the time until which they are skipped. */
   readonly #refusals = new Map<MemberId, number>();
 
@@ -235,19 +236,18 @@ export class WriteRouter {
   }
 
   submit(command: Uint8Array, done: WriteDone, source: WriteSource | null = null): void {
-    const { maxWrites, maxBytes, timeoutMs } = this.#limits;
+    const { maxWrites, maxBytes } = this.#limits;
     const isFull = this.#held >= maxWrites || this.#heldBytes + command.length > maxBytes;
     // A flood of other writes must not cost anybody a lease.
     if (isFull && !(traitsOf(command) === COMMANDS.renewLease && this.#held < maxWrites + RENEWAL_RESERVE))
       return done(new SynodError("SYNOD_ERR_BUSY"));
     this.#held += 1;
     this.#heldBytes += command.length;
-    const deadlineMs = this.#port.nowMs() + timeoutMs;
     this.#waiting.push({
       order: this.#nextOrder,
       command,
       done,
-      deadlineMs,
+      acceptedAtMs: this.#port.nowMs(),
       source,
       weight: 0,
       party: "",
@@ -470,7 +470,7 @@ export class WriteRouter {
       startedAtMs: this.#port.nowMs(),
       leader,
       prefix,
-      deadlineMs: firstDeadline(writes),
+      oldestAtMs: oldestAt(writes),
     });
     return id;
   }
@@ -510,8 +510,8 @@ export class WriteRouter {
     if (batch === undefined) return;
     const results = separateResults(resultsOfCommands);
     assert(results.length === batch.writes.length + batch.prefix, "every write has exactly one result");
-    if (batch.writes.length > 0)
-      this.#port.ended("chosen", batch.writes.length, (this.#port.nowMs() - batch.startedAtMs) / 1_000);
+    this.#lastBatchMs = this.#port.nowMs() - batch.startedAtMs;
+    if (batch.writes.length > 0) this.#port.ended("chosen", batch.writes.length, this.#lastBatchMs / 1_000);
     batch.writes.forEach((write, index) => this.#answer(write, results[index + batch.prefix] as Result));
   }
 
@@ -583,10 +583,15 @@ export class WriteRouter {
 
   /** Answers writes whose deadline has passed. */
   expire(): void {
-    const nowMs = this.#port.nowMs();
-    for (const [id, batch] of this.#batches) if (batch.deadlineMs <= nowMs) this.#expireIn(id, batch, nowMs);
-    const isExpired = ({ deadlineMs, source }: Write): boolean =>
-      deadlineMs - (source === null ? 0 : PEER_HEADSTART_MS) <= nowMs;
+    if (this.#held === 0 && this.#batches.size === 0) return;
+    const timeoutMs = this.#port.timeoutMs();
+    const cutoffMs = this.#port.nowMs() - timeoutMs;
+    for (const [id, batch] of this.#batches) if (batch.oldestAtMs <= cutoffMs) this.#expireIn(id, batch, cutoffMs);
+    // A leader refuses a write that has too little time left to be chosen. Otherwise, behind a long queue, it would
+    // propose every write just before its deadline, and no client would learn an outcome.
+    const neededMs = this.#port.leads() ? Math.min(2 * this.#lastBatchMs, timeoutMs / 2) : 0;
+    const isExpired = ({ acceptedAtMs, source }: Write): boolean =>
+      acceptedAtMs - neededMs - (source === null ? 0 : PEER_HEADSTART_MS) <= cutoffMs;
     if (!this.#waiting.some(isExpired)) return;
     const expired = this.#waiting.filter(isExpired);
     this.#waiting = this.#waiting.filter((write) => !isExpired(write));
@@ -596,12 +601,12 @@ export class WriteRouter {
   }
 
   /** Answers the expired writes of a batch in progress. The other writes keep waiting for its result. */
-  #expireIn(id: number, batch: Batch, nowMs: number): void {
+  #expireIn(id: number, batch: Batch, cutoffMs: number): void {
     for (const write of batch.writes) {
-      if (write.deadlineMs <= nowMs) this.#answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
+      if (write.acceptedAtMs <= cutoffMs) this.#answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));
     }
-    batch.deadlineMs = firstDeadline(batch.writes);
-    if (batch.deadlineMs === Infinity) this.#close(id);
+    batch.oldestAtMs = oldestAt(batch.writes);
+    if (batch.oldestAtMs === Infinity) this.#close(id);
   }
 
   /** Answers all writes. Waiting ones were not executed; for the others the outcome is unknown. */
@@ -611,9 +616,12 @@ export class WriteRouter {
   }
 }
 
-/** The earliest deadline of the unanswered writes; Infinity if all are answered. */
-function firstDeadline(writes: readonly Write[]): number {
-  return writes.reduce((first, { answered, deadlineMs }) => (answered ? first : Math.min(first, deadlineMs)), Infinity);
+/** When the oldest unanswered write was accepted; Infinity if all are answered. */
+function oldestAt(writes: readonly Write[]): number {
+  return writes.reduce(
+    (first, { answered, acceptedAtMs }) => (answered ? first : Math.min(first, acceptedAtMs)),
+    Infinity,
+  );
 }
 
 function isGrowing({ command }: Write): boolean {

@@ -7,6 +7,7 @@ import {
   MemberRequests,
   type MembersView,
 } from "../../../src/node/members/member-requests.ts";
+import { type Wait, waitMs } from "../../../src/node/waits.ts";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
 import { type MemberId, slot } from "../../../src/paxos/ids.ts";
 import type { ChangeFailure, ChangeRequest } from "../../../src/paxos/interface.ts";
@@ -33,6 +34,7 @@ const MEMBERS: MemberRequest = { type: "members" };
 class World implements MemberRequestPort {
   readonly requests = new MemberRequests(this, 100);
   time = 0;
+  commitMs = 0;
   isLeader = false;
   hasLeft = false;
   leader: MemberId | null = null;
@@ -43,6 +45,7 @@ class World implements MemberRequestPort {
   readonly transfers: MemberId[] = [];
 
   nowMs = (): number => this.time;
+  waitMs = (wait: Wait): number => waitMs(wait, { commitMs: this.commitMs, slowestVoteMs: this.commitMs });
   leads = (): boolean => this.isLeader;
   left = (): boolean => this.hasLeft;
   linkedLeader = (): MemberId | null => this.leader;
@@ -246,6 +249,28 @@ describe("a request on a member that does not lead", () => {
     world.pass(50);
     expect(world.asked.map(({ leader }) => leader)).toEqual([B, B]);
     expect(new Set(world.asked.map(({ id }) => id)).size).toBe(1);
+  });
+
+  it("is not sent again to a slow leader, whose late answer counts even if contact was lost for a while", () => {
+    const world = new World();
+    world.commitMs = 2_000;
+    world.leader = B;
+    const answers = world.submit(REMOVE_C);
+    world.pass(5_000);
+    world.leader = null;
+    world.pass(6_000);
+    world.answer(VIEW);
+    expect([answers, world.asked.length]).toEqual([[VIEW], 1]);
+  });
+
+  it("does not wait for a slow leader that has a successor", () => {
+    const world = new World();
+    world.commitMs = 2_000;
+    world.leader = B;
+    world.submit(REMOVE_C);
+    world.leader = C;
+    world.pass(1_000);
+    expect(world.asked.map(({ leader }) => leader)).toEqual([B, C]);
   });
 
   it("accepts an answer only from the member that was asked last, and only one", () => {

@@ -20,11 +20,12 @@ class ReadWorld {
     this.router = new ReadRouter(
       {
         nowMs: () => this.nowMs,
+        timeoutMs: () => TIMEOUT_MS,
         knowsLeader: () => this.knowsLeader,
         ask: (id) => void this.asked.push(id),
         appliedSlot: () => this.appliedSlot,
       },
-      { ...DEFAULT_READ_LIMITS, timeoutMs: TIMEOUT_MS, ...limits },
+      { ...DEFAULT_READ_LIMITS, ...limits },
     );
   }
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { LIMITS } from "../../../src/errors/limits.ts";
 import { SynodError } from "../../../src/errors/synod-error.ts";
+import type { WriteDone } from "../../../src/node/writes/write-router.ts";
 import { memberIdOf } from "../../../src/scenario/names.ts";
 import { encodeCommand } from "../../../src/state/commands.ts";
 import { encodeOwner, NOBODY } from "../../../src/state/owners/owner.ts";
@@ -33,6 +34,31 @@ function applyLast(world: WriteWorld): void {
 }
 
 describe("a leader with expensive writes", () => {
+  it.each([
+    ["its own clients", false],
+    ["a peer", true],
+  ])("on a slow link refuses those of %s that it cannot finish, and leaves no outcome unknown", (_who, fromPeer) => {
+    const world = leader();
+    const outcomes = new Set<string>();
+    const keepWriting = (): void => {
+      const startMs = world.nowMs;
+      const done: WriteDone = (outcome) => {
+        // A peer gives up after 5 s, and the way to the leader and back takes 300 ms.
+        const isLate = fromPeer && world.nowMs - startMs > 4_700;
+        outcomes.add(isLate ? "late" : outcome instanceof SynodError ? outcome.code : outcome.type);
+        keepWriting();
+      };
+      world.router.submit(put("heavy", ""), done, fromPeer ? world.peer : null);
+    };
+    for (let client = 0; client < 16; client++) keepWriting();
+    for (; world.nowMs < 30_000; world.nowMs += 50) {
+      if (world.nowMs % 850 === 800) applyLast(world);
+      world.router.expire();
+      world.router.route();
+    }
+    expect([...outcomes].toSorted()).toEqual(["SYNOD_ERR_BUSY", "written"]);
+  });
+
   it("proposes one heavy write at a time, and lets the others overtake", () => {
     const world = leader();
     submit(world, "heavy", "heavy", "light", "free", "heavy");

@@ -52,10 +52,11 @@ export class WriteWorld {
     readonly seconds: number;
   }[] = [];
 
-  constructor(limits: Partial<WriteLimits> = {}, firstId = 1) {
+  constructor({ timeoutMs = 5_000, ...limits }: Partial<WriteLimits & { timeoutMs: number }> = {}, firstId = 1) {
     this.router = new WriteRouter(
       {
         nowMs: () => this.nowMs,
+        timeoutMs: () => timeoutMs,
         logTime: () => ({ timeMs: this.logTimeMs, ballot: TIME_BALLOT }),
         hasLeases: () => this.hasLeases,
         leads: () => this.leads,

@@ -46,7 +46,7 @@ export const COORDINATION: readonly Plant[] = [
       {
         file: "node/member.ts",
         replace:
-          'if (this.#awake.awakeMs - this.#contactMs > this.#maxLonelyMs) return new SynodError("SYNOD_ERR_NO_LEADER");',
+          'else if (this.#awake.awakeMs - this.#contactMs > this.electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");',
         by: "",
       },
     ],
