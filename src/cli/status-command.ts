@@ -10,9 +10,7 @@ import { formatTable } from "./table.ts";
 const FIRST_MS = 5_000;
 /** Timeout for querying each of the other members. A paused member must not delay the table. */
 const OTHERS_MS = 1_500;
-/** From about this round trip or sync time on, the timeouts rise above their defaults. */
-const SLOW_MS = 100;
-const HEAD = ["MEMBER", "ROLE", "LEADER", "BALLOT", "CHOSEN", "APPLIED", "REVISION", "LINKS", "ADDRESS"];
+const HEAD = ["MEMBER", "ROLE", "LEADER", "BALLOT", "CHOSEN", "APPLIED", "REVISION", "LINKS", "RTT", "SYNC", "ADDRESS"];
 
 export function statusCommand(): Command {
   return withEndpoint(new Command("status"))
@@ -33,13 +31,7 @@ async function showStatus(flags: EndpointFlags & { readonly json?: true }): Prom
   );
   rows.push(statusRow(status.name, status, new URL(endpoint).host, ""));
   rows.sort(([a = ""], [b = ""]) => a.localeCompare(b, "en", { numeric: true }));
-  process.stdout.write(
-    formatTable(HEAD, rows) +
-      slowNote([status, ...others.map(({ found }) => found)]) +
-      updateNote(status, others) +
-      lostNote(status) +
-      securityNote(status),
-  );
+  process.stdout.write(formatTable(HEAD, rows) + updateNote(status, others) + lostNote(status) + securityNote(status));
 }
 
 /**
@@ -52,21 +44,6 @@ function securityNote({ name, security, peers }: Status): string {
       : [`The clock of ${peer} is ${Math.round(Math.abs(skewMs) / 1000)} s ${skewMs > 0 ? "ahead" : "behind"}.`],
   );
   return [...security.problems, ...clocks].map((problem) => `\n${name} reports: ${problem}\n`).join("");
-}
-
-/** A line for each member with a slow link or disk: its measurements and timeouts. Usually empty. */
-export function slowNote(members: readonly (Pick<Status, "name" | "peers" | "timings"> | null)[]): string {
-  const lines = members.flatMap((member) => {
-    if (member?.timings === undefined) return [];
-    const { syncMs, electionTimeoutMs, diskStallMs } = member.timings;
-    const roundTripMs = Math.max(0, ...member.peers.map((peer) => peer.roundTripMs ?? 0));
-    if (Math.max(roundTripMs, syncMs) < SLOW_MS) return [];
-    const measured = `round trips up to ${Math.round(roundTripMs)} ms, syncs up to ${Math.round(syncMs)} ms`;
-    return [
-      `${member.name}: ${measured}; election after ${electionTimeoutMs} ms, disk stall after ${diskStallMs} ms\n`,
-    ];
-  });
-  return lines.length === 0 ? "" : `\n${lines.join("")}`;
 }
 
 /** A note listing the missing voters if there is no leader. Otherwise empty. */
@@ -90,7 +67,7 @@ export function updateNote(
 }
 
 function statusRow(name: string, status: Status | null, address: string, otherwise: string): string[] {
-  if (status === null) return [name, otherwise, "-", "-", "-", "-", "-", "-", address];
+  if (status === null) return [name, otherwise, "-", "-", "-", "-", "-", "-", "-", "-", address];
   const links = `${status.peers.filter((peer) => peer.link === "up").length}/${status.peers.length}`;
   return [
     name,
@@ -101,8 +78,15 @@ function statusRow(name: string, status: Status | null, address: string, otherwi
     String(status.applied),
     String(status.revision),
     links,
+    slowest(status.peers.map((peer) => peer.roundTripMs)),
+    slowest([status.timings?.syncMs]),
     address,
   ];
+}
+
+function slowest(timesMs: readonly (number | undefined)[]): string {
+  const measured = timesMs.filter((ms) => ms !== undefined);
+  return measured.length === 0 ? "-" : `${Math.ceil(Math.max(...measured))}ms`;
 }
 
 function roleOf({ fenced, cluster, role, diskFull }: Status): string {

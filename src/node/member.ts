@@ -380,8 +380,8 @@ export class Member {
   }
 
   /** Hands leadership to `target`, or to the most up-to-date voter if null. Does nothing unless this member leads. */
-  transferLeadership(target: MemberId | null): void {
-    this.#step({ type: "transferLeadership", target });
+  transferLeadership(target: MemberId | null, { stopping = false } = {}): void {
+    this.#step({ type: "transferLeadership", target, stopping });
   }
 
   /**

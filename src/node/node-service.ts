@@ -358,7 +358,7 @@ export class NodeService implements Service {
         const another = event.type === "leaderChanged" && event["leader"] !== null && event["leader"] !== self;
         if (another || event.type === "transferFailed") finish();
       });
-      member.transferLeadership(null);
+      member.transferLeadership(null, { stopping: true });
     });
   }
 

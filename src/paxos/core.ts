@@ -376,7 +376,7 @@ export class PaxosCore {
       case "linkDown":
         return this.#linkChanged(input.peer, false);
       case "transferLeadership":
-        return this.#startTransfer(input.target);
+        return this.#startTransfer(input.target, input.stopping);
       case "changeConfiguration":
         return this.#change(input.request);
       case "campaign":
@@ -404,6 +404,8 @@ export class PaxosCore {
     if (this.#transfer !== null && !this.#transfer.pump()) this.#transfer = null;
     this.#readRounds?.pump();
     this.#leader?.pump();
+    const expected = this.#transfer?.expectedPrepare ?? null;
+    if (expected !== null) this.#receivePrepare(expected.ballot.memberId, expected);
     if (this.#leader === null) this.#forwardedReads.pump(this.#election.leader);
     this.#learner.pumpCatchUp();
     if (!this.#fenced) this.#learner.recordChosen();
@@ -831,11 +833,11 @@ export class PaxosCore {
     if (up) this.#learner.linkOpened();
   }
 
-  #startTransfer(target: MemberId | null): void {
+  #startTransfer(target: MemberId | null, stopping = false): void {
     if (this.#leader === null || this.#transfer !== null) return;
     const to = target ?? this.#leader.mostCaughtUp();
     if (to === null || to === this.#context.self || !isVoter(this.#context.configuration, to)) return;
-    this.#transfer = new Transfer(this.#context, this.#leader, to);
+    this.#transfer = new Transfer(this.#context, this.#leader, to, stopping);
   }
 
   /**

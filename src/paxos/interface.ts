@@ -68,8 +68,11 @@ export type Input =
   | { readonly type: "latency"; readonly member: MemberId; readonly latency: Latency }
   | { readonly type: "linkUp"; readonly peer: MemberId }
   | { readonly type: "linkDown"; readonly peer: MemberId }
-  /** Hand leadership over to `target`, or to the most caught-up voter if null (rule 12, leadership transfer). */
-  | { readonly type: "transferLeadership"; readonly target: MemberId | null }
+  /**
+   * Hand leadership over to `target`, or to the most caught-up voter if null (rule 12, leadership transfer).
+   * `stopping`: this member is about to stop, so it need not keep leading if the target fails.
+   */
+  | { readonly type: "transferLeadership"; readonly target: MemberId | null; readonly stopping?: boolean }
   /**
    * Change the membership (rule 16, configuration in the log). There is exactly one `ChangeOutcome` for each request,
    * when the change is complete (rule 16a, change done) or has failed.

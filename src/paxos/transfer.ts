@@ -1,6 +1,8 @@
+import { isQuorum } from "./configuration.ts";
 import type { Context } from "./context.ts";
-import type { MemberId } from "./ids.ts";
+import type { MemberId, Slot } from "./ids.ts";
 import type { Leader } from "./leader.ts";
+import type { Prepare } from "./messages.ts";
 
 /**
  * A transfer of leadership (rule 12, leadership transfer). The leader holds new proposals back, waits until the target
@@ -12,12 +14,14 @@ export class Transfer {
   readonly #context: Context;
   readonly #leader: Leader;
   readonly #deadlineMs: number;
+  readonly #stopping: boolean;
   #sent = false;
 
-  constructor(context: Context, leader: Leader, target: MemberId) {
+  constructor(context: Context, leader: Leader, target: MemberId, stopping: boolean) {
     this.#context = context;
     this.#leader = leader;
     this.target = target;
+    this.#stopping = stopping;
     this.#deadlineMs = context.nowMs + context.timeouts.transferMs(target);
     leader.paused = true;
     context.outbox.emit({ type: "transferStarted", ballot: leader.ballot, to: target });
@@ -26,6 +30,21 @@ export class Transfer {
   /** The time at which the transfer counts as failed. */
   get deadlineMs(): number {
     return this.#deadlineMs;
+  }
+
+  /**
+   * The prepare that the target is about to send, if this leader should answer it in advance; otherwise null.
+   *
+   * Then both sync the new ballot at the same time, and the target needs no round trip for its promise. An acceptor may
+   * always promise, so this is safe even if the target never opens that ballot. But the promise ends this leadership.
+   * So only a leader that stops gives it, and only if the target needs no other one.
+   */
+  get expectedPrepare(): Prepare | null {
+    const { configuration, self, log } = this.#context;
+    if (!this.#sent || !this.#stopping || !this.#leader.configurationDone) return null;
+    if (!isQuorum(configuration, (voter) => voter === self || voter === this.target)) return null;
+    const ballot = { round: this.#leader.ballot.round + 1, memberId: this.target };
+    return { type: "prepare", ballot, fromSlot: (log.chosenThrough + 1) as Slot };
   }
 
   /** Asks the target to campaign once it has caught up. Returns false if the transfer has failed. */
@@ -38,6 +57,8 @@ export class Transfer {
     }
     if (!this.#sent && this.#leader.isCaughtUp(this.target)) {
       this.#sent = true;
+      // The target then knows what is chosen, and asks for no report of it.
+      if (this.expectedPrepare !== null) this.#leader.heartbeat();
       const nonce = this.#context.nextNonce();
       outbox.send(this.target, { type: "transferLeadership", ballot: this.#leader.ballot, nonce });
     }

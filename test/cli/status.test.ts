@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { slowNote, updateNote } from "../../src/cli/status-command.ts";
+import { updateNote } from "../../src/cli/status-command.ts";
 import type { PeerStatus, Status } from "../../src/api/service.ts";
 
 const peer = (name: string): PeerStatus => ({ name, id: name, address: "h:1", link: "up", refused: null });
@@ -15,16 +15,4 @@ it("names the members that hold up an update: those with an older release, and t
     "\nThe update is not complete: new kinds of requests are refused until n2, n4 run the new release.\n",
   );
   expect(updateNote(versions(2), others)).toBe("");
-});
-
-it("shows the measurements and timeouts of members with a slow link or disk, and of no others", () => {
-  const member = (name: string, roundTripMs: number, syncMs: number) => ({
-    name,
-    peers: [{ ...peer("n9"), roundTripMs }],
-    timings: { syncMs, electionTimeoutMs: 680, diskStallMs: 1_500 },
-  });
-  expect(slowNote([member("n1", 2, 3), null, { name: "n3", peers: [] }])).toBe("");
-  expect(slowNote([member("n1", 2, 3), member("n2", 200.4, 3)])).toBe(
-    "\nn2: round trips up to 200 ms, syncs up to 3 ms; election after 680 ms, disk stall after 1500 ms\n",
-  );
 });

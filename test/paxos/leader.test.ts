@@ -1,8 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { ZERO_BALLOT } from "../../src/paxos/ballot.ts";
+import { PaxosCore } from "../../src/paxos/core.ts";
 import { slot } from "../../src/paxos/ids.ts";
 import { memberIdOf } from "../../src/scenario/names.ts";
-import { ballot, commands, LoneCore, snapshotHandle } from "./lone-core.ts";
+import { ballot, commands, LoneCore, members, NOTHING, snapshotHandle } from "./lone-core.ts";
 
 describe("a leader", () => {
   it("counts its own vote only once its own record is durable", () => {
@@ -226,6 +227,42 @@ describe("a transfer of leadership", () => {
     const core = new LoneCore({ size: 5 }).lead([2, 3]).input(transfer).acknowledge(1, [2]);
     expect(core.core.status().ready).toBe(false);
     expect(core.all("transferLeadership", 2)).toHaveLength(1);
+  });
+
+  it("by a leader that stops comes with a promise, which lets the target win without a round trip", () => {
+    const old = new LoneCore()
+      .serve()
+      .propose(1, "a")
+      .input({ ...transfer, stopping: true });
+    expect(old.core.leads).toBe(true);
+    old.acknowledge(2);
+    expect(old.events).toContainEqual(expect.objectContaining({ type: "steppedDown", reason: "transferred" }));
+    expect(old.sent.at(-1)).toMatchObject({
+      message: { type: "promise" },
+      afterRecord: expect.toSatisfy((n) => n > 0),
+    });
+    const target = new PaxosCore({
+      self: memberIdOf(2),
+      configuration: members([1, 2, 3]),
+      recovered: NOTHING,
+      nonceSeed: 0,
+    });
+    for (const { to, message } of old.sent)
+      if (to === memberIdOf(2)) target.step({ type: "message", from: memberIdOf(1), message });
+    const { firstRecord, records } = target.takeEffects();
+    expect(target.leads, "before its own ballot is durable").toBe(false);
+    target.step({ type: "durable", record: firstRecord + records.length - 1 });
+    expect(target.status()).toMatchObject({ role: "leader", ballot: ballot(2, 2), chosenThrough: 2 });
+  });
+
+  it("comes with no promise if the leader stays, or if the target needs other promises too", () => {
+    for (const core of [
+      new LoneCore().serve().input(transfer),
+      new LoneCore({ size: 5 }).serve([2, 3]).input({ ...transfer, stopping: true }),
+    ]) {
+      expect(core.all("transferLeadership")).toHaveLength(1);
+      expect([core.all("promise"), core.core.leads]).toEqual([[], true]);
+    }
   });
 
   it("releases the queued proposals when it fails", () => {

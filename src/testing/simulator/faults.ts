@@ -340,8 +340,10 @@ export class Faults {
           random,
           this.#world.nowMs + FLAP_MS * random.integer(1, MAX_FLAPS),
         );
-      case "transfer":
-        return machine.whenAwake(machine.boot, () => machine.member?.transferLeadership(null));
+      case "transfer": {
+        const stopping = random.next() < 0.5;
+        return machine.whenAwake(machine.boot, () => machine.member?.transferLeadership(null, { stopping }));
+      }
       default:
         return this.#injectOnDisk(fault, machine, random);
     }
