@@ -2,6 +2,7 @@ import { Command, InvalidArgumentError, Option } from "commander";
 import { API_ROWS } from "./etcd-api/rows.ts";
 import { KUBERNETES_LOADS } from "./kubernetes/loads.ts";
 import { ATTACKS } from "./neighbour/attacks.ts";
+import { DISK_ROWS, NETWORK_ROWS } from "./slow/rows.ts";
 import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, WORKLOADS } from "./workloads.ts";
 
 export interface BenchOptions {
@@ -28,6 +29,8 @@ export interface BenchOptions {
   readonly etcdApi: boolean;
   /** Measure a kube-apiserver on each system, instead of the other measurements. */
   readonly kubernetes: boolean;
+  /** Measure on slow networks or disks, instead of the other measurements. */
+  readonly networkOrDisk: boolean;
   /** The number of objects that the kube-apiserver lists and watches. */
   readonly objects: number;
   /** The memory limit of each synod member. */
@@ -54,6 +57,8 @@ interface Flags {
   readonly neighbour?: number;
   readonly etcdApi?: true;
   readonly kubernetes?: true;
+  readonly network?: true;
+  readonly disk?: true;
   readonly objects?: number;
   readonly scale?: number;
   readonly memoryMib?: number;
@@ -66,6 +71,8 @@ const IDS = [...WORKLOADS, ...TRIALS, ...LARGE_STORE_TRIALS, ...LEADER_FAILURES]
 const API_IDS = API_ROWS.map(({ id }) => id);
 const ATTACK_IDS = Object.keys(ATTACKS);
 const KUBERNETES_IDS = Object.keys(KUBERNETES_LOADS);
+const NETWORK_IDS = NETWORK_ROWS.map(({ id }) => id);
+const DISK_IDS = DISK_ROWS.map(({ id }) => id);
 
 export function parseOptions(argv: readonly string[]): BenchOptions {
   const program = new Command("bench")
@@ -106,16 +113,22 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
         `run \`kube-apiserver\` on both systems instead; the ids are ${KUBERNETES_IDS.join(", ")}`,
       ).conflicts("etcdApi"),
     )
+    .option("--network", `delay the links between the members instead; the ids are ${NETWORK_IDS.join(", ")}`)
+    .option("--disk", `delay every sync with \`strace\` instead; the ids are ${DISK_IDS.join(", ")}`)
     .option("--objects <count>", "objects to list and watch with --kubernetes (default 20000)", parsePositive)
     .option("--scale <factor>", "factor for the number of operations (default 1)", parsePositive)
-    .option("--memory-mib <mib>", "memory of each synod member (default 512, or 4096 with --kubernetes)", parsePositive)
+    .option(
+      "--memory-mib <mib>",
+      "memory of each synod member (default 512, or 4096 with --kubernetes or --network)",
+      parsePositive,
+    )
     .option("--encrypted", "encrypt the links between synod's members; they are plain otherwise, as etcd's are")
     .option("--secure", "compare synod with TLS and a token against plain synod and etcd with TLS instead")
     .option("--profile <folder>", "write CPU profiles of the members to this folder");
   const flags = program.parse([...argv], { from: "user" }).opts<Flags>();
   const quick = flags.quick === true;
   const scale = flags.scale ?? (quick ? 0.25 : 1);
-  const ids = flags.neighbour ? ATTACK_IDS : flags.etcdApi ? API_IDS : flags.kubernetes ? KUBERNETES_IDS : IDS;
+  const ids = idsOf(flags);
   const unknown = flags.only?.find((id) => !ids.includes(id));
   if (unknown !== undefined) program.error(`There is no measurement "${unknown}". Choose from ${ids.join(", ")}.`);
   return {
@@ -132,12 +145,19 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     neighbourSeconds: flags.neighbour ?? null,
     etcdApi: flags.etcdApi === true,
     kubernetes: flags.kubernetes === true,
+    networkOrDisk: flags.network === true || flags.disk === true,
     objects: Math.ceil(flags.objects ?? 20_000 * scale),
-    memoryMib: flags.memoryMib ?? (flags.kubernetes ? 4096 : 512 + Math.ceil(3 * (flags.backup ?? 0))),
+    memoryMib: flags.memoryMib ?? (flags.kubernetes || flags.network ? 4096 : 512 + Math.ceil(3 * (flags.backup ?? 0))),
     profileFolder: flags.profile ?? null,
     secure: flags.secure === true,
     encrypted: flags.encrypted === true,
   };
+}
+
+/** The ids of the measurements that the flags select. */
+function idsOf({ network, disk, neighbour, etcdApi, kubernetes }: Flags): string[] {
+  if (network || disk) return [...(network ? NETWORK_IDS : []), ...(disk ? DISK_IDS : [])];
+  return neighbour ? ATTACK_IDS : etcdApi ? API_IDS : kubernetes ? KUBERNETES_IDS : IDS;
 }
 
 function parsePositive(text: string): number {

@@ -12,6 +12,7 @@ import { parseOptions } from "./options.ts";
 import type { Results, TrialSeries } from "./report/results.ts";
 import { formatResults } from "./report/report.ts";
 import { SecureComparison } from "./secure.ts";
+import { SlowComparison } from "./slow/compare.ts";
 import { runStability } from "./stability.ts";
 import { EtcdSystem } from "./systems/etcd.ts";
 import { findEtcd } from "./systems/etcd-benchmark.ts";
@@ -33,13 +34,15 @@ const NOTHING: Pick<Results, "series" | "trials" | "gaps" | "memoryMib" | "verif
 const options = parseOptions(process.argv.slice(2));
 const folder = mkdtempSync(join(tmpdir(), "synod-bench-"));
 const load = new LoadProcess(options.profileFolder);
+const slow = new SlowComparison(folder, load, options);
 let systems: readonly System[] = [];
 let ending: Promise<void> | null = null;
 
 for (const signal of ["SIGINT", "SIGTERM"] as const)
   process.once(signal, () => void end().then(() => process.exit(130)));
 try {
-  if (options.secure) say(await compareSecure());
+  if (options.networkOrDisk) say(await slow.run(await buildEtcdLoad()));
+  else if (options.secure) say(await compareSecure());
   else if (options.join) say(await runJoin(await startSynod(), load, folder));
   else if (options.backupMib !== null) say(await runBackup(await startSynod(), load, folder, options.backupMib));
   else if (options.stabilityMinutes !== null)
@@ -62,15 +65,20 @@ async function startSynod(etcdLoad: EtcdLoad | null = null): Promise<SynodSystem
   return synod;
 }
 
+/** Returns null if etcd is missing, or if the options leave it out. */
+async function buildEtcdLoad(): Promise<EtcdLoad | null> {
+  return options.etcd && (await findEtcd()) ? EtcdLoad.build(folder) : null;
+}
+
 async function compareSecure(): Promise<string> {
-  const etcdLoad = options.etcd && (await findEtcd()) ? await EtcdLoad.build(folder) : null;
+  const etcdLoad = await buildEtcdLoad();
   const comparison = new SecureComparison(folder, load, etcdLoad);
   systems = comparison.systems;
   return comparison.run(options);
 }
 
 async function compareNeighbours(seconds: number): Promise<string> {
-  const etcdLoad = options.etcd && (await findEtcd()) ? await EtcdLoad.build(folder) : null;
+  const etcdLoad = await buildEtcdLoad();
   return measureNeighbours(() => startSynod(etcdLoad).then(() => systems), options, seconds);
 }
 
@@ -83,7 +91,7 @@ async function compareOnEtcdPort(): Promise<string> {
 }
 
 async function compare(): Promise<void> {
-  const etcdLoad = options.etcd && (await findEtcd()) ? await EtcdLoad.build(folder) : null;
+  const etcdLoad = await buildEtcdLoad();
   if (etcdLoad === null)
     progress("Measuring only synod. To compare it with etcd, put `etcd`, its `benchmark` tool and `go` on PATH.");
   const startedAt = new Date().toISOString();
@@ -125,7 +133,7 @@ function say(text: string): void {
 }
 
 async function stopSystems(): Promise<void> {
-  await Promise.allSettled(systems.map((system) => system.stop()));
+  await Promise.allSettled([...systems, slow].map((system) => system.stop()));
 }
 
 function end(): Promise<void> {

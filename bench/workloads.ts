@@ -15,7 +15,7 @@ export interface Workload {
   readonly op: Operation;
   readonly clients: number;
   readonly connections: number;
-  readonly target: "leader" | "all";
+  readonly target: "leader" | "follower" | "all";
   /** Operations per round. */
   readonly ops: number;
   /** The goal for the throughput relative to etcd; null without a goal. */
@@ -148,7 +148,7 @@ export const LARGE_STORE_KEY_BYTES = 40;
 export const LARGE_STORE_VALUE_BYTES = 100;
 
 export const LEADER_FAILURES: readonly LeaderFailure[] = [
-  { id: "sigkill", title: "SIGKILL (crash)", signal: "SIGKILL", maxRatio: 1 / 4 },
+  { id: "sigkill", title: "SIGKILL (crash)", signal: "SIGKILL", maxRatio: 1 / 10 },
   { id: "sigterm", title: "SIGTERM (planned stop)", signal: "SIGTERM", maxRatio: 1 },
   { id: "sigstop", title: "SIGSTOP (hang)", signal: "SIGSTOP", maxRatio: 1 / 2 },
 ];

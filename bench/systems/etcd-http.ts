@@ -32,12 +32,12 @@ export class EtcdWriter implements Writer {
 
   constructor(url: string, member: string) {
     this.#url = url;
-    this.#key = base64(`gap-${member}`);
+    this.#key = `gap-${member}`;
   }
 
-  async write(value: string): Promise<boolean> {
+  async write(value: string, key = this.#key): Promise<boolean> {
     try {
-      await call(this.#url, "/v3/kv/put", { key: this.#key, value: base64(value) });
+      await call(this.#url, "/v3/kv/put", { key: base64(key), value: base64(value) });
       return true;
     } catch {
       return false;

@@ -1,20 +1,30 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { CA_FILE, TLS_FILE } from "../../src/access/access-file.ts";
 import { findPorts } from "../../src/dev-cluster/ports.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
+import { withSlowSyncs } from "../slow/slow-disk.ts";
 import { LARGE_STORE_KEY_BYTES, LARGE_STORE_VALUE_BYTES, VALUE_BYTES, type Workload } from "../workloads.ts";
 import { runEtcdBenchmark } from "./etcd-benchmark.ts";
 import type { EtcdLoad } from "./etcd-load.ts";
 import { call, EtcdWriter } from "./etcd-http.ts";
 import { verifyEtcd } from "./etcd-verify.ts";
-import { cpuSeconds, readMetric, residentMib } from "./process-facts.ts";
-import type { LoadMeasurement, Measurement, System, Writer } from "./system.ts";
+import { cpuSeconds, residentMib, sumMetric } from "./process-facts.ts";
+import {
+  FULL_SPEED,
+  type LoadMeasurement,
+  type Measurement,
+  type Slowness,
+  type System,
+  type Writer,
+} from "./system.ts";
 import { waitFor } from "./wait.ts";
 
 const HOST = "127.0.0.1";
-const SETTLE_MS = 30_000;
+const SETTLE_MS = 60_000;
+const JOIN_MS = 120_000;
 /** The connections of loads that do not say how many they want. */
 const CONNECTIONS = 10;
 
@@ -27,22 +37,26 @@ interface EtcdStatus {
 interface Ports {
   readonly client: number;
   readonly peer: number;
+  /** The port that the other members connect to: `peer`, or a proxy in front of it. */
+  readonly advertised: number;
 }
 
 /** Three etcd members with default timings. */
 export class EtcdSystem implements System {
   readonly name = "etcd";
-  readonly members: readonly string[] = ["e1", "e2", "e3"];
+  readonly members: string[] = ["e1", "e2", "e3"];
   readonly #folder: string;
   readonly #load: EtcdLoad;
   readonly #tls: { readonly pem: string; readonly ca: string } | null;
+  readonly #slow: Slowness;
   readonly #ports = new Map<string, Ports>();
   readonly #processes = new Map<string, ChildProcess>();
   #paused: string | null = null;
   #puts = 0;
 
   /** With a key folder, peers and the `benchmark` tool use TLS. Status requests stay plain, on the same port. */
-  constructor(folder: string, load: EtcdLoad, keyFolder: string | null = null) {
+  constructor(folder: string, load: EtcdLoad, keyFolder: string | null = null, slow = FULL_SPEED) {
+    this.#slow = slow;
     this.#tls = keyFolder === null ? null : { pem: join(keyFolder, TLS_FILE), ca: join(keyFolder, CA_FILE) };
     this.#folder = folder;
     this.#load = load;
@@ -50,27 +64,38 @@ export class EtcdSystem implements System {
   }
 
   async start(): Promise<void> {
-    const ports = await findPorts(
-      HOST,
-      Array.from({ length: this.members.length * 2 }, () => null),
-    );
-    this.members.forEach((member, index) => {
-      this.#ports.set(member, { client: ports[index * 2] as number, peer: ports[index * 2 + 1] as number });
-    });
+    await this.#assignPorts(this.members);
     for (const member of this.members) this.#spawn(member);
     await this.leader();
   }
 
-  #spawn(member: string): void {
+  async #assignPorts(members: readonly string[]): Promise<void> {
+    const ports = await findPorts(
+      HOST,
+      Array.from({ length: members.length * 2 }, () => null),
+    );
+    for (const member of members) {
+      const [client, peer] = ports.splice(0, 2) as [number, number];
+      this.#ports.set(member, { client, peer, advertised: (await this.#slow.network?.proxy(() => peer)) ?? peer });
+    }
+  }
+
+  #advertisedUrlOf(member: string): string {
+    return `${this.#tls === null ? "http" : "https"}://${HOST}:${this.#ports.get(member)?.advertised}`;
+  }
+
+  #spawn(member: string, clusterState: "new" | "existing" = "new"): void {
     const { client, peer } = this.#ports.get(member) as Ports;
     const tls = this.#tls;
     const scheme = tls === null ? "http" : "https";
     const clientUrl = `${scheme}://${HOST}:${client}`;
     const peerUrl = `${scheme}://${HOST}:${peer}`;
-    const cluster = this.members.map((name) => `${name}=${scheme}://${HOST}:${this.#ports.get(name)?.peer}`).join(",");
+    const cluster = this.members.map((name) => `${name}=${this.#advertisedUrlOf(name)}`).join(",");
+    const [program, ...args] = [...withSlowSyncs(this.#slow.syncMs), "etcd"];
     const child = spawn(
-      "etcd",
+      program as string,
       [
+        ...args,
         "--name",
         member,
         "--data-dir",
@@ -84,11 +109,11 @@ export class EtcdSystem implements System {
         "--listen-peer-urls",
         peerUrl,
         "--initial-advertise-peer-urls",
-        peerUrl,
+        this.#advertisedUrlOf(member),
         "--initial-cluster",
         cluster,
         "--initial-cluster-state",
-        "new",
+        clusterState,
         ...(tls === null ? [] : ["--peer-auto-tls", "--cert-file", tls.pem, "--key-file", tls.pem]),
       ],
       { stdio: "ignore" },
@@ -124,12 +149,19 @@ export class EtcdSystem implements System {
     const result =
       workload.op === "transaction"
         ? await this.#transact(workload, ops)
-        : await runEtcdBenchmark(workload, ops, this.etcdUrls(), this.#tls?.ca);
+        : await runEtcdBenchmark(workload, ops, await this.#targets(workload), this.#tls?.ca);
     return {
       ...result,
       syncsPerSecond: ((await this.#syncs()) - syncs) / (ops / result.opsPerSecond) / this.members.length,
       cpuMicros: ((this.cpuSeconds() - cpu) / ops) * 1e6,
     };
+  }
+
+  /** etcd's tool finds the leader by itself. */
+  async #targets({ target }: Workload): Promise<string[]> {
+    if (target !== "follower") return this.etcdUrls();
+    const leader = await this.leader();
+    return [this.#urlOf(this.members.find((member) => member !== leader) as string)];
   }
 
   async #transact({ clients, connections }: Workload, ops: number): Promise<LoadMeasurement> {
@@ -168,11 +200,12 @@ export class EtcdSystem implements System {
     return [...this.#processes.values()].reduce((sum, child) => sum + cpuSeconds(child.pid ?? 0), 0);
   }
 
-  async #syncs(): Promise<number> {
-    const counts = this.etcdUrls().map((url) =>
-      readMetric(`${url}/metrics`, "etcd_disk_wal_fsync_duration_seconds_count"),
-    );
-    return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
+  #syncs(): Promise<number> {
+    return sumMetric(this.etcdUrls(), "etcd_disk_wal_fsync_duration_seconds_count");
+  }
+
+  elections(): Promise<number> {
+    return sumMetric(this.etcdUrls(), "etcd_server_leader_changes_seen_total");
   }
 
   #statuses(): Promise<EtcdStatus[]> {
@@ -209,6 +242,26 @@ export class EtcdSystem implements System {
       const applied = (await this.#statuses()).map((status) => status.raftAppliedIndex);
       return new Set(applied).size === 1 ? true : null;
     });
+  }
+
+  async restart(member: string): Promise<void> {
+    this.#spawn(member);
+    await waitFor(`${member} listening`, SETTLE_MS, () => {
+      const socket = connect((this.#ports.get(member) as Ports).peer, HOST);
+      return once(socket, "connect").finally(() => socket.destroy());
+    });
+  }
+
+  async add(): Promise<string> {
+    const url = this.#urlOf(await this.leader());
+    const name = `e${this.members.length + 1}`;
+    await this.#assignPorts([name]);
+    const learner = { peerURLs: [this.#advertisedUrlOf(name)], isLearner: true };
+    const { member } = await call<{ member: { ID: string } }>(url, "/v3/cluster/member/add", learner);
+    this.members.push(name);
+    this.#spawn(name, "existing");
+    await waitFor(`promoting ${name}`, JOIN_MS, () => call(url, "/v3/cluster/member/promote", { ID: member.ID }));
+    return name;
   }
 
   memoryMib(): number[] {

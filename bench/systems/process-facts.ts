@@ -23,6 +23,12 @@ export function cpuSeconds(pid: number): number {
   }
 }
 
+/** The sum of a metric over the members at these base URLs. */
+export async function sumMetric(urls: readonly string[], name: string): Promise<number> {
+  const values = await Promise.all(urls.map((url) => readMetric(`${url}/metrics`, name)));
+  return values.reduce((sum, value) => sum + value, 0);
+}
+
 /** Reads a Prometheus metric without labels; 0 if it does not exist. */
 export async function readMetric(url: string, name: string): Promise<number> {
   const text = await (await fetch(url)).text();

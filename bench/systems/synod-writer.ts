@@ -9,7 +9,7 @@ const encoder = new TextEncoder();
 /** Writes to one synod member over one connection. */
 export class SynodWriter implements Writer {
   readonly #connection: ClientConnection;
-  readonly #key: Uint8Array;
+  readonly #key: string;
 
   static open(url: string, member: string): Promise<SynodWriter> {
     return new Promise((resolve, reject) => {
@@ -22,13 +22,13 @@ export class SynodWriter implements Writer {
 
   constructor(connection: ClientConnection, member: string) {
     this.#connection = connection;
-    this.#key = encoder.encode(`gap-${member}`);
+    this.#key = `gap-${member}`;
   }
 
-  write(value: string): Promise<boolean> {
+  write(value: string, key = this.#key): Promise<boolean> {
     const command = encodeCommand({
       type: "put",
-      key: this.#key,
+      key: encoder.encode(key),
       value: encoder.encode(value),
       prevRevision: null,
       retry: { kind: "none" },

@@ -5,14 +5,17 @@ import { heapFlags } from "../../src/node/memory/size-heap.ts";
 import type { Status } from "../../src/client/types.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import type { LoadProcess } from "../load/process.ts";
+import { routePeers, slowPeersFile } from "../slow/route-peers.ts";
+import { withSlowSyncs } from "../slow/slow-disk.ts";
+import type { SlowNetwork } from "../slow/slow-network.ts";
 import type { Workload } from "../workloads.ts";
-import { cpuSeconds, readMetric, residentMib } from "./process-facts.ts";
+import { cpuSeconds, residentMib, sumMetric } from "./process-facts.ts";
 import { SynodWriter } from "./synod-writer.ts";
-import type { Measurement, System, Writer } from "./system.ts";
+import { FULL_SPEED, type Measurement, type Slowness, type System, type Writer } from "./system.ts";
 import { verifySynod } from "./synod-verify.ts";
 import { waitFor } from "./wait.ts";
 
-const SETTLE_MS = 30_000;
+const SETTLE_MS = 60_000;
 
 export interface SynodOptions {
   readonly folder: string;
@@ -28,6 +31,7 @@ export interface SynodOptions {
   readonly memoryMib?: number;
   /** Extra flags for Node, for experiments. */
   readonly nodeFlags?: readonly string[];
+  readonly slow?: Slowness;
 }
 
 /** Three synod members, started like those of `synod dev`. */
@@ -36,6 +40,7 @@ export class SynodSystem implements System {
   readonly #cluster: LocalCluster;
   readonly #load: LoadProcess;
   readonly #profiled: boolean;
+  readonly #network: SlowNetwork | null;
   #paused: string | null = null;
 
   constructor(options: SynodOptions) {
@@ -47,8 +52,10 @@ export class SynodSystem implements System {
       encrypted = secure,
       nodeFlags = [],
       memoryMib = 512,
+      slow = FULL_SPEED,
     } = options;
     this.#load = load;
+    this.#network = slow.network;
     this.#profiled = profileFolder !== null;
     // A profiled member cannot size its own heap.
     const heap = heapFlags(memoryMib * 1024 * 1024, nodeFlags.join(" "));
@@ -60,8 +67,9 @@ export class SynodSystem implements System {
       keyless: !encrypted,
       secure,
       folder,
-      entry: [process.execPath, ...nodeFlags, ...profile, main, "node"],
+      entry: [...withSlowSyncs(slow.syncMs), process.execPath, ...nodeFlags, ...profile, main, "node"],
       nodeOptions: ["--memory-mib", String(memoryMib)],
+      peersFile: slow.network === null ? undefined : slowPeersFile(folder),
       etcd: options.etcdPort === true,
     });
   }
@@ -71,6 +79,7 @@ export class SynodSystem implements System {
   }
 
   async start(): Promise<void> {
+    if (this.#network !== null) await routePeers(this.#cluster, this.#network);
     await this.#cluster.startAll();
     await this.leader();
   }
@@ -122,7 +131,9 @@ export class SynodSystem implements System {
 
   async #targets(workload: Workload): Promise<string[]> {
     if (workload.target === "all") return this.urls();
-    return [this.#urlOf(await this.leader())];
+    const leader = await this.leader();
+    const follower = this.members.find((member) => member !== leader) as string;
+    return [this.#urlOf(workload.target === "leader" ? leader : follower)];
   }
 
   urls(): string[] {
@@ -141,9 +152,13 @@ export class SynodSystem implements System {
     return this.#cluster.list().reduce((sum, { pid }) => sum + (pid === null ? 0 : cpuSeconds(pid)), 0);
   }
 
-  async #syncs(): Promise<number> {
-    const counts = this.urls().map((url) => readMetric(`${url}/metrics`, "synod_fdatasync_seconds_count"));
-    return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
+  #syncs(): Promise<number> {
+    return sumMetric(this.urls(), "synod_fdatasync_seconds_count");
+  }
+
+  async elections(): Promise<number> {
+    const started = await sumMetric(this.urls(), "synod_elections_started_total");
+    return started + (await sumMetric(this.urls(), "synod_leader_changes_total"));
   }
 
   leader(): Promise<string> {
@@ -182,13 +197,21 @@ export class SynodSystem implements System {
       this.#paused = null;
       await this.#cluster.resume(member);
     } else {
-      await this.#cluster.start(member);
+      await this.restart(member);
     }
     await this.leader();
     await waitFor(`${member} catching up`, SETTLE_MS, async () => {
       const applied = (await this.#statuses()).map((status) => status.applied);
       return Math.min(...applied) === Math.max(...applied) ? true : null;
     });
+  }
+
+  async restart(member: string): Promise<void> {
+    await this.#cluster.start(member);
+  }
+
+  async add(): Promise<string> {
+    return (await this.#cluster.add()).name;
   }
 
   memoryMib(): number[] {

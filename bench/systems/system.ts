@@ -1,4 +1,5 @@
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
+import type { SlowNetwork } from "../slow/slow-network.ts";
 import type { Workload } from "../workloads.ts";
 
 /** The measurements of a load generator in one round of a workload. */
@@ -19,12 +20,22 @@ export interface Measurement extends LoadMeasurement {
   readonly cpuMicros: number;
 }
 
-/** Writes small values to one member. */
+/** Writes to one member. */
 export interface Writer {
-  /** Resolves with true if the write was acknowledged. Never rejects. */
-  write(value: string): Promise<boolean>;
+  /** Resolves with true if the write was acknowledged. Never rejects. The default key is one for each member. */
+  write(value: string, key?: string): Promise<boolean>;
   close(): void;
 }
+
+/** What slows a cluster down. */
+export interface Slowness {
+  /** The network between the members; null to connect them directly. */
+  readonly network: SlowNetwork | null;
+  /** The delay of every sync. */
+  readonly syncMs: number;
+}
+
+export const FULL_SPEED: Slowness = { network: null, syncMs: 0 };
 
 /** A cluster of three members to measure. */
 export interface System {
@@ -47,6 +58,12 @@ export interface System {
   signal(member: string, signal: "SIGKILL" | "SIGTERM" | "SIGSTOP"): Promise<void>;
   /** Restarts or resumes a member after `signal`, and waits until it has caught up. */
   revive(member: string): Promise<void>;
+  /** Starts a member again after it was killed, and waits only until it listens. */
+  restart(member: string): Promise<void>;
+  /** Starts a new member, and returns its name when it is a voter. */
+  add(): Promise<string>;
+  /** A count that grows with every election, at each member that takes part. */
+  elections(): Promise<number>;
   /** CPU time that the members have used so far, in seconds. */
   cpuSeconds(): number;
   /** Resident memory of each member, in MiB. */

@@ -30,6 +30,8 @@ export interface LocalClusterOptions {
   readonly entry?: readonly string[];
   /** Additional arguments for every node. */
   readonly nodeOptions?: readonly string[];
+  /** A file with the addresses at which the nodes reach each other, such as proxies. Default: their own addresses. */
+  readonly peersFile?: string | undefined;
   /** Environment variables for every node, in addition to those of this process. */
   readonly env?: Readonly<Record<string, string>>;
   /** Runs the members without a key. Then anybody who reaches their ports can change the cluster. */
@@ -439,7 +441,7 @@ export class LocalCluster extends EventEmitter<{ change: [] }> {
       "--listen",
       this.#addressOf(name),
       "--peers-file",
-      this.#folder.peersFile,
+      this.#options.peersFile ?? this.#folder.peersFile,
       "--log-level",
       logLevel,
       "--stop-with-parent",

@@ -1,0 +1,34 @@
+import type { System } from "../systems/system.ts";
+import type { SlowNetwork } from "./slow-network.ts";
+
+/** A new cluster with an empty store. Its network has no delay until the measurement sets one. */
+export interface Setup {
+  readonly system: System;
+  readonly network: SlowNetwork;
+  /** Factor for durations and sizes. */
+  readonly scale: number;
+  /** How often to take the leader away. */
+  readonly gapRounds: number;
+}
+
+/** A bound for synod's value. With `ofEtcd`, it is a factor for etcd's value. */
+export type Goal = ({ readonly atMost: number } | { readonly atLeast: number }) & { readonly ofEtcd?: true };
+
+/** One line of the report. */
+export interface Figure {
+  /** What was measured, with the unit. */
+  readonly title: string;
+  readonly value: number;
+  readonly goal?: Goal;
+}
+
+export type Measure = (setup: Setup) => Promise<Figure[]>;
+
+export interface Row {
+  readonly id: string;
+  /** The members talk without proxies. */
+  readonly direct?: true;
+  /** The delay of every sync. */
+  readonly syncMs?: number;
+  readonly measure: Measure;
+}
