@@ -38,21 +38,27 @@ const READS: ReadonlySet<string> = new Set(["GET", "HEAD"]);
 const MAX_URL_PART_LENGTH = 8192;
 /** Node silently drops headers beyond its own limit, and an idempotency key could be among them. */
 const MAX_HEADERS = LIMITS.headers.value;
+/** Against clients that hold a connection without a request. Headers need a few round trips at most. */
 const DEFAULT_HEADERS_TIMEOUT_MS = 10_000;
 /**
  * A connection is closed if the headers of its first request are still incomplete after this multiple of the header
  * timeout. Connections that started sending HTTP right away have been timed out and closed by Node before then.
  */
 const SILENT_FACTOR = 1.2;
+/** For receiving a whole request. The largest body takes 2 s at 20 Mbit/s. */
 const REQUEST_TIMEOUT_MS = 60_000;
+/** Above the minute after which many proxies close an idle connection, so that they close it first. */
 const KEEP_ALIVE_TIMEOUT_MS = 65_000;
 const DEFAULT_MAX_CONNECTIONS = 10_000;
 const DEFAULT_LEDGER_BYTES = 128 * 1024 * 1024;
 const TOO_MANY_CONNECTIONS =
   "Clients have reached their connection limit on this member. The request was not executed. Ask another member, and close connections that you no longer need.";
 const NO_HTTPS = "This member has no certificate for clients. Use http://, or put tls.pem into its key folder.";
+/** For clients to close their connections. Open requests extend it; see `Api.close`. */
 const DEFAULT_CLOSE_GRACE_MS = 1000;
+/** Keeps an idle stream open through proxies. It waits for nothing. */
 const DEFAULT_EVENT_HEARTBEAT_MS = 15_000;
+/** A client has this long for its pong. The unsent replies ahead of the ping take 7 s at 20 Mbit/s. */
 const DEFAULT_CLIENT_PROBE_MS = 30_000;
 
 export interface ApiOptions {

@@ -9,6 +9,7 @@ import type { Route } from "./routes.ts";
 import { WatchStream, type WatchStreamOptions } from "./watch-stream.ts";
 
 const MAX_STREAMS = LIMITS.httpWatches.value;
+/** Shows a client that its idle stream is alive. It waits for nothing. */
 const HEARTBEAT_MS = 5000;
 
 /** The open responses to `GET /v1/watch`. A single timer sends the heartbeats for all of them. */

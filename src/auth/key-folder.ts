@@ -78,6 +78,7 @@ export interface KeyFolderPort {
   failed(error: unknown): void;
 }
 
+/** A poll of local files. It only delays a new key. */
 const READ_EVERY_MS = 1_000;
 
 /** Updates a key ring from its folder every second. Returns a function that stops it. */

@@ -10,6 +10,7 @@ import { addressOf } from "./address-of.ts";
 import { askIdentity } from "./attempt.ts";
 import { introduce, requireReach } from "./reach.ts";
 
+/** For a member's identity: four round trips and no sync. */
 const CALL_MS = 5_000;
 
 export interface MoveOptions {

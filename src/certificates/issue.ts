@@ -6,8 +6,10 @@ import * as x509 from "@peculiar/x509";
 import type { CertifiedKey } from "./pem.ts";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+/** Units of time. */
 const HOUR_MS = 3_600_000;
 const YEAR_MS = 365 * 24 * HOUR_MS;
+/** Long, because every client must learn of a new CA. */
 const CA_LIFETIME_MS = 10 * YEAR_MS;
 /** The lifetime is long because a cluster can outlive its controller. */
 const LEAF_LIFETIME_MS = 2 * YEAR_MS;

@@ -11,6 +11,7 @@ import { NodeFileSystem } from "../storage/disk/file-system.ts";
 import { requireDurableFolders } from "./platform.ts";
 import { writing } from "../backup/local-files.ts";
 
+/** How often to print the progress. It waits for nothing. */
 const PROGRESS_MS = 1_000;
 /** SIGHUP is excluded: a disconnected terminal must not be mistaken for the operator's decision to switch over. */
 const SWITCH_SIGNALS = ["SIGINT", "SIGTERM"] as const;

@@ -1,3 +1,4 @@
+/** A poll on this machine. It waits for no disk and no link. */
 const CHECK_MS = 100;
 
 /**

@@ -10,6 +10,7 @@ import { requireDurableFolders } from "./platform.ts";
 import { parseMemberAddress } from "./values.ts";
 
 const ANSWER = "recover";
+/** For a member's status or readiness: four round trips and no sync. */
 const ASK_MS = 2_000;
 
 interface RecoverFlags {

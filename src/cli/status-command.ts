@@ -7,6 +7,7 @@ import { chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";
 
+/** For the status of the first member: four round trips and no sync. */
 const FIRST_MS = 5_000;
 /** Timeout for querying each of the other members. A paused member must not delay the table. */
 const OTHERS_MS = 1_500;

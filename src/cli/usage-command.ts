@@ -8,7 +8,9 @@ import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";
 
+/** The time between the two samples from which the rates follow. */
 const SAMPLE_SECONDS = 2;
+/** For one sample: four round trips and no sync. */
 const CALL_MS = 5_000;
 const MAX_ROWS = 20;
 const MAX_ATTEMPTS = 20;

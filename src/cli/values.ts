@@ -31,6 +31,7 @@ export function parsePositive(text: string): number {
   return count;
 }
 
+/** The units that a duration may have. */
 const UNITS_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /** Parses a duration given in seconds or with a unit, such as 500ms or 5m. */

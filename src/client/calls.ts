@@ -12,13 +12,16 @@ import { Session } from "./session.ts";
 import type { Subscription, WatchHost } from "./subscription.ts";
 import { type Clock, systemClock } from "../clock/clock.ts";
 
+/** The deadline of a whole call. Attempts have none, so a slow attempt is never repeated. */
 const DEFAULT_TIMEOUT_MS = 10_000;
 const DEFAULT_OUTSTANDING = 1024;
 /** Lower than the per-connection limit, because a connection may still hold requests from calls that timed out. */
 export const MAX_CALLS = 4000;
+/** The pause after an attempt has failed. It doubles from the first value to the second. */
 const FIRST_RETRY_MS = 10;
 const MAX_RETRY_MS = 250;
 const MAX_DOUBLINGS = 5;
+/** How long a client that closes waits for responses. What it has sent takes effect without it. */
 const CLOSE_GRACE_MS = 1000;
 
 /** Errors that mean this member is not serving requests right now, although another member might. */

@@ -24,6 +24,7 @@ import type { ChangeBatch, HistoryPosition } from "./watch-types.ts";
 /** A batch of this size is sent at once, not at the end of the event loop turn. */
 const FULL_BATCH_BYTES = 256 * 1024;
 const BATCH_BYTES = 4096;
+/** For TCP, TLS and the upgrade: three round trips and no sync. */
 const DEFAULT_HANDSHAKE_TIMEOUT_MS = 2000;
 const MAX_ID = 0xffffffff;
 

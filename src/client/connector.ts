@@ -3,9 +3,11 @@ import type { Clock } from "../clock/clock.ts";
 import type { SynodError } from "../errors/synod-error.ts";
 import type { Credentials } from "./credentials.ts";
 
+/** The pause after a connection has failed. It doubles from the first value to the second. */
 const FIRST_DELAY_MS = 20;
 const MAX_DELAY_MS = 500;
 const MAX_DOUBLINGS = 5;
+/** A member has this long to send any byte after a ping. That takes one round trip and no sync. */
 const PROBE_INTERVAL_MS = 1000;
 /**
  * How long to wait for one endpoint before trying the next in parallel. A name may still resolve to an address that is

@@ -13,6 +13,7 @@ export interface StreamEvent {
 
 /** Limit on the length of a line. synod's events are far shorter. */
 const MAX_PENDING_CHARS = 1024 * 1024;
+/** For opening the connection: three round trips and no sync. */
 const DIAL_MS = 10_000;
 
 /** Parses a stream of server-sent events, however its bytes are split (WHATWG HTML, section 9.2.6). */

@@ -1,6 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { SynodError } from "../errors/synod-error.ts";
 
+/** The pause after an attempt has ended, so slow attempts never overlap. */
 const BACK_OFF_MS = 100;
 
 export interface RetryOptions {

@@ -4,6 +4,7 @@ import type { Clock } from "../clock/clock.ts";
 import type { WatchOptions } from "./watch-messages.ts";
 import type { ChangeBatch, HistoryPosition } from "./watch-types.ts";
 
+/** The pause after a watch has ended with an error. It doubles from the first value to the second. */
 const FIRST_RETRY_MS = 10;
 const MAX_RETRY_MS = 500;
 /** The longest retry delay for an overloaded member. Frequent retries would add to its load. */

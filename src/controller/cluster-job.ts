@@ -9,6 +9,7 @@ import { KIND, type PaxosCluster } from "./resource/paxos-cluster.ts";
 
 /** The field manager of the chart, which owns exactly the fields that the chart sets. */
 const CHART_MANAGER = "synod-chart";
+/** The pause after each poll, so a slow answer only makes the polls rarer. */
 const POLL_MS = 1_000;
 /** How long to retry when access is denied: new RBAC rules may not have reached every API server yet. */
 const RBAC_MS = 10_000;

@@ -10,6 +10,7 @@ import { EtcdConnection, type EtcdCredentials, EtcdFailure } from "./etcd-connec
 import { changeOf } from "./etcd-methods.ts";
 
 const EVERYTHING = { key: ALL_KEYS.start, range_end: ALL_KEYS.end };
+/** The pause after an attempt has failed, so slow attempts never overlap. */
 const RETRY_MS = 1_000;
 /** How much the history may grow while following. Then its older half is compacted. */
 const MAX_NEW_HISTORY_BYTES = 128 * 1024 * 1024;

@@ -13,6 +13,7 @@ import type { Store } from "./store.ts";
 
 /** An export keeps the member from freeing deleted keys, so we limit the number and duration of exports. */
 const MAX_EXPORTS = LIMITS.exports.value;
+/** The member cannot free deleted data during an export. At 20 Mbit/s, this time allows for 1.4 GiB. */
 const EXPORT_MS = 10 * 60_000;
 
 /** The methods that read all keys with their history. The caller must be allowed to back up or read all keys. */

@@ -8,6 +8,7 @@ import { shortId } from "./proto/integers.ts";
 import { AlarmAction, AlarmType, ServingStatus } from "./proto/maintenance.ts";
 import type { Store } from "./store.ts";
 
+/** How often a health watch looks for a change. It waits for nothing. */
 const HEALTH_POLL_MS = 500;
 
 export const MAINTENANCE_METHODS: readonly Method[] = [

@@ -5,6 +5,7 @@ import type { Stream, StreamListener } from "./http2/stream.ts";
 
 const HEADERS = encodeHeaders({ ":status": "415", "content-type": "text/plain" });
 const BODY = Buffer.from("This port serves only gRPC over HTTP/2. Use HTTP/1.1 for other requests.\n");
+/** Against clients that hold a stream open. The answer needs no sync. */
 const TIMEOUT_SECONDS = 10;
 
 export function isGrpc({ method, contentType }: RequestHead): boolean {

@@ -11,6 +11,7 @@ import { evictSlowReader } from "./slow-readers.ts";
 import { encodeStatus } from "./status.ts";
 import { Uploads } from "./uploads.ts";
 
+/** The connections count their timeouts in these ticks. */
 const TICK_MS = 1000;
 /** How long a pong is delayed so that it can share a socket write with a response. */
 const PONG_DELAY_MS = 5;

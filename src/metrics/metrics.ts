@@ -49,6 +49,7 @@ const COMMAND_KINDS: readonly (readonly [result: Result["type"], kind: string])[
 
 /** In seconds. Each is about twice the one before. */
 const LATENCY_BUCKETS = [0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5];
+/** How often to sample the delay of the event loop. */
 const DELAY_RESOLUTION_MS = 10;
 
 /**

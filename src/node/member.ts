@@ -51,6 +51,7 @@ const SWEEP_MS = 50;
 const ROUNDING_MS = 0.001;
 /** How many messages may wait for a disk that does not respond. Further ones are dropped, as if they had been lost. */
 const MAX_STALLED_MESSAGES = 16;
+/** How often a member that stops looks for open requests. It is only the resolution of that wait. */
 const DRAIN_POLL_MS = 5;
 /** With fast disks, an ordinary election is over within this many election timeouts. */
 const ELECTION_TIMEOUTS = 2;

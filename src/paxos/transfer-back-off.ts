@@ -1,5 +1,6 @@
 import type { MemberId } from "./ids.ts";
 
+/** The ceiling of the delay. */
 const MAX_DELAY_MS = 80_000;
 
 interface Delay {

@@ -25,9 +25,12 @@ import type { BootstrapRecord } from "../../storage/interface.ts";
 import { installRules } from "./restored-rules.ts";
 
 const SEED = "backup-seed";
+/** For one call to a member. It is far above the few round trips and syncs that the call takes. */
 const CALL_MS = 30_000;
 /** A member that shares our key folder reads it once a second. */
 const RULES_MS = 2_500;
+/** The pause after each poll, so a slow answer only makes the polls rarer. */
+const POLL_MS = 100;
 /** How long a member may take to receive the state. */
 const CATCH_UP_MS = 30 * 60_000;
 
@@ -95,7 +98,7 @@ async function createSeed(options: FromBackup): Promise<BootstrapRecord> {
 /** Protected data must not end up on a member that is open to everybody. */
 async function requireRules({ keys, now, pause }: FromBackup, url: string): Promise<void> {
   const member = new MemberClient(url, { timeoutMs: CALL_MS, keys });
-  for (const deadline = now() + RULES_MS; now() < deadline; await pause(100))
+  for (const deadline = now() + RULES_MS; now() < deadline; await pause(POLL_MS))
     if ((await member.status()).security.clients !== "Open") return;
   throw new SynodError(
     "SYNOD_ERR_BAD_REQUEST",

@@ -4,6 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { spawnInGivenEnvironment } from "./environment.ts";
 import { exitCodeOf, onStopSignal, onUserSignal } from "./signals.ts";
 
+/** A poll of local processes. It only delays the news that they have ended. */
 const POLL_MS = 50;
 
 /** Exit codes of a command that could not be started, as in shells, `env` and `timeout`. */

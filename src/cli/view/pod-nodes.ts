@@ -8,6 +8,7 @@ import { MEMBER_PORT } from "../../controller/resource/names.ts";
 import type { LocalNode } from "../../dev-cluster/local-node.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 
+/** The pause after each poll, so a slow answer only makes the polls rarer. */
 const POLL_MS = 1_000;
 
 /** The actions on a member's pod. Kubernetes replaces the pod immediately. */

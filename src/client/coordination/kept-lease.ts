@@ -6,6 +6,7 @@ import { ContenderKeys } from "./contender-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import type { PauseDetector } from "./pause-detector.ts";
 
+/** A renewal has half of the TTL to be acknowledged, which is two commits with syncs of 1 s. */
 const DEFAULT_TTL_MS = 10_000;
 
 /**

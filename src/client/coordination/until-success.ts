@@ -1,6 +1,7 @@
 import { SynodError } from "../../errors/synod-error.ts";
 import { type Clock, pause } from "../../clock/clock.ts";
 
+/** The pause after a call has failed. It doubles from the first value to the second. */
 const FIRST_PAUSE_MS = 50;
 const MAX_PAUSE_MS = 1_000;
 const MAX_DOUBLINGS = 5;

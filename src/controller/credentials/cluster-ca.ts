@@ -5,6 +5,7 @@ import { type CertifiedKey, certificatesIn, joinPem, splitPem } from "../../cert
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Files } from "./files.ts";
 
+/** A unit of time. */
 const DAY_MS = 86_400_000;
 /** How long clients get to learn of a new CA before it starts to sign certificates. */
 const GRACE_MS = DAY_MS;

@@ -16,6 +16,7 @@ export const FIELD_MANAGER = MANAGER;
 /** The API group of SecurityContextConstraints, which only OpenShift has. */
 const OPENSHIFT_GROUP = "security.openshift.io";
 
+/** For one call to Kubernetes. It allows for a few slow commits in the API server's own store. */
 const REQUEST_MS = 10_000;
 const PAGE_OBJECTS = 500;
 const MAX_PAGES = 1_000;

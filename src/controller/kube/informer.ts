@@ -20,7 +20,9 @@ export interface InformerOptions<Kept> {
   readonly relistMs?: number;
 }
 
+/** A new list repairs what a watch may have missed. It waits for nothing. */
 const RELIST_MS = 5 * 60_000;
+/** A watch ends after this time, so a dead connection is noticed. The next watch continues from there. */
 const WATCH_SECONDS = 60;
 const BACK_OFF = { firstMs: 200, mostMs: 10_000 };
 /**

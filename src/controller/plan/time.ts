@@ -1,3 +1,4 @@
+/** A unit of time. */
 const DAY_MS = 86_400_000;
 const DAYS_TO_1970 = 719_468;
 const DAYS_OF_400_YEARS = 146_097;

@@ -6,6 +6,7 @@ import { checkName } from "./changes.ts";
 import { hashToken } from "./identity.ts";
 
 const TOKEN_BYTES = 24;
+/** A matter of security, not of speed. A client whose token has expired logs in again. */
 const TOKEN_LIFETIME_MS = 24 * 60 * 60_000;
 
 /** Exchanges a password for a token. The state rejects the login if the password changes during the check. */

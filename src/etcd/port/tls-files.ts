@@ -4,6 +4,7 @@ import { createSecureContext } from "node:tls";
 import { isIntactBundle } from "../../certificates/pem.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 
+/** A poll of local files. It only delays a new certificate. */
 const POLL_MS = 1_000;
 
 /** The TLS settings of the port, in PEM format. With `ca`, clients need a certificate signed by that CA. */

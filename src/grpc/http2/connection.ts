@@ -29,7 +29,9 @@ const MAX_OUTPUT_BYTES = 768 * 1024;
 /** Enough for one call with its acknowledgements. */
 const FRAMES_PER_STEP = 4;
 
+/** Against clients that connect and stay silent. The preface needs a few round trips at most. */
 const PREFACE_SECONDS = 10;
+/** A silent client gets a ping after the first time, and counts as dead after the second. No sync is in between. */
 const PING_AFTER_SECONDS = 30;
 const DEAD_AFTER_SECONDS = 60;
 /** The time that a client gets to read our GOAWAY. */

@@ -3,6 +3,7 @@ import type { Fetch } from "../../client/http-call.ts";
 import { MemberClient } from "../../client/member-client.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 
+/** For a peer's identity: four round trips and no sync. */
 const CALL_MS = 2_000;
 
 /** Asks the member at each address for its identity. Returns the peers that do not respond or have the wrong id. */

@@ -1,7 +1,9 @@
 import { exchange, type Fetch } from "../../client/http-call.ts";
 import type { PeerStatus } from "../../client/types.ts";
 
+/** Clocks drift slowly, so a rare check is enough. */
 const ASK_EVERY_MS = 20_000;
+/** For one check: four round trips and no sync. */
 const TIMEOUT_MS = 5_000;
 /** Smaller clock skew is not reported, because token validation tolerates it. */
 const REPORTED_SKEW_MS = 60_000;

@@ -11,6 +11,7 @@ export interface FolderWait {
   readonly signal?: AbortSignal;
 }
 
+/** How often to try the lock again, and how often to log the wait. The caller sets the deadline. */
 const RETRY_MS = 200;
 const REPORT_MS = 10_000;
 

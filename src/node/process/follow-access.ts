@@ -3,6 +3,7 @@ import type { Gate } from "../../access/gate.ts";
 import { systemClock } from "../clock.ts";
 import type { NodeService } from "../node-service.ts";
 
+/** A poll of local files. It only delays new rules. */
 const PERIOD_MS = 1_000;
 
 /** Keeps the gate up to date, and logs each change and each problem once. Returns a function that stops the updates. */

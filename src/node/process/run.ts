@@ -1,6 +1,7 @@
 import { write } from "node:fs";
 import { SynodError } from "../../errors/synod-error.ts";
 
+/** Time for the last line to be written. That write may hang, so nothing waits for it. */
 const KILL_DELAY_MS = 100;
 
 /** A node that runs in this process. */

@@ -56,6 +56,7 @@ export async function readSettings(
   return { address, timings, keys, security, warnings, memory, keepHistoryMs };
 }
 
+/** The bounds of a flag. They only catch a wrong unit. */
 const MIN_PROGRESS_MS = 100;
 const MAX_PROGRESS_MS = 3_600_000;
 
@@ -85,6 +86,7 @@ function checkHistory(minutes: number): number {
   throw invalid(`History can be kept for 1 to ${MAX_HISTORY_MINUTES} minutes (a week), not ${minutes}.`);
 }
 
+/** The bound of a flag. It only catches a wrong unit. */
 const MAX_ELECTION_TIMEOUT_MS = 60_000;
 /**
  * An election timeout spans at least this many heartbeats, so that one lost or late heartbeat does not depose the

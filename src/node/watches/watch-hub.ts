@@ -30,6 +30,7 @@ const CROWD = 16;
  * takes less than a tenth of the member's time.
  */
 const PROGRESS_MS_PER_WATCHER = 10;
+/** The ceiling of that interval. */
 const MAX_PROGRESS_MS = 1_000;
 const MIN_PROGRESS_MS_PER_WATCHER = 0.05;
 

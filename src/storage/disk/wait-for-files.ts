@@ -1,5 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 
+/** The pause after an attempt has failed, so slow attempts never overlap. */
 const RETRY_MS = 100;
 /** EMFILE: this process has too many open files. ENFILE: the whole system does. */
 const SHORTAGES: ReadonlySet<string | undefined> = new Set(["EMFILE", "ENFILE"]);
