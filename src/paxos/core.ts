@@ -489,7 +489,8 @@ export class PaxosCore {
   #loseElection(ballot: Ballot, reason: "higherBallot" | "timeout" | "removed"): void {
     this.#phaseOne = null;
     this.#outbox.emit({ type: "electionLost", ballot, reason });
-    this.#election.lost("soon");
+    if (reason === "higherBallot") this.#election.outbid();
+    else this.#election.lost("soon");
   }
 
   #maybeWin(): void {

@@ -170,6 +170,15 @@ export class Election {
     else this.#waitElectionTimeout();
   }
 
+  /**
+   * This member's campaign met a higher ballot. The rival may still be waiting for its disk, and until then the voters
+   * support this member. Without a pause of one commit, two candidates would outbid each other forever.
+   */
+  outbid(): void {
+    this.lost("soon");
+    this.#deadlineMs = (this.#deadlineMs as number) + this.#context.timeouts.commitMs;
+  }
+
   setPeerDiskFull(peer: MemberId, full: boolean): void {
     if (full) this.#full.add(peer);
     else this.#full.delete(peer);

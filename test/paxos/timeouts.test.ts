@@ -96,6 +96,15 @@ describe("on slow disks and links", () => {
     expect(core.pass(10).core.isCampaigning).toBe(false);
   });
 
+  it("a candidate that is outbid leaves its rival the time to make its ballot durable", () => {
+    const core = new LoneCore().campaign();
+    for (const member of [1, 2, 3]) core.core.step(measured(member, 0, 1_000));
+    const asked = core.all("preVote", 2).length;
+    core.receive(3, { type: "reject", ballot: core.last("prepare").ballot, promised: ballot(9, 3) }).pass(2_000);
+    expect(core.all("preVote", 2)).toHaveLength(asked);
+    expect(core.pass(250).all("preVote", 2).length).toBeGreaterThan(asked);
+  });
+
   it("a voter starts no campaign while its promise waits for its disk", () => {
     const core = new LoneCore();
     core.fastDisk = false;
