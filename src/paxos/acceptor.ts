@@ -200,6 +200,7 @@ export class Acceptor {
    */
   flushAck(): void {
     if (this.#ackTo === null) return;
+    assert(this.#ackTo === this.#promised.memberId, "an acknowledgement goes to the owner of its ballot");
     const ack = { type: "accepted", ballot: this.#promised, from: this.#from, through: this.#through } as const;
     this.#context.outbox.sendWhenDurable(this.#ackTo, ack);
     this.#ackTo = null;

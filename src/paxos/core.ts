@@ -411,7 +411,24 @@ export class PaxosCore {
     if (!this.#fenced) this.#learner.recordChosen();
     this.#diskStall.noteRecords();
     this.#chosenStall.update();
+    this.#assertInvariants();
     return this.#outbox.take();
+  }
+
+  #assertInvariants(): void {
+    const { log, self } = this.#context;
+    const leads = this.#leader !== null;
+    assert(!leads || this.#phaseOne === null, "a leader does not campaign");
+    assert(leads === (this.#election.leader === self), "a member follows itself exactly while it leads");
+    assert(leads === (this.#readRounds !== null), "a member has rounds of reads exactly while it leads");
+    assert(leads || this.#transfer === null, "only a leader hands over");
+    assert(!this.#fenced || (!leads && this.#phaseOne === null), "a fenced member neither leads nor campaigns");
+    assert(log.cutThrough <= log.chosenThrough, "only chosen entries leave memory");
+    assert(log.snapshotSlot <= log.chosenThrough, "a snapshot covers only chosen slots");
+    assert(log.chosenThrough <= log.last, "the log reaches its last chosen slot");
+    assert(this.#acceptor.acceptedThrough <= log.last, "the log reaches its last accepted slot");
+    assert(this.#learner.appliedThrough <= log.chosenThrough, "only chosen entries are delivered");
+    assert(this.#learner.durableThrough <= this.#learner.appliedThrough, "only delivered slots are marked on disk");
   }
 
   /**
@@ -435,6 +452,7 @@ export class PaxosCore {
 
   #tick(nowMs: number, random: number): void {
     assert(nowMs >= this.#context.nowMs, "the core's clock never goes back");
+    assert(random >= 0 && random < 1, "a tick's random number is in [0, 1)");
     this.#context.nowMs = nowMs;
     this.#context.random = random;
     if (this.#fenced) return;
@@ -792,6 +810,7 @@ export class PaxosCore {
   }
 
   #durable(record: number): void {
+    assert(record <= this.#outbox.lastRecord, "only a record that was made becomes durable");
     this.#diskStall.markDurable(record);
     if (this.#fenced) return;
     this.#learner.ownDurable(record);
@@ -832,6 +851,7 @@ export class PaxosCore {
     if (!up) this.#election.linkClosed(peer);
     if (!up) this.#context.timeouts.forget(peer);
     if (up) this.#learner.linkOpened();
+    if (up) this.#phaseOne?.linkOpened(peer);
   }
 
   #startTransfer(target: MemberId | null, stopping = false): void {

@@ -1,3 +1,4 @@
+import { assert } from "../codec/assert.ts";
 import type { Context } from "./context.ts";
 import type { MemberId } from "./ids.ts";
 import type { ReadIndexReply } from "./messages.ts";
@@ -34,6 +35,8 @@ export class ForwardedReads {
     const nonce = this.#context.nextNonce();
     this.#asked.push({ nonce, reads: replaced.concat(this.#waiting), atMs: nowMs });
     this.#waiting = [];
+    assert(this.#asked.length <= MAX_OPEN_ROUNDS, "the open requests are bounded");
+    assert(leader !== this.#context.self, "a leader does not ask itself for a read index");
     outbox.send(leader, { type: "readIndexRequest", nonce });
   }
 

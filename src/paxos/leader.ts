@@ -341,6 +341,7 @@ export class Leader {
       done += 1;
     }
     if (done === 0) return;
+    assert(this.#ownThrough < this.#nextSlot, "a leader votes only for what it has proposed");
     this.#ownAccepts.splice(0, done);
     this.countVotes();
   }
@@ -407,6 +408,7 @@ export class Leader {
       done += 1;
     }
     if (done > 0) this.#unchosenSizes.splice(0, done);
+    assert(this.#unchosenSizes.length > 0 || this.#unchosenBytes === 0, "no bytes wait when no slot does");
     this.#enterConfiguration();
     if (!this.#ready && this.#barrierSlot !== null && chosenThrough >= this.#barrierSlot) this.#becomeReady();
     if (this.#ready && this.#reconfiguration.updateDone((voter) => this.#durableThrough(voter))) this.#trackMembers();

@@ -45,8 +45,11 @@ export class PhaseOne {
    */
   readonly #waitingForSnapshot = new Set<MemberId>();
   #progressAtMs: number;
+  #askedAtMs = 0;
 
   constructor(context: Context, learner: Learner, options: PhaseOneOptions) {
+    assert(options.ballot.memberId === context.self, "a member asks for promises only for its own ballot");
+    assert(options.fromSlot >= 1, "the first slot is 1");
     this.#context = context;
     this.#learner = learner;
     this.#options = options;
@@ -76,15 +79,27 @@ export class PhaseOne {
     }
   }
 
-  /** Resends the prepare to voters whose promise is incomplete. The prepare or its reply may have been lost. */
+  /**
+   * Resends the prepare to voters whose promise is incomplete, unless it may still be on its way. The prepare or its
+   * reply may have been lost.
+   */
   askAgain(): void {
+    const { nowMs, timeouts } = this.#context;
+    if (nowMs - this.#askedAtMs < 2 * timeouts.commitMs) return;
     for (const [peer, fromSlot] of this.#asked) if (!this.#promisedBy.has(peer)) this.#prepare(peer, fromSlot);
+  }
+
+  /** Whatever was sent to `peer` before its link opened is lost. */
+  linkOpened(peer: MemberId): void {
+    const fromSlot = this.#asked.get(peer);
+    if (fromSlot !== undefined && !this.#promisedBy.has(peer)) this.#prepare(peer, fromSlot);
   }
 
   #prepare(peer: MemberId, fromSlot: Slot): void {
     const { outbox } = this.#context;
     const message = { type: "prepare", ballot: this.ballot, fromSlot } as const;
     this.#asked.set(peer, fromSlot);
+    this.#askedAtMs = this.#context.nowMs;
     if (this.#options.ownRecord === 0) outbox.send(peer, message);
     else outbox.sendWhenDurable(peer, message);
   }

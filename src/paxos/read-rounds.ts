@@ -1,3 +1,4 @@
+import { assert } from "../codec/assert.ts";
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { Leader } from "./leader.ts";
@@ -44,6 +45,7 @@ export class ReadRounds {
     this.#leader.heartbeat();
     this.#rounds.push({ nonce: this.#leader.nonce, slot: log.chosenThrough, reads: this.#waiting, startedAtMs: nowMs });
     this.#waiting = [];
+    assert(this.#rounds.length <= MAX_OPEN_ROUNDS, "the open rounds are bounded");
     this.#complete();
   }
 

@@ -192,6 +192,8 @@ export class ReplicaLog {
       this.#entries.delete(gone);
     }
     if (slot > this.#cutThrough) this.#cutThrough = slot;
+    assert(this.#chosenBytes >= 0, "no more bytes leave memory than were counted");
+    assert(this.#cutThrough < this.#chosenThrough || this.#chosenBytes === 0, "an empty range has no bytes");
   }
 
   #put(entry: LogEntry): void {

@@ -1,4 +1,5 @@
-import { isQuorum } from "./configuration.ts";
+import { assert } from "../codec/assert.ts";
+import { isQuorum, isVoter } from "./configuration.ts";
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { Leader } from "./leader.ts";
@@ -18,6 +19,7 @@ export class Transfer {
   #sent = false;
 
   constructor(context: Context, leader: Leader, target: MemberId, stopping: boolean) {
+    assert(target !== context.self && isVoter(context.configuration, target), "a leader hands over to another voter");
     this.#context = context;
     this.#leader = leader;
     this.target = target;

@@ -89,6 +89,24 @@ describe("on slow disks and links", () => {
     expect(core.promises([2]).core.leads).toBe(true);
   });
 
+  it("a candidate asks a voter again when its link opens, and no other", () => {
+    const core = new LoneCore()
+      .campaign()
+      .pass(300)
+      .input({ type: "linkUp", peer: memberIdOf(3) });
+    expect([core.all("prepare", 2).length, core.all("prepare", 3).length]).toEqual([1, 2]);
+  });
+
+  it("a leader does not ask new voters again while their promises can still be on the way", () => {
+    const core = new LoneCore()
+      .serve()
+      .answerHeartbeat([2, 3], 1)
+      .input(measured(2, 0, 200));
+    const asked = core.change({ type: "remove", memberId: memberIdOf(3) }).all("prepare", 2).length;
+    expect(core.passInContact(700).all("prepare", 2)).toHaveLength(asked);
+    expect(core.passInContact(200).all("prepare", 2)).toHaveLength(asked + 1);
+  });
+
   it("a candidate waits twice as long after each timeout", () => {
     const core = new LoneCore().campaign().pass(400);
     expect(core.core.isCampaigning).toBe(false);
