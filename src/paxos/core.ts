@@ -656,7 +656,10 @@ export class PaxosCore {
       this.#loseElection(ballot, "higherBallot");
     if (this.#leader === null || !ballotsEqual(ballot, this.#leader.ballot)) return;
     // The higher ballot is most likely that of the member that was asked to take over. Do not compete with it.
-    if (this.#transfer !== null) return this.#stepDown("higherBallot", "later");
+    if (this.#transfer !== null) {
+      this.#stepDown("higherBallot", "later");
+      return this.#election.awaitPrepare(promised.memberId);
+    }
     this.#stepDown("higherBallot", "soon");
     this.#startPreVote();
   }

@@ -145,6 +145,17 @@ export class Election {
     this.#waitElectionTimeout();
   }
 
+  /**
+   * Supports `successor`, whose prepare leaves only once its ballot is durable. That can take longer than an election
+   * timeout, and a third member would campaign against it (rule 12, leadership transfer).
+   */
+  awaitPrepare(successor: MemberId): void {
+    const { nowMs, timeouts } = this.#context;
+    const waitMs = Math.min(2 * (timeouts.latencyOf(successor)?.syncMs ?? 0), this.campaignMs);
+    this.#candidate = { memberId: successor, untilMs: nowMs + waitMs };
+    if (this.#deadlineMs !== null) this.#deadlineMs += waitMs;
+  }
+
   /** The promise to the candidate is not durable yet. The candidate's time begins only when the promise leaves. */
   extendSupport(): void {
     if (this.#candidate !== null) this.noteCampaign(this.#candidate.memberId);
