@@ -2,6 +2,8 @@ import { watch } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { routePeers, slowPeersFile } from "../../bench/slow/route-peers.ts";
+import type { SlowNetwork } from "../../bench/slow/slow-network.ts";
 import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
 import type { LocalNode } from "../../src/dev-cluster/local-node.ts";
 import { fetchStatus } from "../../src/client/member-client.ts";
@@ -35,6 +37,8 @@ export interface ClusterOptions {
   readonly electionTimeoutMs?: number;
   /** A program with arguments that runs the command of a node. SYNOD_TEST_FOLDER has the folder of the cluster. */
   readonly wrapper?: readonly string[];
+  /** Carries the traffic between the nodes. Only `withCluster` connects it. */
+  readonly network?: SlowNetwork;
   /** The program of every node; `node-under-test.ts` by default. */
   readonly program?: string;
   /** Gives the cluster a key. Most tests make their changes without one. */
@@ -69,6 +73,7 @@ export class TestCluster extends LocalCluster {
       fresh: true,
       keyless: !keyed,
       etcd: options.etcd === true,
+      peersFile: options.network && slowPeersFile(folder),
       readyTimeoutMs: STEP_TIMEOUT_MS,
       entry: [
         ...wrapper,
@@ -207,6 +212,7 @@ export async function withCluster(
 ): Promise<void> {
   const cluster = new TestCluster(options);
   try {
+    if (options.network !== undefined) await routePeers(cluster, options.network);
     await cluster.startAll();
     await cluster.leader();
     await body(cluster);
