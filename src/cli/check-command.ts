@@ -1,10 +1,18 @@
 import { randomUUID } from "node:crypto";
+import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
 import { SynodClient } from "../client/client.ts";
+import { MemberClient } from "../client/member-client.ts";
+import type { Members } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { describeHealth } from "./describe-health.ts";
 import { chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { parseSeconds, toMs } from "./values.ts";
+
+/** How long one request for the list of members may take, and the pause before the next. */
+const ASK_MS = 10_000;
+const POLL_MS = 250;
 
 interface CheckFlags extends EndpointFlags {
   readonly wait: number;
@@ -12,20 +20,44 @@ interface CheckFlags extends EndpointFlags {
 
 export function checkCommand(): Command {
   return withEndpoint(new Command("check"))
-    .description("write, read and delete a test key")
-    .option("--wait <seconds>", "how long to wait for the cluster to serve", parseSeconds, 30)
+    .description("write, read and delete a test key, and check the health of all members")
+    .option("--wait <seconds>", "how long to wait for the cluster to serve and be healthy", parseSeconds, 30)
     .action(check);
 }
 
 async function check({ endpoint, wait }: CheckFlags): Promise<void> {
-  const client = new SynodClient({ endpoints: [await chooseEndpoint(endpoint)], session: true });
+  const url = await chooseEndpoint(endpoint);
+  const untilMs = performance.now() + toMs(wait);
+  await checkKey(url, toMs(wait));
+  await checkMembers(new MemberClient(url, { timeoutMs: ASK_MS }), untilMs);
+}
+
+/** A cluster with a sick member serves requests, but would not survive another failure. */
+async function checkMembers(client: MemberClient, untilMs: number): Promise<void> {
+  for (;;) {
+    const found = await client.members().then(findingsIn, (error: Error) => error.message);
+    if (found === "") return;
+    if (performance.now() >= untilMs)
+      throw new SynodError("SYNOD_ERR_UNHEALTHY", `The cluster serves requests, but is not healthy. ${found}`);
+    await pause(POLL_MS);
+  }
+}
+
+/** A sentence for each voter that is not ready, and each learner that does not work. */
+function findingsIn({ members }: Members): string {
+  return members
+    .filter(({ role, health }) => (role === "voter" ? health?.ready : health?.works) !== true)
+    .map(({ name, health }) => `${name}: ${describeHealth(health)}.`)
+    .join(" ");
+}
+
+async function checkKey(url: string, waitMs: number): Promise<void> {
+  const client = new SynodClient({ endpoints: [url], session: true });
   const key = `synod/check/${randomUUID()}`;
   try {
     // The client retries until the call times out, so a long timeout on the first write waits for a cluster that is
     // starting.
-    const { revision } = await timed("wrote", key, () =>
-      client.put(key, key, { prevRevision: 0, timeoutMs: toMs(wait) }),
-    );
+    const { revision } = await timed("wrote", key, () => client.put(key, key, { prevRevision: 0, timeoutMs: waitMs }));
     const record = await timed("read", key, () => client.get(key));
     if (record?.modRevision !== revision || Buffer.from(record.value).toString() !== key) {
       throw new SynodError(

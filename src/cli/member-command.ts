@@ -5,6 +5,7 @@ import { defaultFetch } from "../client/fetch-with.ts";
 import { membersNamed } from "../client/members-named.ts";
 import type { MemberEntry, Members } from "../client/types.ts";
 import { SynodError } from "../errors/synod-error.ts";
+import { describeHealth } from "./describe-health.ts";
 import { callKeys, chooseEndpoint, givenKeys } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./options.ts";
 import { formatTable } from "./table.ts";
@@ -221,15 +222,16 @@ function printRetry({ code, message }: SynodError): void {
 }
 
 function show({ configuration, pending, members }: Members): void {
-  const rows = members.map(({ name, role, leader, behind, caughtUp, id, address }) => [
+  const rows = members.map(({ name, role, leader, behind, caughtUp, health, id, address }) => [
     name,
     leader ? "leader" : role,
     behind === null ? "?" : String(behind),
     caughtUp === null ? "?" : caughtUp ? "yes" : "no",
+    pending === null ? "?" : describeHealth(health),
     id,
     address,
   ]);
-  process.stdout.write(formatTable(["MEMBER", "ROLE", "BEHIND", "CAUGHT UP", "ID", "ADDRESS"], rows));
+  process.stdout.write(formatTable(["MEMBER", "ROLE", "BEHIND", "CAUGHT UP", "HEALTH", "ID", "ADDRESS"], rows));
   const state = pending === null ? " (possibly outdated: no leader answers)" : pending ? " (change in progress)" : "";
   process.stdout.write(`configuration ${configuration}${state}\n`);
 }

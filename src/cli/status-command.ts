@@ -4,6 +4,7 @@ import { ballotName } from "../dev-cluster/dev-view.ts";
 import { explainLostVoters } from "../node/health/lost-voters.ts";
 import { fetchStatus, MemberClient } from "../client/member-client.ts";
 import { chooseEndpoint } from "./endpoint.ts";
+import { describeHealth } from "./describe-health.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";
 
@@ -77,7 +78,7 @@ function statusRow(name: string, status: Status | null, address: string, otherwi
     ballotName(status.ballot),
     String(status.chosen),
     String(status.applied),
-    String(status.revision),
+    String(status.revision ?? "-"),
     links,
     slowest(status.peers.map((peer) => peer.roundTripMs)),
     slowest([status.timings?.syncMs]),
@@ -90,8 +91,8 @@ function slowest(timesMs: readonly (number | undefined)[]): string {
   return measured.length === 0 ? "-" : `${Math.ceil(Math.max(...measured))}ms`;
 }
 
-function roleOf({ fenced, cluster, role, diskFull }: Status): string {
+function roleOf({ fenced, cluster, role, diskFull, health }: Status): string {
   if (fenced !== null) return `fenced: ${fenced}`;
   if (cluster === null) return "notBootstrapped";
-  return diskFull ? `${role}, disk full` : role;
+  return [role, ...(diskFull ? ["disk full"] : []), ...(health.ready ? [] : [describeHealth(health)])].join(", ");
 }

@@ -62,6 +62,8 @@ export interface MemberEntry {
   readonly heardMs: number | null;
   /** Whether the member is nearly up to date and has responded recently. A learner in this state can be promoted. */
   readonly caughtUp: boolean | null;
+  /** What the member last reported to the leader, about a second ago. Null if the leader has no contact with it. */
+  readonly health: Health | null;
 }
 
 export interface Members {
@@ -124,7 +126,9 @@ export interface Status {
   /** Highest slot that this member knows to be chosen. */
   readonly chosen: number;
   readonly applied: number;
-  readonly revision: number;
+  /** Null while a restarted member restores its snapshot and replays its log. */
+  readonly revision: number | null;
+  readonly health: Health;
   readonly configuration: { readonly voters: readonly MemberStatus[]; readonly learners: readonly MemberStatus[] };
   readonly peers: readonly PeerStatus[];
   /** The reason why the member has fenced itself, or null. */

@@ -43,7 +43,7 @@ export function statusLine(node: ViewNode, paint: Paint): string {
     status === null ? "-" : ballotName(status.ballot),
     text(status?.chosen),
     text(status?.applied),
-    text(status?.revision),
+    text(status?.revision ?? undefined),
     status === null ? "-" : linksOf(status),
     node.url,
   ];

@@ -20,6 +20,8 @@ export interface EtcdHost {
   readonly service: Service;
   /** The revision that this member has applied. */
   revision(): number;
+  /** Whether this member has yet to restore its snapshot or replay its log. */
+  replaying(): boolean;
   /** The oldest revision that this member can read. */
   compactRevision(): number;
   /** The users and tokens that this member has applied. Undefined until it has a state. */
@@ -114,6 +116,15 @@ export class EtcdMember {
         this.hasCaughtUp = true;
         resolve();
       });
+    });
+  }
+
+  /** Resolves once this member has replayed its log. Fails the same way as a local read. */
+  replayed(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.host.service.read(getQuery(ALL_KEYS.start), "local", (outcome) =>
+        outcome instanceof Error ? reject(outcome) : resolve(),
+      );
     });
   }
 

@@ -32,14 +32,14 @@ export function hasNoSpace({ host }: EtcdMember): boolean {
 }
 
 async function status(_request: unknown, { member }: Store): Promise<object> {
-  const { chosen, applied, role, fenced } = member.host.service.status();
+  const { chosen, applied, role, health: own } = member.host.service.status();
   const { leaderId } = member.host.service.leaderNews();
   const { usedBytes, quotaBytes } = member.host.memory();
   const header = member.header();
   const errors = [
     leaderId === null ? etcdError("no leader").message : null,
     hasNoSpace(member) ? `memberID:${member.id.toString()} alarm:NOSPACE ` : null,
-    fenced,
+    own.works ? null : own.reason,
   ];
   // Never report 0, because etcdctl divides by the size.
   const dbSize = Math.max(1, usedBytes);

@@ -11,6 +11,7 @@ type NumberField = {
 
 /** The gauges that each expose one number or flag from the sample. */
 const NUMBERS: Readonly<Record<NumberField, readonly [name: string, help: string]>> = {
+  works: ["synod_works", "1 while the member's disk and its applying make progress."],
   ready: ["synod_ready", "1 while GET /readyz returns 200, which means that the member can serve requests."],
   diverged: [
     "synod_state_diverged",
@@ -44,7 +45,10 @@ const NUMBERS: Readonly<Record<NumberField, readonly [name: string, help: string
   voters: ["synod_configuration_voters", "The number of voters, or 0 before the bootstrap."],
   learners: ["synod_configuration_learners", "The number of learners."],
   quorum: ["synod_configuration_quorum", "The number of voters that form a quorum, or 0 before the bootstrap."],
-  reachableVoters: ["synod_reachable_voters", "The number of voters the member is connected to, including itself."],
+  reachableVoters: [
+    "synod_reachable_voters",
+    "The number of working voters the member is connected to, including itself.",
+  ],
   revision: ["synod_revision", "The revision of the member's key-value store."],
   stateVersion: [
     "synod_state_version",
@@ -93,6 +97,7 @@ export class MemberGauges {
   readonly #isLeader: Gauge;
   readonly #role: Gauge<"role">;
   readonly #fenced: Gauge<"reason">;
+  readonly #problem: Gauge<"reason">;
   readonly #queueItems: Gauge<"queue">;
   readonly #longestTurn: Gauge;
 
@@ -112,6 +117,7 @@ export class MemberGauges {
     this.#fenced = this.#gauge("synod_fenced", "1 for the reason why the member is fenced, 0 for all others.", [
       "reason",
     ]);
+    this.#problem = this.#gauge("synod_health_problem", "1 for the reason why the member is not ready.", ["reason"]);
     this.#queueItems = this.#gauge("synod_queue_items", "The number of items in each of the bounded queues.", [
       "queue",
     ]);
@@ -133,6 +139,8 @@ export class MemberGauges {
     this.#isLeader.set(sample.role === "leader" ? 1 : 0);
     for (const role of ROLES) this.#role.set({ role }, sample.role === role ? 1 : 0);
     for (const reason of FENCES) this.#fenced.set({ reason }, sample.fence === reason ? 1 : 0);
+    this.#problem.reset();
+    if (sample.problem !== null) this.#problem.set({ reason: sample.problem }, 1);
     this.#queueItems.reset();
     for (const [queue, items] of Object.entries(sample.queues)) this.#queueItems.set({ queue }, items);
     this.#longestTurn.set(longestTurnSeconds);

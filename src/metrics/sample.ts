@@ -31,7 +31,10 @@ export interface MemberSample extends StateCounts {
   /** The cluster's id, empty before the bootstrap. */
   readonly cluster: string;
   readonly role: Role;
+  readonly works: boolean;
   readonly ready: boolean;
+  /** The name of the member's gravest health problem, or null if it is ready. */
+  readonly problem: string | null;
   /** Why the member is fenced, or null if it is not. */
   readonly fence: "corrupt" | "copied" | "disk" | null;
   /** The member's state differs from the majority's, or no majority agrees on one state. */
@@ -53,7 +56,7 @@ export interface MemberSample extends StateCounts {
   readonly learners: number;
   /** The number of voters that form a quorum, 0 before the bootstrap. */
   readonly quorum: number;
-  /** Voters that this member is connected to, and itself if it is a voter. */
+  /** Voters that work, among those that this member is connected to and itself. */
   readonly reachableVoters: number;
   readonly revision: number;
   /** The version of the state, 0 before the bootstrap. */

@@ -275,6 +275,7 @@ export class Member {
       done: configurationDone,
       chosenThrough,
       progress: this.#core.memberProgress(),
+      problems: this.#health.problems(),
     };
   }
 
@@ -305,7 +306,12 @@ export class Member {
 
   /** Whether this member works, and whether it is ready (rule 9a, health). */
   health(): Health {
-    return healthOf(this.#health.problem());
+    return healthOf(this.problem);
+  }
+
+  /** The reason behind `health`; null if this member is ready. */
+  get problem(): Problem | null {
+    return this.#health.problem();
   }
 
   /** Whether `member` works, as far as this member knows. A peer that has not reported counts as working. */

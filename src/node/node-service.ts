@@ -38,6 +38,7 @@ import type { LinkStatus } from "../transport/link-status.ts";
 import { leaderNews, memberName, nameBallot, nameEvent } from "./event-names.ts";
 import { checkNamed } from "./members/bootstrap-check.ts";
 import { answerInTurns } from "./reads/answer-in-turns.ts";
+import type { ReadAnswer } from "./reads/read-router.ts";
 import { takeBackup } from "./reads/take-backup.ts";
 import { findUnreachable } from "./members/meet-peers.ts";
 import { MembershipService } from "./members/membership-service.ts";
@@ -47,7 +48,7 @@ import type { Ledger } from "../ledger/ledger.ts";
 import type { CpuThrottling } from "./health/cpu-throttling.ts";
 import { PeerClocks } from "./peers/peer-clocks.ts";
 import { sampleMember } from "./health/member-sample.ts";
-import { healthOf } from "./health/verdict.ts";
+import { healthOf, type Problem } from "./health/verdict.ts";
 import { checkReset } from "./members/reset.ts";
 
 const NO_MEMBERS: Configuration = { voters: [], learners: [], removed: [] };
@@ -203,9 +204,11 @@ export class NodeService implements Service {
 
   async backup(_only?: "keyspace", consistency: Consistency = "linearizable"): Promise<Backup> {
     const member = this.#runningMember();
-    if (consistency !== "local") {
+    if (consistency !== "local" || member.replaying) {
       await new Promise<void>((resolve, reject) => {
-        member.read((error) => (error === null ? resolve() : reject(this.#explain(error))));
+        const answer: ReadAnswer = (error) => (error === null ? resolve() : reject(this.#explain(error)));
+        if (consistency === "local") member.readLocally(answer);
+        else member.read(answer);
       });
     }
     const { name } = this.#storage.identity;
@@ -232,7 +235,8 @@ export class NodeService implements Service {
       ballot: nameBallot(configuration, core?.ballot ?? ZERO_BALLOT),
       chosen: core?.chosenThrough ?? 0,
       applied: this.#member?.appliedSlot ?? 0,
-      revision: this.#member?.state.revision ?? 0,
+      revision: this.replaying ? null : (this.#member?.state.revision ?? 0),
+      health: this.health(),
       configuration,
       peers: this.#peers(configuration),
       fenced: this.fence?.reason ?? null,
@@ -331,8 +335,19 @@ export class NodeService implements Service {
   }
 
   health(): Health {
-    if (this.fence !== null) return { ...healthOf("fenced"), reason: this.fence.reason };
-    return this.#member?.health() ?? healthOf(this.#storage.bootstrap === null ? "notBootstrapped" : "loading");
+    const health = healthOf(this.#problem);
+    return this.fence === null ? health : { ...health, reason: this.fence.reason };
+  }
+
+  get #problem(): Problem | null {
+    if (this.fence !== null) return "fenced";
+    if (this.#member !== null) return this.#member.problem;
+    return this.#storage.bootstrap === null ? "notBootstrapped" : "loading";
+  }
+
+  /** Whether this member has yet to restore its snapshot or replay its log (rule 11a, no read before the replay). */
+  get replaying(): boolean {
+    return this.fence === null && (this.#member?.replaying ?? this.#storage.bootstrap !== null);
   }
 
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {
@@ -373,7 +388,7 @@ export class NodeService implements Service {
       links: this.#links(),
       configuration: this.configuration,
       fence: this.fence,
-      ready: this.health().ready,
+      problem: this.#problem,
       version: this.#options.version,
       cpuThrottled: this.#options.cpu.share,
       ledger: this.#options.ledger,

@@ -60,6 +60,7 @@ class FakeMembership implements Membership {
       behind: 0,
       heardMs: 0,
       caughtUp: true,
+      health: { works: true, ready: true, reason: "ok" },
     } as const;
     return { configuration: 7, pending: false, members: [entry], removed: [] };
   }
@@ -173,6 +174,7 @@ export class FakeService implements Service {
       chosen: this.state.slot,
       applied: this.state.slot,
       revision,
+      health: this.ready,
       configuration: { voters: [member], learners: [] },
       peers: [],
       fenced: null,

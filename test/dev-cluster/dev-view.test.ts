@@ -25,6 +25,7 @@ const status: Status = {
   chosen: 120,
   applied: 119,
   revision: 42,
+  health: { works: true, ready: true, reason: "ok" },
   configuration: { voters: [], learners: [] },
   fenced: null,
   fence: null,

@@ -9,7 +9,7 @@ const DOCUMENTED = documentedFamilies(readFileSync(new URL("../../docs/metrics.m
 
 /** The metrics of a member, with a series for each label. */
 async function memberFamilies(): Promise<MetricFamily[]> {
-  const metrics = new MemberMetrics(() => ({ ...SAMPLE, peers: [peer("m2", { lagSlots: 1 })] }));
+  const metrics = new MemberMetrics(() => ({ ...SAMPLE, problem: "behind", peers: [peer("m2", { lagSlots: 1 })] }));
   onTestFinished(() => metrics.close());
   metrics.messagesDropped("paxos");
   metrics.watchEnded("SYNOD_ERR_STOPPING");

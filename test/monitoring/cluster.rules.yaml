@@ -74,6 +74,9 @@ tests:
     alert_rule_test:
       - { eval_time: 25m, alertname: SynodNoQuorum }
       - { eval_time: 25m, alertname: SynodNoLeader }
+      - { eval_time: 25m, alertname: SynodCannotCommit }
+      - { eval_time: 25m, alertname: SynodDiskStalled }
+      - { eval_time: 25m, alertname: SynodMemberNotReady }
       - { eval_time: 25m, alertname: SynodMemberDown }
       - { eval_time: 25m, alertname: SynodLinkDown }
       - { eval_time: 25m, alertname: SynodMemberFenced }
@@ -119,7 +122,7 @@ tests:
             exp_annotations:
               summary: "Cluster n/c has lost its quorum"
               description:
-                "No member can reach more than 1 of the voters, which is less than a quorum. Writes and linearizable
+                "No member can reach more than 1 working voters, which is less than a quorum. Writes and linearizable
                 reads fail until more voters are back."
               runbook_url: https://synod.dev/runbooks/SynodNoQuorum
       - { eval_time: 30s, alertname: SynodNoQuorum }
@@ -533,3 +536,78 @@ tests:
               summary: n/c has clients without TLS or a token
               description: While it accepts them, anybody who can reach a member can read and write all keys.
               runbook_url: https://synod.dev/runbooks/SynodPlainClients
+
+  - name: a hung disk costs the quorum, and there is no second alert about commits
+    interval: 30s
+    input_series:
+      - {
+          series:
+            'synod_health_problem{namespace="n", app_kubernetes_io_instance="c", pod="c-0", reason="cannotCommit"}',
+          values: "1x60",
+        }
+      - {
+          series:
+            'synod_health_problem{namespace="n", app_kubernetes_io_instance="c", pod="c-1", reason="diskStalled"}',
+          values: "1x60",
+        }
+      - {
+          series: 'synod_configuration_quorum{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}',
+          values: "2x60",
+        }
+      - { series: 'synod_reachable_voters{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}', values: "1x60" }
+    alert_rule_test:
+      - { eval_time: 30s, alertname: SynodDiskStalled }
+      - { eval_time: 5m, alertname: SynodCannotCommit }
+      - eval_time: 2m
+        alertname: SynodDiskStalled
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, app_kubernetes_io_instance: c, pod: c-1 }
+            exp_annotations:
+              summary: "The disk of c-1 of n/c does not respond"
+              description: "The member serves no clients and does not count as a live voter."
+              runbook_url: https://synod.dev/runbooks/SynodDiskStalled
+
+  - name: a leader that cannot commit, although a quorum works
+    interval: 30s
+    input_series:
+      - {
+          series:
+            'synod_health_problem{namespace="n", app_kubernetes_io_instance="c", pod="c-0", reason="cannotCommit"}',
+          values: "1x60",
+        }
+      - {
+          series: 'synod_configuration_quorum{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}',
+          values: "2x60",
+        }
+      - { series: 'synod_reachable_voters{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}', values: "3x60" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: SynodCannotCommit
+        exp_alerts:
+          - exp_labels: { severity: critical, namespace: n, app_kubernetes_io_instance: c }
+            exp_annotations:
+              summary: "The leader of n/c cannot commit"
+              description: "A quorum of voters works, but nothing that the leader proposes is chosen. Writes fail."
+              runbook_url: https://synod.dev/runbooks/SynodCannotCommit
+
+  - name: a voter that stays behind is reported, and a learner is not
+    interval: 30s
+    input_series:
+      - {
+          series: 'synod_health_problem{namespace="n", app_kubernetes_io_instance="c", pod="c-1", reason="behind"}',
+          values: "1x60",
+        }
+      - {
+          series: 'synod_health_problem{namespace="n", app_kubernetes_io_instance="c", pod="c-3", reason="learner"}',
+          values: "1x60",
+        }
+    alert_rule_test:
+      - { eval_time: 9m, alertname: SynodMemberNotReady }
+      - eval_time: 11m
+        alertname: SynodMemberNotReady
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, app_kubernetes_io_instance: c, pod: c-1 }
+            exp_annotations:
+              summary: "Member c-1 of n/c is not ready"
+              description: "It works, but has not been able to serve a linearizable read for ten minutes."
+              runbook_url: https://synod.dev/runbooks/SynodMemberNotReady

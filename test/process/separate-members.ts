@@ -62,6 +62,10 @@ export class SeparateMembers {
     return this.#running.get(name)?.output ?? "";
   }
 
+  pidOf(name: string): number {
+    return this.#running.get(name)?.child.pid ?? NaN;
+  }
+
   /** The most memory that a running member has used so far, in MiB. NaN if it has crashed. */
   peakMibOf(name: string): number {
     const path = `/proc/${this.#running.get(name)?.child.pid}/status`;

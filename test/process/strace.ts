@@ -1,4 +1,5 @@
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 
 /** A system call of a traced process. The lines of the trace are in chronological order. */
 export interface SystemCall {
@@ -37,6 +38,26 @@ export function whyNoStrace(): string | null {
   const { error, status, stderr } = spawnSync("strace", attempt, { encoding: "utf8" });
   if (error !== undefined) return `strace does not run: ${error.message}`;
   return status === 0 ? null : `strace is not permitted to trace: ${stderr.trim().split("\n").at(-1)}`;
+}
+
+/** Why strace cannot attach to a running process on this machine; null if it can. */
+export function whyNoAttach(): string | null {
+  const script = "sleep 10 & strace -o /dev/null -e inject=all:signal=KILL -p $!; code=$?; kill $! 2>&-; exit $code";
+  const { status, stderr } = spawnSync("sh", ["-c", script], { encoding: "utf8" });
+  return status === 0 ? null : `strace cannot attach: ${stderr.trim().split("\n").at(-1)}`;
+}
+
+/** Blocks every `fdatasync` of a running process, until the returned function is called. */
+export async function blockSyncs(pid: number): Promise<() => Promise<void>> {
+  const inject = ["-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=600s"];
+  const strace = spawn("strace", ["-f", "-o", "/dev/null", ...inject, "-p", String(pid)]);
+  const ended = once(strace, "exit");
+  // Its first line says that it has attached.
+  await once(strace.stderr, "data");
+  return async () => {
+    strace.kill("SIGKILL");
+    await ended;
+  };
 }
 
 /** The traced process and all its threads have ended, and their trace is complete. */

@@ -3,6 +3,7 @@ import { podName } from "../resource/names.ts";
 import type { Condition, ConditionType } from "../resource/paxos-cluster.ts";
 import { backedUp } from "./backups.ts";
 import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
+import type { ObservedMember } from "./observed.ts";
 import { secureOf } from "./security.ts";
 import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
 import type { Remark, Verdict } from "./step.ts";
@@ -92,7 +93,7 @@ function readyOf(situation: Situation, quorate: Verdict): Verdict {
   if (ready < desired) {
     const unready = ordinalsBelow(desired)
       .filter((ordinal) => pods.get(ordinal)?.ready !== true)
-      .map((ordinal) => podName(name, ordinal));
+      .map((ordinal) => `${podName(name, ordinal)}${reasonOf(situation.members.get(ordinal))}`);
     const who = unready.length === 0 ? "" : ` Not ready: ${unready.join(", ")}.`;
     return {
       status: "False",
@@ -107,6 +108,11 @@ function readyOf(situation: Situation, quorate: Verdict): Verdict {
       message: `Scaling from ${voters} to ${desired} voters. The cluster still serves requests.`,
     };
   return { status: "True", reason: "AllMembersReady", message: `All ${desired} members are ready voters.` };
+}
+
+/** Why a member says that it is not ready, in brackets. The reason for a fence is long, and `Degraded` has it. */
+function reasonOf(member: ObservedMember | undefined): string {
+  return member === undefined || member.health.ready || member.fence !== null ? "" : ` (${member.health.reason})`;
 }
 
 /** The number of desired members that vote and whose pods are ready. */

@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import type { AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
-import type { SecurityStatus } from "../../client/types.ts";
+import type { Health, SecurityStatus } from "../../client/types.ts";
 
 /** A pod of the cluster's StatefulSet, as read from the API server. */
 export interface ObservedPod {
@@ -10,7 +10,7 @@ export interface ObservedPod {
   readonly ip: string | null;
   /** Whether the member's container is running. */
   readonly running: boolean;
-  /** The readiness probe succeeds: the member votes, has caught up, and was in contact with a quorum recently. */
+  /** The readiness probe succeeds: the member works, votes, and can serve a linearizable read. */
   readonly ready: boolean;
   readonly terminating: boolean;
   /** The StatefulSet revision that the pod was created from. */
@@ -66,6 +66,7 @@ export interface ObservedMember {
   readonly cluster: string | null;
   readonly role: "leader" | "follower" | "candidate" | "learner" | "removed" | "fenced";
   readonly fence: { readonly kind: "corrupt" | "copied" | "disk"; readonly reason: string } | null;
+  readonly health: Health;
   /** Fingerprints of the keys that the member accepts. The first is the one it signs its own calls with. */
   readonly keys: readonly string[];
   /** The fraction of the last minute's scheduling periods in which the CPU limit throttled the member, from 0 to 1. */
@@ -80,7 +81,7 @@ export interface ConfiguredMember {
   readonly address: string;
   readonly role: "voter" | "learner";
   readonly leader: boolean;
-  /** The leader heard from the member recently. Null when no leader responded. */
+  /** The leader heard from the member recently, and the member works. Null when no leader responded. */
   readonly live: boolean | null;
   readonly caughtUp: boolean | null;
 }

@@ -45,6 +45,7 @@ export function problemsOf(situation: Situation): readonly Remark[] {
     lostCluster(situation),
     ...foreignVolumes(situation),
     ...fencedMembers(situation),
+    ...sickMembers(situation),
     ...missingPods(situation),
     ...failingPods(situation),
     rejectedObject(situation),
@@ -205,6 +206,18 @@ function fencedMembers({ members }: Situation): readonly Remark[] {
           },
         ],
   );
+}
+
+/** The controller does not restart these members: a restart would not bring a disk back. */
+function sickMembers({ members }: Situation): readonly Remark[] {
+  return [...members.values()]
+    .filter(({ health, fence }) => !health.works && fence === null)
+    .map(({ name, health }) => ({
+      reason: "MemberNotWorking",
+      message:
+        `${name} does not work: ${health.reason}. It does not count as a live voter, and returns by itself when the ` +
+        "cause is gone. Check its log, its volume and its node.",
+    }));
 }
 
 /** An object that the API server rejected, for example because a resource limit is below the request. */

@@ -43,7 +43,7 @@ export async function observe(
   const [stored, issuerKeys, members, reports, assignsUsers, backupRules] = await Promise.all([
     readCredentials(client, cluster, keySecret),
     tokenIssuer.keys(),
-    observeMembers(calls, urlOf, cluster, objects),
+    observeMembers(calls, urlOf, objects),
     observeReports(client, cluster, objects, nowMs),
     client.assignsUsers(),
     observeBackupRules(client, cluster, objects),

@@ -1,8 +1,6 @@
 import type { Members, Status } from "../../client/types.ts";
-import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import type { MemberCalls, PodAddress } from "../member-api/member-calls.ts";
 import type { Observed, ObservedConfiguration, ObservedMember, ObservedPod } from "../plan/observed.ts";
-import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 
 /** The URL of the member in a pod that has an IP address. */
 export type UrlOf = (pod: PodAddress) => string;
@@ -14,26 +12,19 @@ interface Answer {
 }
 
 /**
- * A member counts as live if the leader heard from it within the election timeout. The leader judges membership changes
- * by the same rule.
- */
-const { electionTimeoutMs: DEFAULT_ELECTION_TIMEOUT_MS } = DEFAULT_TIMINGS;
-
-/**
  * Asks the member in every running pod for its status, then the leader (or any other member) for the configuration.
  * Pods that do not respond in time are left out; earlier responses are never reused.
  */
 export async function observeMembers(
   calls: MemberCalls,
   urlOf: UrlOf,
-  cluster: PaxosCluster,
   { pods, bootstrap }: Pick<Observed, "pods" | "bootstrap">,
 ): Promise<Pick<Observed, "members" | "configuration">> {
   const answers = (await Promise.all(pods.map((pod) => ask(calls, urlOf, pod)))).filter((answer) => answer !== null);
   const bootstrapped = answers.filter(
     ({ status }) => status.cluster !== null && (bootstrap === null || status.cluster === bootstrap.cluster),
   );
-  return { members: answers.map(describeMember), configuration: await askConfiguration(calls, cluster, bootstrapped) };
+  return { members: answers.map(describeMember), configuration: await askConfiguration(calls, bootstrapped) };
 }
 
 async function ask(calls: MemberCalls, urlOf: UrlOf, pod: ObservedPod): Promise<Answer | null> {
@@ -44,7 +35,7 @@ async function ask(calls: MemberCalls, urlOf: UrlOf, pod: ObservedPod): Promise<
 }
 
 function describeMember({ pod, status }: Answer): ObservedMember {
-  const { name, id, cluster, role, fence, keys, cpuThrottled, security } = status;
+  const { name, id, cluster, role, fence, health, keys, cpuThrottled, security } = status;
   const { ordinal, uid: podUid } = pod;
   return {
     ordinal,
@@ -54,6 +45,7 @@ function describeMember({ pod, status }: Answer): ObservedMember {
     cluster,
     role,
     fence,
+    health,
     keys,
     cpuThrottled,
     security,
@@ -66,7 +58,6 @@ function describeMember({ pod, status }: Answer): ObservedMember {
  */
 async function askConfiguration(
   calls: MemberCalls,
-  cluster: PaxosCluster,
   bootstrapped: readonly Answer[],
 ): Promise<ObservedConfiguration | null> {
   const serving = bootstrapped.filter(
@@ -82,7 +73,7 @@ async function askConfiguration(
   const [best] = all
     .filter((members) => members !== null)
     .toSorted((a, b) => Number(knowsAll(b)) - Number(knowsAll(a)) || b.configuration - a.configuration);
-  return best === undefined ? null : describeConfiguration(best, cluster, serving);
+  return best === undefined ? null : describeConfiguration(best, serving);
 }
 
 /** Whether the list comes from the leader. */
@@ -90,13 +81,8 @@ function knowsAll(members: Members | null): boolean {
   return typeof members?.pending === "boolean";
 }
 
-function describeConfiguration(
-  reported: Members,
-  { spec }: PaxosCluster,
-  serving: readonly Answer[],
-): ObservedConfiguration {
+function describeConfiguration(reported: Members, serving: readonly Answer[]): ObservedConfiguration {
   const fromLeader = reported.pending !== null;
-  const recentMs = spec.timings?.electionTimeoutMs ?? DEFAULT_ELECTION_TIMEOUT_MS;
   const leader = leaderAmong(serving.map(({ status }) => status));
   const members = reported.members.map((member) => ({
     id: member.id,
@@ -104,7 +90,8 @@ function describeConfiguration(
     address: member.address,
     role: member.role,
     leader: leader === null ? member.leader : member.id === leader.memberId,
-    live: fromLeader ? member.leader || (member.heardMs !== null && member.heardMs <= recentMs) : null,
+    // The leader judges membership changes by the same rule.
+    live: fromLeader ? member.health?.works === true : null,
     caughtUp: member.caughtUp,
   }));
   return {

@@ -59,7 +59,11 @@ export function restricted(method: Method): Method {
       return new WaitingCall(store, serveNow, member.catchUpIfPossible());
     return inDoubt && member.hasLeader ? new WaitingCall(store, serveNow, member.catchUp()) : serveNow(store);
   };
-  return { ...method, serve };
+  if (method.path.startsWith("/grpc.health.v1.Health/")) return { ...method, serve };
+  // Every response has a revision, and the users are part of the state (rule 11a, no read before the replay).
+  const serveReplayed = (store: Store): CallListener =>
+    store.member.host.replaying() ? new WaitingCall(store, serve, store.member.replayed()) : serve(store);
+  return { ...method, serve: serveReplayed };
 }
 
 /** While authentication is enabled, a connection is a stranger's until one of its calls has a valid user. */
@@ -89,7 +93,7 @@ class WaitingCall implements CallListener {
   #start(store: Store, serve: (store: Store) => CallListener): void {
     if (this.#closed) return;
     this.#listener = serve(store);
-    store.call.resume();
+    if (!(this.#listener instanceof WaitingCall)) store.call.resume();
   }
 
   message(bytes: Buffer): void {

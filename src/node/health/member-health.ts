@@ -23,7 +23,7 @@ export interface HealthPort {
   /** A problem that makes the member refuse clients and that is found elsewhere, such as a fence. */
   ownProblem(): Problem | null;
   appliedSlot(): Slot;
-  stats(): Pick<StorageStats, "scarce" | "waitingBytes">;
+  stats(): Pick<StorageStats, "full" | "waitingBytes">;
   send(to: MemberId, message: PeerMessage): void;
   /** The disk stopped responding, or responds again. */
   diskStalled(stalled: boolean): void;
@@ -72,7 +72,7 @@ export class MemberHealth {
     if (leader === null) return "noLeader";
     if (role === "leader") return inContact ? null : "noQuorum";
     if (!inContact || !this.#peers.has(leader)) return "noContact";
-    return this.reportOf(leader)?.hears === false ? "unheard" : null;
+    return this.#reportOf(leader)?.hears === false ? "unheard" : null;
   }
 
   #progressProblem(status: CoreStatus): Problem | null {
@@ -85,7 +85,7 @@ export class MemberHealth {
   /** Heartbeats do not wait for disks. So a leader can be in contact with a quorum and still commit nothing. */
   #leaderCommits({ configuration, role, leader, chosenWaitMs }: CoreStatus): boolean {
     if (chosenWaitMs >= this.#patienceMs) return false;
-    if (role !== "leader") return leader === null || this.reportOf(leader)?.problem !== "cannotCommit";
+    if (role !== "leader") return leader === null || this.#reportOf(leader)?.problem !== "cannotCommit";
     return isQuorum(configuration, (voter) => this.#core.inContactWith(voter) && this.peerWorks(voter));
   }
 
@@ -97,14 +97,23 @@ export class MemberHealth {
     return Math.max(MIN_PATIENCE_MS, this.#core.timeouts.chosenStallMs);
   }
 
+  /** On the leader: the problem of each member that it is in contact with, itself included. Empty on other members. */
+  problems(): Map<MemberId, Problem | null> {
+    const problems = new Map<MemberId, Problem | null>();
+    if (this.#core.leads) problems.set(this.#self, this.problem());
+    for (const [peer, { report }] of this.#peers)
+      if (report !== null && this.#core.inContactWith(peer)) problems.set(peer, report.problem);
+    return problems;
+  }
+
   /** The last report of a peer; null if there was none on the present link. */
-  reportOf(peer: MemberId): HealthReport | null {
+  #reportOf(peer: MemberId): HealthReport | null {
     return this.#peers.get(peer)?.report ?? null;
   }
 
   /** False only if the peer has reported that it does not work. */
   peerWorks(peer: MemberId): boolean {
-    return works(this.reportOf(peer)?.problem ?? null);
+    return works(this.#reportOf(peer)?.problem ?? null);
   }
 
   /** Whether to process a message. One that would only queue up before the disk is dropped, as if it had been lost. */
@@ -150,10 +159,11 @@ export class MemberHealth {
 
   /** Call this about once a second. */
   tick(): void {
-    const { role, diskWaitMs } = this.#core.status();
+    const { role, inContact, diskWaitMs } = this.#core.status();
     if (!this.#diskStalled && role !== "fenced" && diskWaitMs >= this.#patienceMs) this.#setDiskStalled(true);
-    // The last space on a full disk is kept for promises and deletes.
-    if (!this.#port.stats().scarce) this.#core.step({ type: "probeDisk" });
+    // A full disk keeps its reserve for promises and deletes. A member without a leader may be on a restored volume.
+    // Probes would raise the number of records by which its peers notice that (rule 13, lost disk, new member).
+    if (inContact && !this.#port.stats().full) this.#core.step({ type: "probeDisk" });
     for (const peer of this.#peers.values()) peer.missedReports += 1;
     this.#report("always");
   }

@@ -8,6 +8,7 @@ import type { MemberFolder } from "../../storage/interface.ts";
 import type { LinkStatus } from "../../transport/link-status.ts";
 import type { Member } from "../member.ts";
 import { NO_ENTRIES, type StateCounts } from "../../state/state-tables.ts";
+import { type Problem, works } from "./verdict.ts";
 
 /** `member` is null before the bootstrap, and when the folder is fenced. */
 export interface SampleSources {
@@ -16,7 +17,7 @@ export interface SampleSources {
   readonly links: readonly LinkStatus[];
   readonly configuration: Configuration;
   readonly fence: Fence | null;
-  readonly ready: boolean;
+  readonly problem: Problem | null;
   readonly version: string;
   readonly cpuThrottled: number;
   readonly ledger: Ledger;
@@ -32,7 +33,9 @@ export function sampleMember(sources: SampleSources): MemberSample {
     memberName: storage.identity.name,
     memberId: storage.identity.id,
     cluster: storage.bootstrap?.cluster ?? "",
-    ready: sources.ready,
+    works: works(sources.problem),
+    ready: sources.problem === null,
+    problem: sources.problem,
     cpuThrottled: sources.cpuThrottled,
     clientBytes: sources.ledger.used,
     clientKeptBytes: sources.ledger.kept,
@@ -123,7 +126,7 @@ function sampleMemory(
 function reachableVoters({ storage, member, links, configuration, fence }: SampleSources): number {
   const linked = new Set<string>(links.filter((link) => link.state === "up").map((link) => link.peer));
   if (member !== null && fence === null) linked.add(storage.identity.id);
-  return configuration.voters.filter((voter) => linked.has(voter.id)).length;
+  return configuration.voters.filter((voter) => linked.has(voter.id) && member?.works(voter.id) === true).length;
 }
 
 /**

@@ -10,6 +10,11 @@ import { WAITS } from "../waits.ts";
 
 /** How often a member with a full disk takes a snapshot, if it has applied anything since the last one. */
 const FREE_SPACE_MS = 10_000;
+/**
+ * The same for a disk with space. The probes of an idle member take up to 50 MiB of log in this time. They hold too few
+ * bytes to make a snapshot due, and without one no segment is deleted.
+ */
+const FREE_PROBES_MS = 6 * 3_600_000;
 
 export interface SpaceGuardPort {
   nowMs(): number;
@@ -38,13 +43,14 @@ export class SpaceGuard {
   readonly #space: DiskSpace;
   readonly #backOff = new TransferBackOff(WAITS.handOver.leastMs);
   #handedOverAtMs = -Infinity;
-  #freedSpaceAtMs = -FREE_SPACE_MS;
+  #freedSpaceAtMs: number;
   /** The last decision passed to the core. */
   #refusesGrowth = false;
 
   constructor(self: MemberId, port: SpaceGuardPort) {
     this.#port = port;
     this.#space = new DiskSpace(self);
+    this.#freedSpaceAtMs = port.nowMs() - FREE_SPACE_MS;
   }
 
   /** Whether this member's own disk is full. */
@@ -116,7 +122,7 @@ export class SpaceGuard {
   /** Takes a snapshot, so that old log segments can be deleted. That may free enough space. */
   #freeSpace(): void {
     const nowMs = this.#port.nowMs();
-    if (!this.#space.full || nowMs - this.#freedSpaceAtMs < FREE_SPACE_MS) return;
+    if (nowMs - this.#freedSpaceAtMs < (this.#space.full ? FREE_SPACE_MS : FREE_PROBES_MS)) return;
     this.#freedSpaceAtMs = nowMs;
     this.#port.requestSnapshot();
   }

@@ -2,8 +2,10 @@ import { type ByteReader, DecodeError } from "../../codec/byte-reader.ts";
 import type { ByteWriter } from "../../codec/byte-writer.ts";
 import { SynodError } from "../../errors/synod-error.ts";
 import { readConfiguration, readMemberId, readSlot, writeConfiguration, writeMemberId } from "../../paxos/encoding.ts";
+import type { MemberId } from "../../paxos/ids.ts";
 import type { MemberProgress } from "../../paxos/leader.ts";
 import type { ConfigurationChange } from "../../paxos/configuration-change.ts";
+import { type Problem, readProblem, writeProblem } from "../health/verdict.ts";
 import { readError, writeError } from "../peers/error-codec.ts";
 import type { MemberAnswer, MemberRequest, MembersView } from "./member-requests.ts";
 
@@ -15,6 +17,7 @@ const REMOVE = 4;
 /** The sentinel for a missing number. */
 const NONE = 2 ** 53 - 1;
 const MIN_PROGRESS_BYTES = 16 + 8 + 8 + 1;
+const PROBLEM_BYTES = 16 + 1;
 
 export function writeMemberRequest(writer: ByteWriter, request: MemberRequest): ByteWriter {
   if (request.type === "members") return writer.u8(MEMBERS);
@@ -68,13 +71,15 @@ function readChange(reader: ByteReader, kind: number): ConfigurationChange {
 
 export function writeMemberAnswer(writer: ByteWriter, answer: MemberAnswer): ByteWriter {
   if (answer instanceof SynodError) return writeError(writer.u8(1), answer);
-  const { configuration, configurationSlot, done, chosenThrough, progress } = answer;
+  const { configuration, configurationSlot, done, chosenThrough, progress, problems } = answer;
   writeConfiguration(writer.u8(0), configuration)
     .u53(configurationSlot)
     .u8(done === null ? 2 : done ? 1 : 0)
     .u53(chosenThrough);
   writer.u32(progress.length);
   for (const member of progress) writeProgress(writer, member);
+  writer.u32(problems.size);
+  for (const [memberId, problem] of problems) writeProblem(writeMemberId(writer, memberId), problem);
   return writer;
 }
 
@@ -98,7 +103,10 @@ function readView(reader: ByteReader): MembersView {
   const progress: MemberProgress[] = [];
   const count = reader.count(MIN_PROGRESS_BYTES);
   for (let index = 0; index < count; index++) progress.push(readProgress(reader));
-  return { ...head, done: done === 2 ? null : done === 1, chosenThrough, progress };
+  const problems = new Map<MemberId, Problem | null>();
+  for (let left = reader.count(PROBLEM_BYTES); left > 0; left--)
+    problems.set(readMemberId(reader), readProblem(reader));
+  return { ...head, done: done === 2 ? null : done === 1, chosenThrough, progress, problems };
 }
 
 function readProgress(reader: ByteReader): MemberProgress {

@@ -4,6 +4,7 @@ import type { Configuration } from "../../paxos/configuration.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 import type { ChangeFailure, ChangeOutcome, ChangeRequest } from "../../paxos/interface.ts";
 import type { MemberProgress } from "../../paxos/leader.ts";
+import type { Problem } from "../health/verdict.ts";
 
 /** Requests that only the leader can answer. */
 export type MemberRequest =
@@ -21,6 +22,8 @@ export interface MembersView {
   readonly done: boolean | null;
   readonly chosenThrough: Slot;
   readonly progress: readonly MemberProgress[];
+  /** The gravest problem of each member that the leader is in contact with; null for one that is ready. */
+  readonly problems: ReadonlyMap<MemberId, Problem | null>;
 }
 
 export type MemberAnswer = MembersView | SynodError;

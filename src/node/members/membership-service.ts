@@ -7,6 +7,7 @@ import { allMembers, type Configuration, isVoter } from "../../paxos/configurati
 import { type MemberId, isMemberId, slot } from "../../paxos/ids.ts";
 import type { MemberProgress } from "../../paxos/leader.ts";
 import type { ConfigurationChange } from "../../paxos/configuration-change.ts";
+import { healthOf } from "../health/verdict.ts";
 import type { Member } from "../member.ts";
 import type { MemberRequest, MembersView } from "./member-requests.ts";
 
@@ -137,6 +138,7 @@ export class MembershipService implements Membership {
     const members = allMembers(configuration).map(({ id: memberId, name, address }) => {
       const role = roleOf(configuration, memberId);
       const progress = view.progress.find((known) => known.memberId === memberId);
+      const problem = view.problems.get(memberId);
       const reported = progress !== undefined && hasReported(progress, role) ? progress : null;
       return {
         id: memberId,
@@ -147,6 +149,7 @@ export class MembershipService implements Membership {
         behind: reported === null ? null : Math.max(0, chosenThrough - reported.chosenThrough),
         heardMs: progress?.heardAgoMs ?? null,
         caughtUp: reported?.caughtUp ?? null,
+        health: problem === undefined ? null : healthOf(problem),
       };
     });
     return {

@@ -114,6 +114,7 @@ export class EtcdEndpoint {
     return {
       service,
       revision: () => service.member?.state.revision ?? 0,
+      replaying: () => service.replaying,
       compactRevision: () => service.member?.state.compactRevision ?? 0,
       auth: () => service.member?.state,
       memory: () => service.member?.memoryUse ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },

@@ -20,7 +20,8 @@ export async function takeBackup(
     if (waitedMs >= APPLYING_WAIT_MS) throw new SynodError("SYNOD_ERR_BUSY");
     await pause(APPLYING_PAUSE_MS);
   }
-  if (member.refusal !== null) throw member.refusal;
+  // The state is in memory, so it can still be rescued from a member whose disk hangs.
+  if (member.refusal !== null && member.refusal.code !== "SYNOD_ERR_DISK_STALLED") throw member.refusal;
   const { state, memoryFull: wasFull } = member;
   const snapshot = state.snapshot();
   const { revision, counts } = state;

@@ -78,6 +78,7 @@ export function member(ordinal: number, changes: Partial<ObservedMember> = {}): 
     cluster: CLUSTER,
     role: ordinal === 0 ? "leader" : "follower",
     fence: null,
+    health: { works: true, ready: true, reason: "ok" },
     keys: ["k1"],
     cpuThrottled: 0,
     security: SECURITY,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Observed, ObservedPod } from "../../../src/controller/plan/observed.ts";
-import { condition, configuration, NOW_MS, observe, planned, pod, replaced, voter } from "./observation.ts";
+import { plan } from "../../../src/controller/plan/plan.ts";
+import { condition, configuration, member, NOW_MS, observe, planned, pod, replaced, voter } from "./observation.ts";
 
 const old = (ordinal: number, changes: Partial<ObservedPod> = {}): ObservedPod =>
   pod(ordinal, { revision: "r0", ...changes });
@@ -166,4 +167,15 @@ describe("a rolling update", () => {
     const five = observe({ replicas: 5 }, { configuration: configuration([voter(0), voter(1), voter(2)]) });
     expect(planned({ ...five, pods: replaced(five.pods, old(4)) })).not.toContain("deletePod demo-4");
   });
+});
+
+it("a member that does not work stops a rolling update, and the conditions say why", () => {
+  const health = { works: false, ready: false, reason: "its disk does not respond" };
+  const observed = rolling([old(0), old(1), pod(2, { ready: false })], {
+    members: [member(0), member(1), member(2, { health })],
+    configuration: configuration([voter(0), voter(1), voter(2, { live: false, caughtUp: false })]),
+  });
+  expect(planned(observed)).toEqual([]);
+  expect(condition(observed, "Degraded")).toBe("True MemberNotWorking");
+  expect(plan(observed).status?.conditions?.[0]?.message).toContain("Not ready: demo-2 (its disk does not respond).");
 });

@@ -420,6 +420,7 @@ export class World {
       cluster,
       role,
       fence,
+      health: { works: fence === null, ready: fence === null, reason: fence?.reason ?? "ok" },
       keys: pod.keys,
       security: SECURITY,
       cpuThrottled: 0,

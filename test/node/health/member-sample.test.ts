@@ -46,6 +46,7 @@ function leader(
   return {
     self: SELF,
     leads: true,
+    works: () => true,
     refusal: null,
     diskFull: false,
     appliedSlot: 90 as Slot,
@@ -86,7 +87,7 @@ function sources(fields: Partial<SampleSources> = {}): SampleSources {
     links: [],
     configuration: CONFIGURATION,
     fence: null,
-    ready: true,
+    problem: null,
     version: "1.0.0",
     cpuThrottled: 0,
     ledger: new Ledger(1024),
@@ -134,7 +135,7 @@ describe("a sample of a member", () => {
 
   it("contains zeros before the bootstrap", () => {
     const empty: Configuration = { voters: [], learners: [], removed: [] };
-    expect(sampleMember(sources({ member: null, configuration: empty, ready: false }))).toMatchObject({
+    expect(sampleMember(sources({ member: null, configuration: empty, problem: "notBootstrapped" }))).toMatchObject({
       role: "learner",
       voters: 0,
       quorum: 0,

@@ -21,6 +21,7 @@ const VIEW: MembersView = {
   done: true,
   chosenThrough: slot(9),
   progress: [],
+  problems: new Map(),
 };
 const REMOVE_C: MemberRequest = {
   type: "change",

@@ -24,6 +24,7 @@ const VIEW: MembersView = {
   done: true,
   chosenThrough: slot(9),
   progress: [],
+  problems: new Map(),
 };
 
 /** A service whose leader gives every change this answer. */

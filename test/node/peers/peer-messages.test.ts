@@ -65,6 +65,9 @@ const anyMemberAnswer: fc.Arbitrary<MemberAnswer> = fc.oneof(
     done: fc.option(fc.boolean()),
     chosenThrough: anySlot,
     progress: fc.array(anyProgress, { maxLength: 4 }),
+    problems: fc
+      .array(fc.tuple(anyMemberId, fc.constantFrom(...PROBLEMS)), { maxLength: 4 })
+      .map((all) => new Map(all)),
   }),
 );
 

@@ -12,7 +12,7 @@ groups:
         annotations:
           summary: "Cluster {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} has lost its quorum"
           description: >-
-            No member can reach more than {{ $value }} of the voters, which is less than a quorum. Writes and
+            No member can reach more than {{ $value }} working voters, which is less than a quorum. Writes and
             linearizable reads fail until more voters are back.
           runbook_url: https://synod.dev/runbooks/SynodNoQuorum
       - alert: SynodNoLeader
@@ -30,6 +30,38 @@ groups:
             A quorum of voters is connected, but none of them has become leader for a minute. An election normally takes
             less than a second. Writes and linearizable reads fail.
           runbook_url: https://synod.dev/runbooks/SynodNoLeader
+      - alert: SynodCannotCommit
+        expr: |
+          max by (namespace, app_kubernetes_io_instance) (synod_health_problem{reason="cannotCommit"}) == 1
+            unless max by (namespace, app_kubernetes_io_instance) (synod_reachable_voters)
+              < max by (namespace, app_kubernetes_io_instance) (synod_configuration_quorum)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The leader of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} cannot commit"
+          description: A quorum of voters works, but nothing that the leader proposes is chosen. Writes fail.
+          runbook_url: https://synod.dev/runbooks/SynodCannotCommit
+      - alert: SynodDiskStalled
+        expr: max by (namespace, app_kubernetes_io_instance, pod) (synod_health_problem{reason="diskStalled"}) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The disk of {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} does not respond"
+          description: The member serves no clients and does not count as a live voter.
+          runbook_url: https://synod.dev/runbooks/SynodDiskStalled
+      - alert: SynodMemberNotReady
+        # The other reasons have alerts of their own, or are no fault.
+        expr: |
+          max by (namespace, app_kubernetes_io_instance, pod) (synod_health_problem{reason=~"behind|unheard|loading"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Member {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} is not ready"
+          description: It works, but has not been able to serve a linearizable read for ten minutes.
+          runbook_url: https://synod.dev/runbooks/SynodMemberNotReady
       - alert: SynodMemberDown
         expr: max by (namespace, app_kubernetes_io_instance, peer) (synod_peer_link_up) == 0
         for: 5m

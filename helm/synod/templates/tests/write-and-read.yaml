@@ -12,7 +12,7 @@
 {{- end }}
 {{- $env := list (dict "name" $variable "value" "/var/run/synod") }}
 {{- $mounts := list (dict "name" "synod" "mountPath" "/var/run/synod" "readOnly" true) }}
-# `helm test` writes, reads and deletes a key through the client library.
+# `helm test` writes, reads and deletes a key through the client library, and checks the health of all members.
 apiVersion: v1
 kind: Pod
 metadata:
