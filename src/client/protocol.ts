@@ -20,6 +20,8 @@ import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-
  * which then closes:
  *   SYNOD_ERR_BAD_REQUEST   a message could not be parsed
  *   SYNOD_ERR_STOPPING      the member is stopping; it has not executed the requests that are still unanswered
+ *
+ * While large requests arrive, the member sends pongs without a ping, because the client's ping may be behind them.
  */
 
 export const CLIENT_PATH = "/v1/client";

@@ -6,6 +6,7 @@ import type { PeerMessage } from "../peers/peer-messages.ts";
 export const SNAPSHOT_PART_BYTES = 192 * 1024;
 /** The maximum number of concurrent transfers. A transfer that gets no request for `IDLE_MS` is closed. */
 const MAX_TRANSFERS = 16;
+/** A fetcher asks again at least once per part, and a part takes far less than this even at 20 Mbit/s. */
 const IDLE_MS = 10_000;
 
 export interface SnapshotServerPort {
