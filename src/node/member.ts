@@ -102,6 +102,8 @@ export class Member {
   #stopTicks: () => void = () => {};
   #sweptAtMs = 0;
   #reportedAtMs = 0;
+  /** What the core was last told about the entries that wait to be applied. */
+  #unappliedBytes = 0;
   #scheduled = false;
   #fence: Fence | null = null;
   #left = false;
@@ -124,7 +126,7 @@ export class Member {
     const { recovered } = storage;
     const { nonceSeed, memory = LARGE_MEMORY, keepHistoryMs: keepMs = DEFAULT_KEEP_HISTORY_MS } = parts;
     this.#plan = memory;
-    const limits = { wantedLogBytes: memory.wantedLogBytes, ...parts.limits };
+    const limits = { maxAheadBytes: memory.aheadBytes, ...parts.limits };
     this.#core = new PaxosCore({
       self: this.self,
       configuration,
@@ -582,6 +584,7 @@ export class Member {
     this.#carryOut(effects);
     const moreToApply = this.#applier.run();
     this.#health.turnEnded(effects.events.length > 0);
+    this.#reportUnapplied();
     this.#reads.release();
     this.#watches.changed();
     if (this.#writes.holdsBack) this.#forwardedWrites.flush();
@@ -589,6 +592,12 @@ export class Member {
     this.#leaderTimers.update();
     if (moreWrites || moreToApply) this.#schedule();
     this.#parts.observer.turnEnded((this.#clock.nowMs() - startedMs) / 1_000);
+  }
+
+  #reportUnapplied(): void {
+    const bytes = this.#applier.waitingBytes;
+    if (bytes !== this.#unappliedBytes) this.#step({ type: "unapplied", bytes });
+    this.#unappliedBytes = bytes;
   }
 
   /** Passes a timer's input to the core, and runs a turn. */
@@ -786,8 +795,8 @@ export class Member {
       send: (to, message) => this.#linked.send(to, message),
       needs: (slot) => this.#needsSnapshot(slot),
       install: (handle) => this.#replaceState(handle),
-      wanted: (above) => this.#core.step({ type: "snapshotWanted", above }),
-      hasEvicted: () => this.#core.hasEvicted,
+      laggingThrough: () => this.#core.laggingThrough,
+      kept: (above) => this.#core.step({ type: "logKept", above }),
       busy: () => this.#writes.sizes.held > 0,
       collectGarbage: () => this.#parts.collectGarbage?.(),
       warning: (message, error) => this.#parts.observer.warning(message, error),

@@ -23,6 +23,8 @@ export class Acceptor {
    */
   #from: Slot;
   #through: Slot;
+  /** The highest `chosenThrough` from the leader of `#promised`. A heartbeat can overtake accepts. */
+  #announcedThrough = 0;
   /** The leader that is owed an acknowledgement of that range. */
   #ackTo: MemberId | null = null;
 
@@ -134,6 +136,7 @@ export class Acceptor {
     if (!this.promise(ballot)) return this.reject(from, ballot);
     if (firstSlot <= log.cutThrough && !log.isOnlyOnDisk(firstSlot))
       outbox.send(from, { type: "needsSnapshot", snapshotSlot: log.snapshotSlot });
+    if (values.length === 0) return this.#answerProbe(from, message);
     const start = Math.max(firstSlot, log.cutThrough + 1) as Slot;
     const end = firstSlot + values.length - 1;
     if (start > end) return;
@@ -160,6 +163,18 @@ export class Acceptor {
   }
 
   /**
+   * An empty accept says that the slots below `firstSlot` were sent. Unless it calls them all chosen, the leader waits
+   * to hear whether they arrived.
+   */
+  #answerProbe(from: MemberId, { ballot, firstSlot, chosenThrough }: Accept): void {
+    const { outbox, log } = this.#context;
+    if (firstSlot <= chosenThrough + 1) return;
+    const expected = (Math.max(this.acceptedThrough, chosenThrough, log.cutThrough) + 1) as Slot;
+    if (expected < firstSlot) outbox.send(from, { type: "acceptGap", ballot, expected });
+    else if (this.acceptedThrough > chosenThrough) this.#ackTo ??= from;
+  }
+
+  /**
    * Accepts the next slot of the range at the promised ballot, and returns the number of its record. The record also
    * raises the promise after a restart (rule 1, accepting is promising).
    */
@@ -182,11 +197,13 @@ export class Acceptor {
 
   /**
    * The slots up to `chosenThrough` that were accepted at exactly `ballot`. If the leader of that ballot says "chosen ≤
-   * chosenThrough", the values accepted in these slots are the chosen ones (rule 3a, when chosen: case c).
+   * chosenThrough", the values accepted in these slots are the chosen ones (rule 3a, when chosen: case c). An earlier
+   * call with a higher `chosenThrough` still counts.
    */
   acceptedAt(ballot: Ballot, chosenThrough: Slot): { from: Slot; through: Slot } | null {
     if (!ballotsEqual(ballot, this.#promised)) return null;
-    const through = Math.min(this.#through, chosenThrough) as Slot;
+    this.#announcedThrough = Math.max(this.#announcedThrough, chosenThrough);
+    const through = Math.min(this.#through, this.#announcedThrough) as Slot;
     return through < this.#from ? null : { from: this.#from, through };
   }
 
@@ -210,6 +227,7 @@ export class Acceptor {
     assert(compareBallots(ballot, this.#promised) > 0, "a promise never decreases");
     // Drop any pending acknowledgement for the old ballot, because it would be sent with the new ballot.
     this.#ackTo = null;
+    this.#announcedThrough = 0;
     this.#promised = maxBallot(ballot, this.#promised);
     this.#restartRange((this.#context.log.last + 1) as Slot);
   }

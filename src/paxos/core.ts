@@ -1,6 +1,7 @@
 import { assert, unreachable } from "../codec/assert.ts";
 import { Acceptor } from "./acceptor.ts";
 import { type Ballot, ballotsEqual, compareBallots, ZERO_BALLOT } from "./ballot.ts";
+import { CatchUpServer } from "./catch-up-server.ts";
 import { ChosenStall } from "./chosen-stall.ts";
 import {
   allMembers,
@@ -32,6 +33,7 @@ import { Learner } from "./learner.ts";
 import { faultIn } from "./message-check.ts";
 import type {
   Accept,
+  CatchUp,
   ChosenEntries,
   Heartbeat,
   Message,
@@ -131,6 +133,7 @@ export class PaxosCore {
   /** Always present: every member accepts, learns and can campaign, whatever its role. */
   readonly #acceptor: Acceptor;
   readonly #learner: Learner;
+  readonly #catchUpServer: CatchUpServer;
   readonly #proposals: Proposals;
   readonly #election: Election;
   readonly #diskStall: DiskStall;
@@ -148,8 +151,8 @@ export class PaxosCore {
   /** The disk failed. This member neither votes nor proposes until its process restarts. */
   #fenced = false;
   #diskFull = false;
-  /** A peer is receiving a snapshot at this slot and will need the entries above it. */
-  #snapshotWantedAbove: Slot | null = null;
+  /** See the input `logKept`. */
+  #keptAbove: Slot | null = null;
   /** The record of the last promise to another candidate. */
   #promiseRecord = 0;
   /** The ballot in the last `leaderChanged` event. */
@@ -183,6 +186,7 @@ export class PaxosCore {
       nextNonce: () => ++nonce,
     };
     this.#acceptor = new Acceptor(this.#context, recovered);
+    this.#catchUpServer = new CatchUpServer(this.#context, this.#acceptor);
     this.#proposals = new Proposals(this.#outbox);
     this.#learner = new Learner(this.#context, this.#proposals, {
       snapshot,
@@ -277,9 +281,9 @@ export class PaxosCore {
     return this.#leader?.roomBytes ?? 0;
   }
 
-  /** Whether some entries above the newest snapshot are only on disk. */
-  get hasEvicted(): boolean {
-    return this.#context.log.cutThrough > this.#context.log.snapshotSlot;
+  /** On a leader: members that catch up will ask for the entries above this slot. Null if no member does. */
+  get laggingThrough(): Slot | null {
+    return this.#leader?.laggingThrough ?? null;
   }
 
   /** As in `CoreStatus`. Cheap enough to call in every turn. */
@@ -364,9 +368,11 @@ export class PaxosCore {
         return this.#answerFromDisk(input.read, input.values);
       case "snapshotTaken":
         return this.#cut(input.handle.slot);
-      case "snapshotWanted":
-        this.#snapshotWantedAbove = input.above;
-        return;
+      case "logKept":
+        this.#keptAbove = input.above;
+        return this.#cut(this.#context.log.snapshotSlot);
+      case "unapplied":
+        return this.#learner.noteUnapplied(input.bytes);
       case "snapshotInstalled":
         return this.#installSnapshot(input.handle);
       case "latency":
@@ -602,7 +608,7 @@ export class PaxosCore {
         this.#leader?.handleHeartbeatReply(from, message);
         return this.#learner.noteChosen(from, message.chosenThrough);
       case "catchUp":
-        return this.#learner.answerCatchUp(from, message, this.#acceptor.promised);
+        return this.#receiveCatchUp(from, message);
       case "chosenEntries":
         return this.#receiveChosen(from, message);
       case "needsSnapshot":
@@ -670,14 +676,13 @@ export class PaxosCore {
     // A removed member accepts nothing above the entry that removed it. It sends that entry instead, because the
     // proposer may not know it yet (rule 18, leaver still helps).
     const left = !isMember(configuration, self) && message.firstSlot > this.#learner.configurationSlot;
-    if (left)
-      return this.#learner.answerCatchUp(
-        from,
-        { type: "catchUp", fromSlot: message.firstSlot },
-        this.#acceptor.promised,
-      );
+    if (left) return this.#catchUpServer.answer(from, { type: "catchUp", fromSlot: message.firstSlot, gap: false });
     this.#acceptor.answerAccept(from, message);
     this.#noteLeader(from, message.ballot, message.chosenThrough);
+  }
+
+  #receiveCatchUp(from: MemberId, message: CatchUp): void {
+    this.#catchUpServer.answer(from, { ...message, ...this.#leader?.narrow(from, message) });
   }
 
   #receiveHeartbeat(from: MemberId, message: Heartbeat): void {
@@ -825,17 +830,13 @@ export class PaxosCore {
 
   #evict(): void {
     const { log, limits } = this.#context;
-    // A peer that is receiving a snapshot may need entries that a newer snapshot has already deleted from the disk.
-    if (this.#snapshotWantedAbove !== null) return;
-    const through = Math.min(this.#learner.durableThrough, this.#leader?.unneededThrough ?? Infinity);
-    log.evict(through as Slot, limits.maxChosenBytes);
+    log.evict(this.#learner.durableThrough, limits.maxChosenBytes);
   }
 
   #answerFromDisk({ peer, request }: LogRead, values: readonly ValueBytes[]): void {
     if (this.#fenced) return;
     if (request.type === "prepare") this.#acceptor.reportFromDisk(peer, request, values);
-    else if (values.length > 0) this.#learner.sendChosen(peer, request, values, this.#acceptor.promised);
-    else this.#outbox.send(peer, { type: "needsSnapshot", snapshotSlot: request.fromSlot });
+    else this.#catchUpServer.answerFromDisk(peer, request, values);
   }
 
   #noteHealth(member: MemberId, health: { readonly works: boolean; readonly behind: boolean }): void {
@@ -850,6 +851,7 @@ export class PaxosCore {
     if (!up) this.#noteHealth(peer, { works: true, behind: false });
     if (up) this.#linksDown.delete(peer);
     else this.#linksDown.add(peer);
+    this.#catchUpServer.linkChanged(peer);
     this.#leader?.linkChanged(peer, up);
     if (!up) this.#election.linkClosed(peer);
     if (!up) this.#context.timeouts.forget(peer);
@@ -899,12 +901,8 @@ export class PaxosCore {
   }
 
   #cut(slot: Slot): void {
-    const { retainedLogBytes, wantedLogBytes } = this.#context.limits;
-    this.#context.log.cut(slot, {
-      bytes: retainedLogBytes,
-      wantedAbove: this.#snapshotWantedAbove,
-      wantedBytes: wantedLogBytes,
-    });
+    const { log, limits } = this.#context;
+    log.cut(slot, { bytes: limits.retainedLogBytes, onDiskAbove: this.#keptAbove });
   }
 
   #fence(): void {

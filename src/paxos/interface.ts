@@ -52,16 +52,15 @@ export type Input =
   | { readonly type: "probeDisk" }
   /**
    * The result of a `LogRead`: the values of consecutive slots, from the first one that was requested. There are none
-   * if a snapshot covers that slot by now.
+   * if the disk has deleted that slot by now.
    */
   | { readonly type: "logRead"; readonly read: LogRead; readonly values: readonly ValueBytes[] }
   /** A snapshot at `handle.slot` is durable and verified. The log may be truncated. */
   | { readonly type: "snapshotTaken"; readonly handle: SnapshotHandle }
-  /**
-   * A peer is receiving the snapshot at slot `above` and will need the entries that follow it. Null: no transfer is
-   * under way.
-   */
-  | { readonly type: "snapshotWanted"; readonly above: Slot | null }
+  /** The disk keeps the entries above this slot for a peer, even if a snapshot covers them. Null: it keeps none. */
+  | { readonly type: "logKept"; readonly above: Slot | null }
+  /** The size of the chosen entries that are not applied yet. While it is large, the core fetches no more. */
+  | { readonly type: "unapplied"; readonly bytes: number }
   /** A snapshot received from a peer is durable, verified and loaded into the state. */
   | { readonly type: "snapshotInstalled"; readonly handle: SnapshotHandle }
   /** New measurements, of this member or of a peer. A peer's are valid until the link to it closes. */
@@ -262,22 +261,21 @@ export const DEFAULT_TIMINGS: Timings = Object.freeze({
 export interface Limits {
   /** Limit on bytes proposed but not yet chosen. Above it, proposals are refused as busy. */
   readonly maxUnchosenBytes: number;
-  /** Limit on unacknowledged bytes sent to one peer. Above it, the leader waits. */
+  /** Limit on unacknowledged bytes sent to one peer, for accepts and for chosen entries each. */
   readonly maxInflightBytes: number;
   /** Limit on the total size of the values in one message. A single value may exceed it. */
   readonly maxMessageBytes: number;
   /**
-   * Bytes of chosen entries to keep in memory. A peer that asks for older ones gets them from the disk. A leader also
-   * keeps the entries that it still has to send.
+   * Bytes of chosen entries to keep in memory. A peer that asks for older ones gets them from the disk.
    */
   readonly maxChosenBytes: number;
   /** Bytes of entries to keep in memory although a snapshot covers them, for peers that are a little behind. */
   readonly retainedLogBytes: number;
   /**
-   * The same limit while a peer receives a snapshot. It is higher because the peer needs the entries above that
-   * snapshot; without them it would need the next snapshot, and so on.
+   * Bytes of accepts to send to a member that lacks earlier entries. It must hold them in memory until it has caught
+   * up. It gets more only while the quorum needs its vote.
    */
-  readonly wantedLogBytes: number;
+  readonly maxAheadBytes: number;
 }
 
 export const DEFAULT_LIMITS: Limits = Object.freeze({
@@ -286,5 +284,5 @@ export const DEFAULT_LIMITS: Limits = Object.freeze({
   maxMessageBytes: 256 * 1024,
   maxChosenBytes: 8 * 1024 * 1024,
   retainedLogBytes: 8 * 1024 * 1024,
-  wantedLogBytes: 128 * 1024 * 1024,
+  maxAheadBytes: 8 * 1024 * 1024,
 });

@@ -1,7 +1,7 @@
 import { assert } from "../codec/assert.ts";
 import type { Acceptor } from "./acceptor.ts";
 import { ballotsEqual, type Ballot } from "./ballot.ts";
-import { allMembers, type Configuration, isMember, isQuorum, quorumSize } from "./configuration.ts";
+import { allMembers, type Configuration, isMember, isQuorum, isVoter, quorumSize } from "./configuration.ts";
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { ChangeRequest } from "./interface.ts";
@@ -10,6 +10,7 @@ import type {
   Accept,
   Accepted,
   AcceptGap,
+  CatchUp,
   HeartbeatReply,
   PromiseNeedsSnapshot,
   PromiseReply,
@@ -34,7 +35,7 @@ interface QueuedProposal {
   readonly bytes: number;
 }
 
-const MAX_REWIND_DOUBLINGS = 4;
+const MAX_PROBE_DOUBLINGS = 4;
 /** Members report their progress only in replies to heartbeats. Without one for too long, they would seem to lag. */
 const MAX_SLOTS_PER_HEARTBEAT = 100;
 
@@ -83,6 +84,10 @@ export class Leader {
   /** Bytes proposed and not yet chosen: the sum of `#unchosenSizes`. */
   #unchosenBytes = 0;
   readonly #unchosenSizes: { slot: Slot; bytes: number }[] = [];
+  /** Since when the oldest of these slots has been the next one to be chosen. */
+  #waitingSinceMs = 0;
+  /** Whether that slot had waited too long at the last heartbeat. */
+  #stalled = false;
   /** Proposals waiting for a transfer or a configuration change to finish. `#queuedBytes` is their size. */
   readonly #queued: QueuedProposal[] = [];
   #queuedBytes = 0;
@@ -245,15 +250,27 @@ export class Leader {
     return this.#unchosenBytes;
   }
 
-  /**
-   * This leader will not send the entries up to this slot again. It keeps later ones in memory for a member that lags
-   * or is down, because a stream of accepts is much faster than catch-up requests.
-   */
-  get unneededThrough(): number {
+  /** The lowest `chosenThrough` of the linked members that lag; null if none does. They will ask for what follows. */
+  get laggingThrough(): Slot | null {
     let slot = Infinity;
-    for (const { through } of this.#peers.values())
-      if (through >= this.#context.log.cutThrough) slot = Math.min(slot, through);
-    return slot;
+    for (const { lags, linkUp, answeredNonce, chosenThrough } of this.#peers.values())
+      if (lags && linkUp && answeredNonce > 0) slot = Math.min(slot, chosenThrough);
+    return slot === Infinity ? null : (slot as Slot);
+  }
+
+  /**
+   * Narrows a request for chosen entries to those that `peer` still lacks and that no accept brings. On a slow link a
+   * heartbeat overtakes many accepts, so the peer asks for entries that are on their way. Then the range is empty, and
+   * starts after them. The peer reports a gap if they do not arrive before the answer.
+   */
+  narrow(peer: MemberId, { fromSlot, gap }: CatchUp): { fromSlot: Slot; through: number } {
+    const progress = this.#peers.get(peer);
+    if (progress === undefined) return { fromSlot, through: Infinity };
+    const lacked = Math.max(fromSlot, progress.chosenThrough + 1) as Slot;
+    if (lacked < progress.streamFrom) return { fromSlot: lacked, through: progress.streamFrom - 1 };
+    if (gap) return { fromSlot: lacked, through: progress.next - 1 };
+    const sentThrough = Math.min(progress.next - 1, this.#announcedThrough);
+    return { fromSlot: Math.max(lacked, sentThrough + 1) as Slot, through: 0 };
   }
 
   /** The first chosen slot that no message has announced yet; null if there is none. */
@@ -326,6 +343,7 @@ export class Leader {
     const slot = this.#nextSlot;
     const record = this.#acceptor.acceptAt(slot, value);
     this.#ownAccepts.push({ slot, record, bytes: value.length });
+    if (this.#unchosenSizes.length === 0) this.#waitingSinceMs = this.#context.nowMs;
     this.#unchosenSizes.push({ slot, bytes: value.length });
     this.#unchosenBytes += value.length;
     this.#nextSlot = (slot + 1) as Slot;
@@ -359,11 +377,12 @@ export class Leader {
     const progress = this.#peers.get(from);
     if (progress === undefined || !ballotsEqual(message.ballot, this.ballot)) return;
     progress.hear(this.#context.nowMs);
-    // The member reports the same gap for every later accept. Retransmit only once. If the retransmission is lost, the
-    // timeout triggers another.
-    const resendFrom = this.#resendFrom(message.expected);
+    // The member reports the same gap for every later accept. Retransmit only once. If the retransmission is lost, a
+    // probe finds that out.
+    const needless = Math.min(progress.through, this.#context.log.chosenThrough);
+    const resendFrom = this.#resendFrom(Math.max(message.expected, needless + 1) as Slot);
     if (progress.next <= resendFrom || progress.rewoundTo === resendFrom) return;
-    progress.rewind(resendFrom, this.#context.nowMs);
+    progress.rewind(resendFrom);
   }
 
   /**
@@ -407,7 +426,11 @@ export class Leader {
       this.#unchosenBytes -= bytes;
       done += 1;
     }
-    if (done > 0) this.#unchosenSizes.splice(0, done);
+    if (done > 0) {
+      this.#unchosenSizes.splice(0, done);
+      this.#waitingSinceMs = this.#context.nowMs;
+      this.#stalled = false;
+    }
     assert(this.#unchosenSizes.length > 0 || this.#unchosenBytes === 0, "no bytes wait when no slot does");
     this.#enterConfiguration();
     if (!this.#ready && this.#barrierSlot !== null && chosenThrough >= this.#barrierSlot) this.#becomeReady();
@@ -478,8 +501,13 @@ export class Leader {
 
   #pumpPeer(progress: Progress, made: Map<Slot, Accept>, isNeeded: boolean): void {
     const { log, limits, outbox, nowMs } = this.#context;
-    while (progress.next < this.#nextSlot && progress.inflightBytes < limits.maxInflightBytes) {
-      if (progress.next <= log.cutThrough) progress.rewind((log.chosenThrough + 1) as Slot, nowMs);
+    while (progress.next < this.#nextSlot && progress.window.bytes < limits.maxInflightBytes) {
+      const evicted = progress.next <= log.cutThrough;
+      const isFarAhead = progress.lags && (evicted || progress.aheadBytes >= limits.maxAheadBytes);
+      if (isFarAhead && !this.#needsVoteOf(progress.peer)) return;
+      // The member will fetch the entries that have left memory. It must not ask for those that are still on their way.
+      if (evicted && !progress.window.isEmpty) return;
+      if (evicted) progress.rewind((log.chosenThrough + 1) as Slot);
       const message = made.get(progress.next) ?? this.#acceptFrom(progress.next);
       // An accept that was held back is no announcement, because the other followers do not get it.
       if (isNeeded) this.#toldThrough = message.chosenThrough;
@@ -489,6 +517,15 @@ export class Leader {
       const bytes = message.values.reduce((sum, value) => sum + value.length, 0);
       progress.sent((message.firstSlot + message.values.length - 1) as Slot, bytes, nowMs);
     }
+  }
+
+  /** Whether slots might not be chosen without `member`. */
+  #needsVoteOf(member: MemberId): boolean {
+    const { configuration, log } = this.#context;
+    if (!this.#reconfiguration.done) return true;
+    if (!isVoter(configuration, member)) return false;
+    const keepsUp = ({ linkUp, through }: Progress): boolean => linkUp && through >= log.chosenThrough;
+    return this.#stalled || !isQuorum(configuration, (voter) => voter !== member && this.#isMet(voter, keepsUp));
   }
 
   /**
@@ -515,6 +552,7 @@ export class Leader {
     this.release();
     this.#nonce = this.#context.nextNonce();
     this.#heartbeatAtMs = nowMs;
+    this.#stalled = this.#isStalled();
     this.#announcedThrough = log.chosenThrough;
     this.#toldThrough = log.chosenThrough;
     const message = {
@@ -530,9 +568,7 @@ export class Leader {
     const progress = this.#peers.get(from);
     if (progress === undefined || !ballotsEqual(message.ballot, this.ballot)) return;
     progress.hear(this.#context.nowMs);
-    progress.answeredNonce = Math.max(progress.answeredNonce, message.nonce);
-    progress.chosenThrough = Math.max(progress.chosenThrough, message.chosenThrough) as Slot;
-    progress.durableThrough = Math.max(progress.durableThrough, message.durableThrough) as Slot;
+    progress.report(message);
     this.skip(from, message.chosenThrough);
   }
 
@@ -562,7 +598,7 @@ export class Leader {
   }
 
   /**
-   * Sends a heartbeat if one is due, announces newly chosen slots, and retransmits unacknowledged entries.
+   * Sends a heartbeat if one is due, announces newly chosen slots, and probes members that acknowledge nothing.
    */
   tick(): void {
     const { nowMs, timings } = this.#context;
@@ -572,9 +608,19 @@ export class Leader {
     else if (this.#owesAnnouncement) this.#announce();
     // A write that finds the leader idle has nothing to share a message with, so let the fastest quorum decide it.
     if (this.#unchosenSizes.length === 0) this.#thrift.release(this.#nextSlot);
-    for (const progress of this.#peers.values()) {
-      if (nowMs >= this.#resendAtMs(progress)) progress.rewind(this.#resendFrom((progress.through + 1) as Slot), nowMs);
-    }
+    for (const progress of this.#peers.values()) if (nowMs >= this.#probeAtMs(progress)) this.#probe(progress);
+  }
+
+  /**
+   * A slow link looks like one that has lost something, so a timeout sends no entry again. An empty accept follows the
+   * others instead. It calls no unacknowledged slot chosen, so the member answers with an acknowledgement or a gap.
+   */
+  #probe(progress: Progress): void {
+    const { log, outbox, nowMs } = this.#context;
+    const { peer, next: firstSlot, through } = progress;
+    const chosenThrough = Math.min(through, log.chosenThrough) as Slot;
+    outbox.send(peer, { type: "accept", ballot: this.ballot, firstSlot, values: [], chosenThrough });
+    progress.probed(nowMs);
   }
 
   get #savesHeartbeats(): boolean {
@@ -585,7 +631,7 @@ export class Leader {
     return (this.#savesHeartbeats ? this.#toldThrough : this.#announcedThrough) < this.#context.log.chosenThrough;
   }
 
-  /** A thrifty leader uses an accept, which may be empty. Unlike a heartbeat, an empty accept gets no reply. */
+  /** A thrifty leader uses an accept, which may be empty. If all that was sent is chosen, it gets no reply. */
   #announce(): void {
     if (!this.#savesHeartbeats) return this.heartbeat();
     this.release();
@@ -595,10 +641,18 @@ export class Leader {
       if (next >= this.#nextSlot) this.#context.outbox.send(peer, empty);
   }
 
-  /** When to retransmit unacknowledged entries. The timeout doubles with each attempt. */
-  #resendAtMs({ hasInflight, progressAtMs, rewinds }: Progress): number {
-    const timeoutMs = (this.#context.timings.electionTimeoutMs / 2) * 2 ** Math.min(rewinds, MAX_REWIND_DOUBLINGS);
-    return hasInflight ? progressAtMs + timeoutMs : Infinity;
+  /** Whether nothing was chosen for much longer than a commit takes. */
+  #isStalled(): boolean {
+    const { nowMs, timings, timeouts } = this.#context;
+    if (this.#unchosenSizes.length === 0) return false;
+    const waitedMs = nowMs - this.#waitingSinceMs;
+    return waitedMs >= 2 * timings.heartbeatMs && waitedMs >= 2 * timeouts.commitMs;
+  }
+
+  /** When to ask what became of unacknowledged entries. The timeout doubles with each probe. */
+  #probeAtMs({ peer, window, linkUp, progressAtMs, probes }: Progress): number {
+    if (window.isEmpty || !linkUp) return Infinity;
+    return progressAtMs + (this.#context.timeouts.contactMs(peer) / 2) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS);
   }
 
   /** The next time at which a tick has something to do, if no message arrives first. */
@@ -609,7 +663,7 @@ export class Leader {
     for (const progress of this.#peers.values()) {
       const silentAtMs = progress.heardAtMs + timeouts.contactMs(progress.peer);
       if (silentAtMs >= nowMs) untilMs = Math.min(untilMs, silentAtMs);
-      untilMs = Math.min(untilMs, this.#resendAtMs(progress));
+      untilMs = Math.min(untilMs, this.#probeAtMs(progress));
     }
     return untilMs;
   }
@@ -639,15 +693,15 @@ export class Leader {
     if (progress === undefined) return;
     progress.linkUp = up;
     if (up) {
-      progress.rewind(this.#resendFrom((progress.through + 1) as Slot), this.#context.nowMs);
-      progress.rewinds = 0;
+      progress.rewind(this.#resendFrom((progress.through + 1) as Slot));
+      progress.probes = 0;
       this.heartbeat();
     }
   }
 
   /**
-   * The voter that can take over fastest: the one with the longest log among those that are in contact, linked and
-   * accepted by `fits`.
+   * The voter that can take over fastest, among those that work, are in contact and linked, and are accepted by `fits`.
+   * It lags only if all of them do. A transfer then waits until it has caught up.
    */
   mostCaughtUp(fits: (voter: MemberId) => boolean = () => true): MemberId | null {
     let best: Progress | null = null;
@@ -655,13 +709,14 @@ export class Leader {
       const progress = this.#peers.get(id);
       if (progress === undefined || !progress.linkUp || !this.#isInContact(progress) || !fits(id)) continue;
       if (this.#context.sick.has(id)) continue;
-      if (best === null || progress.through > best.through) best = progress;
+      if (best === null || progress.isAheadOf(best)) best = progress;
     }
     return best?.peer ?? null;
   }
 
-  /** Whether `peer` has acknowledged everything that was proposed. */
+  /** Whether `peer` has acknowledged everything that was proposed, and lacks nothing below. */
   isCaughtUp(peer: MemberId): boolean {
-    return this.#peers.get(peer)?.through === this.#nextSlot - 1;
+    const progress = this.#peers.get(peer);
+    return progress?.through === this.#nextSlot - 1 && !progress.lags;
   }
 }

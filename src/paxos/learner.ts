@@ -3,7 +3,7 @@ import { type Ballot, maxBallot, ZERO_BALLOT } from "./ballot.ts";
 import { type Configuration, isMember } from "./configuration.ts";
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
-import type { CatchUp, ChosenEntries, ValueBytes } from "./messages.ts";
+import type { ChosenEntries, ValueBytes } from "./messages.ts";
 import { Proposals } from "./proposals.ts";
 import type { SnapshotHandle } from "./records.ts";
 import { decodeControlValue } from "./value.ts";
@@ -37,8 +37,12 @@ export class Learner {
   /** The highest slot that another member reported as chosen, and the member to fetch from. */
   #reportedThrough: Slot = 0 as Slot;
   #reportedBy: MemberId | null = null;
+  /** Whether a window of delivered entries still waits to be applied. */
+  #backlogged = false;
   /** The earliest time of the next request. */
   #waitUntilMs = 0;
+  /** The first slot of the gap that the next request reports, or that the last one reported; null after a timeout. */
+  #gap: { readonly fromSlot: number; reported: boolean } | null = null;
   /** `log.chosenThrough` at the last check, to detect progress. */
   #progressThrough: Slot = 0 as Slot;
   /** The highest slot in a `chosen` record, and when that record was written. */
@@ -133,27 +137,40 @@ export class Learner {
     this.#reportedBy = from;
   }
 
+  noteUnapplied(bytes: number): void {
+    this.#backlogged = bytes > this.#context.limits.maxInflightBytes;
+  }
+
+  /** The member to ask for missing entries now; null if there is none. */
+  get #source(): MemberId | null {
+    return this.#backlogged || this.#context.log.chosenThrough >= this.#reportedThrough ? null : this.#reportedBy;
+  }
+
   /** Missing entries are often on their way: a heartbeat can overtake an accept. Wait a moment before asking. */
   #graceMs(): number {
     return this.#context.timings.heartbeatMs / 2;
   }
 
   /**
-   * Requests missing entries. There is one request at a time. It is repeated after half an election timeout without
-   * progress.
+   * Requests missing entries. Each request also acknowledges the entries that have arrived, so that the peer sends
+   * more. It is repeated after half an election timeout without progress, which makes the peer send nothing twice.
    */
   pumpCatchUp(): void {
-    const { log, outbox, nowMs, timings } = this.#context;
-    if (this.#reportedBy === null || log.chosenThrough >= this.#reportedThrough) return;
+    const { log, outbox, nowMs, timeouts } = this.#context;
+    const source = this.#source;
+    if (source === null) return;
     if (log.chosenThrough > this.#progressThrough) {
       this.#progressThrough = log.chosenThrough;
       this.#waitUntilMs = Math.max(this.#waitUntilMs, nowMs + this.#graceMs());
     }
     if (nowMs < this.#waitUntilMs) return;
-    this.#waitUntilMs = nowMs + timings.electionTimeoutMs / 2;
+    this.#waitUntilMs = nowMs + timeouts.contactMs(source) / 2;
+    const fromSlot = (log.chosenThrough + 1) as Slot;
+    const gap = this.#gap?.fromSlot === fromSlot && !this.#gap.reported;
+    this.#gap = gap ? { fromSlot, reported: true } : null;
     // The request waits until earlier entries are durable, so a slow disk throttles the catch-up and no queue builds
     // up.
-    outbox.sendWhenDurable(this.#reportedBy, { type: "catchUp", fromSlot: (log.chosenThrough + 1) as Slot });
+    outbox.sendWhenDurable(source, { type: "catchUp", fromSlot, gap });
   }
 
   /**
@@ -171,7 +188,7 @@ export class Learner {
     const learns = isMember(configuration, self);
     if (!learns && !this.#isNoticeDue()) return;
     for (const { id } of configuration.voters) {
-      if (learns) outbox.sendWhenDurable(id, { type: "catchUp", fromSlot });
+      if (learns) outbox.sendWhenDurable(id, { type: "catchUp", fromSlot, gap: false });
       else
         outbox.send(id, {
           type: "chosenEntries",
@@ -197,33 +214,18 @@ export class Learner {
     this.#noticeDelayMs = 0;
   }
 
-  /** Responds with chosen entries, or says that a snapshot is needed. */
-  answerCatchUp(from: MemberId, request: CatchUp, promised: Ballot): void {
-    const { log, outbox, limits } = this.#context;
-    const { fromSlot } = request;
-    if (log.isOnlyOnDisk(fromSlot))
-      return outbox.readLog({ peer: from, request, throughSlot: log.cutThrough, maxBytes: limits.maxMessageBytes });
-    if (fromSlot <= log.cutThrough) {
-      outbox.send(from, { type: "needsSnapshot", snapshotSlot: log.snapshotSlot });
-      return;
-    }
-    const values = log.slice(fromSlot, log.chosenThrough, limits.maxMessageBytes).map((entry) => entry.value);
-    this.sendChosen(from, request, values, promised);
-  }
-
-  /** Responds to a catch-up request with chosen values, from memory or from the disk. */
-  sendChosen(to: MemberId, { fromSlot }: CatchUp, values: readonly ValueBytes[], promised: Ballot): void {
-    const { log, outbox } = this.#context;
-    outbox.send(to, { type: "chosenEntries", promised, fromSlot, values, chosenThrough: log.chosenThrough });
-  }
-
   /** Handles entries that a peer knows to be chosen (rule 3a, when chosen: case b). */
   handleChosenEntries(from: MemberId, { fromSlot, values, chosenThrough }: ChosenEntries): void {
+    const { log } = this.#context;
+    const expected = log.chosenThrough + 1;
     values.forEach((value, index) => this.learn((fromSlot + index) as Slot, value));
     if (from === this.#reportedBy && values.length === 0) this.#reportedBy = null;
     this.noteChosen(from, chosenThrough);
-    // Catch-up made progress, so request the next batch immediately.
-    this.#progressThrough = this.#context.log.chosenThrough;
+    // Every later message shows the same gap. Report it only once.
+    const isNewGap = fromSlot > expected && this.#gap?.fromSlot !== expected;
+    if (isNewGap) this.#gap = { fromSlot: expected, reported: false };
+    else if (log.chosenThrough < expected) return;
+    this.#progressThrough = log.chosenThrough;
     this.#waitUntilMs = 0;
   }
 
@@ -279,9 +281,7 @@ export class Learner {
 
   /** When the next catch-up request or `chosen` record is due. */
   get quietUntilMs(): number {
-    const { log } = this.#context;
-    const asksAtMs =
-      this.#reportedBy === null || log.chosenThrough >= this.#reportedThrough ? Infinity : this.#waitUntilMs;
+    const asksAtMs = this.#source === null ? Infinity : this.#waitUntilMs;
     const notesAtMs = this.#appliedThrough <= this.#recordedThrough ? Infinity : this.#recordedAtMs + CHOSEN_RECORD_MS;
     return Math.min(asksAtMs, notesAtMs);
   }

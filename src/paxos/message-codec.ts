@@ -49,7 +49,7 @@ export function writeMessage(writer: ByteWriter, message: Message): ByteWriter {
         .u53(message.chosenThrough)
         .u53(message.durableThrough);
     case "catchUp":
-      return writer.u53(message.fromSlot);
+      return writer.u53(message.fromSlot).u8(message.gap ? 1 : 0);
     case "chosenEntries":
       return writeValues(
         writeBallot(writer, message.promised).u53(message.fromSlot).u53(message.chosenThrough),
@@ -126,7 +126,7 @@ function readBody(reader: ByteReader, type: MessageType): Message {
         durableThrough: readSlot(reader),
       };
     case "catchUp":
-      return { type, fromSlot: readSlot(reader) };
+      return { type, fromSlot: readSlot(reader), gap: reader.boolean() };
     case "chosenEntries":
       return {
         type,

@@ -69,7 +69,7 @@ export interface Reject {
 
 /**
  * Phase 2a, for consecutive slots from `firstSlot` on. It also says that every slot up to `chosenThrough` is chosen
- * (rule 3a, when chosen).
+ * (rule 3a, when chosen). Without values, it asks whether the slots between `chosenThrough` and `firstSlot` arrived.
  */
 export interface Accept {
   readonly type: "accept";
@@ -118,10 +118,15 @@ export interface HeartbeatReply {
   readonly durableThrough: Slot;
 }
 
-/** Asks for chosen values, for a member that knows slots to be chosen but does not hold them (rule 3a, when chosen). */
+/**
+ * Asks for chosen values, for a member that knows slots to be chosen but does not hold them (rule 3a, when chosen). It
+ * also acknowledges the values below `fromSlot`.
+ */
 export interface CatchUp {
   readonly type: "catchUp";
   readonly fromSlot: Slot;
+  /** A message for a later slot has arrived, so `fromSlot` was lost and must be sent again. */
+  readonly gap: boolean;
 }
 /**
  * Values that are known to be chosen, for consecutive slots from `fromSlot` on. The receiver promises `promised`, the

@@ -1,10 +1,14 @@
 import type { MemberId, Slot } from "./ids.ts";
+import type { HeartbeatReply } from "./messages.ts";
+import { SendWindow } from "./send-window.ts";
 
 /** What the leader knows about one other member in the current ballot. */
 export class Progress {
   readonly peer: MemberId;
   /** The next slot to send. */
   next: Slot;
+  /** Accepts bring the member every slot from this one on. It must fetch earlier ones that it lacks. */
+  streamFrom: Slot;
   /**
    * The slots that the member acknowledged at this ballot: all from `from` to `through`. The range is empty when `from
    * = through + 1`. `from <= through + 1`.
@@ -24,21 +28,22 @@ export class Progress {
   durableThrough: Slot = 0 as Slot;
   /** The highest heartbeat nonce that the member answered. When it did, it had promised no higher ballot. */
   answeredNonce = 0;
-  /** Bytes sent and not yet acknowledged: the sum of `#sizes`. */
-  inflightBytes = 0;
-  /** When the acknowledged range last advanced, or the first unacknowledged entry was sent. */
+  /** The accepts that the member has not acknowledged. */
+  readonly window = new SendWindow();
+  /** Bytes sent since the member last reported that it does not lag. It can apply none of them while it lags. */
+  aheadBytes = 0;
+  /** When the acknowledged range last advanced, or the first unacknowledged entry or the last probe was sent. */
   progressAtMs: number;
-  /** The number of retransmissions since the member last made progress. */
-  rewinds = 0;
-  /** The first slot of the last retransmission; null once the member makes progress. */
+  /** The number of probes since the member last made progress. */
+  probes = 0;
+  /** The first slot of the last retransmission; null after progress or a probe. */
   rewoundTo: Slot | null = null;
   linkUp = true;
-  /** The size of each unacknowledged message, and its last slot. */
-  readonly #sizes: { through: Slot; bytes: number }[] = [];
 
   constructor(peer: MemberId, next: Slot, nowMs: number) {
     this.peer = peer;
     this.next = next;
+    this.streamFrom = next;
     this.from = next;
     this.through = (next - 1) as Slot;
     this.heardAtMs = nowMs;
@@ -51,11 +56,32 @@ export class Progress {
     this.heardAtMs = nowMs;
   }
 
+  /** Records a reply to a heartbeat. The newest reply counts, because a restart can lower `chosenThrough`. */
+  report({ nonce, chosenThrough, durableThrough }: HeartbeatReply): void {
+    if (nonce < this.answeredNonce) return;
+    this.answeredNonce = nonce;
+    this.chosenThrough = chosenThrough;
+    this.durableThrough = Math.max(this.durableThrough, durableThrough) as Slot;
+    if (!this.lags) this.aheadBytes = 0;
+  }
+
+  /** Whether the member may lack chosen entries that no accept will bring. It can vote, but it cannot serve. */
+  get lags(): boolean {
+    return this.chosenThrough + 1 < this.streamFrom;
+  }
+
+  /** Whether this member needs fewer entries than `other` before it can serve. */
+  isAheadOf(other: Progress): boolean {
+    if (this.lags !== other.lags) return other.lags;
+    return this.lags ? this.chosenThrough > other.chosenThrough : this.through > other.through;
+  }
+
   /** Slots up to `through` were sent, with `bytes` in total. */
   sent(through: Slot, bytes: number, nowMs: number): void {
-    if (this.#sizes.length === 0) this.progressAtMs = nowMs;
-    this.#sizes.push({ through, bytes });
-    this.inflightBytes += bytes;
+    if (this.window.isEmpty) this.progressAtMs = nowMs;
+    // After a gap, slots can be sent that the member has acknowledged before. No acknowledgement would free them.
+    if (through > this.through) this.window.add(through, bytes);
+    this.aheadBytes += bytes;
     this.next = (through + 1) as Slot;
   }
 
@@ -63,33 +89,29 @@ export class Progress {
   acknowledge({ from, through }: { readonly from: Slot; readonly through: Slot }, nowMs: number): void {
     this.hear(nowMs);
     if (through <= this.through) return;
+    if (through + 1 >= this.streamFrom) this.streamFrom = from;
     this.from = from;
     this.through = through;
     if (this.next <= through) this.next = (through + 1) as Slot;
     this.progressAtMs = nowMs;
-    this.rewinds = 0;
+    this.probes = 0;
     this.rewoundTo = null;
-    let done = 0;
-    for (const { through: sentThrough, bytes } of this.#sizes) {
-      if (sentThrough > through) break;
-      this.inflightBytes -= bytes;
-      done += 1;
-    }
-    this.#sizes.splice(0, done);
+    this.window.acknowledge(through);
+  }
+
+  /** The leader asked the member what has arrived. */
+  probed(nowMs: number): void {
+    this.progressAtMs = nowMs;
+    this.probes += 1;
+    this.rewoundTo = null;
   }
 
   /** Restarts sending at `slot`. */
-  rewind(slot: Slot, nowMs: number): void {
+  rewind(slot: Slot): void {
     this.next = slot;
-    this.#sizes.length = 0;
-    this.inflightBytes = 0;
-    this.progressAtMs = nowMs;
-    this.rewinds += 1;
+    if (slot > this.through + 1 || slot < this.streamFrom) this.streamFrom = slot;
+    this.window.acknowledge(Infinity);
     this.rewoundTo = slot;
-  }
-
-  get hasInflight(): boolean {
-    return this.#sizes.length > 0;
   }
 
   /** Whether the member acknowledged `slot` at this ballot. */

@@ -13,17 +13,12 @@ export interface LogEntry {
   readonly chosen: boolean;
 }
 
-/** Which entries to keep in memory although a snapshot covers them. */
+/** Which entries to keep although a snapshot covers them. */
 export interface Retained {
-  /** Bytes to keep for peers that are a little behind. */
+  /** Bytes to keep in memory, for peers that are a little behind. */
   readonly bytes: number;
-  /**
-   * A peer is receiving the snapshot at this slot and will then ask for the entries above it. Null: no transfer is
-   * under way.
-   */
-  readonly wantedAbove: Slot | null;
-  /** Bytes to keep for that peer. */
-  readonly wantedBytes: number;
+  /** The disk keeps the entries above this slot, for peers that are far behind. Null: it keeps none. */
+  readonly onDiskAbove: Slot | null;
 }
 
 /**
@@ -32,12 +27,14 @@ export interface Retained {
  *
  * Old entries leave memory in two ways: a snapshot covers them (`cut`), or they stay only in the log on disk (`evict`).
  *
- * `cutThrough <= chosenThrough <= last` and `snapshotSlot <= chosenThrough`
+ * `cutThrough <= chosenThrough <= last` and `deletedThrough <= snapshotSlot <= chosenThrough`
  */
 export class ReplicaLog {
   readonly #entries = new Map<number, LogEntry>();
   #cutThrough: Slot;
   #snapshotSlot: Slot;
+  /** The disk may have deleted the entries up to this slot. */
+  #deletedThrough: Slot;
   #last: Slot;
   #chosenThrough: Slot;
   /** The size of the values above `#cutThrough`, up to `#chosenThrough`. */
@@ -46,6 +43,7 @@ export class ReplicaLog {
   constructor(recovered: RecoveredState) {
     this.#snapshotSlot = recovered.snapshot?.slot ?? (0 as Slot);
     this.#cutThrough = this.#snapshotSlot;
+    this.#deletedThrough = this.#snapshotSlot;
     this.#last = this.#snapshotSlot;
     this.#chosenThrough = this.#snapshotSlot;
     for (const { slot, ballot, value, learned } of recovered.entries) {
@@ -65,9 +63,9 @@ export class ReplicaLog {
     return this.#cutThrough;
   }
 
-  /** Whether the entry in `slot` was evicted from memory, and no snapshot covers it yet. */
+  /** Whether the entry in `slot` was evicted from memory, and the disk still has it. */
   isOnlyOnDisk(slot: Slot): boolean {
-    return this.#snapshotSlot < slot && slot <= this.#cutThrough;
+    return this.#deletedThrough < slot && slot <= this.#cutThrough;
   }
 
   /** The slot of the newest snapshot. */
@@ -146,14 +144,15 @@ export class ReplicaLog {
   /** There is a snapshot at `slot`. Deletes the entries that it covers, except the ones to retain. */
   cut(slot: Slot, retained: Retained): void {
     assert(slot <= this.#chosenThrough, "the log is cut only up to chosenThrough");
-    if (slot <= this.#snapshotSlot) return;
-    this.#snapshotSlot = slot;
+    if (slot > this.#snapshotSlot) this.#snapshotSlot = slot;
+    // The entries above this slot leave memory only by eviction, which waits until the disk has them.
+    let keepFrom = Math.min(this.#snapshotSlot, retained.onDiskAbove ?? Infinity);
+    if (keepFrom <= this.#deletedThrough) return;
+    this.#deletedThrough = keepFrom as Slot;
     let bytes = 0;
-    let keepFrom: number = slot;
     while (keepFrom > this.#cutThrough) {
       bytes += this.#entries.get(keepFrom)?.value.length ?? 0;
-      const wanted = retained.wantedAbove !== null && keepFrom > retained.wantedAbove;
-      if (bytes > (wanted ? retained.wantedBytes : retained.bytes)) break;
+      if (bytes > retained.bytes) break;
       keepFrom -= 1;
     }
     this.#dropThrough(keepFrom as Slot);
@@ -179,6 +178,7 @@ export class ReplicaLog {
     for (const held of this.#entries.keys()) if (held <= slot) this.#entries.delete(held);
     this.#chosenBytes = 0;
     this.#cutThrough = slot;
+    this.#deletedThrough = slot;
     this.#snapshotSlot = slot;
     this.#chosenThrough = slot;
     if (this.#last < slot) this.#last = slot;

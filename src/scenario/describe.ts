@@ -36,7 +36,7 @@ export function describePayload(payload: Payload): string {
     case "heartbeatReply":
       return `heartbeat reply ${ballotName(payload.ballot)}${chosenSuffix(payload.chosenThrough)}`;
     case "catchUp":
-      return `catch up from slot ${payload.fromSlot}`;
+      return `catch up from slot ${payload.fromSlot}${payload.gap ? ", which was lost" : ""}`;
     case "chosenEntries":
       return `chosen: ${slots(payload.fromSlot, payload.values)}${chosenSuffix(payload.chosenThrough)}`;
     case "needsSnapshot":

@@ -92,10 +92,10 @@ export class FolderStorage implements Storage {
   }
 
   async readValues(fromSlot: Slot, throughSlot: Slot, maxBytes: number): Promise<Uint8Array[]> {
-    const { fileSystem, folder, segments, snapshots } = this.#parts;
-    const isCovered = (): boolean => fromSlot <= (snapshots.newest?.slot ?? 0);
+    const { fileSystem, folder, segments } = this.#parts;
+    const isCovered = (): boolean => fromSlot <= segments.cutThrough;
     if (isCovered()) return [];
-    const run = segments.find(fromSlot, throughSlot);
+    const run = segments.findMany(fromSlot, throughSlot, maxBytes);
     assert(run !== null, () => `slot ${fromSlot} is in the log when it is read`);
     try {
       return await readRun({ fileSystem, folder: join(folder, LOG_FOLDER), memberId: this.identity.id }, run, maxBytes);
@@ -104,6 +104,13 @@ export class FolderStorage implements Storage {
       if (isCovered() && (error as NodeJS.ErrnoException).code === "ENOENT") return [];
       throw error;
     }
+  }
+
+  keepLog(above: Slot | null): void {
+    const { log, segments, snapshots } = this.#parts;
+    segments.keptAbove = above ?? Infinity;
+    // The next snapshot tries again, and reports the error.
+    if (this.#closed === null) void segments.cut(snapshots.newest?.slot ?? 0, log.syncedSegment).catch(() => {});
   }
 
   writeSnapshot(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void> {

@@ -69,9 +69,15 @@ export interface Storage extends MemberFolder {
   /**
    * Reads durable values from the log, for consecutive slots from `fromSlot` on. For each slot it returns the value
    * that was written last. It may stop before `throughSlot`, and stops before `maxBytes` is exceeded, but returns at
-   * least one value. Returns none if a snapshot covers `fromSlot` by now. Throws `SYNOD_ERR_CORRUPT`.
+   * least one value. Returns none if the log was cut at `fromSlot` or above. Throws `SYNOD_ERR_CORRUPT`.
    */
   readValues(fromSlot: Slot, throughSlot: Slot, maxBytes: number): Promise<Uint8Array[]>;
+
+  /**
+   * Keeps the entries above this slot readable until the next call, even if a later snapshot covers them. Null: keep
+   * none. Starts to delete the segments that were kept only for an earlier call.
+   */
+  keepLog(above: Slot | null): void;
 
   /**
    * Writes a snapshot, syncs it and reads it back. Only then does it delete older snapshots and the log segments that

@@ -3,6 +3,7 @@ import type { WebSocket } from "ws";
 import { assert } from "../codec/assert.ts";
 import { DecodeError } from "../codec/byte-reader.ts";
 import type { Cancel, Timers } from "../clock/clock.ts";
+import { BulkWindow } from "./bulk-window.ts";
 import { CLOSE } from "./handshake.ts";
 import type { TransportLimits } from "./limits.ts";
 import type { LinkProof } from "./link-proof.ts";
@@ -52,6 +53,7 @@ export class Connection {
   readonly #events: ConnectionEvents;
   readonly #onOpen: (() => void) | undefined;
   readonly #queue: SendQueue;
+  readonly #window: BulkWindow;
   readonly #assembler: MessageAssembler;
   readonly #cancelHandshake: Cancel;
   readonly #proof: LinkProof | null;
@@ -74,6 +76,7 @@ export class Connection {
     this.#onOpen = options.onOpen;
     this.#proof = options.proof;
     this.#queue = new SendQueue(limits.frameBytes);
+    this.#window = new BulkWindow(options.clock);
     this.#assembler = new MessageAssembler(limits.messageBytes);
     this.#cancelHandshake = options.clock.schedule(limits.handshakeTimeoutMs, () => {
       this.#fail(CLOSE.handshakeTimeout, "no hello before the timeout");
@@ -127,13 +130,17 @@ export class Connection {
     return true;
   }
 
-  /** Sends all urgent messages, and bulk ones while the socket's buffer is below the low-water mark. */
-  flush(): void {
+  /**
+   * Sends all urgent messages. Sends bulk ones while the socket's buffer is below the low-water mark and the window has
+   * room. The `last` flush ignores the window.
+   */
+  flush(last = false): void {
     if (this.#phase !== "up") return;
-    for (;;) {
-      const withBulk = this.#ws.bufferedAmount < this.#limits.bulkLowWaterBytes;
-      if (!this.#queue.hasUrgent && !(withBulk && this.#queue.hasBulk)) break;
-      this.#sendFrame(withBulk);
+    while (this.#queue.messages > 0) {
+      const room = last ? Infinity : this.#window.roomBytes;
+      const withBulk = room > 0 && this.#ws.bufferedAmount < this.#limits.bulkLowWaterBytes;
+      if (!this.#queue.hasUrgent && !withBulk) break;
+      this.#sendFrame(withBulk, room);
     }
     this.#bulkHeld = this.#queue.hasBulk;
   }
@@ -192,7 +199,9 @@ export class Connection {
   #listen(): void {
     this.#ws.on("message", (data, isBinary) => this.#onFrame(data as Buffer, isBinary));
     this.#ws.on("pong", (question) => {
-      if (this.#phase === "up" && question.length > 0) this.#events.alive(this, question.toString());
+      if (this.#phase !== "up" || question.length === 0) return;
+      if (!this.#window.confirm(question.toString())) this.#events.alive(this, question.toString());
+      else if (this.#bulkHeld) this.flush();
     });
     this.#ws.on("error", (error) => this.#ended(1006, error.message));
     this.#ws.on("close", (code, reason) => this.#ended(code, reason.toString() || this.#error || "closed by the peer"));
@@ -251,12 +260,14 @@ export class Connection {
     this.#counters.receivedBytes += message.length;
   }
 
-  #sendFrame(withBulk: boolean): void {
+  #sendFrame(withBulk: boolean, maxBulkBytes: number): void {
     assert(this.#counters !== null, "a connection that is up has counters");
-    const frame = this.#queue.nextFrame(withBulk);
+    const frame = this.#queue.nextFrame(withBulk, maxBulkBytes);
     this.#counters.sentMessages += frame.messages;
     this.#counters.sentBytes += frame.messageBytes;
     this.#ws.send(frame.bytes, () => this.#written(frame));
+    const mark = this.#window.sent(frame.bytes.length);
+    if (mark !== null) this.#ws.ping(mark);
   }
 
   /** Sends more bulk frames as the socket drains. */

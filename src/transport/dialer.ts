@@ -7,6 +7,8 @@ import type { TransportLimits } from "./limits.ts";
 /** The socket errors that mean that the other side does not speak TLS. The second one occurs during a write. */
 const NOT_TLS: ReadonlySet<string | undefined> = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "EPROTO"]);
 
+const MAX_TIMEOUT_DOUBLINGS = 2;
+
 export interface DialerOptions {
   /** Whether the connection must use TLS. */
   readonly encrypts: boolean;
@@ -30,6 +32,8 @@ export class Dialer {
   /** The number of the current attempt. Events from earlier attempts are ignored. */
   #attempt = 0;
   #failures = 0;
+  /** How many attempts ran out of time since a dial last succeeded. */
+  #timeouts = 0;
   #connecting: WebSocket | null = null;
   #dialling = false;
   #address: string | null = null;
@@ -58,7 +62,11 @@ export class Dialer {
     this.stop();
     this.#dialling = true;
     const attempt = this.#attempt;
-    this.#cancelTimer = this.#options.clock.schedule(this.#options.limits.dialTimeoutMs, () => this.dialLater());
+    const { clock, limits } = this.#options;
+    this.#cancelTimer = clock.schedule(limits.dialTimeoutMs * 2 ** this.#timeouts, () => {
+      this.#timeouts = Math.min(this.#timeouts + 1, MAX_TIMEOUT_DOUBLINGS);
+      this.dialLater();
+    });
     this.#resolve().then(
       (address) => this.#connect(attempt, address),
       () => this.#failed(attempt),
@@ -112,6 +120,7 @@ export class Dialer {
   #opened(attempt: number, ws: WebSocket, socket: Socket | null): void {
     if (attempt !== this.#attempt || socket === null) return ws.terminate();
     this.#connecting = null;
+    this.#timeouts = 0;
     this.stop();
     this.#options.opened(ws, socket);
   }

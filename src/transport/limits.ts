@@ -20,9 +20,12 @@ export interface TransportLimits {
    * reserved for addresses that have none pending.
    */
   readonly pendingHandshakes: number;
-  /** The total timeout for resolving the address, connecting and upgrading. */
+  /**
+   * The total timeout for resolving the address, connecting, TLS and upgrading: four round trips. It doubles after each
+   * timeout, up to four times this value.
+   */
   readonly dialTimeoutMs: number;
-  /** The timeout for the peer's hello. */
+  /** The timeout for the proofs and the peer's hello: up to two and a half round trips, and a challenge. */
   readonly handshakeTimeoutMs: number;
   /**
    * The timeout for a link to prove that it is alive when another process connects with the same member id. Shorter
@@ -50,8 +53,8 @@ export const DEFAULT_LIMITS: TransportLimits = {
   unknownLinks: 16,
   pendingHandshakes: 64,
   dialTimeoutMs: 1_000,
-  handshakeTimeoutMs: 1_000,
-  challengeMs: 300,
+  handshakeTimeoutMs: 3_000,
+  challengeMs: 1_000,
   pingIntervalMs: 1_000,
   silentIntervals: 5,
   backoffMinMs: 50,

@@ -66,11 +66,16 @@ export class SendQueue {
     this.#bytes += message.length + ITEM_HEADER_BYTES;
   }
 
-  /** Returns the next frame: urgent messages first, then bulk ones if `withBulk`. The queue must not be empty. */
-  nextFrame(withBulk: boolean): Frame {
+  /**
+   * Returns the next frame: urgent messages first, then up to `maxBulkBytes` (at least 64) of bulk ones if `withBulk`.
+   * The queue must not be empty.
+   */
+  nextFrame(withBulk: boolean, maxBulkBytes = this.#frameBytes): Frame {
     const items: Item[] = [];
     let room = this.#takeUrgent(items, this.#frameBytes);
-    if (withBulk) room = this.#takeBulk(items, room);
+    const bulkBytes = Math.min(maxBulkBytes, this.#frameBytes);
+    const bulkRoom = Math.min(room, bulkBytes);
+    if (withBulk) room -= bulkRoom - this.#takeBulk(items, bulkRoom, bulkBytes);
     assert(items.length > 0, "a frame holds at least one item");
     return writeFrame(items, this.#buffers.take(this.#frameBytes - room));
   }
@@ -91,9 +96,9 @@ export class SendQueue {
     return room;
   }
 
-  #takeBulk(items: Item[], room: number): number {
+  #takeBulk(items: Item[], room: number, maxRoom: number): number {
     for (let next = this.#bulk.peek(); next !== undefined; next = this.#bulk.peek()) {
-      const item = this.#bulkItem(next, room);
+      const item = this.#bulkItem(next, room, maxRoom);
       if (item === null) break;
       items.push(item);
       room -= ITEM_HEADER_BYTES + item.bytes.length + (item.kind === FIRST ? TOTAL_BYTES : 0);
@@ -108,12 +113,12 @@ export class SendQueue {
   }
 
   /** Returns the first bulk message, or as much of it as fits in `room`; null if that is too little for a fragment. */
-  #bulkItem(message: Uint8Array, room: number): Item | null {
+  #bulkItem(message: Uint8Array, room: number, maxRoom: number): Item | null {
     const totalBytes = message.length;
     const fits = totalBytes + ITEM_HEADER_BYTES;
     if (this.#bulkSent === 0 && fits <= room) return wholeItem(message);
-    if (this.#bulkSent === 0 && fits <= this.#frameBytes) return null;
-    if (room < this.#frameBytes / MIN_FRAGMENT_SHARE) return null;
+    if (this.#bulkSent === 0 && fits <= maxRoom) return null;
+    if (room < maxRoom / MIN_FRAGMENT_SHARE) return null;
     if (this.#bulkSent === 0) {
       return {
         kind: FIRST,

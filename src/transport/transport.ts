@@ -200,7 +200,7 @@ export class Transport {
   }
 
   async #close(): Promise<void> {
-    this.flush();
+    for (const peer of this.#peers.values()) peer.link?.connection.flush(true);
     this.#state = "closed";
     if (this.#immediate !== null) clearImmediate(this.#immediate);
     this.#cancelLiveness?.();

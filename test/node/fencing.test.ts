@@ -7,7 +7,7 @@ import { encodeValue } from "../../src/paxos/value.ts";
 import { del } from "../state/helpers.ts";
 import { LEADER, LoneMember } from "./lone-member.ts";
 
-const REQUEST = { type: "snapshotRequest", minSlot: slot(0), slot: slot(0), offset: 0 } as const;
+const REQUEST = { type: "snapshotRequest", minSlot: slot(0), slot: slot(0), offset: 0, length: 0 } as const;
 
 async function prepareIsAnswered(lone: LoneMember): Promise<boolean> {
   await lone.receive({
@@ -63,7 +63,7 @@ describe("a member that cannot read its log for a peer", () => {
       message: { type: "accept", ballot, firstSlot: slot(1), values, chosenThrough: slot(1) },
     });
     lone.member.durable(lone.records.length);
-    await lone.receive({ type: "paxos", message: { type: "catchUp", fromSlot: slot(1) } });
+    await lone.receive({ type: "paxos", message: { type: "catchUp", fromSlot: slot(1), gap: false } });
     await lone.passes(50);
     return { lone, snapshots };
   }

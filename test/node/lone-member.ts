@@ -99,6 +99,7 @@ export class LoneMember {
       admitState: async () => {},
       append: (more) => void this.records.push(...more),
       readValues: async () => [],
+      keepLog: () => {},
       writeSnapshot: async () => {},
       openSnapshot: async () => null,
       stats: () => this.stats,

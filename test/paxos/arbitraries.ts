@@ -68,7 +68,7 @@ export const anyMessage: fc.Arbitrary<Message> = fc.oneof(
     chosenThrough: anySlot,
     durableThrough: anySlot,
   }),
-  fc.record({ type: type("catchUp"), fromSlot: anySlot }),
+  fc.record({ type: type("catchUp"), fromSlot: anySlot, gap: fc.boolean() }),
   fc.record({
     type: type("chosenEntries"),
     promised: anyBallot,

@@ -76,7 +76,7 @@ describe("messages", () => {
   it("split a catch-up into parts, and each next part is requested at once", () => {
     const core = new LoneCore({ limits: { maxMessageBytes: 2_500 } });
     core.receive(2, { type: "heartbeat", ballot: ballot(1, 2), nonce: 1, chosenThrough: slot(9) }).pass(50);
-    expect(core.last("catchUp")).toEqual({ type: "catchUp", fromSlot: 1 });
+    expect(core.last("catchUp")).toEqual({ type: "catchUp", fromSlot: 1, gap: false });
     const values = [commands("a"), commands("b")];
     core.receive(2, {
       type: "chosenEntries",
@@ -85,8 +85,8 @@ describe("messages", () => {
       values,
       chosenThrough: slot(9),
     });
-    expect(core.last("catchUp")).toEqual({ type: "catchUp", fromSlot: 3 });
-    core.receive(3, { type: "catchUp", fromSlot: slot(1) });
+    expect(core.last("catchUp")).toEqual({ type: "catchUp", fromSlot: 3, gap: false });
+    core.receive(3, { type: "catchUp", fromSlot: slot(1), gap: false });
     expect(core.last("chosenEntries")).toMatchObject({ fromSlot: 1, values });
   });
 });

@@ -22,7 +22,7 @@ function choose(core: LoneCore, ...slots: number[]): LoneCore {
 }
 
 function catchUp(core: LoneCore, from: number): LoneCore {
-  return core.receive(3, { type: "catchUp", fromSlot: slot(from) });
+  return core.receive(3, { type: "catchUp", fromSlot: slot(from), gap: true });
 }
 
 function finishRead(core: LoneCore, ...slots: number[]): LoneCore {
@@ -35,9 +35,15 @@ describe("a member with more chosen entries than it keeps in memory", () => {
     expect([core.last("chosenEntries").values, core.logReads]).toEqual([values(4, 5), []]);
     catchUp(core, 2);
     expect(core.logReads).toEqual([
-      { peer: memberIdOf(3), request: { type: "catchUp", fromSlot: 2 }, throughSlot: 3, maxBytes: 1_000 },
+      {
+        peer: memberIdOf(3),
+        request: { type: "catchUp", fromSlot: 2, gap: false },
+        throughSlot: 3,
+        maxBytes: 2 * 1024 * 1024,
+      },
     ]);
-    expect(finishRead(core, 2, 3).last("chosenEntries", 3)).toEqual({
+    expect(finishRead(core, 2, 3).last("chosenEntries", 3).values).toEqual(values(4, 5));
+    expect(core.all("chosenEntries", 3).at(-2)).toEqual({
       type: "chosenEntries",
       promised: LEADER,
       fromSlot: 2,
@@ -94,15 +100,24 @@ describe("a member with more chosen entries than it keeps in memory", () => {
     expect([core.all("chosenEntries"), core.all("promise")]).toEqual([[], []]);
   });
 
-  it("evicts nothing while a peer receives a snapshot", () => {
-    const core = choose(follower().input({ type: "snapshotWanted", above: slot(0) }), 1, 2, 3, 4, 5);
-    expect(core.core.hasEvicted).toBe(false);
-    expect(choose(core.input({ type: "snapshotWanted", above: null }), 6).core.hasEvicted).toBe(true);
+  it("serves the entries that its disk keeps below a snapshot, and holds no more in memory for that", () => {
+    const core = choose(follower().input({ type: "logKept", above: slot(1) }), 1, 2, 3, 4, 5);
+    core.input({ type: "snapshotTaken", handle: snapshotHandle(5) });
+    expect(catchUp(core, 2).logReads).toMatchObject([{ throughSlot: 3 }]);
+    expect(catchUp(core, 1).all("needsSnapshot")).toHaveLength(1);
+    expect(catchUp(core.input({ type: "logKept", above: null }), 2).all("needsSnapshot")).toHaveLength(2);
+  });
+
+  it("does not look for a kept entry on its disk before the disk has it", () => {
+    const core = follower().input({ type: "logKept", above: slot(0) });
+    core.fastDisk = false;
+    choose(core, 1, 2, 3, 4, 5).input({ type: "snapshotTaken", handle: snapshotHandle(5) });
+    expect(catchUp(core, 1).last("chosenEntries").values).toEqual(values(1, 2, 3, 4, 5));
   });
 
   it("keeps two entries again after it has installed a snapshot", () => {
     const core = choose(follower(), 1, 2).input({ type: "snapshotInstalled", handle: snapshotHandle(6) });
-    expect(choose(core, 7, 8).core.hasEvicted).toBe(false);
+    expect(catchUp(choose(core, 7, 8), 7).logReads).toEqual([]);
     expect(catchUp(choose(core, 9), 7).logReads).toMatchObject([{ throughSlot: 7 }]);
   });
 });
@@ -116,16 +131,11 @@ describe("a leader that keeps no chosen entries for itself", () => {
     return core.propose(1, "a").acknowledge(2, [2]).propose(2, "b").acknowledge(3, [2]).propose(3, "c");
   }
 
-  it("keeps those that a member lacks, and sends them in order when it is back", () => {
+  it("keeps none for a member that is down, and sends it the old ones from the disk when it is back", () => {
     const core = leader().input({ type: "linkDown", peer: memberIdOf(3) });
     core.sent.length = 0;
-    expect(core.input({ type: "linkUp", peer: memberIdOf(3) }).proposed(3)).toEqual(["2=a", "3=b", "4=c"]);
-    expect(catchUp(core.acknowledge(4, [3]).propose(4, "d"), 3).logReads).toHaveLength(1);
-  });
-
-  it("keeps nothing for a member that needs a snapshot anyway", () => {
-    const core = leader().input({ type: "snapshotTaken", handle: snapshotHandle(2) });
-    expect(core.acknowledge(4, [2]).propose(4, "d").core.hasEvicted).toBe(true);
+    expect(core.input({ type: "linkUp", peer: memberIdOf(3) }).proposed(3)).toEqual(["4=c"]);
+    expect(catchUp(core, 2).logReads).toMatchObject([{ request: { fromSlot: 2 }, throughSlot: 3 }]);
   });
 
   it("becomes ready when it learns a slot that a voter had evicted and so did not acknowledge", () => {

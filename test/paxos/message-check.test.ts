@@ -64,7 +64,7 @@ describe("a message from member 2", () => {
       { type: "reject", ballot: ballot(5, 1), promised: ballot(2 ** 40, 2) },
       "absurdly high",
     ],
-    ["names a slot that no cluster reaches", { type: "catchUp", fromSlot: slot(2 ** 52) }, "absurdly high"],
+    ["names a slot that no cluster reaches", { type: "catchUp", fromSlot: slot(2 ** 52), gap: false }, "absurdly high"],
     ["accepts what was never proposed", accepted(10), "never proposed"],
     ["contradicts what is chosen", chosen(commands("other")), "another value is chosen in slot 3"],
     ["has a value that is none", accept(Uint8Array.of(250, 1)), "malformed"],

@@ -100,6 +100,7 @@ export class RandomRun {
       maxMessageBytes: random.pick([40, 200, 100_000]),
       maxInflightBytes: random.pick([100, 1_000_000]),
       maxUnchosenBytes: random.pick([150, 1_000_000]),
+      maxAheadBytes: seed % 2 === 0 ? 50 : 1_000_000,
     };
     this.#changes = random.chance(0.6);
     this.#cluster = new SimulatedCluster({

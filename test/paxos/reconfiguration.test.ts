@@ -379,7 +379,7 @@ describe("a leader that adopted a configuration without itself", () => {
       chosenThrough: 1,
     };
     expect(core.sent.map(({ message }) => message)).toEqual([told, told]);
-    core.receive(2, { type: "catchUp", fromSlot: slot(1) });
+    core.receive(2, { type: "catchUp", fromSlot: slot(1), gap: false });
     expect(core.last("chosenEntries", 2).values).toHaveLength(1);
   });
 

@@ -50,10 +50,11 @@ it("reads the value that was written last, whatever the order of the slots and a
   await fc.assert(property, { numRuns: 60 });
 });
 
-it("reads about 256 KiB at a time from a large segment", async () => {
+it("reads several runs of 256 KiB at a time from a large segment, as far as they fit", async () => {
   const boot = await Boot.start(new SimulatedDisk(), { segmentBytes: 1024 * 1024 });
   for (let at = 1; at <= 80; at++) await boot.keep(accepted(at, 1, "x".repeat(10_000)));
-  expect(await read(boot, 1, 80)).toHaveLength(25);
+  expect(await read(boot, 1, 80, 400_000)).toHaveLength(25);
+  expect(await read(boot, 1, 80, 600_000)).toHaveLength(50);
 });
 
 it("does not depend on the old copy of the last batch before a restart, whose sync may have failed", async () => {

@@ -65,6 +65,18 @@ describe("an idle link", () => {
   });
 });
 
+describe("a peer that confirms no data", () => {
+  it("gets an urgent message after little bulk data, although the kernel would take megabytes", async () => {
+    const a = await member({ number: 1 });
+    await RawPeer.greet(a, rawHello(2), idOf(1), false);
+    for (let count = 0; count < 4; count++) a.transport.send(idOf(2), new Uint8Array(1024 * 1024), "bulk");
+    a.transport.send(idOf(2), Uint8Array.of(1), "urgent");
+    a.transport.flush();
+    expect(a.transport.links()[0]?.sentMessages).toBe(1);
+    expect(a.transport.links()[0]?.sentBytes).toBeLessThanOrEqual(128 * 1024);
+  });
+});
+
 describe("a dial", () => {
   const servers: { server: Server; sockets: Set<Socket> }[] = [];
 
@@ -137,6 +149,22 @@ describe("a dial", () => {
     });
     await factory.allClosed();
     expect(delays).toEqual([25, 50, 100, 200]);
+  });
+
+  it("gets more time after each timeout, up to a ceiling", () => {
+    const timers: { delayMs: number; callback: () => void }[] = [];
+    const dialer = new Dialer({
+      encrypts: true,
+      limits: DEFAULT_LIMITS,
+      clock: { now: () => 0, schedule: (delayMs, callback) => (timers.push({ delayMs, callback }), () => {}) },
+      random: () => 0,
+      resolve: () => new Promise(() => {}),
+      connect: () => expect.unreachable(),
+      opened: () => {},
+    });
+    dialer.dialNow();
+    for (let timer = 0; timer < 6; timer++) timers[timer]?.callback();
+    expect(timers.map(({ delayMs }) => delayMs)).toEqual([1_000, 25, 2_000, 50, 4_000, 100, 4_000]);
   });
 
   it("backs off with jitter up to the maximum, and can be reset", () => {

@@ -47,6 +47,7 @@ export class Applier {
   #handle: AppliedPrefix;
   #queue: ChosenEntry[] = [];
   #done = 0;
+  #waitingBytes = 0;
   /** The entry at the head of the queue, if it was only partly applied when time ran out. */
   #partial: { readonly commands: readonly Uint8Array[]; readonly results: Result[] } | null = null;
   #paused = false;
@@ -81,6 +82,11 @@ export class Applier {
     return this.#handle.leaderBallot;
   }
 
+  /** The size of the entries that are not applied yet. */
+  get waitingBytes(): number {
+    return this.#waitingBytes;
+  }
+
   get waiting(): number {
     return this.#queue.length - this.#done;
   }
@@ -104,7 +110,10 @@ export class Applier {
   }
 
   push(entries: readonly ChosenEntry[]): void {
-    for (const entry of entries) this.#queue.push(entry);
+    for (const entry of entries) {
+      this.#queue.push(entry);
+      this.#waitingBytes += entry.value.length;
+    }
   }
 
   /** Applies entries for a few milliseconds, then frees memory. Returns true if more is left to do. */
@@ -124,6 +133,7 @@ export class Applier {
     const untilMs = this.#port.nowMs() + BUDGET_MS;
     while (!this.#paused && this.#done < this.#queue.length) {
       if (!this.#applyHead(untilMs)) return true;
+      this.#waitingBytes -= (this.#queue[this.#done] as ChosenEntry).value.length;
       this.#done += 1;
       if (this.#port.nowMs() >= untilMs) break;
     }
@@ -210,6 +220,7 @@ export class Applier {
     assert(state.checksum === handle.checksum, "a restored state has the checksum of its snapshot");
     this.#queue = this.#queue.slice(this.#done).filter((entry) => entry.slot > handle.slot);
     this.#done = 0;
+    this.#waitingBytes = this.#queue.reduce((sum, { value }) => sum + value.length, 0);
     this.#partial = null;
     this.#state = state;
     const { slot, configuration, configurationSlot, leaderBallot, cluster } = handle;

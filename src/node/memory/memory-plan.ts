@@ -14,7 +14,7 @@ const MIN_REST_BYTES = 32 * MIB;
  */
 const STATE_SHARE = 10 / 16;
 const LOG_SHARE = 1 / 8;
-const WANTED_LOG_SHARE = 1 / 12;
+const AHEAD_SHARE = 1 / 12;
 const WRITES_SHARE = 1 / 16;
 const CLIENTS_SHARE = 1 / 6;
 /** The share of the quota that history may use. */
@@ -44,8 +44,8 @@ export interface MemoryPlan {
    * it reaches 1.5 times this size.
    */
   readonly logBytes: number;
-  /** The budget for log entries that are retained while a peer downloads the snapshot that precedes them. */
-  readonly wantedLogBytes: number;
+  /** The budget for new entries that a member accepts while it still fetches earlier ones. */
+  readonly aheadBytes: number;
   /** The budget for client writes that are waiting for a response. */
   readonly writesBytes: number;
   /** The limit of the ledger, which counts connections, requests, watches and responses on all ports. */
@@ -68,7 +68,7 @@ export function planMemory(processBytes: number, heapBytes: number): MemoryPlan 
     quotaBytes,
     historyBytes: Math.floor(quotaBytes * HISTORY_SHARE),
     logBytes: Math.floor(Math.min(rest * LOG_SHARE, MAX_LOG_BYTES)),
-    wantedLogBytes: Math.floor(Math.min(rest * WANTED_LOG_SHARE, MAX_LOG_BYTES)),
+    aheadBytes: Math.floor(Math.min(rest * AHEAD_SHARE, MAX_LOG_BYTES)),
     writesBytes: Math.floor(Math.min(Math.max(rest * WRITES_SHARE, MIN_WRITES_BYTES), MAX_WRITES_BYTES)),
     clientsBytes: Math.floor(Math.min(Math.max(rest * CLIENTS_SHARE, MIN_CLIENTS_BYTES), MAX_CLIENTS_BYTES)),
   };

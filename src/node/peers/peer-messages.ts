@@ -31,8 +31,17 @@ export type PeerMessage =
   | { readonly type: "forward"; readonly id: number; readonly commands: readonly Uint8Array[] }
   /** The outcomes of some writes of batch `id`. Each write is answered once. */
   | { readonly type: "forwarded"; readonly id: number; readonly answers: readonly ForwardedAnswer[] }
-  /** Asks for part of a snapshot at or above `minSlot`. `slot` names the snapshot being read; 0 accepts any. */
-  | { readonly type: "snapshotRequest"; readonly minSlot: Slot; readonly slot: Slot; readonly offset: number }
+  /**
+   * Asks for `length` bytes of a snapshot at or above `minSlot`. `slot` names the snapshot being read; 0 accepts any. A
+   * request for no bytes gets an empty part, after all parts that were sent before.
+   */
+  | {
+      readonly type: "snapshotRequest";
+      readonly minSlot: Slot;
+      readonly slot: Slot;
+      readonly offset: number;
+      readonly length: number;
+    }
   | {
       readonly type: "snapshotChunk";
       readonly handle: SnapshotHandle;
@@ -106,7 +115,13 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
       for (const { index, outcome } of message.answers) writeOutcome(writer.u32(index), outcome);
       return writer.take();
     case "snapshotRequest":
-      return writer.u8(SNAPSHOT_REQUEST).u53(message.minSlot).u53(message.slot).u53(message.offset).take();
+      return writer
+        .u8(SNAPSHOT_REQUEST)
+        .u53(message.minSlot)
+        .u53(message.slot)
+        .u53(message.offset)
+        .u32(message.length)
+        .take();
     case "snapshotChunk":
       return writeHandle(writer.u8(SNAPSHOT_CHUNK), message.handle)
         .u53(message.size)
@@ -180,7 +195,13 @@ function readNodeMessage(reader: ByteReader, kind: number): PeerMessage {
     case FORWARDED:
       return { type: "forwarded", id: reader.u53(), answers: readList(reader, 6, () => readAnswer(reader)) };
     case SNAPSHOT_REQUEST:
-      return { type: "snapshotRequest", minSlot: readSlot(reader), slot: readSlot(reader), offset: reader.u53() };
+      return {
+        type: "snapshotRequest",
+        minSlot: readSlot(reader),
+        slot: readSlot(reader),
+        offset: reader.u53(),
+        length: reader.u32(),
+      };
     case SNAPSHOT_CHUNK:
       return {
         type: "snapshotChunk",

@@ -8,6 +8,14 @@ import { SNAPSHOT_PART_BYTES, SnapshotServer } from "./snapshot-server.ts";
 import { SnapshotTaker, type SnapshotTakerPort } from "./snapshot-taker.ts";
 
 const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
+/**
+ * The log that is kept for peers may grow to this many snapshots plus this many of the shortest logs between snapshots.
+ * If the link is faster than the writes, the log grows by less than one snapshot while a peer receives one.
+ */
+const KEPT_SNAPSHOTS = 2;
+const KEPT_LOGS = 4;
+/** Room on top of that, because the log grows and shrinks by whole segments. */
+const SEGMENTS_BYTES = 128 * 1024 * 1024;
 
 export interface MemberSnapshotsOptions {
   readonly storage: Storage;
@@ -24,10 +32,10 @@ export interface MemberSnapshotsPort extends Pick<SnapshotTakerPort, "freeze" | 
   install(handle: SnapshotHandle): Promise<void>;
   /** Whether the state is wrong, or older than a snapshot at this slot. */
   needs(slot: Slot): boolean;
-  /** Peers are reading a snapshot at this slot, so later log entries must be kept. Null if no peer is reading one. */
-  wanted(above: Slot | null): void;
-  /** Whether some entries above the newest snapshot are only on disk. */
-  hasEvicted(): boolean;
+  /** See `PaxosCore.laggingThrough`. */
+  laggingThrough(): Slot | null;
+  /** The disk keeps the log above this slot from now on. Null: it keeps nothing that a snapshot covers. */
+  kept(above: Slot | null): void;
   /** See `StateMachine.workSinceSnapshot`. */
   workSinceSnapshot(): number;
   /** Whether clients are waiting for this member. */
@@ -49,23 +57,27 @@ export class MemberSnapshots {
   readonly #port: MemberSnapshotsPort;
   readonly #taker: SnapshotTaker;
   readonly #server: SnapshotServer;
+  readonly #partBytes: number;
+  readonly #everyBytes: number;
   #fetch: SnapshotFetch | null = null;
+  #keptAbove: Slot | null = null;
 
   constructor(options: MemberSnapshotsOptions, port: MemberSnapshotsPort) {
     const { storage, clock, snapshotBytes, snapshotPartBytes, maxLogBytes } = options;
     this.#storage = storage;
     this.#clock = clock;
     this.#port = port;
+    this.#partBytes = snapshotPartBytes ?? SNAPSHOT_PART_BYTES;
+    this.#everyBytes = Math.min(snapshotBytes ?? DEFAULT_SNAPSHOT_BYTES, maxLogBytes);
     this.#taker = new SnapshotTaker(this.#takerPort(), {
-      everyBytes: Math.min(snapshotBytes ?? DEFAULT_SNAPSHOT_BYTES, maxLogBytes),
+      everyBytes: this.#everyBytes,
       maxLogBytes,
     });
     this.#server = new SnapshotServer(storage, {
-      partBytes: snapshotPartBytes ?? SNAPSHOT_PART_BYTES,
+      partBytes: this.#partBytes,
       nowMs: () => clock.nowMs(),
       send: (to, message) => port.send(to, message),
       requestSnapshot: () => this.request(),
-      wanted: (above) => port.wanted(above),
       busy: () => port.busy(),
       after: (ms, task) => this.#after(ms, task),
       failed: (error) => port.unreadable(error),
@@ -74,7 +86,7 @@ export class MemberSnapshots {
 
   /** Whether `tick` may have work beyond its periodic checks. */
   get busy(): boolean {
-    return this.#taker.busy || this.#server.serves || this.#fetch !== null;
+    return this.#taker.busy || this.#server.serves || this.#fetch !== null || this.#wantedAbove !== this.#keptAbove;
   }
 
   get fetching(): boolean {
@@ -95,6 +107,7 @@ export class MemberSnapshots {
     if (this.#fetch !== null && !this.#fetch.ended) return;
     this.#fetch = new SnapshotFetch(
       {
+        partBytes: this.#partBytes,
         nowMs: () => this.#clock.nowMs(),
         send: (to, message) => this.#port.send(to, message),
         needs: (slot) => this.#port.needs(slot),
@@ -120,17 +133,30 @@ export class MemberSnapshots {
 
   /** Takes a snapshot if one is due, and retries or ends a fetch. */
   tick(): void {
-    if (!this.#peerNeedsLog || this.#taker.isRequested) this.#taker.tick();
+    this.#keepLog();
+    this.#taker.tick();
     this.#fetch?.tick();
     if (this.#fetch?.ended === true) this.#fetch = null;
   }
 
+  #keepLog(): void {
+    const above = this.#wantedAbove;
+    if (above === this.#keptAbove) return;
+    this.#keptAbove = above;
+    this.#storage.keepLog(above);
+    this.#port.kept(above);
+  }
+
   /**
-   * Whether a new snapshot should wait. It would delete log entries that a peer needs once it has read the current
-   * snapshot. The core can keep such entries only if they are still in memory.
+   * Peers that catch up need the log above this slot. Without it they would need the next snapshot, and so on. The disk
+   * keeps it while it has room, so neither snapshots nor writes wait for them.
    */
-  get #peerNeedsLog(): boolean {
-    return this.#server.isYoung || (this.#server.serves && this.#port.hasEvicted() && !this.#taker.isOverdue);
+  get #wantedAbove(): Slot | null {
+    const above = Math.min(this.#server.lowestSlot, this.#port.laggingThrough() ?? Infinity);
+    if (above === Infinity) return null;
+    const { logBytes, snapshotBytes, full } = this.#storage.stats();
+    const fits = !full && logBytes <= KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES;
+    return fits ? (above as Slot) : null;
   }
 
   /** Closes snapshots that peers have stopped reading. */

@@ -2,8 +2,9 @@ import type { MemberId, Slot } from "../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
 import { SnapshotCheck } from "../../state/snapshot-check.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
+import { MAX_WINDOW_PARTS } from "./snapshot-server.ts";
 
-/** How long to wait for a response before repeating a request. */
+/** How long to wait for a part before asking what became of it. The question makes the peer send nothing twice. */
 const RETRY_MS = 1_000;
 /** How many retries may go unanswered before the fetch is abandoned. The peer may be restarting. */
 const MAX_RETRIES = 15;
@@ -13,8 +14,13 @@ const PATIENT_RETRIES = 5;
  * Received parts become garbage, and V8 would let up to 64 MiB of it pile up. That is too much on top of the old state.
  */
 const MAX_GARBAGE_BYTES = 16 * 1024 * 1024;
+/** The window is this share of the snapshot, so that it is small beside the state, but at least a few parts. */
+const WINDOW_SHARE = 1 / 16;
+const MIN_WINDOW_PARTS = 16;
 
 export interface SnapshotFetchPort {
+  /** The maximum bytes of snapshot data per message. */
+  readonly partBytes: number;
   nowMs(): number;
   send(to: MemberId, message: PeerMessage): void;
   /** Whether the state is still wrong, or older than a snapshot at this slot. */
@@ -31,9 +37,9 @@ export interface SnapshotFetchPort {
 type Chunk = Extract<PeerMessage, { type: "snapshotChunk" }>;
 
 /**
- * Fetches one snapshot from one peer. Requests it in parts, and writes each part to disk as it arrives. The state is
- * restored from disk after the old state is discarded, because there may not be enough memory for both (rule 15a, full
- * memory).
+ * Fetches one snapshot from one peer. Requests a window of bytes ahead of those that are written to disk. Requests
+ * bytes again only if a later part shows that they were lost. The state is restored from disk after the old state is
+ * discarded, because there may not be enough memory for both (rule 15a, full memory).
  */
 export class SnapshotFetch {
   readonly from: MemberId;
@@ -42,16 +48,22 @@ export class SnapshotFetch {
   readonly #check = new SnapshotCheck();
   #handle: SnapshotHandle | null = null;
   #size = 0;
+  /** Bytes from the start of the snapshot. `#written <= #offset <= #requested <= #size`. */
+  #written = 0;
   #offset = 0;
-  #requestedAtMs = 0;
+  #requested = 0;
+  /** Whether the bytes from `#offset` on were requested again. Every later part shows the same gap. */
+  #rewound = false;
+  /** When a part last arrived, or a request was sent. */
+  #activeAtMs = 0;
   #retries = 0;
   #ended = false;
   /** Whether the member has caught up from the log, so it no longer needs the snapshot. */
   #needless = false;
   /** Whether the storage has begun to read the parts. */
   #consumed = false;
-  /** The received part that is not written yet. At most one part is held. */
-  #part: Uint8Array | null = null;
+  /** The received parts that are not written yet. */
+  readonly #received: Uint8Array[] = [];
   /** Wakes the writer when a part has arrived. */
   #wake: (() => void) | null = null;
 
@@ -59,7 +71,7 @@ export class SnapshotFetch {
     this.#port = port;
     this.from = from;
     this.minSlot = minSlot;
-    this.#request();
+    this.#request(0);
   }
 
   /** Whether the fetch has succeeded, failed or been abandoned. */
@@ -80,21 +92,44 @@ export class SnapshotFetch {
     return this.#handle !== null && this.#offset === this.#size;
   }
 
-  #request(): void {
-    this.#requestedAtMs = this.#port.nowMs();
+  /** Requests the next `length` bytes. */
+  #request(length: number): void {
+    this.#activeAtMs = this.#port.nowMs();
     const slot = this.#handle?.slot ?? (0 as Slot);
-    this.#port.send(this.from, { type: "snapshotRequest", minSlot: this.minSlot, slot, offset: this.#offset });
+    const offset = this.#requested;
+    this.#requested += length;
+    this.#port.send(this.from, { type: "snapshotRequest", minSlot: this.minSlot, slot, offset, length });
+  }
+
+  #fillWindow(): void {
+    const { partBytes } = this.#port;
+    const share = Math.floor((this.#size * WINDOW_SHARE) / partBytes);
+    const windowBytes = partBytes * Math.min(MAX_WINDOW_PARTS, Math.max(MIN_WINDOW_PARTS, share));
+    const end = Math.min(this.#size, this.#written + windowBytes);
+    if (end > this.#requested && !this.#ended) this.#request(end - this.#requested);
   }
 
   take(from: MemberId, chunk: Chunk): void {
-    if (this.#ended || from !== this.from || chunk.offset !== this.#offset || this.#part !== null) return;
+    if (this.#ended || from !== this.from) return;
     if (this.#handle === null) this.#begin(chunk);
     if (this.#handle?.slot !== chunk.handle.slot || this.#size !== chunk.size) return;
-    if (chunk.bytes.length === 0 && this.#offset < this.#size) return;
     this.#retries = 0;
-    this.#offset += chunk.bytes.length;
-    this.#part = chunk.bytes.slice();
+    const end = chunk.offset + chunk.bytes.length;
+    if (chunk.offset > this.#offset) return this.#rewind();
+    if (end <= this.#offset || end > this.#requested) return;
+    this.#received.push(chunk.bytes.slice(this.#offset - chunk.offset));
+    this.#offset = end;
+    this.#rewound = false;
+    this.#activeAtMs = this.#port.nowMs();
     this.#wake?.();
+  }
+
+  #rewind(): void {
+    if (this.#rewound || this.#requested === this.#offset) return;
+    this.#rewound = true;
+    const length = this.#requested - this.#offset;
+    this.#requested = this.#offset;
+    this.#request(length);
   }
 
   #begin(chunk: Chunk): void {
@@ -120,17 +155,15 @@ export class SnapshotFetch {
 
   async *#parts(): AsyncGenerator<Uint8Array> {
     this.#consumed = true;
-    let written = 0;
     let garbage = 0;
-    while (written < this.#size) {
-      while (this.#part === null) {
+    while (this.#written < this.#size) {
+      this.#fillWindow();
+      while (this.#received.length === 0) {
         if (this.#ended) throw new Error("the snapshot transfer was abandoned");
         await new Promise<void>((resolve) => (this.#wake = resolve));
       }
-      const part = this.#part;
-      this.#part = null;
-      written += part.length;
-      if (this.#offset < this.#size) this.#request();
+      const part = this.#received.shift() as Uint8Array;
+      this.#written += part.length;
       this.#check.push(part);
       yield part;
       garbage += part.length;
@@ -146,19 +179,20 @@ export class SnapshotFetch {
   }
 
   /**
-   * Retries an unanswered request, or abandons the fetch after too many retries. Also abandons it if the member catches
-   * up from the log first: as long as the snapshot is being written, this member cannot take its own.
+   * Asks for an empty part after a silence, or abandons the fetch after too many retries. Also abandons it if the
+   * member catches up from the log first: as long as the snapshot is being written, this member cannot take its own.
    */
   tick(): void {
     if (this.#handle !== null && !this.#ended && !this.#complete && !this.#port.needs(this.#handle.slot)) {
       this.#needless = true;
       return this.abandon();
     }
-    if (this.#ended || this.#complete || this.#part !== null || this.#port.nowMs() - this.#requestedAtMs < RETRY_MS)
-      return;
+    const waits = this.#handle === null || this.#offset < this.#requested;
+    if (this.#ended || !waits || this.#port.nowMs() - this.#activeAtMs < RETRY_MS) return;
     this.#retries += 1;
     if (this.#retries > MAX_RETRIES) return this.abandon();
-    this.#request();
+    this.#rewound = false;
+    this.#request(0);
   }
 
   abandon(): void {

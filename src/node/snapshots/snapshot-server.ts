@@ -1,9 +1,11 @@
-import type { MemberId, Slot } from "../../paxos/ids.ts";
+import type { MemberId } from "../../paxos/ids.ts";
 import type { SnapshotReader, Storage } from "../../storage/interface.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 
 /** Bytes of snapshot data per message. */
 export const SNAPSHOT_PART_BYTES = 192 * 1024;
+/** The most parts that one request can ask for. They fit in the queue of a link, beside accepts and chosen entries. */
+export const MAX_WINDOW_PARTS = 64;
 /** The maximum number of concurrent transfers. A transfer that gets no request for `IDLE_MS` is closed. */
 const MAX_TRANSFERS = 16;
 /** A fetcher asks again at least once per part, and a part takes far less than this even at 20 Mbit/s. */
@@ -16,40 +18,36 @@ export interface SnapshotServerPort {
   send(to: MemberId, message: PeerMessage): void;
   /** Asks for a new snapshot as soon as possible. */
   requestSnapshot(): void;
-  /** The lowest slot of the snapshots that peers are reading, or null. Later log entries must be kept for them. */
-  wanted(above: Slot | null): void;
   /** Whether clients are waiting for this member. */
   busy(): boolean;
   after(ms: number, task: () => void): void;
   failed(error: unknown): void;
 }
 
-/**
- * The maximum delay before each part while clients are waiting for this member, and the maximum total delay per
- * transfer. The log entries after the snapshot must be kept until the transfer ends, so a large snapshot is sent at a
- * higher rate.
- */
-const PACE_MS = 15;
-const ALL_PAUSES_MS = 3_000;
-/**
- * After a peer receives a snapshot, it needs the log entries that follow it. So for this long after a transfer starts,
- * this member takes no new snapshot, which would truncate its log. If the log uses too much memory in the meantime,
- * writes wait. This limit keeps a slow peer from blocking them any longer.
- */
-const YOUNG_MS = 20_000;
+/** The delay before each part while clients are waiting for this member. It allows about 1.5 Gbit/s. */
+const PACE_MS = 1;
+
+type Request = Omit<Extract<PeerMessage, { type: "snapshotRequest" }>, "type">;
 
 interface Transfer {
   readonly reader: SnapshotReader;
-  readonly startedAtMs: number;
   usedAtMs: number;
+  /** The bytes from `next` to `end` were requested, and are not being read yet. */
+  next: number;
+  end: number;
+  sending: boolean;
 }
 
-/** Serves the newest snapshot to peers, one part per request. A snapshot stays open until its peer stops asking. */
+/**
+ * Serves the newest snapshot to peers. A peer requests bytes ahead of those that have arrived, and so sets the window.
+ * A snapshot stays open until its peer stops asking.
+ */
 export class SnapshotServer {
   readonly #storage: Storage;
   readonly #port: SnapshotServerPort;
   readonly #transfers = new Map<MemberId, Transfer>();
-  readonly #busy = new Set<MemberId>();
+  /** Peers for which a snapshot is being opened. */
+  readonly #opening = new Set<MemberId>();
 
   constructor(storage: Storage, port: SnapshotServerPort) {
     this.#storage = storage;
@@ -58,57 +56,72 @@ export class SnapshotServer {
 
   /** Whether there are transfers for `tick` to close. */
   get serves(): boolean {
-    return this.#transfers.size + this.#busy.size > 0;
+    return this.#transfers.size + this.#opening.size > 0;
   }
 
-  /** Whether a transfer started within the last `YOUNG_MS`. */
-  get isYoung(): boolean {
-    const nowMs = this.#port.nowMs();
-    return [...this.#transfers.values()].some(({ startedAtMs }) => nowMs - startedAtMs < YOUNG_MS);
+  /** The lowest slot of the snapshots that peers are reading; Infinity if there is none. */
+  get lowestSlot(): number {
+    let slot = Infinity;
+    for (const { reader } of this.#transfers.values()) slot = Math.min(slot, reader.handle.slot);
+    return slot;
   }
 
-  /** Answers one request. Until it is answered, further requests from the same peer are ignored. */
-  async answer(
-    from: MemberId,
-    request: { readonly minSlot: Slot; readonly slot: Slot; readonly offset: number },
-  ): Promise<void> {
-    if (this.#busy.has(from)) return;
-    this.#busy.add(from);
+  /** Answers one request. While a snapshot is being opened for a peer, its further requests are ignored. */
+  async answer(from: MemberId, request: Request): Promise<void> {
+    if (this.#opening.has(from)) return;
     try {
-      const transfer = await this.#transferFor(from, request);
+      const known = this.#transfers.get(from);
+      const transfer = known?.reader.handle.slot === request.slot ? known : await this.#open(from, request);
       if (transfer === null) return this.#port.send(from, { type: "snapshotUnavailable", minSlot: request.minSlot });
-      transfer.usedAtMs = this.#port.nowMs();
-      const { handle, size } = transfer.reader;
+      const { size } = transfer.reader;
       const offset = Math.min(request.offset, size);
-      if (this.#port.busy()) await new Promise<void>((resolve) => this.#port.after(this.#pauseMs(size), resolve));
-      // The server may have closed during the pause.
-      if (this.#transfers.get(from) !== transfer) return;
-      const bytes = await transfer.reader.read(offset, Math.min(this.#port.partBytes, size - offset));
-      this.#port.send(from, { type: "snapshotChunk", handle, size, offset, bytes });
+      transfer.usedAtMs = this.#port.nowMs();
+      // A request that does not continue the previous one replaces it.
+      if (offset !== transfer.end) transfer.next = offset;
+      transfer.end = Math.min(size, offset + Math.min(request.length, MAX_WINDOW_PARTS * this.#port.partBytes));
+      if (!transfer.sending) await this.#send(from, transfer);
     } catch (error) {
       this.#port.failed(error);
       await this.#end(from);
-    } finally {
-      this.#busy.delete(from);
     }
   }
 
-  #pauseMs(size: number): number {
-    const parts = Math.ceil(size / this.#port.partBytes);
-    return Math.min(PACE_MS, Math.max(1, Math.floor(ALL_PAUSES_MS / parts)));
+  /** Sends the requested parts, or an empty one if there are none. */
+  async #send(to: MemberId, transfer: Transfer): Promise<void> {
+    const { reader } = transfer;
+    transfer.sending = true;
+    do {
+      if (this.#port.busy()) await new Promise<void>((resolve) => this.#port.after(PACE_MS, resolve));
+      // The transfer may have ended in the meantime.
+      if (this.#transfers.get(to) !== transfer) return;
+      const offset = transfer.next;
+      transfer.next = Math.min(transfer.end, offset + this.#port.partBytes);
+      const bytes = await reader.read(offset, transfer.next - offset).catch((error: unknown) => {
+        // A read fails if its transfer ends under it. That says nothing about the disk.
+        if (this.#transfers.get(to) === transfer) throw error;
+        return null;
+      });
+      if (bytes === null) return;
+      this.#port.send(to, { type: "snapshotChunk", handle: reader.handle, size: reader.size, offset, bytes });
+    } while (transfer.next < transfer.end);
+    transfer.sending = false;
+  }
+
+  async #open(from: MemberId, request: Request): Promise<Transfer | null> {
+    this.#opening.add(from);
+    try {
+      await this.#end(from);
+      return await this.#begin(from, request);
+    } finally {
+      this.#opening.delete(from);
+    }
   }
 
   /**
-   * Continues the peer's transfer of snapshot `slot`, or begins one with the newest snapshot. Returns null if the peer
-   * has to start over. If the newest snapshot is too old for the peer, also requests a new one.
+   * Begins a transfer of the newest snapshot. Returns null if the peer has to start over. If the newest snapshot is too
+   * old for the peer, also requests a new one.
    */
-  async #transferFor(
-    from: MemberId,
-    { minSlot, slot }: { readonly minSlot: Slot; readonly slot: Slot },
-  ): Promise<Transfer | null> {
-    const known = this.#transfers.get(from);
-    if (known !== undefined && slot !== 0 && known.reader.handle.slot === slot) return known;
-    await this.#end(from);
+  async #begin(from: MemberId, { minSlot, slot }: Request): Promise<Transfer | null> {
     if (this.#transfers.size >= MAX_TRANSFERS) return null;
     const reader = await this.#storage.openSnapshot();
     // A transfer can resume after a pause or a restart of this member, as long as its snapshot is still the newest.
@@ -118,23 +131,15 @@ export class SnapshotServer {
       if (!replaced) this.#port.requestSnapshot();
       return null;
     }
-    const nowMs = this.#port.nowMs();
-    const transfer = { reader, startedAtMs: nowMs, usedAtMs: nowMs };
+    const transfer = { reader, usedAtMs: this.#port.nowMs(), next: 0, end: 0, sending: false };
     this.#transfers.set(from, transfer);
-    this.#reportWanted();
     return transfer;
-  }
-
-  #reportWanted(): void {
-    const slots = [...this.#transfers.values()].map(({ reader }) => reader.handle.slot);
-    this.#port.wanted(slots.length === 0 ? null : (Math.min(...slots) as Slot));
   }
 
   async #end(peer: MemberId): Promise<void> {
     const transfer = this.#transfers.get(peer);
     if (transfer === undefined) return;
     this.#transfers.delete(peer);
-    this.#reportWanted();
     await transfer.reader.close();
   }
 
@@ -142,7 +147,7 @@ export class SnapshotServer {
   async tick(): Promise<void> {
     const nowMs = this.#port.nowMs();
     for (const [peer, transfer] of this.#transfers) {
-      if (nowMs - transfer.usedAtMs > IDLE_MS && !this.#busy.has(peer)) await this.#end(peer);
+      if (nowMs - transfer.usedAtMs > IDLE_MS && !transfer.sending) await this.#end(peer);
     }
   }
 

@@ -46,15 +46,6 @@ export class SnapshotTaker {
     this.#requested = true;
   }
 
-  get isRequested(): boolean {
-    return this.#requested;
-  }
-
-  /** Whether the log has reached its maximum size. */
-  get isOverdue(): boolean {
-    return this.#port.bytesSinceSnapshot() >= this.#pace.maxLogBytes;
-  }
-
   get running(): Promise<void> | null {
     return this.#running;
   }

@@ -16,6 +16,9 @@ export class SegmentList {
   readonly #segments: SegmentEntry[];
   /** Settles when the last cut has ended. Cuts run one at a time. */
   #cutting: Promise<void> = Promise.resolve();
+  #cutThrough = 0;
+  /** No cut deletes an entry above this slot. */
+  keptAbove = Infinity;
 
   constructor(fileSystem: FileSystem, folder: string, segments: readonly SegmentEntry[]) {
     this.#fileSystem = fileSystem;
@@ -29,6 +32,11 @@ export class SegmentList {
 
   get bytes(): number {
     return this.#segments.reduce((sum, segment) => sum + segment.sizeBytes, 0);
+  }
+
+  /** Entries up to this slot may be deleted at any moment, or are gone. */
+  get cutThrough(): number {
+    return this.#cutThrough;
   }
 
   add(segment: SegmentEntry): void {
@@ -51,13 +59,26 @@ export class SegmentList {
     return null;
   }
 
+  /** Like `find`, but adds the runs that follow in the same file, as long as all of it fits in `maxBytes`. */
+  findMany(fromSlot: number, throughSlot: number, maxBytes: number): SlotRun | null {
+    let run = this.find(fromSlot, throughSlot);
+    while (run !== null && run.lastSlot < throughSlot && run.end - run.offset < maxBytes) {
+      const next = this.find(run.lastSlot + 1, throughSlot);
+      if (next?.segment !== run.segment || next.offset < run.offset || next.end - run.offset > maxBytes) break;
+      run = { ...run, lastSlot: next.lastSlot, end: Math.max(run.end, next.end) };
+    }
+    return run;
+  }
+
   /**
    * Deletes the oldest segments up to the first one that has an entry above `slot`. Segment `before` and later ones are
    * kept, because the durable header of `before` repeats the promises in the deleted segments (rule 21, promise
    * outlives the log). Each deletion is durable before the next one, so that a crash leaves no gap in the log.
    */
   cut(slot: number, before: number): Promise<void> {
-    const done = this.#cutting.then(() => this.#cut(slot, before));
+    const through = Math.min(slot, this.keptAbove);
+    this.#cutThrough = Math.max(this.#cutThrough, through);
+    const done = this.#cutting.then(() => this.#cut(through, before));
     this.#cutting = done.catch(() => {});
     return done;
   }

@@ -4,6 +4,7 @@ import { SynodError } from "../../errors/synod-error.ts";
 import { checkNamed } from "../../node/members/bootstrap-check.ts";
 import { Member } from "../../node/member.ts";
 import type { MemberObserver } from "../../node/member-parts.ts";
+import { LARGE_MEMORY, type MemoryPlan } from "../../node/memory/memory-plan.ts";
 import { PEER_CODEC, type PeerCodec } from "../../node/peers/peer-codec.ts";
 import { CHECKSUM, DISK, FORWARD, FORWARDED, HEALTH, PAXOS, type PeerMessage } from "../../node/peers/peer-messages.ts";
 import { restoreState } from "../../node/apply/restore-state.ts";
@@ -40,6 +41,7 @@ export interface MachineOptions {
   readonly segmentBytes: number;
   readonly snapshotBytes: number;
   readonly snapshotPartBytes?: number;
+  readonly memory?: MemoryPlan;
   /** How long a sync takes now, in milliseconds. Infinity while the disk hangs. */
   readonly syncMs: (machine: number) => number;
   /** How long any other disk call takes. Usually 0. */
@@ -258,6 +260,7 @@ export class Machine {
       thrifty: this.#options.thrifty ?? false,
       snapshotBytes,
       snapshotPartBytes,
+      memory: this.#options.memory ?? LARGE_MEMORY,
       links: {
         send: (to, bytes, _, sent) => this.#send(memberNumber(to), bytes, sent),
         queuedBytes: (to) => this.#options.network().queuedBytes(this.number, memberNumber(to)),
@@ -332,6 +335,10 @@ export class Machine {
         world.expectPromises();
         checker.countEffect("logRead");
         return storage.readValues(fromSlot, throughSlot, maxBytes);
+      },
+      keepLog: (above) => {
+        world.expectPromises();
+        storage.keepLog(above);
       },
       writeSnapshot: async (handle, chunks) => {
         world.expectPromises();

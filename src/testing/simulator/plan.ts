@@ -93,7 +93,10 @@ export interface Plan {
   readonly stepMs: number;
   /** The rate of each machine's clock, relative to simulated time. */
   readonly clockRates: readonly number[];
-  readonly limits: Pick<Limits, "retainedLogBytes" | "maxMessageBytes" | "maxUnchosenBytes" | "maxChosenBytes">;
+  readonly limits: Pick<
+    Limits,
+    "retainedLogBytes" | "maxMessageBytes" | "maxUnchosenBytes" | "maxChosenBytes" | "maxAheadBytes"
+  >;
   readonly thrifty: boolean;
   /**
    * Limits on sessions and their results. Idempotency keys keep the production limits, because an expired key may
@@ -198,6 +201,7 @@ function drawFastPlan(seed: number): FastPlan {
       maxMessageBytes: random.pick([500, 100_000]),
       maxUnchosenBytes: random.pick([4_000, 16_000_000]),
       maxChosenBytes: new SeededRandom(seed ^ 0x9b05688c).pick([0, 0, 2_000, DEFAULT_LIMITS.maxChosenBytes]),
+      maxAheadBytes: seed % 2 === 0 ? 2_000 : DEFAULT_LIMITS.maxAheadBytes,
     },
     thrifty: new SeededRandom(seed ^ 0x32440304).pick([false, true]),
     stateLimits: drawStateLimits(seed),

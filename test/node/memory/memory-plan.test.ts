@@ -16,9 +16,9 @@ describe("the division of a member's memory", () => {
     fc.assert(
       fc.property(fc.integer({ min: 192, max: 2 ** 20 }), fc.integer({ min: 64, max: 8_192 }), (mib, heapMib) => {
         const plan = planMemory(mib * MIB, heapMib * MIB);
-        const { quotaBytes, logBytes, wantedLogBytes, writesBytes, clientsBytes } = plan;
-        expect(quotaBytes + logBytes + wantedLogBytes + writesBytes).toBeLessThan((mib - 96) * MIB);
-        expect(quotaBytes + logBytes + wantedLogBytes + clientsBytes).toBeLessThan((mib - 120) * MIB);
+        const { quotaBytes, logBytes, aheadBytes, writesBytes, clientsBytes } = plan;
+        expect(quotaBytes + logBytes + aheadBytes + writesBytes).toBeLessThan((mib - 96) * MIB);
+        expect(quotaBytes + logBytes + aheadBytes + clientsBytes).toBeLessThan((mib - 120) * MIB);
         expect(quotaBytes).toBeLessThanOrEqual(heapMib * MIB);
         for (const bytes of Object.values(plan)) expect(Number.isSafeInteger(bytes) && bytes >= 4 * MIB).toBe(true);
       }),

@@ -7,7 +7,7 @@ import { ballot, commands } from "../../paxos/lone-core.ts";
 
 const CATCH_UP: LogRead = {
   peer: memberIdOf(2),
-  request: { type: "catchUp", fromSlot: slot(1) },
+  request: { type: "catchUp", fromSlot: slot(1), gap: false },
   throughSlot: slot(9),
   maxBytes: 100,
 };

@@ -24,6 +24,7 @@ it("a member fetches a snapshot from another peer once the first has not answere
       limits: () => DEFAULT_STATE_LIMITS,
       busy: () => false,
       workSinceSnapshot: () => 0,
+      laggingThrough: () => null,
     } as never,
   );
   snapshots.fetch(GONE, slot(5));
@@ -39,35 +40,46 @@ it("a member fetches a snapshot from another peer once the first has not answere
   expect(asked.at(-1)).toBe(OTHER);
 });
 
+const GIB = 1024 ** 3;
+
 it.each([
-  { hasEvicted: true, bytesSinceSnapshot: 150, waits: true },
-  { hasEvicted: true, bytesSinceSnapshot: 200, waits: false },
-  { hasEvicted: false, bytesSinceSnapshot: 150, waits: false },
+  { logBytes: 1_000, snapshotBytes: 9, full: false, kept: [5, 3] },
+  { logBytes: GIB, snapshotBytes: GIB, full: false, kept: [5, 3] },
+  { logBytes: GIB, snapshotBytes: 9, full: false, kept: [5, null] },
+  { logBytes: 1_000, snapshotBytes: 9, full: true, kept: [5, null] },
 ])(
-  "during a long transfer, a new snapshot waits while the log has room and is only on disk: %j",
-  async ({ hasEvicted, bytesSinceSnapshot, waits }) => {
-    let nowMs = 0;
+  "a snapshot never waits for peers, and the disk keeps their log while it has room: %j",
+  async ({ kept, ...later }) => {
     let attempts = 0;
-    const reader = { handle: snapshotHandle(5), size: 9, read: async () => new Uint8Array(1) };
-    const storage = { stats: () => ({ bytesSinceSnapshot, snapshotBytes: 9 }), openSnapshot: async () => reader };
+    let lagging: number | null = null;
+    const told: unknown[] = [];
+    const stats = { bytesSinceSnapshot: 200, logBytes: 0, snapshotBytes: 9, full: false };
+    const reader = { handle: snapshotHandle(5), size: 9, read: async () => new Uint8Array() };
+    const storage = {
+      stats: () => stats,
+      openSnapshot: async () => reader,
+      keepLog: (above: unknown) => told.push(above),
+    };
     const snapshots = new MemberSnapshots(
-      { storage: storage as never, clock: { nowMs: () => nowMs } as never, snapshotBytes: 100, maxLogBytes: 200 },
+      { storage: storage as never, clock: { nowMs: () => 0 } as never, snapshotBytes: 100, maxLogBytes: 200 },
       {
         send: () => {},
-        wanted: () => {},
+        kept: () => {},
         busy: () => false,
         workSinceSnapshot: () => 0,
-        hasEvicted: () => hasEvicted,
+        laggingThrough: () => lagging,
         freeze: () => {
           attempts += 1;
           return null;
         },
       } as never,
     );
-    snapshots.take(OTHER, { type: "snapshotRequest", minSlot: slot(5), slot: slot(0), offset: 0 });
+    snapshots.take(OTHER, { type: "snapshotRequest", minSlot: slot(5), slot: slot(0), offset: 0, length: 0 });
     await new Promise((resolve) => setImmediate(resolve));
-    nowMs = 60_000;
     snapshots.tick();
-    expect(attempts).toBe(waits ? 0 : 1);
+    lagging = 3;
+    Object.assign(stats, later);
+    snapshots.tick();
+    expect([attempts, told]).toEqual([2, kept]);
   },
 );

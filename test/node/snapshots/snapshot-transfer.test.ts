@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
-import { slot, type Slot } from "../../../src/paxos/ids.ts";
+import { slot } from "../../../src/paxos/ids.ts";
 import type { SnapshotHandle } from "../../../src/paxos/records.ts";
 import type { PeerMessage } from "../../../src/node/peers/peer-messages.ts";
 import { SnapshotFetch } from "../../../src/node/snapshots/snapshot-fetch.ts";
-import { SNAPSHOT_PART_BYTES, SnapshotServer } from "../../../src/node/snapshots/snapshot-server.ts";
+import { SnapshotServer } from "../../../src/node/snapshots/snapshot-server.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../src/scenario/names.ts";
 import { encodeCommand } from "../../../src/state/commands.ts";
 import { StateMachine } from "../../../src/state/state-machine.ts";
@@ -14,6 +14,8 @@ const SERVER = memberIdOf(1);
 const FETCHER = memberIdOf(2);
 const VALUES = 8;
 const VALUE_BYTES = 100_000;
+/** The snapshot has about 80 parts, and a window has 16. */
+const PART_BYTES = 10_000;
 
 interface StoredSnapshot {
   readonly handle: SnapshotHandle;
@@ -64,7 +66,8 @@ class Transfer {
   readonly toServer: PeerMessage[] = [];
   readonly toFetcher: PeerMessage[] = [];
   readonly installed: SnapshotHandle[] = [];
-  readonly wanted: (number | null)[] = [];
+  /** The bytes of all parts that the server sent. */
+  sentBytes = 0;
   readonly pauses: (() => void)[] = [];
   readonly written: Uint8Array[] = [];
   /** Whether the fetching member's disk has verified the snapshot. */
@@ -77,6 +80,7 @@ class Transfer {
     this.server = this.newServer();
     this.fetch = new SnapshotFetch(
       {
+        partBytes: PART_BYTES,
         nowMs: () => this.nowMs,
         send: (_to, message) => void this.toServer.push(message),
         write: async (_handle, chunks) => {
@@ -98,11 +102,13 @@ class Transfer {
   newServer(): SnapshotServer {
     const storage = { openSnapshot: async () => reader(this.stored.newest) } as Partial<Storage> as Storage;
     return new SnapshotServer(storage, {
-      partBytes: SNAPSHOT_PART_BYTES,
+      partBytes: PART_BYTES,
       nowMs: () => this.nowMs,
-      send: (_to, message) => void this.toFetcher.push(message),
+      send: (_to, message) => {
+        if (message.type === "snapshotChunk") this.sentBytes += message.bytes.length;
+        this.toFetcher.push(message);
+      },
       requestSnapshot: () => {},
-      wanted: (above: Slot | null) => void this.wanted.push(above),
       busy: () => this.busy,
       after: (_ms, task) => void this.pauses.push(task),
       failed: (error) => {
@@ -129,11 +135,30 @@ class Transfer {
 }
 
 describe("a snapshot transfer", () => {
-  it("requests each part after writing the previous one, and installs the whole snapshot", async () => {
+  it("has a window of parts on its way in each round trip, but no more, and installs the whole snapshot", async () => {
     const transfer = new Transfer();
-    await transfer.runToEnd();
-    expect(transfer.written.length).toBeGreaterThan(3);
+    let exchanges = 0;
+    for (; await transfer.exchange(); exchanges++) expect(transfer.toFetcher.length).toBeLessThanOrEqual(16);
+    expect(transfer.written.length).toBeGreaterThan(80);
+    expect(exchanges).toBeLessThan(16);
     expect(transfer.installed).toEqual([transfer.stored.newest.handle]);
+  });
+
+  it("sends nothing twice if parts take longer than its timeout", async () => {
+    const transfer = new Transfer();
+    do {
+      transfer.nowMs += 2_000;
+      transfer.fetch.tick();
+    } while (await transfer.exchange());
+    expect([transfer.installed.length, transfer.sentBytes]).toEqual([1, transfer.stored.newest.bytes.length]);
+  });
+
+  it.each([0, 7, 15])("requests part %i of a window again if it was lost", async (lost) => {
+    const transfer = new Transfer();
+    for (let steps = 0; steps < 3; steps++) await transfer.exchange();
+    expect(transfer.toFetcher.splice(lost, 1)).toHaveLength(1);
+    await transfer.runToEnd();
+    expect(Buffer.concat(transfer.written).equals(transfer.stored.newest.bytes)).toBe(true);
   });
 
   it("ignores repeated parts", async () => {
@@ -183,10 +208,10 @@ describe("a snapshot transfer", () => {
     it(`ignores a late part of ${which}, even at the expected offset`, async () => {
       const transfer = new Transfer(20);
       for (let steps = 0; steps < 4; steps++) await transfer.exchange();
-      const { offset } = transfer.toServer[0] as Extract<PeerMessage, { type: "snapshotRequest" }>;
+      const offset = Buffer.concat(transfer.written).length;
       expect(offset).toBeGreaterThan(0);
       const { handle, bytes } = stateAt(10).snapshot;
-      const late = bytes.subarray(offset, offset + VALUE_BYTES);
+      const late = bytes.subarray(offset, offset + PART_BYTES);
       transfer.fetch.take(SERVER, {
         type: "snapshotChunk",
         handle: { ...handle, slot: slot(as) },
@@ -261,9 +286,9 @@ describe("a snapshot transfer", () => {
   it("keeps the log above the snapshot until the peer stops asking", async () => {
     const transfer = new Transfer();
     await transfer.runToEnd();
-    expect(transfer.wanted).toEqual([10]);
+    expect(transfer.server.lowestSlot).toBe(10);
     transfer.nowMs += 11_000;
     await transfer.server.tick();
-    expect(transfer.wanted).toEqual([10, null]);
+    expect(transfer.server.lowestSlot).toBe(Infinity);
   });
 });

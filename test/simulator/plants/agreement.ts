@@ -137,7 +137,7 @@ export const AGREEMENT: readonly Plant[] = [
       {
         file: "paxos/acceptor.ts",
         replace:
-          "    const through = Math.min(this.#through, chosenThrough) as Slot;\n    return through < this.#from ? null : { from: this.#from, through };",
+          "    const through = Math.min(this.#through, this.#announcedThrough) as Slot;\n    return through < this.#from ? null : { from: this.#from, through };",
         by: `    const { log } = this.#context;
     let through = log.chosenThrough;
     while (through < chosenThrough && log.get(through + 1) !== undefined) through = (through + 1) as Slot;

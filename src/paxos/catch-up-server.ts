@@ -1,0 +1,116 @@
+import { assert } from "../codec/assert.ts";
+import type { Acceptor } from "./acceptor.ts";
+import type { Context } from "./context.ts";
+import type { MemberId, Slot } from "./ids.ts";
+import type { CatchUp, ValueBytes } from "./messages.ts";
+import { SendWindow } from "./send-window.ts";
+
+/** The chosen entries on their way to one peer. */
+interface Stream {
+  readonly window: SendWindow;
+  /** The first slot that the peer lacked at its latest request. `from <= next`. */
+  from: Slot;
+  /** The next slot to send. */
+  next: Slot;
+  /** The last slot to send, once it is chosen. */
+  through: number;
+}
+
+/**
+ * Streams chosen entries to peers that lack them, from memory or from the disk. It stops when `maxInflightBytes` are on
+ * their way to a peer, and each request acknowledges what has arrived. Entries are sent again only if the peer reports
+ * a gap.
+ */
+export class CatchUpServer {
+  readonly #context: Context;
+  readonly #acceptor: Acceptor;
+  readonly #streams = new Map<MemberId, Stream>();
+
+  constructor(context: Context, acceptor: Acceptor) {
+    this.#context = context;
+    this.#acceptor = acceptor;
+  }
+
+  /** Handles a request. Slots above `through`, if it is given, reach the peer in accepts. */
+  answer(peer: MemberId, { fromSlot, gap, through = Infinity }: CatchUp & { readonly through?: number }): void {
+    const known = gap ? undefined : this.#streams.get(peer);
+    const stream = known ?? { window: new SendWindow(), from: fromSlot, next: fromSlot, through };
+    this.#streams.set(peer, stream);
+    const acknowledges = fromSlot > stream.from && fromSlot <= stream.next;
+    stream.window.acknowledge(fromSlot - 1);
+    stream.from = fromSlot;
+    stream.next = Math.max(stream.next, fromSlot) as Slot;
+    stream.through = through;
+    if (this.#pump(peer, stream) || acknowledges) return;
+    // The empty message arrives after all earlier ones. It shows the peer whether one of them was lost.
+    this.#send(peer, stream, []);
+  }
+
+  /** Continues a stream with values from the disk. There are none if a snapshot has replaced them. */
+  answerFromDisk(peer: MemberId, { fromSlot }: CatchUp, values: readonly ValueBytes[]): void {
+    const stream = this.#streams.get(peer);
+    if (stream === undefined) return;
+    if (stream.next === fromSlot && values.length === 0) return this.#offerSnapshot(peer, fromSlot);
+    if (stream.next === fromSlot)
+      for (const part of split(values, this.#context.limits.maxMessageBytes)) this.#send(peer, stream, part);
+    this.#pump(peer, stream);
+  }
+
+  /** Whatever was on its way to `peer` is lost. */
+  linkChanged(peer: MemberId): void {
+    this.#streams.delete(peer);
+  }
+
+  /** Fills the window. Returns false if the peer gets no message from this. */
+  #pump(peer: MemberId, stream: Stream): boolean {
+    const { log, limits, outbox } = this.#context;
+    const through = Math.min(stream.through, log.chosenThrough);
+    const first = stream.next;
+    while (stream.next <= through && stream.window.bytes < limits.maxInflightBytes) {
+      if (stream.next > log.cutThrough) {
+        const values = log.slice(stream.next, through, limits.maxMessageBytes).map((entry) => entry.value);
+        assert(values.length > 0, "every chosen slot above the cut is in memory");
+        this.#send(peer, stream, values);
+        continue;
+      }
+      const request = { type: "catchUp", fromSlot: stream.next, gap: false } as const;
+      const throughSlot = Math.min(through, log.cutThrough) as Slot;
+      // One read runs at a time, and takes several turns. So it covers more than one message.
+      const maxBytes = Math.ceil(limits.maxInflightBytes / 2);
+      if (log.isOnlyOnDisk(stream.next)) outbox.readLog({ peer, request, throughSlot, maxBytes });
+      else this.#offerSnapshot(peer, log.snapshotSlot);
+      return true;
+    }
+    return stream.next > first;
+  }
+
+  #offerSnapshot(peer: MemberId, snapshotSlot: Slot): void {
+    this.#context.outbox.send(peer, { type: "needsSnapshot", snapshotSlot });
+  }
+
+  #send(peer: MemberId, stream: Stream, values: readonly ValueBytes[]): void {
+    const { log, outbox } = this.#context;
+    const { promised } = this.#acceptor;
+    const fromSlot = stream.next;
+    outbox.send(peer, { type: "chosenEntries", promised, fromSlot, values, chosenThrough: log.chosenThrough });
+    if (values.length === 0) return;
+    stream.next = (fromSlot + values.length) as Slot;
+    const bytes = values.reduce((sum, value) => sum + value.length, 0);
+    stream.window.add((stream.next - 1) as Slot, bytes);
+  }
+}
+
+/** Groups values in order, so that each group has at most `maxBytes` or only one value. */
+function split(values: readonly ValueBytes[], maxBytes: number): ValueBytes[][] {
+  const groups: ValueBytes[][] = [];
+  let bytes = Infinity;
+  for (const value of values) {
+    bytes += value.length;
+    if (bytes > maxBytes) {
+      groups.push([]);
+      bytes = value.length;
+    }
+    groups.at(-1)?.push(value);
+  }
+  return groups;
+}
