@@ -196,10 +196,12 @@ export class NodeService implements Service {
       if (error !== null) done(this.#explain(error));
       else answerInTurns(job ?? new Job(this.#ownLane), () => member.state, query, done);
     };
-    // A lagging member may not have reached this revision yet.
-    const mayLag = query.type === "range" && query.revision > member.state.revision;
-    if (consistency === "local" && !mayLag) return member.readLocally(finish);
-    member.read(finish);
+    if (consistency !== "local") return member.read(finish);
+    member.readLocally((error) => {
+      // A lagging member may not have reached this revision yet.
+      if (error === null && query.type === "range" && query.revision > member.state.revision) member.read(finish);
+      else finish(error);
+    });
   }
 
   async backup(_only?: "keyspace", consistency: Consistency = "linearizable"): Promise<Backup> {

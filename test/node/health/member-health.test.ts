@@ -121,6 +121,27 @@ describe("a leader that cannot commit", () => {
   });
 });
 
+it("an entry that a member dropped while its disk hung is chosen when the disk returns", async () => {
+  const { cluster, leader, healthy } = await withHungDisk(3);
+  healthy.kill();
+  expect(await cluster.put(leader)).not.toBe("ok");
+  const { lastSlot } = memberOf(leader).status();
+  cluster.syncMs.clear();
+  await cluster.pass(10_000);
+  expect(memberOf(leader).appliedSlot).toBeGreaterThanOrEqual(lastSlot);
+  expect(healthOf(leader)).toEqual(READY);
+});
+
+it("a member without a leader writes no probes, because they would hide that its volume was restored", async () => {
+  const cluster = new SimulatedCluster(3);
+  const [leader, one, alone] = await cluster.elect();
+  for (const machine of [leader, one]) machine.kill();
+  await cluster.pass(2_000);
+  const { records } = alone;
+  await cluster.pass(10_000);
+  expect(alone.records).toBe(records);
+});
+
 describe("a follower that is behind", () => {
   it("is not ready until it has caught up, however few slots it lacks", async () => {
     const cluster = new SimulatedCluster(3);
@@ -130,7 +151,11 @@ describe("a follower that is behind", () => {
     const { revision } = memberOf(leader).state;
     cluster.latencyMs = 30;
     behind.start();
-    await cluster.pass(60_000, () => behind.member?.health().ready === true);
+    const listed = (): boolean | undefined =>
+      memberOf(leader)
+        .membersView()
+        .progress.find(({ memberId }) => memberId === idOf(behind))?.caughtUp;
+    await cluster.pass(60_000, () => behind.member?.health().ready === true || listed() === true);
     expect([healthOf(behind), memberOf(behind).state.revision]).toEqual([READY, revision]);
   });
 });

@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { slot } from "../../../src/paxos/ids.ts";
 import { encodeValue } from "../../../src/paxos/value.ts";
 import { del, put } from "../../state/helpers.ts";
@@ -41,4 +41,16 @@ it("a follower with scarce space ignores proposals that grow the state, and acce
 
 it("a member immediately reports a full disk and its number of records to its peers", () => {
   expect(onFullDisk(false).sent.at(-1)).toEqual({ type: "disk", records: 41, full: true });
+});
+
+it("an idle member takes a snapshot every six hours, so that its probes do not fill the disk", async () => {
+  const writeSnapshot = vi.fn<() => Promise<void>>(async () => {});
+  const lone = new LoneMember({ writeSnapshot });
+  const values = [encodeValue({ kind: "barrier", ballot: BALLOT })];
+  const entries = { promised: BALLOT, fromSlot: slot(1), values, chosenThrough: slot(1) };
+  await lone.receive({ type: "paxos", message: { type: "chosenEntries", ...entries } });
+  for (let hour = 0; hour < 5; hour++) await lone.passes(3_600_000);
+  expect(writeSnapshot).not.toHaveBeenCalled();
+  for (let hour = 0; hour < 2; hour++) await lone.passes(3_600_000);
+  expect(writeSnapshot).toHaveBeenCalledOnce();
 });
