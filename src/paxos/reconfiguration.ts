@@ -214,7 +214,9 @@ export class Reconfiguration {
 
   #isAlive(progress: Progress | undefined): boolean {
     const { nowMs, timeouts } = this.#context;
-    return progress?.heard === true && nowMs - progress.heardAtMs <= timeouts.contactMs(progress.peer);
+    return (
+      progress?.heard === true && progress.linkUp && nowMs - progress.heardAtMs <= timeouts.contactMs(progress.peer)
+    );
   }
 
   /** Whether a member is in contact, works, and has caught up well enough to vote (rule 17, learner first). */

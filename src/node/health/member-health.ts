@@ -126,6 +126,8 @@ export class MemberHealth {
 
   linkUp(peer: MemberId): void {
     this.#peers.set(peer, { report: null, missedReports: 0 });
+    // The peer may have missed a lot. Its first report will tell.
+    this.#core.step({ type: "health", member: peer, works: true, behind: true });
     this.#report("ifChanged");
     if (this.#told !== null) this.#port.send(peer, { type: "health", ...this.#told, hears: true });
   }
