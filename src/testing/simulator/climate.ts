@@ -19,7 +19,7 @@ const FAST: Period = { fromMs: 0, roundTripMs: [0], mbits: [Infinity], syncMs: [
 export const FAST_CLIMATE: Climate = [FAST];
 const BYTES_PER_MS_AT_ONE_MBIT = 125;
 /** The share of seeds with a fast climate. Those runs get the most done, so they find most bugs of safety. */
-const FAST_SHARE = 1;
+const FAST_SHARE = 0.8;
 /** A drawn climate changes within this time from the start. */
 const CHANGES_WITHIN_MS = 20_000;
 

@@ -157,9 +157,10 @@ export function drawPlan(wholeSeed: number, { climate: wanted, ...overrides }: P
   return override(stepMs === 0 && spell !== "backlog" ? plan : withRealSizes(plan), overrides);
 }
 
+/** A spell takes as long as the rest of a run, and a backlog several times as long. So most runs have none. */
 function drawSpell(seed: number): Spell {
   const random = new SeededRandom(seed ^ 0x45282238);
-  if (random.chance(1)) return "none";
+  if (random.chance(0.8)) return "none";
   return random.chance(0.1) ? "backlog" : random.pick(["partition", "hungDisk", "noQuorum"]);
 }
 
