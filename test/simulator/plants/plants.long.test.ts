@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { likelySeeds } from "./likely-seeds.ts";
 import { MAX_SEEDS } from "./plant.ts";
 import { HARMLESS, PLANTS } from "./plants.ts";
 import { failingScenarios, failingTests, findSeed, readFindings } from "./search.ts";
@@ -21,7 +22,7 @@ const HARMLESS_SEEDS = 10;
 describe("a planted bug", () => {
   it.each(bySeed)("$name (rule $rule) is found by the simulator", { timeout: SEARCH_MS }, async ({ name }) => {
     const known = findings[name]?.seed as number;
-    const finding = (await findSeed(name, known, 1)) ?? (await findSeed(name, 1, MAX_SEEDS));
+    const finding = await findSeed(name, likelySeeds(known, MAX_SEEDS));
     process.stdout.write(`${name}: seed ${finding?.seed}, ${finding?.checker}: ${finding?.violation}\n`);
     expect(finding).not.toBeNull();
     // docs/plants.md names this checker.
@@ -50,7 +51,7 @@ describe("a planted bug", () => {
     "$name, which only prepares the ground for others, does no harm",
     { timeout: SEARCH_MS },
     async ({ name }) => {
-      expect(await findSeed(name, 1, HARMLESS_SEEDS)).toBeNull();
+      expect(await findSeed(name, likelySeeds(null, HARMLESS_SEEDS))).toBeNull();
     },
   );
 });

@@ -2,10 +2,12 @@ import { AGREEMENT } from "./agreement.ts";
 import { CLIENTS } from "./clients.ts";
 import { COORDINATION } from "./coordination.ts";
 import { DURABILITY } from "./durability.ts";
+import { HEALTH } from "./health.ts";
 import { LEADERSHIP } from "./leadership.ts";
 import { LED_COMMAND } from "./led-patches.ts";
 import { MEMBERSHIP } from "./membership.ts";
 import type { Plant } from "./plant.ts";
+import { SPEED } from "./speed.ts";
 
 export const PLANTS: readonly Plant[] = [
   ...AGREEMENT,
@@ -14,6 +16,8 @@ export const PLANTS: readonly Plant[] = [
   ...MEMBERSHIP,
   ...CLIENTS,
   ...COORDINATION,
+  ...SPEED,
+  ...HEALTH,
 ];
 
 /** Patches that only prepare the ground for others. With these alone, no seed may fail. */

@@ -2,9 +2,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
-import { MAX_SEEDS } from "./plant.ts";
+import { likelySeeds } from "./likely-seeds.ts";
+import { MAX_SEEDS, type Plant } from "./plant.ts";
 import { PLANTS } from "./plants.ts";
 import type { Finding } from "./finding.ts";
 import { traceList } from "./trace-list.ts";
@@ -17,17 +18,15 @@ export function readFindings(): Record<string, Finding> {
   return JSON.parse(readFileSync(FILE, "utf8")) as Record<string, Finding>;
 }
 
-/** Runs `count` seeds starting at `from` with one bug planted, until one fails. Null if all pass. */
-export async function findSeed(
-  name: string,
-  from: number,
-  count: number,
-): Promise<{ seed: number; checker: string; violation: string } | null> {
-  return (await probe([name, "seeds", String(from), String(count)])) as {
-    seed: number;
-    checker: string;
-    violation: string;
-  } | null;
+interface FoundSeed {
+  readonly seed: number;
+  readonly checker: string;
+  readonly violation: string;
+}
+
+/** Runs seeds with one bug planted, until one fails. Null if all pass. */
+export async function findSeed(name: string, seeds: readonly number[]): Promise<FoundSeed | null> {
+  return (await probe([name, "seeds", ...seeds.map(String)])) as FoundSeed | null;
 }
 
 /** The scenarios that fail with the bug. */
@@ -86,28 +85,48 @@ export function writeFindings(findings: Readonly<Record<string, Finding>>): void
   writeFileSync(PAGE, `${page}${HEADING}\n${traceList(findings)}`);
 }
 
-/**
- * `node test/simulator/plants/search.ts [NAME …]`: searches for the first seed that finds each bug, and records it.
- * Format the page afterwards.
- */
-async function main(names: readonly string[], most: number): Promise<void> {
-  const findings = readFindings();
-  for (const { name, rule, test } of PLANTS.filter((plant) => names.length === 0 || names.includes(plant.name))) {
-    const found = await findSeed(name, 1, most);
-    const scenarios = found === null ? await failingScenarios(name) : [];
-    const tests = found === null && scenarios.length === 0 && test !== undefined ? await failingTests(name, test) : [];
-    findings[name] = {
-      seed: found?.seed ?? null,
-      checker: found?.checker ?? (tests.length > 0 ? "test" : "scenario"),
-      scenarios,
-      ...(tests.length > 0 ? { tests } : {}),
-    };
-    writeFindings(findings);
-    const without = `no seed; scenarios: ${scenarios.join(", ")}; tests: ${tests.join(", ")}`;
-    process.stdout.write(
-      `${name} (rule ${rule}): ${found === null ? without : `seed ${found.seed}, ${found.checker}: ${found.violation}`}\n`,
-    );
-  }
+/** What finds the bug if no seed does; null if nothing does. */
+async function findWithoutSeed({ name, test }: Plant): Promise<Finding | null> {
+  const scenarios = await failingScenarios(name);
+  if (scenarios.length > 0) return { seed: null, checker: "scenario", scenarios };
+  const tests = test === undefined ? [] : await failingTests(name, test);
+  return tests.length > 0 ? { seed: null, checker: "test", scenarios, tests } : null;
 }
 
-if (import.meta.main) await main(process.argv.slice(2), Number(process.env["SYNOD_PLANT_SEEDS"] ?? MAX_SEEDS));
+async function findWithSeed({ name }: Plant, seeds: readonly number[]): Promise<Finding | null> {
+  const found = await findSeed(name, seeds);
+  if (found === null) return null;
+  process.stdout.write(`${name}: attempt ${seeds.indexOf(found.seed) + 1}, ${found.violation}\n`);
+  return { seed: found.seed, checker: found.checker, scenarios: [] };
+}
+
+/** Begins with what found the bug before. A search without success runs all `most` seeds, which is slow. */
+async function find(plant: Plant, before: Finding | undefined, most: number): Promise<Finding | null> {
+  const seeds = likelySeeds(before?.seed ?? null, most);
+  if (before?.seed === null) return (await findWithoutSeed(plant)) ?? (await findWithSeed(plant, seeds));
+  return (await findWithSeed(plant, seeds)) ?? (await findWithoutSeed(plant));
+}
+
+/**
+ * `node test/simulator/plants/search.ts [NAME …]`: searches for what finds each bug, on all cores, and records it. A
+ * bug that nothing finds keeps its old finding, and the exit code is 1. Format the page afterwards.
+ */
+async function main(names: readonly string[], most: number, jobs: number): Promise<void> {
+  const findings = readFindings();
+  const left = PLANTS.filter((plant) => names.length === 0 || names.includes(plant.name));
+  const work = async (): Promise<void> => {
+    for (let plant = left.shift(); plant !== undefined; plant = left.shift()) {
+      const finding = await find(plant, findings[plant.name], most);
+      if (finding === null) process.exitCode = 1;
+      else writeFindings(Object.assign(findings, { [plant.name]: finding }));
+      const result = finding === null ? "NOT FOUND" : `${finding.checker}, seed ${finding.seed ?? "none"}`;
+      process.stdout.write(`${plant.name} (rule ${plant.rule}): ${result}\n`);
+    }
+  };
+  await Promise.all(Array.from({ length: jobs }, work));
+}
+
+if (import.meta.main) {
+  const { SYNOD_PLANT_SEEDS = MAX_SEEDS, SYNOD_PLANT_JOBS = availableParallelism() } = process.env;
+  await main(process.argv.slice(2), Number(SYNOD_PLANT_SEEDS), Number(SYNOD_PLANT_JOBS));
+}

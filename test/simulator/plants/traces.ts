@@ -331,4 +331,41 @@ export const TRACES: readonly Trace[] = [
     trace: "1,000 slots of 1 MiB are in flight, and a promise with all of them exceeds the frame limit.",
     plants: ["promise-in-one-message", "unchosen-without-a-bound"],
   },
+  {
+    rule: "7",
+    trace: "Every sync takes 250 ms. A campaign needs two in a row, and times out before the second ends.",
+    plants: ["campaign-ignores-slow-disks"],
+  },
+  {
+    rule: "11",
+    trace: "A follower asks again for a read index before the reply can arrive, and then drops that reply.",
+    plants: ["late-read-index-is-dropped"],
+  },
+  {
+    rule: "9a",
+    trace: "A follower's disk hangs. It still answers heartbeats, and clients keep coming to it.",
+    plants: ["hung-follower-is-ready"],
+  },
+  {
+    rule: "9a",
+    trace: "One follower's disk hangs, and an operator removes the other follower. No write succeeds again.",
+    plants: ["hung-voter-counts-as-live"],
+  },
+  {
+    rule: "9a",
+    trace:
+      "One follower's disk hangs, and the other follower stops. The leader has contact with a quorum, and commits nothing.",
+    plants: ["leader-that-cannot-commit-is-ready"],
+  },
+  {
+    rule: "9a",
+    trace:
+      "A follower is 32 MiB behind, in a few large slots. It answers no read while it catches up over a slow link.",
+    plants: ["lag-is-counted-in-slots"],
+  },
+  {
+    rule: "11a",
+    trace: "A member restarts, and a client reads its state before the log is replayed.",
+    plants: ["read-before-the-replay"],
+  },
 ];
