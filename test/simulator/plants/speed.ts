@@ -31,4 +31,50 @@ export const SPEED: readonly Plant[] = [
       },
     ],
   },
+  {
+    name: "timeout-resends-entries",
+    rule: "26",
+    mistake: "A leader sends entries again when their acknowledgement is late, although the link has lost nothing.",
+    patches: [
+      {
+        file: "paxos/leader.ts",
+        replace: "progress.probed(nowMs);",
+        by: "progress.probed(nowMs);\n    progress.rewind(this.#resendFrom((through + 1) as Slot));",
+      },
+    ],
+  },
+  {
+    name: "one-part-per-round-trip",
+    rule: "26",
+    mistake: "A member that catches up gets the next entries, or the next part of a snapshot, only when it asks again.",
+    patches: [
+      {
+        file: "paxos/catch-up-server.ts",
+        replace: "stream.window.bytes < limits.maxInflightBytes",
+        by: "stream.window.isEmpty",
+      },
+      {
+        file: "paxos/catch-up-server.ts",
+        replace: "Math.ceil(limits.maxInflightBytes / 2)",
+        by: "limits.maxMessageBytes",
+      },
+      {
+        file: "node/snapshots/snapshot-fetch.ts",
+        replace: "this.#written + windowBytes",
+        by: "this.#written + Math.min(partBytes, windowBytes)",
+      },
+    ],
+  },
+  {
+    name: "writes-wait-for-a-lagging-member",
+    rule: "26",
+    mistake: "A leader takes no writes while it has to keep its log for a member that catches up.",
+    patches: [
+      {
+        file: "node/member.ts",
+        replace: "logFull: () => this.#logIsFull,",
+        by: "logFull: () => this.#logIsFull || this.#core.laggingThrough !== null,",
+      },
+    ],
+  },
 ];

@@ -368,4 +368,15 @@ export const TRACES: readonly Trace[] = [
     trace: "A member restarts, and a client reads its state before the log is replayed.",
     plants: ["read-before-the-replay"],
   },
+  {
+    rule: "26",
+    trace:
+      "Large values queue up on a link of 20 Mbit/s. The leader takes them for lost, and fills the link with copies.",
+    plants: ["timeout-resends-entries"],
+  },
+  {
+    rule: "26",
+    trace: "A member is 32 MiB behind, and far away. It must catch up at the speed of the link, and delay no write.",
+    plants: ["one-part-per-round-trip", "writes-wait-for-a-lagging-member"],
+  },
 ];

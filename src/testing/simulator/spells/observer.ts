@@ -58,13 +58,17 @@ export class Observer {
     await this.until(isSettled, bounds.noticeMs + withinMs, "not every member of a working quorum served");
   }
 
-  /** Expects every request at a member that must serve to succeed, for as long as it takes to judge health. */
+  /** Every request at a member that must serve now has to succeed, until the end of the next `hold`. */
+  expectServing(): void {
+    for (const machine of this.mustServe) this.#servingSinceMs.set(machine, this.#parts.world.nowMs);
+  }
+
+  /** Expects the members to serve for as long as it takes to judge their health. */
   async hold(): Promise<void> {
     const { world, bounds, voters } = this.#parts;
-    const serving = this.mustServe;
-    const doubtMs = serving.length < voters.length ? bounds.requestMs : 0;
+    const doubtMs = this.mustServe.length < voters.length ? bounds.requestMs : 0;
     const untilMs = world.nowMs + HONEST_WITHIN_MS + doubtMs + 2 * LOOK_MS;
-    for (const machine of serving) this.#servingSinceMs.set(machine, world.nowMs);
+    this.expectServing();
     while (world.nowMs < untilMs) await this.#look();
     this.#servingSinceMs.clear();
     while (!this.#progress.isDone) await this.#look();

@@ -86,6 +86,9 @@ async function buildBacklog({ voters, bounds, log }: SpellParts, observer: Obser
   };
   for (let writer = 0; writer < BACKLOG_WRITERS; writer++) write();
   await observer.until(() => open === 0, bounds.backlogMs, "the large writes did not end");
+  // The others go on serving while the follower catches up.
+  await observer.settle(bounds.recoveryMs);
+  observer.expectServing();
 }
 
 /** The removal of a working voter must be refused if the rest would need a hung disk for their quorum. */
