@@ -109,8 +109,10 @@ export class FolderStorage implements Storage {
   keepLog(above: Slot | null): void {
     const { log, segments, snapshots } = this.#parts;
     segments.keptAbove = above ?? Infinity;
+    // Without a snapshot, a start takes a missing first segment for damage, even if that segment held no entry.
+    if (this.#closed !== null || snapshots.newest === null) return;
     // The next snapshot tries again, and reports the error.
-    if (this.#closed === null) void segments.cut(snapshots.newest?.slot ?? 0, log.syncedSegment).catch(() => {});
+    void segments.cut(snapshots.newest.slot, log.syncedSegment).catch(() => {});
   }
 
   writeSnapshot(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void> {
