@@ -49,6 +49,14 @@ it("a small message waits behind a large one on a link with a bandwidth", async 
   ]);
 });
 
+it("an urgent message waits only for the bulk data that is inside the connection", async () => {
+  const { world, network, arrivals } = await linked("rtt=100,mbit=20");
+  network.send(1, 2, new Uint8Array(1_000_000), false, "bulk");
+  network.send(1, 2, new Uint8Array(1), false, "urgent");
+  await world.run(6_000);
+  expect(arrivals.map(({ afterMs }) => afterMs)).toEqual([200, 450]);
+});
+
 it("a climate changes at the time that it names", () => {
   const climate = parseClimate("sync=0/250+at=10,sync=1000");
   const syncs = (atMs: number): number[] => [1, 2, 3].map((machine) => syncMsOf(periodAt(climate, atMs), machine));

@@ -19,6 +19,7 @@ import { Violation } from "../../scenario/violation.ts";
 import type { StateLimits } from "../../state/limits.ts";
 import type { BootstrapRecord, Identity, Storage } from "../../storage/interface.ts";
 import { openStorage } from "../../storage/open.ts";
+import type { Lane } from "../../transport/send-queue.ts";
 import { MachineClock } from "./machine-clock.ts";
 import { MachineDisk } from "./machine-disk.ts";
 import type { Network } from "./network.ts";
@@ -262,7 +263,7 @@ export class Machine {
       snapshotPartBytes,
       memory: this.#options.memory ?? LARGE_MEMORY,
       links: {
-        send: (to, bytes, _, sent) => this.#send(memberNumber(to), bytes, sent),
+        send: (to, bytes, lane, sent) => this.#send(memberNumber(to), bytes, lane, sent),
         queuedBytes: (to) => this.#options.network().queuedBytes(this.number, memberNumber(to)),
         flush: () => {},
         setPeers: () => {},
@@ -374,12 +375,12 @@ export class Machine {
     };
   }
 
-  #send(to: number, bytes: Uint8Array, sent: PeerMessage): boolean {
+  #send(to: number, bytes: Uint8Array, lane: Lane, sent: PeerMessage): boolean {
     const { checker, network } = this.#options;
     if (this.#disk.wasRestored && !this.#mayTakePart(to, sent)) return false;
     if (sent.type === "paxos") checker.leaves(this.number, sent.message);
     else checker.sent(sent.type);
-    return network().send(this.number, to, bytes, sent.type === "paxos");
+    return network().send(this.number, to, bytes, sent.type === "paxos", lane);
   }
 
   /**

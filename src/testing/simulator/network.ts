@@ -1,3 +1,4 @@
+import type { Lane } from "../../transport/send-queue.ts";
 import { linkVersion } from "../../transport/handshake.ts";
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import { bytesPerMs, type Climate, FAST_CLIMATE, oneWayMs, periodAt } from "./climate.ts";
@@ -45,6 +46,8 @@ const OPENING_ROUND_TRIPS = 3;
 /** A link that delivers nothing is closed after this time. */
 const GIVE_UP_MS = 1_500;
 const MAX_DELAY_MS = 4_000;
+/** The bulk data that waits inside a connection takes at most one round trip plus this time. See `BulkWindow`. */
+const BUFFERED_MS = 50;
 
 interface Pair {
   up: boolean;
@@ -54,7 +57,8 @@ interface Pair {
 
 /**
  * Links between machines: one per pair, reopened whenever possible, over paths that can be cut in one direction. A link
- * with a bandwidth is an ordered queue, like a TCP connection: each message waits for all earlier ones.
+ * with a bandwidth is an ordered queue, like a TCP connection: each message waits for the earlier ones. As in the real
+ * transport, an urgent message overtakes the bulk data that has not entered the connection yet.
  */
 export class Network {
   readonly #world: World;
@@ -67,6 +71,8 @@ export class Network {
   readonly #cuts = new Map<number, number>();
   /** For each path, the earliest time at which the next in-order message may arrive. */
   readonly #lastArrivalMs: Float64Array;
+  /** The same for urgent messages that overtake. */
+  readonly #lastUrgentArrivalMs: Float64Array;
   /** For each path, when the last byte that is queued now will have left. */
   readonly #busyUntilMs: Float64Array;
   readonly #climate: Climate;
@@ -88,6 +94,7 @@ export class Network {
     const paths = (endpoints.length + 1) ** 2;
     this.#pairs = Array.from({ length: paths }, () => ({ up: false, connection: 0 }));
     this.#lastArrivalMs = new Float64Array(paths);
+    this.#lastUrgentArrivalMs = new Float64Array(paths);
     this.#busyUntilMs = new Float64Array(paths);
   }
 
@@ -145,6 +152,7 @@ export class Network {
     ] as const) {
       this.#busyUntilMs[this.#path(self, peer)] = 0;
       this.#lastArrivalMs[this.#path(self, peer)] = 0;
+      this.#lastUrgentArrivalMs[this.#path(self, peer)] = 0;
       if (this.#end(self).reachable) this.#end(self).linkDown(peer);
     }
     this.#connectLater(a, b);
@@ -160,7 +168,7 @@ export class Network {
    * link is a connection and duplicates nothing, and other requests between members, such as forwarded writes, rely on
    * that.
    */
-  send(from: number, to: number, bytes: Uint8Array, mayRepeat: boolean): boolean {
+  send(from: number, to: number, bytes: Uint8Array, mayRepeat: boolean, lane: Lane = "bulk"): boolean {
     const pair = this.#pair(from, to);
     if (!pair.up) return false;
     this.messages += 1;
@@ -168,9 +176,9 @@ export class Network {
     if (mayRepeat && lateness > 0 && this.#befalls("lateness", lateness)) this.#deliverLate(from, to, bytes);
     if (this.#cuts.size > 0 && this.#isCut(from, to)) return true;
     if (loss > 0 && this.#befalls("loss", loss)) return true;
-    this.#deliverLater(from, to, bytes, pair);
+    this.#deliverLater(from, to, bytes, lane);
     if (mayRepeat && repetition > 0 && this.#befalls("repetition", repetition))
-      this.#deliverLater(from, to, bytes, pair);
+      this.#deliverLater(from, to, bytes, lane);
     return true;
   }
 
@@ -195,23 +203,32 @@ export class Network {
     });
   }
 
-  #deliverLater(from: number, to: number, bytes: Uint8Array, pair: Pair): void {
-    const { latencyMs, jitterMs, reordering } = this.#faults();
+  #deliverLater(from: number, to: number, bytes: Uint8Array, lane: Lane): void {
+    const pair = this.#pair(from, to);
     const { connection } = pair;
-    const { nowMs } = this.#world;
-    const path = this.#path(from, to);
-    const period = periodAt(this.#climate, nowMs);
-    const rate = bytesPerMs(period, from, to);
-    const leftMs = Math.max(nowMs, this.#busyUntilMs[path] as number) + bytes.length / rate;
-    this.#busyUntilMs[path] = leftMs;
-    let arrivalMs = leftMs + oneWayMs(period, from, to) + latencyMs + jitterMs * this.#random.next() ** 3;
-    if (rate < Infinity || reordering === 0 || !this.#befalls("reordering", reordering)) {
-      arrivalMs = Math.max(arrivalMs, this.#lastArrivalMs[path] as number);
-      this.#lastArrivalMs[path] = arrivalMs;
-    }
+    const arrivalMs = this.#transmit(from, to, bytes.length, lane);
     this.#world.after(arrivalMs - this.#world.nowMs, () => {
       if (pair.connection === connection && this.#end(to).reachable) this.#end(to).receive(from, bytes);
     });
+  }
+
+  /** Queues `bytes` on a path, and returns when they arrive. */
+  #transmit(from: number, to: number, bytes: number, lane: Lane): number {
+    const { latencyMs, jitterMs, reordering } = this.#faults();
+    const { nowMs } = this.#world;
+    const path = this.#path(from, to);
+    const period = periodAt(this.#climate, nowMs);
+    const [rate, delayMs] = [bytesPerMs(period, from, to), oneWayMs(period, from, to)];
+    const queuedMs = Math.max(nowMs, this.#busyUntilMs[path] as number) + bytes / rate;
+    this.#busyUntilMs[path] = queuedMs;
+    const leftMs = lane === "urgent" ? Math.min(queuedMs, nowMs + 2 * delayMs + BUFFERED_MS) : queuedMs;
+    const earliestMs = leftMs + delayMs + latencyMs + jitterMs * this.#random.next() ** 3;
+    if (rate === Infinity && reordering > 0 && this.#befalls("reordering", reordering)) return earliestMs;
+    const before = leftMs < queuedMs ? this.#lastUrgentArrivalMs : this.#lastArrivalMs;
+    const arrivalMs = Math.max(earliestMs, before[path] as number);
+    if (lane === "urgent") this.#lastUrgentArrivalMs[path] = arrivalMs;
+    this.#lastArrivalMs[path] = Math.max(arrivalMs, this.#lastArrivalMs[path] as number);
+    return arrivalMs;
   }
 
   /** If the peer is still unreachable, the next attempt comes when it starts or when its path is restored. */

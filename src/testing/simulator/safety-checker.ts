@@ -30,6 +30,7 @@ export class SafetyChecker {
   readonly #checker: Checker;
   readonly #machines = new Map<number, MachineRecord>();
   #highestWon = ZERO_BALLOT;
+  #acceptBytes = 0;
   /** Ballots whose leaders started to serve. */
   readonly #served: Ballot[] = [];
   /** The highest slot applied by any member, with one entry for each time it increased. */
@@ -64,6 +65,11 @@ export class SafetyChecker {
         [...counts].map(([name, count]): [string, number] => [`${kind} ${name}`, count]),
       ),
     );
+  }
+
+  /** The size of the values in all accepts that were sent. */
+  get acceptBytes(): number {
+    return this.#acceptBytes;
   }
 
   /** The highest ballot that was won. */
@@ -181,6 +187,7 @@ export class SafetyChecker {
   leaves(machine: number, message: Message): void {
     this.#count("message", message.type);
     this.#checkSize(machine, message);
+    if (message.type === "accept") for (const { length } of message.values) this.#acceptBytes += length;
     this.#checker.leaves(machine, message, this.#of(machine).disk);
   }
 

@@ -230,6 +230,7 @@ class Simulation {
       bounds: this.#bounds,
       faults: this.#faults,
       network: this.#network,
+      checker: this.#checker,
       voters: this.#machinesOf(this.#checker.configuration.voters),
       random: this.#world.random.fork(),
       log: (line) => this.#log(line),

@@ -1,5 +1,6 @@
 import { SynodError } from "../../../errors/synod-error.ts";
 import type { MemberAnswer } from "../../../node/members/member-requests.ts";
+import { allMembers } from "../../../paxos/configuration.ts";
 import { memberIdOf } from "../../../scenario/names.ts";
 import type { SeededRandom } from "../../../scenario/seeded-random.ts";
 import type { Faults } from "../faults.ts";
@@ -7,7 +8,8 @@ import type { Machine } from "../machine.ts";
 import type { Network } from "../network.ts";
 import { cutPaths, SHAPES } from "../partitions.ts";
 import { BACKLOG_BYTES, type Plan } from "../plan.ts";
-import { DishonestHealth } from "../violations.ts";
+import type { SafetyChecker } from "../safety-checker.ts";
+import { DishonestHealth, OutOfBounds } from "../violations.ts";
 import { Observer, type ObserverParts } from "./observer.ts";
 import { put } from "./probes.ts";
 
@@ -15,6 +17,7 @@ export interface SpellParts extends ObserverParts {
   readonly plan: Plan;
   readonly faults: Faults;
   readonly network: Network;
+  readonly checker: SafetyChecker;
   readonly random: SeededRandom;
 }
 
@@ -64,14 +67,28 @@ const BEGIN = {
   },
 };
 
-/** A follower is down while the others take many large values. All of these writes must succeed. */
-async function buildBacklog({ voters, bounds, log }: SpellParts, observer: Observer): Promise<void> {
+/** A follower is down while the others take many large values. No link loses anything, so no value is sent twice. */
+async function buildBacklog({ voters, bounds, checker, log }: SpellParts, observer: Observer): Promise<void> {
   const follower = voters.find(({ member }) => member?.leads === false);
   const leader = voters.find(({ member }) => member?.leads === true);
   if (leader === undefined || follower === undefined) return;
   log(`${follower.number} is killed`);
   follower.kill();
   if (observer.mustServe.length === 0) return;
+  const before = checker.acceptBytes;
+  await writeBacklog(leader, observer, bounds.backlogMs);
+  const copies = (checker.acceptBytes - before) / BACKLOG_BYTES;
+  const receivers = allMembers(checker.configuration).length - 2;
+  // The half covers headers, probes and the accepts for the follower that is down.
+  if (copies > receivers + 0.5)
+    throw new OutOfBounds(`the leader sent each value ${copies.toFixed(1)} times to ${receivers} peers`);
+  // The others go on serving while the follower catches up.
+  await observer.settle(bounds.recoveryMs);
+  observer.expectServing();
+}
+
+/** All of these writes must succeed. */
+async function writeBacklog(leader: Machine, observer: Observer, withinMs: number): Promise<void> {
   let left = BACKLOG_BYTES / BACKLOG_VALUE_BYTES;
   let open = 0;
   const write = (): void => {
@@ -85,10 +102,7 @@ async function buildBacklog({ voters, bounds, log }: SpellParts, observer: Obser
     });
   };
   for (let writer = 0; writer < BACKLOG_WRITERS; writer++) write();
-  await observer.until(() => open === 0, bounds.backlogMs, "the large writes did not end");
-  // The others go on serving while the follower catches up.
-  await observer.settle(bounds.recoveryMs);
-  observer.expectServing();
+  await observer.until(() => open === 0, withinMs, "the large writes did not end");
 }
 
 /** The removal of a working voter must be refused if the rest would need a hung disk for their quorum. */
