@@ -95,3 +95,13 @@ it("returns nothing for a slot that a snapshot covers, even if its segment is de
   resume();
   expect([await reading, await read(boot, 5, 6), await read(boot, 6, 6)]).toEqual([[], [], ["value 6"]]);
 });
+
+it("deletes no segment before the first snapshot, not even one without entries", async () => {
+  const disk = new SimulatedDisk();
+  const boot = await Boot.start(disk, { segmentBytes: 4_096 });
+  for (let probes = 0; probes < 300; probes++) await boot.keep({ type: "probe" });
+  boot.storage.keepLog(null);
+  await boot.keep(accepted(1, 1, "one"));
+  disk.kill();
+  expect(await read(await Boot.start(disk, { segmentBytes: 4_096 }), 1, 1)).toEqual(["one"]);
+});

@@ -41,6 +41,11 @@ export const SPEED: readonly Plant[] = [
         replace: "progress.probed(nowMs);",
         by: "progress.probed(nowMs);\n    progress.rewind(this.#resendFrom((through + 1) as Slot));",
       },
+      {
+        file: "paxos/leader.ts",
+        replace: "(this.#context.timeouts.contactMs(peer) / 2) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS)",
+        by: "(peer === this.#context.self ? 0 : 200) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS)",
+      },
     ],
   },
   {
