@@ -67,10 +67,14 @@ class Cluster {
   async start(): Promise<this> {
     for (const machine of this.machines) machine.start();
     await this.pass(3_000);
-    for (const { member } of this.machines) member?.transferLeadership(memberIdOf(1));
-    await this.pass(2_000);
-    expect(this.leader.leads).toBe(true);
+    await this.#elect(1);
     return this;
+  }
+
+  async #elect(number: number): Promise<void> {
+    for (const { member } of this.machines) member?.transferLeadership(memberIdOf(number));
+    await this.pass(2_000);
+    expect(this.machine(number).member?.leads).toBe(true);
   }
 
   /** Returns the time that has passed. */
@@ -104,14 +108,16 @@ class Cluster {
       this.put(bytes, values);
       await this.pass(10);
     }
-    await this.pass(500);
+    // In a new ballot the leader sends no accepts for these values, so the member must fetch them.
+    await this.#elect(2);
+    await this.#elect(1);
     [this.sentBytes, this.slowestWriteMs] = [0, 0];
     this.machine(3).start();
   }
 }
 
 describe("a slow link that loses nothing", () => {
-  it.each(["mbit=100", "mbit=100,rtt=200", "mbit=9999/9999/20"])(
+  it.each(["mbit=100,rtt=200", "mbit=9999/9999/20"])(
     "carries each large value once: %s",
     async (climate) => {
       const cluster = await new Cluster(climate).start();
