@@ -117,18 +117,15 @@ class Cluster {
 }
 
 describe("a slow link that loses nothing", () => {
-  it.each(["mbit=100,rtt=200", "mbit=9999/9999/20"])(
-    "carries each large value once: %s",
-    async (climate) => {
-      const cluster = await new Cluster(climate).start();
-      const { ballot } = cluster.leader.status();
-      for (let client = 0; client < 8; client++) cluster.put(MIB);
-      await cluster.pass(8_000);
-      expect([cluster.writtenBytes, cluster.hasCaughtUp]).toEqual([8 * MIB, true]);
-      expect(cluster.sentBytes).toBeLessThan(8.1 * MIB);
-      expect(cluster.leader.status().ballot).toEqual(ballot);
-    },
-  );
+  it.each(["mbit=100,rtt=200", "mbit=9999/9999/20"])("carries each large value once: %s", async (climate) => {
+    const cluster = await new Cluster(climate).start();
+    const { ballot } = cluster.leader.status();
+    for (let client = 0; client < 8; client++) cluster.put(MIB);
+    await cluster.pass(8_000);
+    expect([cluster.writtenBytes, cluster.hasCaughtUp]).toEqual([8 * MIB, true]);
+    expect(cluster.sentBytes).toBeLessThan(8.1 * MIB);
+    expect(cluster.leader.status().ballot).toEqual(ballot);
+  });
 });
 
 describe("a member that is 12 MiB behind, with a round trip of 60 ms", () => {

@@ -24,8 +24,10 @@ export interface SnapshotServerPort {
   failed(error: unknown): void;
 }
 
-/** The delay before each part while clients are waiting for this member. It allows about 1.5 Gbit/s. */
-const PACE_MS = 1;
+/** A read takes a few turns of the event loop. With one part per read, a busy member would leave the link idle. */
+const PARTS_PER_READ = 4;
+/** The delay before each read while clients are waiting for this member. It allows about 1.5 Gbit/s. */
+const PACE_MS = 4;
 
 type Request = Omit<Extract<PeerMessage, { type: "snapshotRequest" }>, "type">;
 
@@ -95,16 +97,24 @@ export class SnapshotServer {
       // The transfer may have ended in the meantime.
       if (this.#transfers.get(to) !== transfer) return;
       const offset = transfer.next;
-      transfer.next = Math.min(transfer.end, offset + this.#port.partBytes);
+      transfer.next = Math.min(transfer.end, offset + PARTS_PER_READ * this.#port.partBytes);
       const bytes = await reader.read(offset, transfer.next - offset).catch((error: unknown) => {
         // A read fails if its transfer ends under it. That says nothing about the disk.
         if (this.#transfers.get(to) === transfer) throw error;
         return null;
       });
       if (bytes === null) return;
-      this.#port.send(to, { type: "snapshotChunk", handle: reader.handle, size: reader.size, offset, bytes });
+      this.#sendParts(to, reader, offset, bytes);
     } while (transfer.next < transfer.end);
     transfer.sending = false;
+  }
+
+  #sendParts(to: MemberId, { handle, size }: SnapshotReader, offset: number, read: Uint8Array): void {
+    const { partBytes } = this.#port;
+    for (let at = 0; at === 0 || at < read.length; at += partBytes) {
+      const bytes = read.subarray(at, at + partBytes);
+      this.#port.send(to, { type: "snapshotChunk", handle, size, offset: offset + at, bytes });
+    }
   }
 
   async #open(from: MemberId, request: Request): Promise<Transfer | null> {
