@@ -56,7 +56,7 @@ async function grpcHealth(url: string): Promise<number | undefined> {
   return message.at(-1);
 }
 
-/** What the controller makes of these members while all pods are outdated, and Kubernetes still calls them ready. */
+/** The controller's plan for these members, if all pods are outdated and Kubernetes still calls them ready. */
 async function operatorView(all: readonly Running[]): Promise<{ actions: string[]; conditions: string }> {
   const calls = {
     status: (url: string): Promise<Status> => clientOf(url).status(),

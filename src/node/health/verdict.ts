@@ -33,7 +33,7 @@ export type Problem = keyof typeof REASONS;
 /** Every problem, and null for none. The index in this list is the number on the wire. */
 export const PROBLEMS: readonly (Problem | null)[] = [null, ...(Object.keys(REASONS) as Problem[])];
 
-/** What a member tells its peers about its health. */
+/** The health report that a member sends to its peers. */
 export interface HealthReport {
   /** The gravest problem; null if the member is ready. */
   readonly problem: Problem | null;
