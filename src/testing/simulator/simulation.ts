@@ -5,6 +5,7 @@ import { PEER_CODEC, type PeerCodec } from "../../node/peers/peer-codec.ts";
 import { ballotsEqual, ZERO_BALLOT } from "../../paxos/ballot.ts";
 import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
 import { slot } from "../../paxos/ids.ts";
+import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import { memberNumber, scenarioConfiguration } from "../../scenario/names.ts";
 import { SeededRandom } from "../../scenario/seeded-random.ts";
 import { Violation } from "../../scenario/violation.ts";
@@ -251,10 +252,9 @@ class Simulation {
     const when = "a quorum had healed";
     const stays = (): boolean => this.#faults.quorumStays;
     if (this.#plan.quiet && (await this.#runUndisturbed(this.#bounds.stallMs, stays)))
-      this.#expectSteppedDown(this.#faults.stalled);
+      await this.#expectSteppedDown(stays);
     await this.#expectProgress(when, stays);
-    if (await this.#expectSteadyLeader(when, { most: 1, canStay: stays }))
-      this.#expectSteppedDown(this.#faults.stalled);
+    if (await this.#expectSteadyLeader(when, { most: 1, canStay: stays })) await this.#expectSteppedDown(stays);
     // A full disk has an effect only once the reserved space is used up, so check a second time.
     await this.#expectProgress(when, stays);
   }
@@ -302,8 +302,13 @@ class Simulation {
    * A leader whose disk does not respond must step down, even if its followers' disks form a quorum (rule 9, stalled
    * disk).
    */
-  #expectSteppedDown(stalled: Machine | null): void {
+  async #expectSteppedDown(canStay: () => boolean): Promise<void> {
+    const { stalled } = this.#faults;
     if (stalled?.member?.leads !== true) return;
+    // An earlier hang counts as a slow sync, and makes the leader more patient with its disk.
+    const longerMs = stalled.member.timeouts.diskStallMs - DEFAULT_TIMINGS.diskStallMs;
+    if (longerMs > 0 && !(await this.#runUndisturbed(longerMs, canStay))) return;
+    if (stalled.member?.leads !== true) return;
     throw new Violation(
       `member ${stalled.number} still leads although its disk has been hanging since a quorum healed`,
     );
