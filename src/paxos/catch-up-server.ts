@@ -56,7 +56,7 @@ export class CatchUpServer {
     this.#pump(peer, stream);
   }
 
-  /** Whatever was on its way to `peer` is lost. */
+  /** Forgets the stream to `peer`, because a closed link loses its messages. */
   linkChanged(peer: MemberId): void {
     this.#streams.delete(peer);
   }

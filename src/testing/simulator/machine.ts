@@ -279,7 +279,7 @@ export class Machine {
     world.expectPromises();
   }
 
-  /** A client reads as soon as the process runs. It must not see the state go back behind what the log marks as chosen. */
+  /** A client reads as soon as the process runs. It must see all that the log marks as chosen. */
   #expectReplayed(member: Member, chosenThrough: number): void {
     member.readLocally((error) => {
       if (error !== null || member.appliedSlot >= chosenThrough) return;
