@@ -3,7 +3,7 @@ import { base64, call } from "../systems/etcd-http.ts";
 import type { System } from "../systems/system.ts";
 import { waitFor } from "../systems/wait.ts";
 import type { Figure, Measure, Setup } from "./row.ts";
-import { MIB_VALUE, runWriters } from "./writers.ts";
+import { MIB_VALUE, writeUntil } from "./writers.ts";
 
 const ROUND_TRIP_MS = 60;
 const QUIET_MS = 6_000;
@@ -71,20 +71,8 @@ async function besideWrites(
 
 /** The p99 of small writes until `end` settles. A write that fails counts as endless. */
 async function p99Until(system: System, member: string, end: Promise<unknown>): Promise<number> {
-  const ended = new AbortController();
-  void Promise.allSettled([end]).then(() => ended.abort());
-  const times: number[] = [];
-  await runWriters(
-    system,
-    async (writer) => {
-      while (!ended.signal.aborted) {
-        const sentMs = performance.now();
-        times.push((await writer.write("small")) ? performance.now() - sentMs : Infinity);
-      }
-    },
-    member,
-  );
-  return times.sort((a, b) => a - b)[Math.floor(times.length * 0.99)] ?? NaN;
+  const { timesMs } = await writeUntil(system, member, "small", end);
+  return timesMs.sort((a, b) => a - b)[Math.floor(timesMs.length * 0.99)] ?? NaN;
 }
 
 async function untilCaughtUp(system: System, member: string, { serializable = true } = {}): Promise<void> {

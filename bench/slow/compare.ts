@@ -20,6 +20,7 @@ export class SlowComparison {
   readonly #load: LoadProcess;
   readonly #options: BenchOptions;
   #running: System | null = null;
+  #stopped = false;
 
   constructor(folder: string, load: LoadProcess, options: BenchOptions) {
     this.#folder = folder;
@@ -43,11 +44,13 @@ export class SlowComparison {
   }
 
   async stop(): Promise<void> {
+    this.#stopped = true;
     await this.#running?.stop();
   }
 
   /** Returns null if the system fails, for example because it elects no leader. The other rows still run. */
   async #measure(row: Row, create: (folder: string, slow: Slowness) => System): Promise<Figure[] | null> {
+    if (this.#stopped) return null;
     const folder = mkdtempSync(join(this.#folder, `${row.id}-`));
     const network = new SlowNetwork();
     const system = create(folder, { network: row.direct ? null : network, syncMs: row.syncMs ?? 0 });

@@ -1,3 +1,4 @@
+import { setTimeout as pause } from "node:timers/promises";
 import { measureGap } from "../gap/gap.ts";
 import { median } from "../load/latencies.ts";
 import { keyName } from "../load/payload.ts";
@@ -6,7 +7,7 @@ import type { System } from "../systems/system.ts";
 import { type LeaderFailure, VALUE_BYTES, type Workload, WORKLOADS } from "../workloads.ts";
 import { measureRoundTrip } from "./round-trip.ts";
 import type { Figure, Goal, Measure } from "./row.ts";
-import { MIB_VALUE, runWriters } from "./writers.ts";
+import { MIB_VALUE, writeUntil } from "./writers.ts";
 
 const LOAD_MS = 5_000;
 const LARGE_PUTS_MS = 15_000;
@@ -83,12 +84,8 @@ export function pauseOfWrites(
 export const largePuts: Measure = ({ system, network, scale }) => {
   network.conditions = { roundTripMs: 0, mbitPerSecond: 100 };
   return withoutElections(system, async () => {
-    const end = AbortSignal.timeout(Math.ceil(LARGE_PUTS_MS * scale));
-    let puts = 0;
-    await runWriters(system, async (writer) => {
-      while (!end.aborted) if ((await writer.write(MIB_VALUE)) && !end.aborted) puts += 1;
-    });
-    return { title: "puts of 1 MiB", value: puts, goal: { atLeast: 0.9, ofEtcd: true } };
+    const { inTime } = await writeUntil(system, await system.leader(), MIB_VALUE, pause(LARGE_PUTS_MS * scale));
+    return { title: "puts of 1 MiB", value: inTime, goal: { atLeast: 0.9, ofEtcd: true } };
   });
 };
 

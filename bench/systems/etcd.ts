@@ -60,10 +60,10 @@ export class EtcdSystem implements System {
     this.#tls = keyFolder === null ? null : { pem: join(keyFolder, TLS_FILE), ca: join(keyFolder, CA_FILE) };
     this.#folder = folder;
     this.#load = load;
-    process.on("exit", () => this.#killAll());
   }
 
   async start(): Promise<void> {
+    process.on("exit", this.#killAll);
     await this.#assignPorts(this.members);
     for (const member of this.members) this.#spawn(member);
     await this.leader();
@@ -135,12 +135,13 @@ export class EtcdSystem implements System {
       (child.exitCode ?? child.signalCode) === null ? once(child, "exit") : null,
     );
     this.#killAll();
+    process.off("exit", this.#killAll);
     await Promise.all(exits);
   }
 
-  #killAll(): void {
+  readonly #killAll = (): void => {
     for (const child of this.#processes.values()) child.kill("SIGKILL");
-  }
+  };
 
   async measure(workload: Workload, ops: number): Promise<Measurement> {
     if (workload.op === "put") this.#puts += ops;
