@@ -16,7 +16,7 @@ const BUSY_MS = 10 * 60_000;
 const MIN_OPS = 5;
 const MANY_CLIENTS = WORKLOADS.find(({ id }) => id === "put-1000") as Workload;
 
-/** What one client does, and how many round trips that may add to its time on loopback. */
+/** The requests of one client, and how many round trips each may add to its time on loopback. */
 const REQUESTS = [
   { op: "put", target: "leader", maxRoundTrips: 1.2 },
   { op: "read", target: "leader", maxRoundTrips: 1.2 },

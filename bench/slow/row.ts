@@ -16,7 +16,7 @@ export type Goal = ({ readonly atMost: number } | { readonly atLeast: number }) 
 
 /** One line of the report. */
 export interface Figure {
-  /** What was measured, with the unit. */
+  /** The name of the figure, with its unit. */
   readonly title: string;
   readonly value: number;
   readonly goal?: Goal;

@@ -27,7 +27,7 @@ export interface Writer {
   close(): void;
 }
 
-/** What slows a cluster down. */
+/** The delays of a cluster. */
 export interface Slowness {
   /** The network between the members; null to connect them directly. */
   readonly network: SlowNetwork | null;
