@@ -14,6 +14,7 @@ export const CORPUS: readonly { readonly seed: number; readonly overrides: PlanO
   { seed: 799293112, overrides: { tenants: 0 } },
   { seed: 799308037, overrides: {} },
   { seed: 1222, overrides: {} },
+  { seed: 12106, overrides: {} },
   { seed: 52, overrides: { climate: "slow" } },
   {
     seed: 500144,

@@ -330,6 +330,7 @@ export class Machine {
         world.expectPromises();
         // Records on a restored volume count only once a peer hears from this member.
         if (!this.#disk.wasRestored) checker.recorded(this.number, records);
+        if (this.#member?.leads === true) checker.logMayRunAhead(this.#member.waitMs("logAhead"));
         storage.append(records, firstRecord);
       },
       readValues: (fromSlot, throughSlot, maxBytes) => {

@@ -1,3 +1,4 @@
+import { WAITS } from "../../node/waits.ts";
 import { type Ballot, compareBallots, maxBallot, ZERO_BALLOT } from "../../paxos/ballot.ts";
 import type { Configuration } from "../../paxos/configuration.ts";
 import type { Slot } from "../../paxos/ids.ts";
@@ -31,6 +32,8 @@ export class SafetyChecker {
   readonly #machines = new Map<number, MachineRecord>();
   #highestWon = ZERO_BALLOT;
   #acceptBytes = 0;
+  /** The most by which slow commits have raised any leader's limit on log time. */
+  #extraAheadMs = 0;
   /** Ballots whose leaders started to serve. */
   readonly #served: Ballot[] = [];
   /** The highest slot applied by any member, with one entry for each time it increased. */
@@ -250,9 +253,14 @@ export class SafetyChecker {
     let silentMs = 0;
     this.#applied.forEach(({ atMs }, index) => {
       const nextMs = this.#applied[index + 1]?.atMs ?? Infinity;
-      silentMs += Math.max(0, Math.min(nextMs, toMs) - Math.max(atMs, fromMs) - this.#silentMs);
+      silentMs += Math.max(0, Math.min(nextMs, toMs) - Math.max(atMs, fromMs) - this.#silentMs - this.#extraAheadMs);
     });
     return silentMs;
+  }
+
+  /** A leader lets log time run this far ahead of its state. So much of an outage counts against leases. */
+  logMayRunAhead(ms: number): void {
+    this.#extraAheadMs = Math.max(this.#extraAheadMs, ms - WAITS.logAhead.leastMs);
   }
 
   /** Members that applied the same slots must have the same state. */

@@ -305,8 +305,8 @@ class Simulation {
   async #expectSteppedDown(canStay: () => boolean): Promise<void> {
     const { stalled } = this.#faults;
     if (stalled?.member?.leads !== true) return;
-    // An earlier hang counts as a slow sync, and makes the leader more patient with its disk.
-    const longerMs = stalled.member.timeouts.diskStallMs - DEFAULT_TIMINGS.diskStallMs;
+    // An earlier hang counts as a slow sync, and makes the leader more patient with its disk. Its clock may be slow.
+    const longerMs = 1.2 * (stalled.member.timeouts.diskStallMs - DEFAULT_TIMINGS.diskStallMs);
     if (longerMs > 0 && !(await this.#runUndisturbed(longerMs, canStay))) return;
     if (stalled.member?.leads !== true) return;
     throw new Violation(
