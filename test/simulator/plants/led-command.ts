@@ -4,6 +4,7 @@ import { type Ballot, compareBallots, maxBallot, ZERO_BALLOT } from "../../../sr
 import { readBallot, writeBallot } from "../../../src/paxos/encoding.ts";
 import { ballotName } from "../../../src/scenario/names.ts";
 import { Violation } from "../../../src/scenario/violation.ts";
+import { COMMANDS } from "../../../src/state/command-table.ts";
 import { decodeCommand, encodeCommand } from "../../../src/state/commands.ts";
 import { keyFromText, keyToText } from "../../../src/state/key.ts";
 import { refused } from "../../../src/state/results.ts";
@@ -24,6 +25,7 @@ export function ledCommand(ballot: Ballot): Uint8Array {
 
 /** The ballot under which the command was issued. Null for commands of clients. */
 export function issuedUnder(bytes: Uint8Array): Ballot | null {
+  if (bytes[0] !== COMMANDS.put.code) return null;
   const command = decodeCommand(bytes);
   return command.type === "put" && keyToText(command.key) === KEY ? readBallot(new ByteReader(command.value)) : null;
 }
