@@ -646,9 +646,12 @@ export class PaxosCore {
     const raises = compareBallots(message.ballot, this.#acceptor.promised) > 0;
     this.#yieldTo(message.ballot);
     this.#acceptor.answerPrepare(from, message);
-    if (!raises) return;
-    this.#election.noteCampaign(from);
-    this.#promiseRecord = this.#outbox.lastRecord;
+    if (raises) this.#promiseRecord = this.#outbox.lastRecord;
+    // The leader's own prepares belong to a change of the members.
+    const leads = this.#election.leader === from && ballotsEqual(message.ballot, this.#announcedBallot);
+    if (leads || !ballotsEqual(message.ballot, this.#acceptor.promised)) return;
+    if (raises) this.#election.noteCampaign(from);
+    else this.#election.renewSupport(from);
   }
 
   /**

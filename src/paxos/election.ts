@@ -146,6 +146,15 @@ export class Election {
   }
 
   /**
+   * `candidate` asks for the next part of a long report. Its campaign makes progress, and any rival would need the same
+   * report. A part can be large, so the support lasts a whole election timeout.
+   */
+  renewSupport(candidate: MemberId): void {
+    this.noteCampaign(candidate);
+    this.#candidate = { memberId: candidate, untilMs: this.#context.nowMs + this.timeoutMs };
+  }
+
+  /**
    * Supports `successor`, whose prepare leaves only once its ballot is durable. That can take longer than an election
    * timeout, and a third member would campaign against it (rule 12, leadership transfer).
    */

@@ -119,7 +119,9 @@ export class PhaseOne {
     this.#progressAtMs = this.#context.nowMs;
     for (const entry of message.entries) this.#addReport(entry);
     this.#learner.noteChosen(from, message.chosenThrough);
-    if (message.nextSlot !== null) return this.#prepare(from, message.nextSlot);
+    // Chosen entries also arrive as a stream, which is much faster than one part of a report per round trip.
+    const { chosenThrough } = this.#context.log;
+    if (message.nextSlot !== null) return this.#prepare(from, Math.max(message.nextSlot, chosenThrough + 1) as Slot);
     this.#promisedBy.add(from);
     this.#context.outbox.emit({ type: "promiseReceived", ballot: this.ballot, from });
   }

@@ -27,6 +27,33 @@ describe("with a round trip of 200 ms", () => {
   });
 });
 
+describe("with a round trip of 300 ms, an election ends", () => {
+  it("although the report of unchosen entries takes many round trips", async () => {
+    const cluster = await SlowCluster.start("rtt=300");
+    const { leader } = cluster;
+    cluster.call(leader, () => {
+      for (let key = 0; key < 40; key++) leader.write(put(`key${key}`, "v".repeat(100_000)), () => {});
+    });
+    await cluster.pass(250);
+    const restart = cluster.kill(leader);
+    await cluster.pass(500);
+    restart();
+    expect(await cluster.until(() => cluster.serves)).toBeLessThan(10_000);
+  });
+
+  it("as soon as a candidate that lags has received the stream of chosen entries", async () => {
+    const cluster = await SlowCluster.start("rtt=300,mbit=20");
+    const { leader } = cluster;
+    const restart = cluster.kill(cluster.followers[1]);
+    for (let count = 0; count < 50; count++) await cluster.write(leader, put("key", "v".repeat(200_000)));
+    restart();
+    await cluster.pass(1_000);
+    cluster.kill(leader);
+    // The link needs 4 s for 10 MB.
+    expect(await cluster.until(() => cluster.serves)).toBeLessThan(8_000);
+  });
+});
+
 describe("with a round trip of 300 ms, syncs of 1 s and 20 Mbit/s", () => {
   const SYNC_MS = 1_000;
   const COMMIT_MS = 300 + 2 * SYNC_MS;

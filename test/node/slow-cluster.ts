@@ -29,7 +29,7 @@ export class SlowCluster {
   /** Resolves once a leader serves and all members have measured their links and disks. */
   static async start(climate: string, seed = 1): Promise<SlowCluster> {
     const cluster = new SlowCluster(climate, seed);
-    await cluster.until(() => cluster.#machines.some(({ member }) => member?.status().ready === true));
+    await cluster.until(() => cluster.serves);
     await cluster.write(cluster.leader, put("first", ""));
     await cluster.pass(5_000);
     return cluster;
@@ -68,8 +68,16 @@ export class SlowCluster {
     return this.#machines.flatMap(({ member }) => member ?? []);
   }
 
-  kill(member: Member): void {
-    this.#machineOf(member).kill();
+  /** Whether some member is the leader and serves. */
+  get serves(): boolean {
+    return this.#members.some((member) => member.status().ready);
+  }
+
+  /** Returns a function that starts the member again. */
+  kill(member: Member): () => void {
+    const machine = this.#machineOf(member);
+    machine.kill();
+    return () => machine.start();
   }
 
   pass(ms: number): Promise<void> {

@@ -17,6 +17,8 @@ const MAX_GARBAGE_BYTES = 16 * 1024 * 1024;
 /** The window is this share of the snapshot, so that it is small beside the state, but at least a few parts. */
 const WINDOW_SHARE = 1 / 16;
 const MIN_WINDOW_PARTS = 16;
+/** An accept waits behind the window. So a larger one must pass the link within this time, at the rate so far. */
+const WINDOW_MS = 500;
 
 export interface SnapshotFetchPort {
   /** The maximum bytes of snapshot data per message. */
@@ -46,6 +48,7 @@ export class SnapshotFetch {
   readonly minSlot: Slot;
   readonly #port: SnapshotFetchPort;
   readonly #check = new SnapshotCheck();
+  readonly #startedAtMs: number;
   #handle: SnapshotHandle | null = null;
   #size = 0;
   /** Bytes from the start of the snapshot. `#written <= #offset <= #requested <= #size`. */
@@ -71,6 +74,7 @@ export class SnapshotFetch {
     this.#port = port;
     this.from = from;
     this.minSlot = minSlot;
+    this.#startedAtMs = port.nowMs();
     this.#request(0);
   }
 
@@ -103,7 +107,8 @@ export class SnapshotFetch {
 
   #fillWindow(): void {
     const { partBytes } = this.#port;
-    const share = Math.floor((this.#size * WINDOW_SHARE) / partBytes);
+    const bytesPerMs = this.#written / Math.max(WINDOW_MS, this.#port.nowMs() - this.#startedAtMs);
+    const share = Math.floor(Math.min(this.#size * WINDOW_SHARE, bytesPerMs * WINDOW_MS) / partBytes);
     const windowBytes = partBytes * Math.min(MAX_WINDOW_PARTS, Math.max(MIN_WINDOW_PARTS, share));
     const end = Math.min(this.#size, this.#written + windowBytes);
     if (end > this.#requested && !this.#ended) this.#request(end - this.#requested);
