@@ -140,7 +140,7 @@ export class MemberGauges {
     for (const role of ROLES) this.#role.set({ role }, sample.role === role ? 1 : 0);
     for (const reason of FENCES) this.#fenced.set({ reason }, sample.fence === reason ? 1 : 0);
     this.#problem.reset();
-    if (sample.problem !== null) this.#problem.set({ reason: sample.problem }, 1);
+    this.#problem.set({ reason: sample.problem ?? "ok" }, 1);
     this.#queueItems.reset();
     for (const [queue, items] of Object.entries(sample.queues)) this.#queueItems.set({ queue }, items);
     this.#longestTurn.set(longestTurnSeconds);
