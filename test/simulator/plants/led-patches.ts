@@ -5,7 +5,8 @@ const COMMAND = "../test/simulator/plants/led-command.ts";
 
 /**
  * Adds the command to a member. The leader issues it regularly, and every member judges it when it applies it. So does
- * the checker, which executes the log again.
+ * the checker, which executes the log again. In a slow cluster the leader pauses at times. Otherwise the members would
+ * never be at the same slot, which the end of a run waits for.
  */
 export const LED_COMMAND: readonly Patch[] = [
   {
@@ -16,7 +17,7 @@ export const LED_COMMAND: readonly Patch[] = [
   {
     file: "node/member.ts",
     replace: "this.#sweptAtMs = nowMs; this.#writes.expire();",
-    by: "this.#sweptAtMs = nowMs; if (this.#core.leads) this.#writes.submit(ledCommand(this.#core.status().ballot), () => {}); this.#writes.expire();",
+    by: "this.#sweptAtMs = nowMs; if (this.#core.leads && (this.#core.timeouts.slowestVoteMs < 50 || nowMs % 10_000 < 3_000)) this.#writes.submit(ledCommand(this.#core.status().ballot), () => {}); this.#writes.expire();",
   },
   {
     file: "node/apply/applier.ts",
