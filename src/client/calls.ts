@@ -21,7 +21,7 @@ export const MAX_CALLS = 4000;
 const FIRST_RETRY_MS = 10;
 const MAX_RETRY_MS = 250;
 const MAX_DOUBLINGS = 5;
-/** How long a client that closes waits for responses. What it has sent takes effect without it. */
+/** How long a client that closes waits for responses. Its sent requests can still take effect. */
 const CLOSE_GRACE_MS = 1000;
 
 /** Errors that mean this member is not serving requests right now, although another member might. */

@@ -62,7 +62,7 @@ export interface MemberEntry {
   readonly heardMs: number | null;
   /** Whether the member is nearly up to date and has responded recently. A learner in this state can be promoted. */
   readonly caughtUp: boolean | null;
-  /** What the member last reported to the leader, about a second ago. Null if the leader has no contact with it. */
+  /** The member's last report to the leader, about a second old. Null if the leader has no contact with it. */
   readonly health: Health | null;
 }
 

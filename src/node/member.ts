@@ -102,7 +102,7 @@ export class Member {
   #stopTicks: () => void = () => {};
   #sweptAtMs = 0;
   #reportedAtMs = 0;
-  /** What the core was last told about the entries that wait to be applied. */
+  /** The size of the unapplied entries, as last reported to the core. */
   #unappliedBytes = 0;
   #scheduled = false;
   #fence: Fence | null = null;

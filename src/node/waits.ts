@@ -9,7 +9,7 @@ interface WaitRule {
   readonly leastMs: number;
   /** The length in commits, where that is longer. */
   readonly commits: number;
-  /** What sets the pace: the fastest quorum, or the slowest member, if the wait can depend on any one of them. */
+  /** The fastest quorum sets the pace. The slowest member sets it if the wait can depend on any one member. */
   readonly pace: "commitMs" | "slowestVoteMs";
 }
 
@@ -17,7 +17,7 @@ interface WaitRule {
 export const WAITS = {
   /** A read or a write. It may have to outlast an election, the new leader's barrier, and its own commit. */
   request: { leastMs: LIMITS.writeWaitMs.value, commits: 6, pace: "commitMs" },
-  /** How far log time may be ahead of the state: an update takes a commit, and the next one starts a little later. */
+  /** The limit on log time's lead over the state. An update takes a commit, and the next one starts a bit later. */
   logAhead: { leastMs: 1_000, commits: 1.5, pace: "commitMs" },
   /** A member without a leader keeps its streams open for this long, and for at least two election timeouts. */
   election: { leastMs: 0, commits: 4, pace: "commitMs" },

@@ -89,7 +89,7 @@ export class PhaseOne {
     for (const [peer, fromSlot] of this.#asked) if (!this.#promisedBy.has(peer)) this.#prepare(peer, fromSlot);
   }
 
-  /** Whatever was sent to `peer` before its link opened is lost. */
+  /** Asks `peer` again, because messages from before its link opened are lost. */
   linkOpened(peer: MemberId): void {
     const fromSlot = this.#asked.get(peer);
     if (fromSlot !== undefined && !this.#promisedBy.has(peer)) this.#prepare(peer, fromSlot);

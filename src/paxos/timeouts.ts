@@ -39,7 +39,7 @@ export class Timeouts {
     this.#measured.delete(peer);
   }
 
-  /** What was measured for `member`; null if nothing was, or if it has no link. */
+  /** The measurements of `member`; null if there are none, or if it has no link. */
   latencyOf(member: MemberId): Latency | null {
     return this.#measured.get(member) ?? null;
   }

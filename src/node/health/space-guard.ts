@@ -101,7 +101,7 @@ export class SpaceGuard {
     if (refuses && this.#port.leads()) this.#handOver(configuration);
   }
 
-  /** Offers leadership to the next suitable voter. One that did not take over is skipped for ever longer times. */
+  /** Offers leadership to the next suitable voter. A voter is skipped for longer after each failed offer. */
   #handOver(configuration: Configuration): void {
     const nowMs = this.#port.nowMs();
     if (nowMs - this.#handedOverAtMs < this.#port.handOverMs()) return;

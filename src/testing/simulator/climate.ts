@@ -78,7 +78,7 @@ function drawPeriod(random: SeededRandom, fromMs: number): Period {
 
 /**
  * Parses periods such as `rtt=110,mbit=20+at=10,sync=0/0/250`. `+` separates periods, and `/` separates machines. `at`
- * is in seconds, `rtt` and `sync` in milliseconds. What a period does not name is fast. Throws a `RangeError`.
+ * is in seconds, `rtt` and `sync` in milliseconds. An omitted setting is fast. Throws a `RangeError`.
  */
 export function parseClimate(text: string): Climate {
   const periods = text.split("+").map(parsePeriod);

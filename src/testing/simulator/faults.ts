@@ -107,7 +107,7 @@ export class Faults {
     if (!this.#hung.has(machine)) this.#hung.set(machine, this.#world.nowMs);
   }
 
-  /** For how long the machine's disk has hung; null if it answers. */
+  /** The time since the machine's disk began to hang; null if it answers. */
   hungMs(machine: Machine): number | null {
     const sinceMs = this.#hung.get(machine);
     return sinceMs === undefined ? null : this.#world.nowMs - sinceMs;

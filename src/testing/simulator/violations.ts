@@ -5,7 +5,7 @@ export class NoProgress extends Violation {
   override name = "NoProgress";
 }
 
-/** What a member says about its health, or does because of it, does not match what it can do. */
+/** A member's reported health, or an action based on it, does not match its ability to serve. */
 export class DishonestHealth extends Violation {
   override name = "DishonestHealth";
 }

@@ -85,7 +85,7 @@ export function writeFindings(findings: Readonly<Record<string, Finding>>): void
   writeFileSync(PAGE, `${page}${HEADING}\n${traceList(findings)}`);
 }
 
-/** What finds the bug if no seed does; null if nothing does. */
+/** The scenarios or tests that find the bug; null if none does. */
 async function findWithoutSeed({ name, test }: Plant): Promise<Finding | null> {
   const scenarios = await failingScenarios(name);
   if (scenarios.length > 0) return { seed: null, checker: "scenario", scenarios };

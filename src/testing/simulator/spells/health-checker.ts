@@ -8,9 +8,9 @@ export interface Observation {
   /** Why the member says that it is not ready; null if it says that it is. */
   readonly problem: string | null;
   readonly hungMs: number;
-  /** For how long it has served no read, or no write. */
+  /** The time during which it has served no read, or no write. */
   readonly unservedMs: number;
-  /** For how long it has served every request. */
+  /** The time during which it has served every request. */
   readonly servingMs: number;
 }
 

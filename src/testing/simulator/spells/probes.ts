@@ -63,7 +63,7 @@ export class Probes {
     return Math.min(read.begunMs, write.begunMs) >= fromMs;
   }
 
-  /** For how long the member has served no read, or no write. The time before the first probe does not count. */
+  /** The time during which the member has served no read, or no write. It counts from the first probe. */
   unservedMs(machine: Machine): number {
     const { read, write } = this.#of(machine);
     return this.#world.nowMs - Math.min(read.endedMs, write.endedMs);
