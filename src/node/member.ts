@@ -34,7 +34,7 @@ import { DEFAULT_KEEP_HISTORY_MS, HistoryKeeper } from "./memory/history-keeper.
 import { MemoryGuard, type MemoryUse } from "./memory/memory-guard.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "./memory/memory-plan.ts";
 import { MemberSnapshots, type MemberSnapshotsPort } from "./snapshots/member-snapshots.ts";
-import { type HealthPort, MemberHealth } from "./health/member-health.ts";
+import { type HealthPort, MAX_UNSYNCED_BYTES, MemberHealth } from "./health/member-health.ts";
 import { healthOf, type Problem } from "./health/verdict.ts";
 import { SpaceGuard } from "./health/space-guard.ts";
 import { StateAgreement } from "./health/state-agreement.ts";
@@ -941,11 +941,17 @@ export class Member {
   }
 
   /**
-   * Whether the log has grown so much since the last snapshot that writes must wait for the next one. After a restart,
-   * all entries since the last snapshot are in memory.
+   * Whether writes must wait, because a member could not hold more of the log in memory. That concerns the entries
+   * since the last snapshot, which a restart loads, those that wait for the disk, and those that a voter cannot apply
+   * yet.
    */
   get #logIsFull(): boolean {
-    return this.#parts.storage.stats().bytesSinceSnapshot >= 1.5 * this.#plan.logBytes;
+    const { bytesSinceSnapshot, waitingBytes } = this.#parts.storage.stats();
+    return (
+      bytesSinceSnapshot >= 1.5 * this.#plan.logBytes ||
+      waitingBytes >= MAX_UNSYNCED_BYTES ||
+      this.#core.waitsForCatchUp
+    );
   }
 
   #writePort(): ConstructorParameters<typeof WriteRouter>[0] {

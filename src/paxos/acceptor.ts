@@ -109,6 +109,7 @@ export class Acceptor {
 
   #report(from: MemberId, { ballot, fromSlot }: Prepare, entries: readonly ReportedEntry[]): void {
     const { outbox, log } = this.#context;
+    assert(ballotsEqual(ballot, this.#promised), "an acceptor reports only to the ballot that it has promised");
     const lastSlot = entries.at(-1)?.slot ?? log.last;
     const nextSlot = lastSlot < log.last ? ((lastSlot + 1) as Slot) : null;
     // The reported entries may still be on their way to the disk, so the reply waits for all of them and not only for

@@ -95,6 +95,7 @@ export class CatchUpServer {
     outbox.send(peer, { type: "chosenEntries", promised, fromSlot, values, chosenThrough: log.chosenThrough });
     if (values.length === 0) return;
     stream.next = (fromSlot + values.length) as Slot;
+    assert(stream.next <= log.chosenThrough + 1, "only chosen entries are sent as chosen");
     const bytes = values.reduce((sum, value) => sum + value.length, 0);
     stream.window.add((stream.next - 1) as Slot, bytes);
   }

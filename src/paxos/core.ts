@@ -54,10 +54,11 @@ import { TransferBackOff } from "./transfer-back-off.ts";
 import { Transfer } from "./transfer.ts";
 
 /**
- * A leader that is being removed asks a voter to take over. If that fails, it does not ask the same voter again for
- * this long. Membership changes are retried for the same duration, so each request asks every voter at most once.
+ * A leader that is being removed, or whose disk lags, asks a voter to take over. If that fails, it does not ask the
+ * same voter again for this long. Membership changes are retried for as long, so each request asks every voter at most
+ * once.
  */
-const REMOVAL_BACK_OFF_MS = 10_000;
+const HANDOVER_BACK_OFF_MS = 10_000;
 
 export interface CoreOptions {
   readonly self: MemberId;
@@ -146,8 +147,8 @@ export class PaxosCore {
   #leader: Leader | null = null;
   #readRounds: ReadRounds | null = null;
   #transfer: Transfer | null = null;
-  /** Voters that were asked to take over because this leader is being removed. */
-  readonly #removalBackOff = new TransferBackOff(REMOVAL_BACK_OFF_MS);
+  /** Voters that this leader has asked to take over, without an order to do so. */
+  readonly #handoverBackOff = new TransferBackOff(HANDOVER_BACK_OFF_MS);
   /** The disk failed. This member neither votes nor proposes until its process restarts. */
   #fenced = false;
   #diskFull = false;
@@ -284,6 +285,11 @@ export class PaxosCore {
   /** On a leader: members that catch up will ask for the entries above this slot. Null if no member does. */
   get laggingThrough(): Slot | null {
     return this.#leader?.laggingThrough ?? null;
+  }
+
+  /** On a leader: whether writes that grow the state must wait until a voter has caught up. */
+  get waitsForCatchUp(): boolean {
+    return this.#leader?.waitsForCatchUp ?? false;
   }
 
   /** As in `CoreStatus`. Cheap enough to call in every turn. */
@@ -473,6 +479,7 @@ export class PaxosCore {
   #tickLeader(leader: Leader): void {
     if (!leader.inContactWithQuorum()) return this.#stepDown("quorumLost", "later");
     if (this.#diskStall.isStalled()) return this.#stepDown("diskStalled", "later");
+    if (leader.diskLags) this.#handOver(leader);
     this.#diskStall.probeIfIdle();
     leader.tick();
   }
@@ -501,6 +508,7 @@ export class PaxosCore {
   }
 
   #campaign(): void {
+    assert(this.#leader === null && !this.#fenced, "neither a leader nor a fenced member opens a ballot");
     const { ballot, record } = this.#acceptor.openBallot(this.#election.highestSeenRound);
     this.#outbox.emit({ type: "campaignStarted", ballot });
     this.#election.noteCampaign(this.#context.self);
@@ -664,11 +672,9 @@ export class PaxosCore {
     if (this.#phaseOne !== null && ballotsEqual(ballot, this.#phaseOne.ballot))
       this.#loseElection(ballot, "higherBallot");
     if (this.#leader === null || !ballotsEqual(ballot, this.#leader.ballot)) return;
-    // The higher ballot is most likely that of the member that was asked to take over. Do not compete with it.
-    if (this.#transfer !== null) {
-      this.#stepDown("higherBallot", "later");
-      return this.#election.awaitPrepare(promised.memberId);
-    }
+    // The successor's prepare leaves only once its ballot is durable. Until then this leader's heartbeats keep the
+    // others from campaigning (rule 12, leadership transfer).
+    if (promised.memberId === this.#transfer?.target) return;
     this.#stepDown("higherBallot", "soon");
     this.#startPreVote();
   }
@@ -867,6 +873,7 @@ export class PaxosCore {
     const to = target ?? this.#leader.mostCaughtUp();
     if (to === null || to === this.#context.self || !isVoter(this.#context.configuration, to)) return;
     this.#transfer = new Transfer(this.#context, this.#leader, to, stopping);
+    if (stopping) this.#election.abstain(this.#transfer.deadlineMs);
   }
 
   /**
@@ -883,12 +890,19 @@ export class PaxosCore {
     const leaves = change.type === "remove" ? change.memberId : change.type === "promote" ? change.replaces : null;
     const alone = this.#context.configuration.voters.length === 1;
     if (leaves !== this.#context.self || alone || !leader.allowsChange(request)) return leader.change(request);
-    const successor = leader.mostCaughtUp((voter) => this.#removalBackOff.canAsk(voter, this.#context.nowMs));
-    if (successor === null && force) return leader.change(request);
-    if (successor === null) return this.#outbox.answerChange({ changeId, ok: false, failure: "noSuccessor" });
-    this.#removalBackOff.recordAttempt(successor, this.#context.nowMs);
+    if (this.#handOver(leader)) return this.#outbox.answerChange({ changeId, ok: false, failure: "notLeader" });
+    if (force) return leader.change(request);
+    this.#outbox.answerChange({ changeId, ok: false, failure: "noSuccessor" });
+  }
+
+  /** Starts a transfer, unless one is under way. Returns false if each suitable voter was asked a short while ago. */
+  #handOver(leader: Leader): boolean {
+    if (this.#transfer !== null) return true;
+    const successor = leader.mostCaughtUp((voter) => this.#handoverBackOff.canAsk(voter, this.#context.nowMs));
+    if (successor === null) return false;
+    this.#handoverBackOff.recordAttempt(successor, this.#context.nowMs);
     this.#startTransfer(successor);
-    this.#outbox.answerChange({ changeId, ok: false, failure: "notLeader" });
+    return true;
   }
 
   /**

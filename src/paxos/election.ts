@@ -1,3 +1,4 @@
+import { assert } from "../codec/assert.ts";
 import { type Ballot, compareBallots } from "./ballot.ts";
 import { isQuorum } from "./configuration.ts";
 import type { Context } from "./context.ts";
@@ -45,6 +46,8 @@ export class Election {
   #candidate: { readonly memberId: MemberId; readonly untilMs: number } | null = null;
   /** When to ask for pre-votes. Null: not decided yet. */
   #deadlineMs: number | null = null;
+  /** No timeout starts a pre-vote before this time. */
+  #abstainsUntilMs = 0;
   /** The rounds of pre-votes that can still win, oldest first. */
   #preVotes: PreVoteRound[] = [];
   /** This member's campaigns that timed out since it last had a leader. */
@@ -154,17 +157,6 @@ export class Election {
     this.#candidate = { memberId: candidate, untilMs: this.#context.nowMs + this.timeoutMs };
   }
 
-  /**
-   * Supports `successor`, whose prepare leaves only once its ballot is durable. That can take longer than an election
-   * timeout, and a third member would campaign against it (rule 12, leadership transfer).
-   */
-  awaitPrepare(successor: MemberId): void {
-    const { nowMs, timeouts } = this.#context;
-    const waitMs = Math.min(2 * (timeouts.latencyOf(successor)?.syncMs ?? 0), this.campaignMs);
-    this.#candidate = { memberId: successor, untilMs: nowMs + waitMs };
-    if (this.#deadlineMs !== null) this.#deadlineMs += waitMs;
-  }
-
   /** The promise to the candidate is not durable yet. The candidate's time begins only when the promise leaves. */
   extendSupport(): void {
     if (this.#candidate !== null) this.noteCampaign(this.#candidate.memberId);
@@ -197,6 +189,11 @@ export class Election {
   outbid(): void {
     this.lost("soon");
     this.#deadlineMs = (this.#deadlineMs as number) + this.#context.timeouts.commitMs;
+  }
+
+  /** This member stops. If its successor does not lead by `deadlineMs`, every other voter gets to campaign first. */
+  abstain(deadlineMs: number): void {
+    this.#abstainsUntilMs = deadlineMs + 2 * this.timeoutMs;
   }
 
   setPeerDiskFull(peer: MemberId, full: boolean): void {
@@ -256,7 +253,7 @@ export class Election {
   tick({ chosenStalled }: StallState): { start: boolean; leaderLost: boolean } {
     const { nowMs } = this.#context;
     if (this.#deadlineMs === null) this.#waitFirst();
-    const start = nowMs >= (this.#deadlineMs ?? Infinity);
+    const start = nowMs >= (this.#deadlineMs ?? Infinity) && nowMs >= this.#abstainsUntilMs;
     const leaderLost =
       start && this.#leader !== null && !(chosenStalled && this.inContactWithLeader && !this.#leaderLinkClosed);
     if (leaderLost) this.#leader = null;
@@ -302,6 +299,7 @@ export class Election {
   }
 
   #hasPreVotes({ granted }: PreVoteRound): boolean {
+    assert(this.#preVotes.length <= MAX_OPEN_PRE_VOTES, "the open rounds of pre-votes are bounded");
     if (!isQuorum(this.#context.configuration, (voter) => granted.has(voter))) return false;
     this.#preVotes = [];
     return true;

@@ -3,6 +3,7 @@ import type { Acceptor } from "./acceptor.ts";
 import { ballotsEqual, type Ballot } from "./ballot.ts";
 import { allMembers, type Configuration, isMember, isQuorum, isVoter, quorumSize } from "./configuration.ts";
 import type { Context } from "./context.ts";
+import { DiskLag } from "./disk-lag.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { ChangeRequest } from "./interface.ts";
 import type { Learner } from "./learner.ts";
@@ -26,7 +27,6 @@ import { decodeControlValue, encodeValue } from "./value.ts";
 interface OwnAccept {
   readonly slot: Slot;
   readonly record: number;
-  readonly bytes: number;
 }
 
 interface QueuedProposal {
@@ -65,6 +65,7 @@ export class Leader {
   readonly #linksDown: ReadonlySet<MemberId>;
   readonly #peers = new Map<MemberId, Progress>();
   readonly #thrift: Thrift;
+  readonly #diskLag: DiskLag;
   /** The first slot of this ballot. `#base <= #nextSlot`. */
   readonly #base: Slot;
   /** The slot of the barrier. Null until it is proposed: adopted configurations come first. */
@@ -118,6 +119,7 @@ export class Leader {
     this.#linksDown = parts.linksDown;
     this.#reconfiguration = new Reconfiguration(context, parts.learner, ballot);
     this.#thrift = new Thrift(context);
+    this.#diskLag = new DiskLag(context);
     this.#trackMembers();
     this.#proposeAdopted(adopted.values);
     this.heartbeat();
@@ -246,16 +248,32 @@ export class Leader {
     return this.#ready && settled && !this.#reconfiguration.pending;
   }
 
+  /** Whether this leader's disk is so far behind its followers that it should hand over. */
+  get diskLags(): boolean {
+    return this.#context.nowMs >= this.#diskLag.deadlineMs;
+  }
+
   get unchosenBytes(): number {
     return this.#unchosenBytes;
   }
 
-  /** The lowest `chosenThrough` of the linked members that lag; null if none does. They will ask for what follows. */
+  /** The lowest `chosenThrough` of the members that are catching up; null if none is. They will ask for what follows. */
   get laggingThrough(): Slot | null {
     let slot = Infinity;
-    for (const { lags, linkUp, answeredNonce, chosenThrough } of this.#peers.values())
-      if (lags && linkUp && answeredNonce > 0) slot = Math.min(slot, chosenThrough);
+    for (const { peer, lags, linkUp, answeredNonce, chosenThrough } of this.#peers.values())
+      if (lags && linkUp && answeredNonce > 0 && !this.#context.sick.has(peer)) slot = Math.min(slot, chosenThrough);
     return slot === Infinity ? null : (slot as Slot);
+  }
+
+  /**
+   * Whether writes must wait for a voter that lags. While the quorum needs it, it gets every new entry and can apply
+   * none. Twice its budget is the most that its memory must hold (rule 26, bounded work).
+   */
+  get waitsForCatchUp(): boolean {
+    const mostBytes = 2 * this.#context.limits.maxAheadBytes;
+    for (const { peer, lags, linkUp, aheadBytes } of this.#peers.values())
+      if (lags && linkUp && aheadBytes >= mostBytes && this.#needsVoteOf(peer)) return true;
+    return false;
   }
 
   /**
@@ -341,8 +359,10 @@ export class Leader {
 
   #proposeValue(value: ValueBytes): Slot {
     const slot = this.#nextSlot;
+    assert(ballotsEqual(this.ballot, this.#acceptor.promised), "a leader proposes only while its ballot is promised");
+    assert(!this.#reconfiguration.pending, "nothing is proposed above a configuration before it is entered");
     const record = this.#acceptor.acceptAt(slot, value);
-    this.#ownAccepts.push({ slot, record, bytes: value.length });
+    this.#ownAccepts.push({ slot, record });
     if (this.#unchosenSizes.length === 0) this.#waitingSinceMs = this.#context.nowMs;
     this.#unchosenSizes.push({ slot, bytes: value.length });
     this.#unchosenBytes += value.length;
@@ -380,8 +400,9 @@ export class Leader {
     // The member reports the same gap for every later accept. Retransmit only once. If the retransmission is lost, a
     // probe finds that out.
     const needless = Math.min(progress.through, this.#context.log.chosenThrough);
-    const resendFrom = this.#resendFrom(Math.max(message.expected, needless + 1) as Slot);
-    if (progress.next <= resendFrom || progress.rewoundTo === resendFrom) return;
+    const lostFrom = Math.max(message.expected, needless + 1) as Slot;
+    const resendFrom = this.#resendFrom(lostFrom);
+    if (progress.next <= lostFrom || progress.rewoundTo === resendFrom) return;
     progress.rewind(resendFrom);
   }
 
@@ -432,6 +453,7 @@ export class Leader {
       this.#stalled = false;
     }
     assert(this.#unchosenSizes.length > 0 || this.#unchosenBytes === 0, "no bytes wait when no slot does");
+    this.#diskLag.update(this.#ownAccepts[0]?.slot ?? Infinity);
     this.#enterConfiguration();
     if (!this.#ready && this.#barrierSlot !== null && chosenThrough >= this.#barrierSlot) this.#becomeReady();
     if (this.#ready && this.#reconfiguration.updateDone((voter) => this.#durableThrough(voter))) this.#trackMembers();
@@ -534,6 +556,7 @@ export class Leader {
    */
   #acceptFrom(firstSlot: Slot): Accept {
     const { log, limits } = this.#context;
+    assert(firstSlot >= this.#base, "an accept carries only slots of its own ballot");
     const values = log.slice(firstSlot, this.#nextSlot - 1, limits.maxMessageBytes).map((entry) => entry.value);
     return { type: "accept", ballot: this.ballot, firstSlot, values, chosenThrough: log.chosenThrough };
   }
@@ -641,12 +664,15 @@ export class Leader {
       if (next >= this.#nextSlot) this.#context.outbox.send(peer, empty);
   }
 
-  /** Whether nothing was chosen for much longer than a commit takes. */
+  /** Whether nothing was chosen for much longer than any vote takes. It holds before followers look for a new leader. */
   #isStalled(): boolean {
     const { nowMs, timings, timeouts } = this.#context;
     if (this.#unchosenSizes.length === 0) return false;
     const waitedMs = nowMs - this.#waitingSinceMs;
-    return waitedMs >= 2 * timings.heartbeatMs && waitedMs >= 2 * timeouts.commitMs;
+    return (
+      waitedMs >= 2 * timings.heartbeatMs &&
+      waitedMs >= Math.min(2 * timeouts.slowestVoteMs, timeouts.chosenStallMs / 2)
+    );
   }
 
   /** When to ask what became of unacknowledged entries. The timeout doubles with each probe. */
@@ -659,7 +685,7 @@ export class Leader {
   get quietUntilMs(): number {
     const { nowMs, timings, timeouts } = this.#context;
     if (this.holdsBack || this.#owesAnnouncement || !this.inContactWithQuorum()) return nowMs;
-    let untilMs = this.#heartbeatAtMs + timings.heartbeatMs;
+    let untilMs = Math.min(this.#heartbeatAtMs + timings.heartbeatMs, this.#diskLag.deadlineMs);
     for (const progress of this.#peers.values()) {
       const silentAtMs = progress.heardAtMs + timeouts.contactMs(progress.peer);
       if (silentAtMs >= nowMs) untilMs = Math.min(untilMs, silentAtMs);
@@ -709,14 +735,28 @@ export class Leader {
       const progress = this.#peers.get(id);
       if (progress === undefined || !progress.linkUp || !this.#isInContact(progress) || !fits(id)) continue;
       if (this.#context.sick.has(id)) continue;
-      if (best === null || progress.isAheadOf(best)) best = progress;
+      if (best === null || this.#servesSooner(progress, best)) best = progress;
     }
     return best?.peer ?? null;
   }
 
-  /** Whether `peer` has acknowledged everything that was proposed, and lacks nothing below. */
+  /** Whether `one` would serve sooner than `other` as the next leader. In an idle cluster only their speed differs. */
+  #servesSooner(one: Progress, other: Progress): boolean {
+    const { behind, timeouts } = this.#context;
+    if (one.lags !== other.lags) return other.lags;
+    if (one.lags) return one.chosenThrough > other.chosenThrough;
+    if (behind.has(one.peer) !== behind.has(other.peer)) return behind.has(other.peer);
+    if (one.through !== other.through) return one.through > other.through;
+    return timeouts.voteMs(one.peer) < timeouts.voteMs(other.peer);
+  }
+
+  /** Whether `peer` must fetch or apply old entries before it could serve. */
+  isBehind(peer: MemberId): boolean {
+    return this.#peers.get(peer)?.lags !== false || this.#context.behind.has(peer);
+  }
+
+  /** Whether `peer` has acknowledged everything that was proposed. */
   isCaughtUp(peer: MemberId): boolean {
-    const progress = this.#peers.get(peer);
-    return progress?.through === this.#nextSlot - 1 && !progress.lags;
+    return this.#peers.get(peer)?.through === this.#nextSlot - 1;
   }
 }

@@ -216,12 +216,13 @@ export class Learner {
 
   /** Handles entries that a peer knows to be chosen (rule 3a, when chosen: case b). */
   handleChosenEntries(from: MemberId, { fromSlot, values, chosenThrough }: ChosenEntries): void {
-    const { log } = this.#context;
+    const { log, nowMs, timeouts } = this.#context;
     const expected = log.chosenThrough + 1;
     values.forEach((value, index) => this.learn((fromSlot + index) as Slot, value));
     if (from === this.#reportedBy && values.length === 0) this.#reportedBy = null;
     this.noteChosen(from, chosenThrough);
-    // Every later message shows the same gap. Report it only once.
+    // Every later message shows the same gap. Report it once, and again only after a silence: each report costs a window.
+    if (values.length > 0 && this.#gap?.reported === true) this.#waitUntilMs = nowMs + timeouts.contactMs(from) / 2;
     const isNewGap = fromSlot > expected && this.#gap?.fromSlot !== expected;
     if (isNewGap) this.#gap = { fromSlot: expected, reported: false };
     else if (log.chosenThrough < expected) return;
@@ -275,6 +276,7 @@ export class Learner {
     if (waits && this.#configurationSlot <= this.#recordedThrough) return;
     this.#recordedThrough = this.#appliedThrough;
     this.#recordedAtMs = nowMs;
+    assert(this.#durableThrough < this.#recordedThrough, "a `chosen` record marks at least one more slot");
     const record = outbox.record({ type: "chosen", through: this.#appliedThrough });
     this.#chosenRecords.push({ record, through: this.#appliedThrough });
   }

@@ -1,3 +1,4 @@
+import { assert } from "../codec/assert.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { HeartbeatReply } from "./messages.ts";
 import { SendWindow } from "./send-window.ts";
@@ -70,14 +71,10 @@ export class Progress {
     return this.chosenThrough + 1 < this.streamFrom;
   }
 
-  /** Whether this member needs fewer entries than `other` before it can serve. */
-  isAheadOf(other: Progress): boolean {
-    if (this.lags !== other.lags) return other.lags;
-    return this.lags ? this.chosenThrough > other.chosenThrough : this.through > other.through;
-  }
-
   /** Slots up to `through` were sent, with `bytes` in total. */
   sent(through: Slot, bytes: number, nowMs: number): void {
+    assert(through >= this.next, "an accept continues where the last one ended");
+    assert(this.linkUp, "entries are sent only over an open link");
     if (this.window.isEmpty) this.progressAtMs = nowMs;
     // After a gap, slots can be sent that the member has acknowledged before. No acknowledgement would free them.
     if (through > this.through) this.window.add(through, bytes);

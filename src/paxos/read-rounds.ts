@@ -66,6 +66,7 @@ export class ReadRounds {
 
   #answer(read: Waiting, slot: Slot): void {
     const { outbox } = this.#context;
+    assert(slot <= this.#context.log.chosenThrough, "a read index is a chosen slot");
     if ("readId" in read) outbox.answerRead({ readId: read.readId, ok: true, slot });
     else outbox.send(read.follower, { type: "readIndexReply", ballot: this.#leader.ballot, nonce: read.nonce, slot });
   }

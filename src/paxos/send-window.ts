@@ -1,3 +1,4 @@
+import { assert } from "../codec/assert.ts";
 import type { Slot } from "./ids.ts";
 
 /** The messages with entries that a peer has not acknowledged yet, oldest first. */
@@ -16,6 +17,7 @@ export class SendWindow {
 
   /** A message was sent whose last slot is `through`. */
   add(through: Slot, bytes: number): void {
+    assert(through > (this.#messages.at(-1)?.through ?? -1), "no slot is in flight twice");
     this.#messages.push({ through, bytes });
     this.#bytes += bytes;
   }
@@ -28,6 +30,7 @@ export class SendWindow {
       this.#bytes -= message.bytes;
       done += 1;
     }
+    assert(done < this.#messages.length || this.#bytes === 0, "an empty window has no bytes");
     this.#messages.splice(0, done);
   }
 }

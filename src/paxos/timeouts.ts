@@ -60,6 +60,11 @@ export class Timeouts {
     return Math.min(MAX_DISK_WAIT_MS, this.#ofQuorum(voteMs));
   }
 
+  /** How long a vote of `member` takes. 0 until it is measured. */
+  voteMs(member: MemberId): number {
+    return voteMs(this.#measured.get(member) ?? UNMEASURED);
+  }
+
   /** How long a vote of the slowest member takes, whether a quorum needs it or not. */
   get slowestVoteMs(): number {
     return Math.max(0, ...Array.from(this.#measured.values(), voteMs));
@@ -97,7 +102,7 @@ export class Timeouts {
   /** How long a leader waits for `target` to take over: it votes for what is outstanding, and then campaigns. */
   transferMs(target: MemberId): number {
     const contactMs = this.contactMs(target);
-    return clamp(contactMs + 2 * voteMs(this.#measured.get(target) ?? UNMEASURED), contactMs, MAX_DISK_WAIT_MS);
+    return clamp(contactMs + 2 * this.voteMs(target), contactMs, MAX_DISK_WAIT_MS);
   }
 
   #silenceMs(roundTripMs: number): number {

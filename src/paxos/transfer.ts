@@ -25,7 +25,6 @@ export class Transfer {
     this.target = target;
     this.#stopping = stopping;
     this.#deadlineMs = context.nowMs + context.timeouts.transferMs(target);
-    leader.paused = true;
     context.outbox.emit({ type: "transferStarted", ballot: leader.ballot, to: target });
   }
 
@@ -57,7 +56,10 @@ export class Transfer {
       outbox.emit({ type: "transferFailed", ballot: this.#leader.ballot, to: this.target });
       return false;
     }
-    if (!this.#sent && this.#leader.isCaughtUp(this.target)) {
+    // Writes must not wait while the target catches up.
+    if (this.#sent || this.#leader.isBehind(this.target)) return true;
+    this.#leader.paused = true;
+    if (this.#leader.isCaughtUp(this.target)) {
       this.#sent = true;
       // The target then knows what is chosen, and asks for no report of it.
       if (this.expectedPrepare !== null) this.#leader.heartbeat();

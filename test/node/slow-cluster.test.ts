@@ -119,15 +119,3 @@ describe("with a round trip of 300 ms, syncs of 1 s and 20 Mbit/s", () => {
     expect(outcome).toBe("ok");
   });
 });
-
-it.each(["sync=1000", "rtt=60,sync=1000", "sync=0/1000/1000"])(
-  "with %s, the target of a transfer leads, although its ballot takes longer than an election timeout to sync",
-  async (climate) => {
-    const cluster = await SlowCluster.start(climate);
-    const { leader } = cluster;
-    const target = cluster.followers[1];
-    cluster.call(leader, () => leader.transferLeadership(target.self));
-    await cluster.pass(10_000);
-    expect(target.status()).toMatchObject({ role: "leader", ready: true });
-  },
-);

@@ -1,6 +1,7 @@
 import { expect } from "vitest";
 import { SynodError } from "../../src/errors/synod-error.ts";
 import type { Member } from "../../src/node/member.ts";
+import { LARGE_MEMORY, type MemoryPlan } from "../../src/node/memory/memory-plan.ts";
 import { PEER_CODEC } from "../../src/node/peers/peer-codec.ts";
 import { slot } from "../../src/paxos/ids.ts";
 import { scenarioConfiguration } from "../../src/scenario/names.ts";
@@ -13,7 +14,6 @@ import { World } from "../../src/testing/simulator/world.ts";
 import { put } from "../state/helpers.ts";
 
 const QUIET = { latencyMs: 0.1, jitterMs: 0, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
-const BOOTSTRAP = { cluster: "c".repeat(32), configuration: scenarioConfiguration(3), configurationSlot: slot(0) };
 
 /** How a request ended: the type of its result, or the code of its error. `ms` is simulated time. */
 export interface Ending {
@@ -21,21 +21,28 @@ export interface Ending {
   readonly ms: number;
 }
 
-/** Three real members without faults, on simulated links and disks. For `climate`, see `parseClimate`. */
+interface Options {
+  readonly seed?: number;
+  /** The number of voters. Default: 3. */
+  readonly size?: number;
+  readonly memory?: MemoryPlan;
+}
+
+/** Real members without faults, on simulated links and disks. For `climate`, see `parseClimate`. */
 export class SlowCluster {
   readonly world: World;
   readonly #machines: Machine[];
 
   /** Resolves once a leader serves and all members have measured their links and disks. */
-  static async start(climate: string, seed = 1): Promise<SlowCluster> {
-    const cluster = new SlowCluster(climate, seed);
-    await cluster.until(() => cluster.serves);
+  static async start(climate: string, options: Options = {}): Promise<SlowCluster> {
+    const cluster = new SlowCluster(climate, options);
+    await cluster.until(() => cluster.#machines.every(({ member }) => member?.health().ready));
     await cluster.write(cluster.leader, put("first", ""));
     await cluster.pass(5_000);
     return cluster;
   }
 
-  private constructor(text: string, seed: number) {
+  private constructor(text: string, { seed = 1, size = 3, memory = LARGE_MEMORY }: Options) {
     const world = (this.world = new World(seed, drainPromises));
     const climate = parseClimate(text);
     const options = {
@@ -43,6 +50,7 @@ export class SlowCluster {
       network: () => network,
       checker: new Proxy({}, { get: () => () => {} }) as SafetyChecker,
       limits: {},
+      memory,
       thrifty: true,
       segmentBytes: 256 * 1024,
       snapshotBytes: 64 * 1024 * 1024,
@@ -51,26 +59,31 @@ export class SlowCluster {
       codec: () => PEER_CODEC,
       isRemembered: () => false,
     };
-    this.#machines = [1, 2, 3].map((number) => new Machine(number, 1, BOOTSTRAP, options));
+    const bootstrap = {
+      cluster: "c".repeat(32),
+      configuration: scenarioConfiguration(size),
+      configurationSlot: slot(0),
+    };
+    this.#machines = Array.from({ length: size }, (_, index) => new Machine(index + 1, 1, bootstrap, options));
     const network: Network = new Network(world, () => QUIET, this.#machines, climate);
     for (const machine of this.#machines) machine.start();
   }
 
   get leader(): Member {
-    return this.#members.find(({ leads }) => leads) as Member;
+    return this.members.find(({ leads }) => leads) as Member;
   }
 
   get followers(): [Member, Member] {
-    return this.#members.filter(({ leads }) => !leads) as [Member, Member];
+    return this.members.filter(({ leads }) => !leads) as [Member, Member];
   }
 
-  get #members(): Member[] {
+  get members(): Member[] {
     return this.#machines.flatMap(({ member }) => member ?? []);
   }
 
   /** Whether some member is the leader and serves. */
   get serves(): boolean {
-    return this.#members.some((member) => member.status().ready);
+    return this.members.some((member) => member.status().ready);
   }
 
   /** Returns a function that starts the member again. */

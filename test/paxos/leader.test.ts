@@ -113,8 +113,9 @@ describe("a leader", () => {
     core.input({ type: "transferLeadership", target: memberIdOf(3) });
     core.sent.length = 0;
     core.receive(3, { type: "reject", ballot: ballot(1, 1), promised: ballot(2, 3) });
-    expect(core.core.leads).toBe(false);
     expect(core.sent).toEqual([]);
+    core.receive(3, { type: "prepare", ballot: ballot(2, 3), fromSlot: slot(1) });
+    expect(core.core.leads).toBe(false);
     expect(core.events).toContainEqual(expect.objectContaining({ type: "steppedDown", reason: "transferred" }));
   });
 

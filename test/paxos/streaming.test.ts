@@ -57,6 +57,12 @@ describe("a leader whose accepts are not acknowledged", () => {
     expect(takeSent(core.passInContact(3_500).receive(3, gap))).toEqual([2]);
   });
 
+  it("sends new entries after a gap report, although the lost ones have left its memory", () => {
+    const core = new LoneCore({ limits: { maxChosenBytes: 0, maxInflightBytes: 1 } }).serve([2, 3]);
+    write(write(write(core))).receive(3, { type: "acceptGap", ballot: core.core.ballot, expected: slot(2) });
+    expect(core.propose(9, "y").proposed(3).at(-1)).toBe("5=y");
+  });
+
   it("goes on after a late gap report for slots that are acknowledged by now", () => {
     const core = new LoneCore({ size: 5, limits: { maxInflightBytes: 1 } }).serve([2, 3]);
     core
@@ -97,6 +103,12 @@ describe("a follower", () => {
     const core = new LoneCore().receive(2, chosen(1, 1)).receive(2, chosen(3, 1)).receive(2, chosen(4, 1));
     core.pass(200).receive(2, chosen(5, 0));
     expect(core.all("catchUp")).toEqual([catchUp(2), catchUp(2, true), catchUp(2), catchUp(2, true)]);
+  });
+
+  it("does not report a gap again while the entries behind it are still arriving", () => {
+    const core = new LoneCore().receive(2, chosen(1, 1));
+    for (let next = 3; next <= 8; next++) core.receive(2, chosen(next, 1)).pass(100);
+    expect(core.all("catchUp").filter(({ gap }) => gap)).toHaveLength(1);
   });
 
   it("fetches nothing while it has a window of entries left to apply", () => {
@@ -147,6 +159,17 @@ describe("a leader with a member that lacks old entries", () => {
     expect(start().input({ type: "linkDown", peer: memberIdOf(3) }).core.laggingThrough).toBeNull();
   });
 
+  it("wants no log for it while it does not work", () => {
+    const sick = { type: "health", member: memberIdOf(3), works: false, behind: true } as const;
+    expect(start().input(sick).core.laggingThrough).toBeNull();
+  });
+
+  it("sends it no more because another voter is far away", () => {
+    const far = { type: "latency", member: memberIdOf(2), latency: { roundTripMs: 300, syncMs: 0 } } as const;
+    const near = { type: "latency", member: memberIdOf(3), latency: { roundTripMs: 1, syncMs: 0 } } as const;
+    expect(start(FULL).input(far).input(near).propose(9, "y").passInContact(320).proposed(3).at(-1)).toBe("4=x");
+  });
+
   it("sends it only a few new entries until it has caught up", () => {
     const core = write(write(start(FULL)));
     expect(core.proposed(3)).toEqual(["1=barrier(1.1)", "4=x"]);
@@ -179,6 +202,18 @@ describe("a leader with a member that lacks old entries", () => {
     const core = start().propose(9, "y");
     core.receive(3, { type: "accepted", ballot: core.core.ballot, from: slot(4), through: slot(5) }).input(TO_ANY);
     expect(core.events.filter(({ type }) => type === "transferStarted")).toMatchObject([{ to: memberIdOf(2) }]);
+  });
+
+  it("holds back no write for a transfer to it", () => {
+    const core = start().input({ type: "transferLeadership", target: memberIdOf(3) });
+    expect(core.propose(9, "y").proposed(2).at(-1)).toBe("5=y");
+  });
+
+  it("does not ask it to take over while it has much left to apply", () => {
+    const health = (behind: boolean) => ({ type: "health", member: memberIdOf(3), works: true, behind }) as const;
+    const core = start().answerHeartbeat([3], 4).input(health(true));
+    expect(core.input({ type: "transferLeadership", target: memberIdOf(3) }).all("transferLeadership")).toEqual([]);
+    expect(core.input(health(false)).all("transferLeadership", 3)).toHaveLength(1);
   });
 
   it("asks it to take over only once it lacks nothing", () => {

@@ -157,3 +157,19 @@ it("a member catches up from a snapshot while the writes take 70% of its link, a
   expect(cluster.slowestWriteMs).toBeLessThan(50);
   expect(lag()).toBeLessThanOrEqual(5);
 });
+
+it("writes wait for a needed voter that lags, once it holds twice its budget of entries that it cannot apply", async () => {
+  const memory = { ...planMemory(1_024 * MIB, Infinity), aheadBytes: 32 * KIB };
+  const cluster = await new Cluster("mbit=9999/9999/20", { memory, limits: { maxInflightBytes: 64 * KIB } }).start();
+  await cluster.fallBehind(64, 64 * KIB);
+  await cluster.pass(10_000, () => cluster.sentBytes > MIB);
+  cluster.machine(2).kill();
+  cluster.writtenBytes = 0;
+  for (let writes = 0; writes < 40; writes++) {
+    cluster.put(8 * KIB);
+    await cluster.pass(20);
+  }
+  expect(cluster.writtenBytes).toBe(64 * KIB);
+  await cluster.pass(3_000);
+  expect([cluster.writtenBytes, cluster.hasCaughtUp]).toEqual([320 * KIB, true]);
+});

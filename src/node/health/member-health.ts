@@ -14,7 +14,7 @@ import { type HealthReport, type Problem, works } from "./verdict.ts";
 const MIN_PATIENCE_MS = 5_000;
 /** A member no longer hears a linked peer after this many of the peer's reports are missing. */
 const MISSED_REPORTS = 6;
-/** A member stores no more entries from peers while this many bytes wait for its disk (rule 26, bounded work). */
+/** A member takes no more entries while this many bytes wait for its disk (rule 26, bounded work). */
 export const MAX_UNSYNCED_BYTES = 32 * 1024 * 1024;
 
 export interface HealthPort {

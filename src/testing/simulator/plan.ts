@@ -153,7 +153,7 @@ export function drawPlan(wholeSeed: number, { climate: wanted, ...overrides }: P
   const { longValueBytes = 300, spell = drawSpell(seed) } = overrides;
   const stepMs = slowestStepMs(climate, longValueBytes);
   const fast = { ...drawFastPlan(seed), climate, longValueBytes, stepMs, spell };
-  const plan = stepMs === 0 ? fast : slowedDown(wanted === undefined ? withoutKnownGap(fast) : fast);
+  const plan = stepMs === 0 ? fast : slowedDown(fast);
   return override(stepMs === 0 && spell !== "backlog" ? plan : withRealSizes(plan), overrides);
 }
 
@@ -222,15 +222,6 @@ function drawFastPlan(seed: number): FastPlan {
     sessions,
     faults: { ...bounded(drawn, most), crashLoop, ...drawLaterFaults(seed) },
   };
-}
-
-/**
- * A leader with a full disk may campaign against a successor whose disk is much slower than the others, and then hand
- * over again. Only `--climate` runs into that. See docs/simulator-gaps.md.
- */
-function withoutKnownGap(plan: Plan): Plan {
-  const disksDiffer = plan.climate.some(({ syncMs }) => new Set(syncMs).size > 1);
-  return disksDiffer && plan.unhealedDisk === "full" ? { ...plan, unhealedDisk: "works" } : plan;
 }
 
 /** In a slow climate faults are rarer and clients wait longer. Otherwise nothing would ever succeed. */

@@ -37,8 +37,8 @@ export const DURABILITY: readonly Plant[] = [
     patches: [
       {
         file: "paxos/leader.ts",
-        replace: "    this.#ownAccepts.push({ slot, record, bytes: value.length });\n",
-        by: "    this.#ownAccepts.push({ slot, record, bytes: value.length });\n    this.#ownThrough = slot;\n",
+        replace: "    this.#ownAccepts.push({ slot, record });\n",
+        by: "    this.#ownAccepts.push({ slot, record });\n    this.#ownThrough = slot;\n",
       },
     ],
   },

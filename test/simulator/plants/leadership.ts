@@ -271,7 +271,7 @@ export const LEADERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/transfer.ts",
-        replace: "    if (!this.#sent && this.#leader.isCaughtUp(this.target)) {",
+        replace: "    if (this.#leader.isCaughtUp(this.target)) {",
         by: "    if (!this.#sent) {",
       },
     ],
