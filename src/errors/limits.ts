@@ -72,7 +72,7 @@ const REQUEST = {
 /** The limits on what waits in one member. */
 const MEMBER = {
   pendingWrites: count(65_536, "Unanswered writes", "SYNOD_ERR_BUSY"),
-  pacedWrites: count(4_096, "Expensive writes that wait at the leader", "SYNOD_ERR_BUSY"),
+  pacedWrites: count(4_096, "Expensive writes that wait at a member", "SYNOD_ERR_BUSY"),
   runningReads: count(4, "Expensive reads and JSON bodies that run at once", "The others wait for their turn."),
   waitingReads: count(8_192, "Expensive reads and JSON bodies that wait", "SYNOD_ERR_BUSY"),
   waitingPasswords: count(256, "Passwords that wait for their check", "The etcd port says: too many requests."),

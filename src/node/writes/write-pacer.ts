@@ -30,8 +30,8 @@ export function partyOf(command: Uint8Array): string {
 }
 
 /**
- * Limits the weight of the writes that a leader has proposed but not applied yet (rule 26, bounded work). The budget of
- * the state machine bounds one command. This bounds how many expensive ones the next write can find ahead of it.
+ * Limits the weight of the writes that are proposed or forwarded, and not applied (rule 26, bounded work). The budget
+ * of the state machine bounds one command. This bounds how many expensive ones the next write can find ahead of it.
  *
  * Ordinary transactions, light scans and heavy writes have a lane each, so no kind can starve another. A party that
  * keeps a lane full does not shut out the others.

@@ -10,6 +10,7 @@ import { encodeCommand } from "../../state/commands.ts";
 import { growsState } from "../../state/growth.ts";
 import type { Result } from "../../state/results.ts";
 import { isForgotten } from "../../state/retries/retries.ts";
+import { weightOfSize } from "../../state/transactions/weight.ts";
 import type { ForwardedAnswer } from "../peers/peer-messages.ts";
 import { joinRenewals, separateResults } from "./joined-renewals.ts";
 import type { LogTime } from "./log-clock.ts";
@@ -42,6 +43,11 @@ export interface WriteLimits {
    * work).
    */
   readonly turnBytes: number;
+  /**
+   * The maximum bytes of commands that are proposed, or forwarded to one leader, and have no outcome yet. The slowest
+   * link must carry them in time. Further writes wait here, where they can still be refused with a known outcome.
+   */
+  readonly windowBytes: number;
   /** How often log time advances while there are writes. */
   readonly logTimeMs: number;
   /** How often log time advances while there are leases, even without writes. */
@@ -54,6 +60,7 @@ export const DEFAULT_WRITE_LIMITS: WriteLimits = Object.freeze({
   batchCommands: 1_024,
   batchBytes: 256 * 1024,
   turnBytes: 1024 * 1024,
+  windowBytes: 4 * 1024 * 1024,
   logTimeMs: 1_000,
   leaseTimeMs: 250,
 });
@@ -90,7 +97,7 @@ const NO_MEMORY =
   "The state has reached the members' memory quota. Nothing was changed. Delete keys, or give the members more memory.";
 
 interface Write extends PacedWrite {
-  /** The order of arrival. Writes that are sent together stay in this order. */
+  /** The order of arrival. Writes that are sent together stay in this order. 0: it goes first. */
   readonly order: number;
   readonly command: Uint8Array;
   readonly done: WriteDone;
@@ -115,8 +122,11 @@ const ANSWERED: Write = {
   answered: true,
 };
 
+type Weigh = (command: Uint8Array) => number;
+
 interface Batch {
   readonly writes: Write[];
+  readonly bytes: number;
   /** How many of its writes the leader has answered, if it was forwarded. */
   answered: number;
   readonly startedAtMs: number;
@@ -159,7 +169,7 @@ export interface WritePort {
   full(): boolean;
   /** Whether commands that grow the state are refused: a member has no memory for them (rule 15a, full memory). */
   memoryFull(): boolean;
-  /** Whether commands that grow the state must wait until a snapshot has shortened the log. */
+  /** Whether commands that grow the state must wait, because the log would take too much memory. */
   logFull(): boolean;
   /** Estimates the weight of a command in this member's state; see `WritePacer`. */
   weigh(command: Uint8Array): number;
@@ -197,7 +207,7 @@ export class WriteRouter {
   #logTimeAtMs = -Infinity;
   /** The last batch that only advanced log time. */
   #timeBatch = 0;
-  /** How long the last batch took from its proposal until it was applied. */
+  /** How long the last batch took from leaving the queue until its outcome. */
   #lastBatchMs = 0;
   /** Members that refused a batch because they do not lead, and the time until which they are skipped. */
   readonly #refusals = new Map<MemberId, number>();
@@ -217,9 +227,22 @@ export class WriteRouter {
     return { held: this.#held, waiting: this.#waiting.length };
   }
 
-  /** Whether expensive writes wait for their turn. They are first in the queue, because the others have passed them. */
+  /** Whether writes wait for earlier ones to end. Expensive ones are first in the queue: the others have passed them. */
   get isPacing(): boolean {
-    return (this.#waiting[0]?.weight ?? 0) > 0;
+    const [first] = this.#waiting;
+    return first !== undefined && (first.weight > 0 || this.#exceedsWindow);
+  }
+
+  get #exceedsWindow(): boolean {
+    return this.#heldBytes > this.#limits.windowBytes;
+  }
+
+  /** How many more bytes may go to `leader`, or be proposed if it is null. An empty window takes a write of any size. */
+  #roomInWindow(leader: MemberId | null): number {
+    if (!this.#exceedsWindow) return Infinity;
+    let bytes = 0;
+    for (const batch of this.#batches.values()) if (batch.leader === leader) bytes += batch.bytes;
+    return bytes === 0 ? Infinity : this.#limits.windowBytes - bytes;
   }
 
   /** Whether some writes may wait for long, although this member leads. */
@@ -239,12 +262,14 @@ export class WriteRouter {
     const { maxWrites, maxBytes } = this.#limits;
     const isFull = this.#held >= maxWrites || this.#heldBytes + command.length > maxBytes;
     // A flood of other writes must not cost anybody a lease.
-    if (isFull && !(traitsOf(command) === COMMANDS.renewLease && this.#held < maxWrites + RENEWAL_RESERVE))
+    const goesFirst = (isFull || this.#exceedsWindow) && traitsOf(command) === COMMANDS.renewLease;
+    if (isFull && !(goesFirst && this.#held < maxWrites + RENEWAL_RESERVE))
       return done(new SynodError("SYNOD_ERR_BUSY"));
+    this.#disordered ||= goesFirst;
     this.#held += 1;
     this.#heldBytes += command.length;
     this.#waiting.push({
-      order: this.#nextOrder,
+      order: goesFirst ? 0 : this.#nextOrder,
       command,
       done,
       acceptedAtMs: this.#port.nowMs(),
@@ -309,7 +334,8 @@ export class WriteRouter {
     this.#refuseAbove(this.#port.stateVersion());
     if (this.#port.memoryFull()) this.#refuseGrowth();
     const held = this.#port.logFull() ? this.#takeGrowing() : [];
-    const taken = this.#takeTurn(this.#port.roomBytes() - LOG_TIME_BYTES, (write) => this.#pace(write));
+    const roomBytes = Math.min(this.#port.roomBytes() - LOG_TIME_BYTES, this.#roomInWindow(null));
+    const taken = this.#takeTurn(roomBytes, (command) => this.#port.weigh(command));
     this.#proposeTurn(taken);
     const more = taken.length > 0 && this.#waiting.length > 0;
     for (const write of held) this.#wait(write);
@@ -350,17 +376,18 @@ export class WriteRouter {
 
   /**
    * Takes the waiting writes for one turn: at least one, even if it exceeds the per-turn byte limit, but never more
-   * than fit in `roomBytes`. Writes that `admit` turns down keep waiting, and later ones overtake them.
+   * than fit in `roomBytes`. Large or expensive writes that must wait are overtaken by later ones.
    */
-  #takeTurn(roomBytes: number, admit: (write: Write) => boolean): Write[] {
+  #takeTurn(roomBytes: number, weigh: Weigh): Write[] {
     const taken: Write[] = [];
     const passed: Write[] = [];
     let bytes = 0;
     for (const write of this.#waiting) {
       const total = bytes + write.command.length;
-      if (total + (taken.length + 1) * PROPOSAL_OVERHEAD_BYTES > roomBytes) break;
+      const fits = total + (taken.length + 1) * PROPOSAL_OVERHEAD_BYTES <= roomBytes;
+      if (!fits && weightOfSize(write.command.length) === 0) break;
       if (taken.length > 0 && total > this.#limits.turnBytes) break;
-      if (admit(write)) {
+      if (fits && this.#pace(write, weigh)) {
         taken.push(write);
         bytes = total;
       } else {
@@ -382,9 +409,9 @@ export class WriteRouter {
   }
 
   /** Returns false if the write must wait. One that waits is weighed again only once its turn has come. */
-  #pace(write: Write): boolean {
+  #pace(write: Write, weigh: Weigh): boolean {
     if (!this.#hasRoomFor(write)) return false;
-    write.weight = this.#port.weigh(write.command);
+    write.weight = weigh(write.command);
     if (write.weight > 0) write.party ||= partyOf(write.command);
     if (!this.#hasRoomFor(write)) return false;
     this.#pacer.add(write);
@@ -429,7 +456,9 @@ export class WriteRouter {
   #forward(leader: MemberId): boolean {
     this.#refuseAbove(this.#port.understoodBy(leader));
     let accepted = true;
-    for (const writes of this.#split(this.#takeTurn(Infinity, () => true))) {
+    // The leader paces the work of a write. Here only its size counts, because later writes wait behind it on the link.
+    const taken = this.#takeTurn(this.#roomInWindow(leader), ({ length }) => weightOfSize(length));
+    for (const writes of this.#split(taken)) {
       const id = this.#open(writes, leader, 0);
       if (
         this.#port.forward(
@@ -442,7 +471,7 @@ export class WriteRouter {
       accepted = false;
       this.#requeue(id);
     }
-    return accepted && this.#waiting.length > 0;
+    return accepted && taken.length > 0 && this.#waiting.length > 0;
   }
 
   *#split(writes: readonly Write[]): Generator<Write[]> {
@@ -466,6 +495,7 @@ export class WriteRouter {
     this.#nextId += 1;
     this.#batches.set(id, {
       writes: [...writes],
+      bytes: writes.reduce((sum, { command }) => sum + command.length, 0),
       answered: 0,
       startedAtMs: this.#port.nowMs(),
       leader,
@@ -478,7 +508,7 @@ export class WriteRouter {
   #close(id: number): Batch | undefined {
     const batch = this.#batches.get(id);
     this.#batches.delete(id);
-    if (batch?.leader === null) for (const write of batch.writes) this.#pacer.remove(write);
+    for (const write of batch?.writes ?? []) this.#pacer.remove(write);
     return batch;
   }
 
@@ -560,10 +590,13 @@ export class WriteRouter {
       // A write that is sent to another leader must not be affected by what happens to the rest of this batch.
       batch.writes[index] = ANSWERED;
       batch.answered += 1;
+      this.#pacer.remove(write);
       if (outcome instanceof SynodError && NOT_SERVED.has(outcome.code)) this.#waitForAnotherLeader(write, from);
       else this.#answer(write, outcome);
     }
-    if (batch.answered === batch.writes.length) this.#close(id);
+    if (batch.answered < batch.writes.length) return;
+    this.#close(id);
+    this.#lastBatchMs = this.#port.nowMs() - batch.startedAtMs;
   }
 
   #waitForAnotherLeader(write: Write, refusedBy: MemberId): void {
@@ -587,15 +620,15 @@ export class WriteRouter {
     const timeoutMs = this.#port.timeoutMs();
     const cutoffMs = this.#port.nowMs() - timeoutMs;
     for (const [id, batch] of this.#batches) if (batch.oldestAtMs <= cutoffMs) this.#expireIn(id, batch, cutoffMs);
-    // A leader refuses a write that has too little time left to be chosen. Otherwise, behind a long queue, it would
-    // propose every write just before its deadline, and no client would learn an outcome.
-    const neededMs = this.#port.leads() ? Math.min(2 * this.#lastBatchMs, timeoutMs / 2) : 0;
+    // A write that has too little time left to be chosen is refused. Otherwise, behind a long queue, every write would
+    // leave just before its deadline, and no client would learn an outcome.
+    const hasLeader = this.#port.leads() || this.#port.linkedLeader() !== null;
+    const neededMs = hasLeader ? Math.min(2 * this.#lastBatchMs, timeoutMs / 2) : 0;
     const isExpired = ({ acceptedAtMs, source }: Write): boolean =>
       acceptedAtMs - neededMs - (source === null ? 0 : PEER_HEADSTART_MS) <= cutoffMs;
     if (!this.#waiting.some(isExpired)) return;
     const expired = this.#waiting.filter(isExpired);
     this.#waiting = this.#waiting.filter((write) => !isExpired(write));
-    const hasLeader = this.#port.leads() || this.#port.linkedLeader() !== null;
     for (const write of expired)
       this.#answer(write, new SynodError(hasLeader ? "SYNOD_ERR_BUSY" : "SYNOD_ERR_NO_LEADER"));
   }
