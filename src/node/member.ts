@@ -388,9 +388,13 @@ export class Member {
     };
   }
 
-  /** Hands leadership to `target`, or to the most up-to-date voter if null. Does nothing unless this member leads. */
-  transferLeadership(target: MemberId | null, { stopping = false } = {}): void {
+  /**
+   * Hands leadership to `target`, or to the most up-to-date voter if null. Returns false if no transfer is under way:
+   * this member does not lead, or no voter can take over.
+   */
+  transferLeadership(target: MemberId | null, { stopping = false } = {}): boolean {
     this.#step({ type: "transferLeadership", target, stopping });
+    return this.#core.isTransferring;
   }
 
   /**

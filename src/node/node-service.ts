@@ -375,7 +375,7 @@ export class NodeService implements Service {
         const another = event.type === "leaderChanged" && event["leader"] !== null && event["leader"] !== self;
         if (another || event.type === "transferFailed") finish();
       });
-      member.transferLeadership(null, { stopping: true });
+      if (!member.transferLeadership(null, { stopping: true })) finish();
     });
   }
 

@@ -316,6 +316,11 @@ export class PaxosCore {
     return this.#election.candidate;
   }
 
+  /** Whether this leader is handing over. */
+  get isTransferring(): boolean {
+    return this.#transfer !== null;
+  }
+
   /** Whether this member is collecting promises. */
   get isCampaigning(): boolean {
     return this.#phaseOne !== null;

@@ -6,6 +6,9 @@ import { isZero, SECTOR_BYTES } from "./sector.ts";
 
 const ZERO_STEP_BYTES = 1024 * 1024;
 const ZEROS = new Uint8Array(ZERO_STEP_BYTES);
+/** After a sync that took this long, more zeros share the next one. Otherwise a segment would take many seconds. */
+const SLOW_SYNC_MS = 100;
+const SLOW_STEP_BYTES = 4 * ZERO_STEP_BYTES;
 /** How often to retry an allocation while the disk is full. */
 const RETRY_MS = 1_000;
 
@@ -172,10 +175,7 @@ export class SegmentAllocator {
     const { fileSystem, folder } = this.#options;
     const file = await fileSystem.open(path, "create");
     try {
-      for (let at = 0; at < sizeBytes; at += ZERO_STEP_BYTES) {
-        await file.write(ZEROS.subarray(0, Math.min(ZERO_STEP_BYTES, sizeBytes - at)), at);
-        await file.datasync();
-      }
+      await this.#fillWithZeros(file, sizeBytes);
       await fileSystem.syncFolder(folder);
     } catch (error) {
       await file.close();
@@ -183,6 +183,22 @@ export class SegmentAllocator {
       throw error;
     }
     return { file, sizeBytes };
+  }
+
+  /** Syncs in steps, so that no sync of the log waits behind a whole segment. */
+  async #fillWithZeros(file: FileHandle, sizeBytes: number): Promise<void> {
+    const { timers } = this.#options;
+    let syncMs = 0;
+    for (let at = 0; at < sizeBytes; at += ZERO_STEP_BYTES) {
+      // A stop on a slow disk must not wait for the whole file. The next start allocates it again.
+      if (this.#closed && syncMs >= SLOW_SYNC_MS) throw new Error("The log is closed.");
+      const end = Math.min(at + ZERO_STEP_BYTES, sizeBytes);
+      await file.write(ZEROS.subarray(0, end - at), at);
+      if (syncMs >= SLOW_SYNC_MS && end < sizeBytes && end % SLOW_STEP_BYTES !== 0) continue;
+      const startedMs = timers.now();
+      await file.datasync();
+      syncMs = timers.now() - startedMs;
+    }
   }
 
   #setFull(full: boolean): void {

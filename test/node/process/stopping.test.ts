@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { startNode } from "../../../src/node/process/start.ts";
 import { slot } from "../../../src/paxos/ids.ts";
@@ -31,4 +32,12 @@ it("a process that stops during a bootstrap leaves no member running on its clos
   const { node, bootstrap } = await start();
   await Promise.all([bootstrap(), node.stop()]);
   expect(node.service.health().reason).toMatch(/shutting down/);
+});
+
+it("a leader without another voter does not wait for a successor", async () => {
+  const { node, bootstrap } = await start();
+  await bootstrap();
+  await expect.poll(() => node.service.health().ready, { timeout: 60_000 }).toBe(true);
+  expect(await Promise.race([node.service.handOver(), setImmediate("waits")])).toBeUndefined();
+  await node.stop();
 });
