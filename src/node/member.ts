@@ -824,8 +824,8 @@ export class Member {
       nowMs: () => this.#clock.nowMs(),
       applied: (proposalId: number, results: readonly Result[]) => {
         this.#parts.observer.applied?.(results);
-        this.#writes.applied(proposalId, results);
         if (this.#writes.isPacing) this.#schedule();
+        this.#writes.applied(proposalId, results);
       },
       compacting: () => this.#watches.changed(),
       checkpoint: (slot, checksum) => this.#agreement.applied(slot, checksum),

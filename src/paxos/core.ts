@@ -393,7 +393,9 @@ export class PaxosCore {
       case "linkDown":
         return this.#linkChanged(input.peer, false);
       case "transferLeadership":
-        return this.#startTransfer(input.target, input.stopping);
+        this.#startTransfer(input.target, input.stopping);
+        if (input.stopping === true && this.#transfer !== null) this.#election.abstain(this.#transfer.deadlineMs);
+        return;
       case "changeConfiguration":
         return this.#change(input.request);
       case "campaign":
@@ -878,7 +880,6 @@ export class PaxosCore {
     const to = target ?? this.#leader.mostCaughtUp();
     if (to === null || to === this.#context.self || !isVoter(this.#context.configuration, to)) return;
     this.#transfer = new Transfer(this.#context, this.#leader, to, stopping);
-    if (stopping) this.#election.abstain(this.#transfer.deadlineMs);
   }
 
   /**

@@ -21,7 +21,7 @@ describe.each([3, 5])("among %i voters, every handover takes one ballot and ends
       await cluster.write(leader, put("key", "value"));
       cluster.call(leader, () => leader.transferLeadership(target.self));
       await cluster.pass(12_000);
-      expect(cluster.members.map((member) => member.status().ballot)).toEqual(Array(size).fill(ballot));
+      for (const member of cluster.members) expect(member.status().ballot).toEqual(ballot);
       expect(target.leads).toBe(true);
     }
   });

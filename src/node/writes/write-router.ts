@@ -44,8 +44,9 @@ export interface WriteLimits {
    */
   readonly turnBytes: number;
   /**
-   * The maximum bytes of commands that are proposed, or forwarded to one leader, and have no outcome yet. The slowest
-   * link must carry them in time. Further writes wait here, where they can still be refused with a known outcome.
+   * The maximum bytes of small commands that are proposed, or forwarded to one leader, and have no outcome yet. The
+   * slowest link must carry them in time. Further writes wait here, where they can still be refused with a known
+   * outcome.
    */
   readonly windowBytes: number;
   /** How often log time advances while there are writes. */
@@ -99,7 +100,6 @@ const NO_MEMORY =
 interface Write extends PacedWrite {
   /** The order of arrival. Writes that are sent together stay in this order. 0: it goes first. */
   readonly order: number;
-  readonly command: Uint8Array;
   readonly done: WriteDone;
   readonly acceptedAtMs: number;
   /** Null for a write from one of this member's clients. */
@@ -122,11 +122,8 @@ const ANSWERED: Write = {
   answered: true,
 };
 
-type Weigh = (command: Uint8Array) => number;
-
 interface Batch {
   readonly writes: Write[];
-  readonly bytes: number;
   /** How many of its writes the leader has answered, if it was forwarded. */
   answered: number;
   readonly startedAtMs: number;
@@ -199,7 +196,8 @@ export class WriteRouter {
   /** Whether `#waiting` must be sorted, because writes were put back into it. */
   #disordered = false;
   readonly #batches = new Map<number, Batch>();
-  readonly #pacer = new WritePacer();
+  /** By `Batch.leader`, so that writes to a leader that hangs do not hold up those to the next one. */
+  readonly #pacers = new Map<MemberId | null, WritePacer>();
   #nextId: number;
   #nextOrder = 1;
   #held = 0;
@@ -237,12 +235,10 @@ export class WriteRouter {
     return this.#heldBytes > this.#limits.windowBytes;
   }
 
-  /** How many more bytes may go to `leader`, or be proposed if it is null. An empty window takes a write of any size. */
-  #roomInWindow(leader: MemberId | null): number {
-    if (!this.#exceedsWindow) return Infinity;
-    let bytes = 0;
-    for (const batch of this.#batches.values()) if (batch.leader === leader) bytes += batch.bytes;
-    return bytes === 0 ? Infinity : this.#limits.windowBytes - bytes;
+  #pacerFor(leader: MemberId | null): WritePacer {
+    let pacer = this.#pacers.get(leader);
+    if (pacer === undefined) this.#pacers.set(leader, (pacer = new WritePacer(this.#limits.windowBytes)));
+    return pacer;
   }
 
   /** Whether some writes may wait for long, although this member leads. */
@@ -334,8 +330,7 @@ export class WriteRouter {
     this.#refuseAbove(this.#port.stateVersion());
     if (this.#port.memoryFull()) this.#refuseGrowth();
     const held = this.#port.logFull() ? this.#takeGrowing() : [];
-    const roomBytes = Math.min(this.#port.roomBytes() - LOG_TIME_BYTES, this.#roomInWindow(null));
-    const taken = this.#takeTurn(roomBytes, (command) => this.#port.weigh(command));
+    const taken = this.#takeTurn(null, this.#port.roomBytes() - LOG_TIME_BYTES);
     this.#proposeTurn(taken);
     const more = taken.length > 0 && this.#waiting.length > 0;
     for (const write of held) this.#wait(write);
@@ -376,18 +371,18 @@ export class WriteRouter {
 
   /**
    * Takes the waiting writes for one turn: at least one, even if it exceeds the per-turn byte limit, but never more
-   * than fit in `roomBytes`. Large or expensive writes that must wait are overtaken by later ones.
+   * than fit in `roomBytes`. Later writes overtake an expensive one that must wait.
    */
-  #takeTurn(roomBytes: number, weigh: Weigh): Write[] {
+  #takeTurn(leader: MemberId | null, roomBytes: number): Write[] {
+    const pacer = this.#pacerFor(leader);
     const taken: Write[] = [];
     const passed: Write[] = [];
     let bytes = 0;
     for (const write of this.#waiting) {
       const total = bytes + write.command.length;
-      const fits = total + (taken.length + 1) * PROPOSAL_OVERHEAD_BYTES <= roomBytes;
-      if (!fits && weightOfSize(write.command.length) === 0) break;
+      if (total + (taken.length + 1) * PROPOSAL_OVERHEAD_BYTES > roomBytes || pacer.isWindowFullFor(write)) break;
       if (taken.length > 0 && total > this.#limits.turnBytes) break;
-      if (fits && this.#pace(write, weigh)) {
+      if (this.#pace(write, pacer, leader)) {
         taken.push(write);
         bytes = total;
       } else {
@@ -409,17 +404,14 @@ export class WriteRouter {
   }
 
   /** Returns false if the write must wait. One that waits is weighed again only once its turn has come. */
-  #pace(write: Write, weigh: Weigh): boolean {
-    if (!this.#hasRoomFor(write)) return false;
-    write.weight = weigh(write.command);
+  #pace(write: Write, pacer: WritePacer, leader: MemberId | null): boolean {
+    if (!hasRoomFor(write, pacer)) return false;
+    // The leader paces the work of a write. At a follower only its size counts, because later writes share its link.
+    write.weight = leader === null ? this.#port.weigh(write.command) : weightOfSize(write.command.length);
     if (write.weight > 0) write.party ||= partyOf(write.command);
-    if (!this.#hasRoomFor(write)) return false;
-    this.#pacer.add(write);
+    if (!hasRoomFor(write, pacer)) return false;
+    pacer.add(write);
     return true;
-  }
-
-  #hasRoomFor(write: Write): boolean {
-    return write.weight === 0 || (this.#pacer.hasRoomFor(write) && write.source?.isCongested() !== true);
   }
 
   /** Whether `keepTime` must be called even if there are no writes. */
@@ -456,8 +448,7 @@ export class WriteRouter {
   #forward(leader: MemberId): boolean {
     this.#refuseAbove(this.#port.understoodBy(leader));
     let accepted = true;
-    // The leader paces the work of a write. Here only its size counts, because later writes wait behind it on the link.
-    const taken = this.#takeTurn(this.#roomInWindow(leader), ({ length }) => weightOfSize(length));
+    const taken = this.#takeTurn(leader, Infinity);
     for (const writes of this.#split(taken)) {
       const id = this.#open(writes, leader, 0);
       if (
@@ -495,7 +486,6 @@ export class WriteRouter {
     this.#nextId += 1;
     this.#batches.set(id, {
       writes: [...writes],
-      bytes: writes.reduce((sum, { command }) => sum + command.length, 0),
       answered: 0,
       startedAtMs: this.#port.nowMs(),
       leader,
@@ -507,8 +497,10 @@ export class WriteRouter {
 
   #close(id: number): Batch | undefined {
     const batch = this.#batches.get(id);
+    if (batch === undefined) return undefined;
     this.#batches.delete(id);
-    for (const write of batch?.writes ?? []) this.#pacer.remove(write);
+    const pacer = this.#pacerFor(batch.leader);
+    for (const write of batch.writes) pacer.remove(write);
     return batch;
   }
 
@@ -590,7 +582,7 @@ export class WriteRouter {
       // A write that is sent to another leader must not be affected by what happens to the rest of this batch.
       batch.writes[index] = ANSWERED;
       batch.answered += 1;
-      this.#pacer.remove(write);
+      this.#pacerFor(from).remove(write);
       if (outcome instanceof SynodError && NOT_SERVED.has(outcome.code)) this.#waitForAnotherLeader(write, from);
       else this.#answer(write, outcome);
     }
@@ -612,6 +604,7 @@ export class WriteRouter {
   /** The link to `peer` closed, so batches forwarded over it will never be answered. */
   linkClosed(peer: MemberId): void {
     for (const [id, batch] of this.#batches) if (batch.leader === peer) this.#retryOrGiveUp(id);
+    this.#pacers.delete(peer);
   }
 
   /** Answers writes whose deadline has passed. */
@@ -655,6 +648,10 @@ function oldestAt(writes: readonly Write[]): number {
     (first, { answered, acceptedAtMs }) => (answered ? first : Math.min(first, acceptedAtMs)),
     Infinity,
   );
+}
+
+function hasRoomFor(write: Write, pacer: WritePacer): boolean {
+  return write.weight === 0 || (pacer.hasRoomFor(write) && write.source?.isCongested() !== true);
 }
 
 function isGrowing({ command }: Write): boolean {

@@ -128,15 +128,6 @@ describe("a leader with expensive writes", () => {
     },
   );
 
-  it("lets a small write overtake a large one that does not fit into the window", () => {
-    const world = new WriteWorld({ windowBytes: 150_000 });
-    for (const key of ["first", "second", "small"]) {
-      world.submit(put(key, key === "small" ? "" : "v".repeat(100_000)));
-      world.router.route();
-    }
-    expect(world.sentKeys).toEqual([["first"], ["small"]]);
-  });
-
   it("refuses those that would fill its queue", () => {
     const world = leader();
     const answers = Array.from({ length: LIMITS.pacedWrites.value + 3 }, () => world.submit(put("heavy", "")));

@@ -124,6 +124,7 @@ export const MEMBERSHIP: readonly Plant[] = [
     mistake: "A leader starts a change before the previous one is done.",
     patches: [
       { file: "paxos/reconfiguration.ts", replace: '    if (!this.done) return "changePending";\n', by: "" },
+      { file: "paxos/leader.ts", replace: 'assert(!this.#reconfiguration.pending, "no proposal");', by: "" },
       {
         file: "paxos/reconfiguration.ts",
         replace: '    assert(this.#stage === null, "one configuration is entered before the next is proposed");\n',
