@@ -152,6 +152,7 @@ export const LEADERSHIP: readonly Plant[] = [
         replace: '    if (this.#diskStall.isStalled()) return this.#stepDown("diskStalled", "later");\n',
         by: "",
       },
+      { file: "paxos/core.ts", replace: "if (leader.diskLags) this.#handOver(leader);", by: "" },
     ],
   },
   {
