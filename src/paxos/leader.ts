@@ -257,7 +257,7 @@ export class Leader {
     return this.#unchosenBytes;
   }
 
-  /** The lowest `chosenThrough` of the members that are catching up; null if none is. They will ask for what follows. */
+  /** The lowest `chosenThrough` of the members that catch up; null if none does. They will ask for what follows. */
   get laggingThrough(): Slot | null {
     let slot = Infinity;
     for (const { peer, lags, linkUp, answeredNonce, chosenThrough } of this.#peers.values())
@@ -664,7 +664,7 @@ export class Leader {
       if (next >= this.#nextSlot) this.#context.outbox.send(peer, empty);
   }
 
-  /** Whether nothing was chosen for much longer than any vote takes. It holds before followers look for a new leader. */
+  /** Whether nothing was chosen for much longer than any vote takes. The followers are more patient. */
   #isStalled(): boolean {
     const { nowMs, timings, timeouts } = this.#context;
     if (this.#unchosenSizes.length === 0) return false;

@@ -221,7 +221,7 @@ export class Learner {
     values.forEach((value, index) => this.learn((fromSlot + index) as Slot, value));
     if (from === this.#reportedBy && values.length === 0) this.#reportedBy = null;
     this.noteChosen(from, chosenThrough);
-    // Every later message shows the same gap. Report it once, and again only after a silence: each report costs a window.
+    // Every later message shows the same gap. A report costs a window, so repeat it only after a silence.
     if (values.length > 0 && this.#gap?.reported === true) this.#waitUntilMs = nowMs + timeouts.contactMs(from) / 2;
     const isNewGap = fromSlot > expected && this.#gap?.fromSlot !== expected;
     if (isNewGap) this.#gap = { fromSlot: expected, reported: false };

@@ -225,7 +225,7 @@ export class WriteRouter {
     return { held: this.#held, waiting: this.#waiting.length };
   }
 
-  /** Whether writes wait for earlier ones to end. Expensive ones are first in the queue: the others have passed them. */
+  /** Whether writes wait for earlier ones to end. Expensive ones are first in the queue, as others pass them. */
   get isPacing(): boolean {
     const [first] = this.#waiting;
     return first !== undefined && (first.weight > 0 || this.#exceedsWindow);
