@@ -85,8 +85,10 @@ describe("changes of leader", () => {
       cluster,
       endpoints: cluster.addresses(3),
       seed: 5,
-      workers: 4,
+      workers: 6,
       thinkMs: 30,
+      // Clients that fail over end up on one member. Its deletion would then measure how long they take to reconnect.
+      pinned: true,
     });
 
     /** Deletes a pod. Resolves with the longest pause of writes until the pod is gone and writes continue. */

@@ -36,12 +36,13 @@ class Load {
   readonly #running: Promise<unknown>;
 
   constructor(settings: LoadSettings, { SynodClient }: Awaited<ReturnType<typeof importClient>>) {
-    const { endpoints, workers, keys, seed, thinkMs, prefix } = settings;
+    const { endpoints, workers, keys, seed, thinkMs, pinned, prefix } = settings;
     const random = new SeededRandom(seed);
     this.#epochs = new Epochs(prefix, keys);
     this.#workers = Array.from({ length: workers }, (_, number) => {
       // Each client starts with a different member, so that they do not all lose their connection at once.
-      const own = endpoints.map((_endpoint, index) => endpoints[(index + number) % endpoints.length] as string);
+      const all = endpoints.map((_endpoint, index) => endpoints[(index + number) % endpoints.length] as string);
+      const own = pinned ? all.slice(0, 1) : all;
       const idempotencyKeys = number % 2 === 1;
       const client = new SynodClient({ endpoints: own, session: !idempotencyKeys, timeoutMs: CALL_TIMEOUT_MS });
       const options = { number, client, idempotencyKeys, thinkMs, prefix, through: own.join(",") };

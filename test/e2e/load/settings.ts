@@ -8,6 +8,8 @@ export interface LoadSettings {
   readonly seed: number;
   /** The longest pause of a worker between two operations. Each pause is random, from 0 to this. */
   readonly thinkMs: number;
+  /** Whether each worker stays with its first member, instead of failing over to the others. */
+  readonly pinned: boolean;
   /** Prefix of every key and value, so that each run starts with absent keys. */
   readonly prefix: string;
 }

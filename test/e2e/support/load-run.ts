@@ -23,6 +23,7 @@ export interface LoadRunOptions extends Pick<LoadSettings, "endpoints" | "seed">
   readonly workers?: number;
   readonly keys?: number;
   readonly thinkMs?: number;
+  readonly pinned?: boolean;
 }
 
 /** A pod with load clients: starts it, collects their history, and checks it. */
@@ -47,8 +48,8 @@ export class LoadRun {
 
   /** Resolves when the first writes have been acknowledged. */
   static async start(api: Api, options: LoadRunOptions): Promise<LoadRun> {
-    const { name, namespace, image, endpoints, seed, workers = 6, keys = 5, thinkMs = 50 } = options;
-    const settings: LoadSettings = { endpoints, seed, workers, keys, thinkMs, prefix: `${name}-${seed}-` };
+    const { name, namespace, image, endpoints, seed, workers = 6, keys = 5, thinkMs = 50, pinned = false } = options;
+    const settings: LoadSettings = { endpoints, seed, workers, keys, thinkMs, pinned, prefix: `${name}-${seed}-` };
     const pod = loadPod(name, namespace, image, name, settings);
     await apply(loadProgram(name, namespace), options.cluster === null ? pod : withCredentials(pod, options.cluster));
     await kubectl(["-n", namespace, "wait", `pod/${name}`, "--for=condition=Ready", "--timeout=60s"], {
