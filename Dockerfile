@@ -25,8 +25,8 @@ COPY src ./src
 COPY docs/lessons ./docs/lessons
 COPY docs/missions ./docs/missions
 COPY docs/talk ./docs/talk
-COPY test/scenarios ./test/scenarios
-COPY test/simulator/plants ./test/simulator/plants
+COPY test/simulation/scenario ./test/simulation/scenario
+COPY test/simulation/plants ./test/simulation/plants
 # Types are for people who build with the library; nobody does in a container.
 RUN npm run build -- --declaration false && node src/page/build.mjs
 

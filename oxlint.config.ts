@@ -1,226 +1,152 @@
-import { readdirSync } from "node:fs";
-import { join } from "node:path";
+import { globSync } from "node:fs";
+import { posix } from "node:path";
 import { defineConfig, type OxlintOverride } from "oxlint";
 
+const BASICS = "base/codec base/errors";
+const TIME = "base/time base/system";
+const FAIRNESS = "base/ledger base/scheduler";
+const KEYS = "security/cluster-key security/credentials";
+const RULES = "security/access security/certificates";
+
 /**
- * Which folders of `src` a folder may import from; docs/architecture.md draws the same arrows. A new folder needs a row
- * here, and its name in the rows of those that use it.
+ * Which folders of `src` a folder may import from. A row covers its subfolders, unless they have their own. It may name
+ * only rows above it, so there is no cycle. docs/architecture.md draws the same arrows.
  */
-const MAY_IMPORT = {
-  certificates: [],
-  clock: [],
-  codec: [],
-  errors: [],
-  ledger: ["errors"],
-  scheduler: ["errors"],
-  grpc: ["clock", "ledger", "scheduler"],
-  input: ["errors"],
-  paxos: ["codec"],
-  state: ["codec", "errors"],
-  scenario: ["codec", "paxos"],
-  page: ["codec", "paxos", "scenario"],
-  auth: ["errors"],
-  storage: ["clock", "codec", "errors", "paxos"],
-  transport: ["auth", "clock", "codec", "errors", "ledger", "paxos"],
-  metrics: ["codec", "paxos", "state"],
-  client: ["clock", "codec", "errors", "input", "paxos", "state", "auth"],
-  bootstrap: ["errors", "paxos", "storage", "auth", "client"],
-  backup: ["codec", "errors", "state", "storage"],
-  access: [
-    "certificates",
-    "codec",
-    "errors",
-    "input",
-    "paxos",
-    "state",
-    "storage",
-    "client",
-    "auth",
-    "api",
-    "scheduler",
-  ],
-  api: ["codec", "errors", "input", "paxos", "state", "storage", "client", "auth", "backup", "ledger", "scheduler"],
-  etcd: [
-    "certificates",
-    "codec",
-    "errors",
-    "input",
-    "state",
-    "client",
-    "api",
-    "grpc",
-    "etcd-snapshot",
-    "ledger",
-    "scheduler",
-  ],
-  "etcd-snapshot": ["codec", "errors", "state"],
-  "etcd-import": ["codec", "errors", "state", "grpc", "etcd", "etcd-snapshot"],
-  node: [
-    "input",
-    "scheduler",
-    "ledger",
-    "etcd",
-    "access",
-    "codec",
-    "errors",
-    "paxos",
-    "state",
-    "storage",
-    "transport",
-    "metrics",
-    "api",
-    "bootstrap",
-    "auth",
-    "client",
-    "backup",
-  ],
-  "dev-cluster": [
-    "ledger",
-    "certificates",
-    "access",
-    "errors",
-    "paxos",
-    "storage",
-    "bootstrap",
-    "client",
-    "api",
-    "auth",
-    "node",
-    "page",
-  ],
-  controller: [
-    "access",
-    "ledger",
-    "certificates",
-    "clock",
-    "errors",
-    "paxos",
-    "storage",
-    "auth",
-    "bootstrap",
-    "client",
-  ],
-  cli: [
-    "ledger",
-    "access",
-    "clock",
-    "errors",
-    "input",
-    "storage",
-    "client",
-    "bootstrap",
-    "dev-cluster",
-    "node",
-    "api",
-    "paxos",
-    "auth",
-    "backup",
-    "controller",
-    "etcd-import",
-    "etcd-snapshot",
-  ],
-  "testing/linearizability": ["codec"],
-  "testing/simulator": [
-    "codec",
-    "errors",
-    "paxos",
-    "state",
-    "storage",
-    "transport",
-    "node",
-    "scenario",
-    "testing/linearizability",
-  ],
-} as const satisfies Record<string, readonly string[]>;
+const MAY_IMPORT: Readonly<Record<string, string>> = {
+  "base/codec": "",
+  "base/errors": "",
+  "base/time": "",
+  "base/input": "base/errors",
+  "base/ledger": "base/errors",
+  "base/scheduler": "base/errors",
+  "base/system": "base/errors base/time",
+  paxos: "base/codec",
+  state: BASICS,
+  storage: `${BASICS} ${TIME} paxos`,
+  "storage/backup": `${BASICS} base/time state storage`,
+  "security/certificates": "",
+  "security/cluster-key": "base/errors",
+  "security/credentials": "base/errors security/cluster-key",
+  "security/access": `${BASICS} base/input base/scheduler state security/certificates security/cluster-key`,
+  api: `${BASICS} base/input base/scheduler paxos state storage security/access`,
+  "api/calls": `base/errors paxos storage ${KEYS} api`,
+  member: `${BASICS} base/time paxos state storage api`,
+  "server/metrics": "base/codec paxos state",
+  "server/transport": `${BASICS} ${TIME} base/ledger paxos security/cluster-key`,
+  "server/grpc": `${TIME} ${FAIRNESS}`,
+  "server/gate": `${BASICS} base/scheduler paxos state storage ${RULES} security/cluster-key api`,
+  "server/http": `${BASICS} ${FAIRNESS} base/input base/system paxos state storage security/certificates
+    security/cluster-key api server/gate`,
+  "server/etcd/snapshot": `${BASICS} state`,
+  "server/etcd": `${BASICS} ${FAIRNESS} base/input base/system state security/certificates api server/grpc
+    server/http server/etcd/snapshot`,
+  "server/health": "base/ledger paxos state storage api api/calls member server/metrics server/transport",
+  "server/membership": "base/errors paxos storage api api/calls member",
+  "server/service": `base/errors ${FAIRNESS} paxos state storage storage/backup security/access security/cluster-key
+    api api/calls member server/metrics server/transport server/http server/health server/membership`,
+  "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos storage ${KEYS} ${RULES} api api/calls member
+    server/transport server/gate server/http server/etcd server/health server/membership server/service`,
+  "server/recovery": `${BASICS} base/system paxos state storage storage/backup api api/calls member server/process`,
+  client: `${BASICS} ${TIME} base/input paxos state ${KEYS} api api/calls`,
+  "client/bootstrap": "base/errors paxos storage security/cluster-key api api/calls client",
+  controller: `base/errors ${TIME} base/ledger paxos ${KEYS} ${RULES} api api/calls client`,
+  "simulation/linearizability": "base/codec",
+  "simulation/scenario": "base/codec paxos",
+  "simulation/simulator": `${BASICS} base/time paxos state storage member server/transport simulation/scenario
+    simulation/linearizability`,
+  page: "base/codec paxos simulation/scenario",
+  "cli/import": `${BASICS} state server/grpc server/etcd server/etcd/snapshot`,
+  "cli/dev": `base/errors base/ledger storage ${KEYS} ${RULES} api api/calls server/http server/process client
+    client/bootstrap page`,
+  cli: `base/errors ${TIME} base/input base/ledger paxos storage storage/backup ${KEYS} security/access api api/calls
+    server/http server/etcd/snapshot server/health server/process server/recovery client client/bootstrap controller
+    cli/import cli/dev`,
+};
 
-type Folder = keyof typeof MAY_IMPORT;
-
-const rooms = Object.keys(MAY_IMPORT).map((folder) => folder.split("/")[0]);
-for (const entry of readdirSync(join(import.meta.dirname, "src"), { withFileTypes: true })) {
-  if (entry.isDirectory() && !rooms.includes(entry.name))
-    throw new Error(`src/${entry.name} has no row in MAY_IMPORT of oxlint.config.ts.`);
-}
-
+/** Globals that would let time, randomness or the machine leak into deterministic code. */
+const IMPURE = `process setTimeout setInterval setImmediate queueMicrotask performance crypto Date fetch require
+  globalThis global`.split(/\s+/);
 const ANY_PACKAGE = "^[^.]";
 
-/**
- * Folders that run in browsers and in the simulator, each with the imports that it must not have: those of packages and
- * of Node.
- */
-const PURE: Partial<Record<Folder, string>> = {
-  codec: ANY_PACKAGE,
-  errors: ANY_PACKAGE,
-  paxos: ANY_PACKAGE,
-  // All but sorted-btree, by its first letters: these patterns do not support look-ahead.
-  state: "^([^.s]|s[^o])",
-  scenario: ANY_PACKAGE,
-  "testing/linearizability": ANY_PACKAGE,
-};
-
-/** Globals that would let time, randomness or the machine leak into pure code. */
-const IMPURE = [
-  "process",
-  "setTimeout",
-  "setInterval",
-  "setImmediate",
-  "queueMicrotask",
-  "performance",
-  "crypto",
-  "Date",
-];
-
-interface ImportPattern {
-  readonly regex: string;
+/** What a folder must do without. `imports` is a regular expression, which cannot look ahead. */
+interface Ban {
   readonly message: string;
+  readonly imports?: string;
   readonly allowTypeImports?: boolean;
+  readonly globals?: readonly string[];
 }
 
-const WITHOUT_NODE: ImportPattern = {
-  regex: "^(node:|[^.pr]|p[^r]|r[^e])",
-  message: "src/page may import only preact and reveal.js.",
+const PURE: Ban = {
+  message: "This folder knows no clock, chance, timer or Node (rule 27, pure core).",
+  imports: ANY_PACKAGE,
+  globals: [...IMPURE, "Buffer"],
+};
+const PLAN: Ban = {
+  message: "The plan is a pure function: time and chance come with what is observed.",
+  imports: ANY_PACKAGE,
+  allowTypeImports: true,
+  globals: IMPURE,
+};
+const BANS: Readonly<Record<string, Ban>> = {
+  "base/codec": PURE,
+  "base/errors": PURE,
+  "base/time": PURE,
+  paxos: PURE,
+  // All packages but sorted-btree, by its first letters.
+  state: { ...PURE, imports: "^([^.s]|s[^o])" },
+  member: {
+    message: "A member is deterministic: its clock, randomness, disk and links come from `MemberParts`.",
+    imports: `${ANY_PACKAGE}|/storage/(disk/|open)|/api/(random-ids|cluster-id)`,
+    globals: IMPURE,
+  },
+  "controller/manifests": PLAN,
+  "controller/plan": PLAN,
+  "controller/resource": PLAN,
+  "simulation/linearizability": PURE,
+  "simulation/scenario": PURE,
+  "simulation/simulator": { message: "The same seed must lead to the same run.", globals: IMPURE },
+  page: { message: "src/page may import only preact and reveal.js.", imports: "^([^.pr]|p[^r]|r[^e])" },
 };
 
-/** `depth` is the least number of steps from the importing files up to `src`. */
-function importsOf(folder: Folder, depth = 1): ImportPattern {
-  const allowed: readonly string[] = MAY_IMPORT[folder];
-  const others = Object.keys(MAY_IMPORT).filter((other) => other !== folder && !allowed.includes(other));
-  // From one folder of `testing`, the other one is only one step up.
-  const paths = others.map((other) => other.replace("testing/", "(?:testing/)?"));
+const SOURCES = globSync("*/**/*.{ts,tsx}", { cwd: `${import.meta.dirname}/src` });
+const FOLDERS = [...new Set(SOURCES.map((file) => posix.dirname(file.replaceAll("\\", "/"))))];
+
+/** The nearest of `folder` and its parents that `table` has; "." if there is none. */
+function rowOf(folder: string, table: object): string {
+  return folder in table || folder === "." ? folder : rowOf(posix.dirname(folder), table);
+}
+
+function forbiddenFolders(folder: string): { regex: string; message: string } {
+  const rows = Object.keys(MAY_IMPORT);
+  const row = rowOf(folder, MAY_IMPORT);
+  if (row === ".") throw new Error(`src/${folder} has no row in MAY_IMPORT of oxlint.config.ts.`);
+  const allowed: string[] = MAY_IMPORT[row]?.match(/\S+/g) ?? [];
+  const wrong = allowed.find((other) => !rows.slice(0, rows.indexOf(row)).includes(other));
+  if (wrong !== undefined) throw new Error(`The row ${row} of MAY_IMPORT names ${wrong}, which is not a row above it.`);
+  const paths = [".", ...FOLDERS]
+    .filter((other) => ![row, ...allowed].includes(rowOf(other, MAY_IMPORT)))
+    .map((other) => posix.relative(folder, other).replaceAll(".", "\\."));
   return {
-    regex: `^(?:\\.\\./){${depth},}(${paths.join("|")})/`,
-    message: `src/${folder} may import only: ${allowed.join(", ") || "nothing"}. See oxlint.config.ts.`,
+    regex: `^(\\./)?(${paths.join("|")})/[^/]+$`,
+    message: `src/${row} may import only: ${allowed.join(", ") || "nothing"}. See oxlint.config.ts.`,
   };
 }
 
-function restrict(files: string[], imports: ImportPattern[], impure: readonly string[], why: string): OxlintOverride {
+function rulesOf(folder: string): OxlintOverride {
+  const { message = "", imports, allowTypeImports = false, globals } = BANS[rowOf(folder, BANS)] ?? {};
+  const banned = imports === undefined ? [] : [{ regex: imports, message, allowTypeImports }];
   return {
-    files,
+    files: [`src/${folder}/*.{ts,tsx}`],
     rules: {
-      "no-restricted-imports": ["error", { patterns: imports }],
-      ...(impure.length === 0
-        ? {}
-        : {
-            "no-restricted-globals": ["error", ...impure.map((name) => ({ name, message: why }))],
-            "no-restricted-properties": ["error", { object: "Math", property: "random", message: why }],
-          }),
+      "no-restricted-imports": ["error", { patterns: [forbiddenFolders(folder), ...banned] }],
+      ...(folder !== "paxos" && { "max-lines": ["error", { max: 600 }] }),
+      ...(globals && {
+        "no-restricted-globals": ["error", ...globals.map((name) => ({ name, message }))],
+        "no-restricted-properties": ["error", { object: "Math", property: "random", message }],
+      }),
     },
   };
 }
-
-const folders = (Object.keys(MAY_IMPORT) as Folder[]).map((folder) => {
-  const forbidden = PURE[folder];
-  const files = [`src/${folder}/**/*.{ts,tsx}`];
-  // It runs in browsers, where there are clocks and randomness, but no Node.
-  if (folder === "page") return restrict(files, [importsOf(folder), WITHOUT_NODE], [], "");
-  if (forbidden === undefined) return restrict(files, [importsOf(folder)], [], "");
-  const why = `src/${folder} knows no clock, chance, timer or Node (rule 27, pure core).`;
-  return restrict(
-    files,
-    [importsOf(folder), { regex: forbidden, message: why }],
-    [...IMPURE, "Buffer", "require", "globalThis"],
-    why,
-  );
-});
 
 export default defineConfig({
   categories: { correctness: "error", suspicious: "error" },
@@ -251,33 +177,12 @@ export default defineConfig({
   },
   ignorePatterns: ["dist", "node_modules", ".synod"],
   overrides: [
-    ...folders,
-    // From here, "../auth" is src/etcd/auth and not src/auth.
-    restrict(["src/etcd/*/*.ts"], [importsOf("etcd", 2)], [], ""),
-    restrict(
-      ["src/controller/plan/**/*.ts", "src/controller/manifests/**/*.ts", "src/controller/resource/**/*.ts"],
-      [
-        importsOf("controller"),
-        {
-          regex: ANY_PACKAGE,
-          message: "The plan and the manifests are pure: no Node modules, no packages.",
-          allowTypeImports: true,
-        },
-      ],
-      IMPURE.filter((name) => name !== "queueMicrotask"),
-      "The plan is a pure function: time and chance come with what is observed.",
-    ),
-    restrict(
-      ["src/testing/simulator/**/*.ts"],
-      [importsOf("testing/simulator")],
-      IMPURE,
-      "A simulation knows only its world's clock, timers and randomness: the same seed must lead to the same run.",
-    ),
+    ...FOLDERS.map(rulesOf),
     {
       files: [
-        "src/testing/simulator/main.ts",
-        "src/testing/simulator/drain-promises.ts",
-        "src/testing/simulator/command/**",
+        "src/simulation/simulator/main.ts",
+        "src/simulation/simulator/drain-promises.ts",
+        "src/simulation/simulator/command/**",
       ],
       rules: { "no-restricted-globals": "off" },
     },

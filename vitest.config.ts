@@ -15,9 +15,9 @@ const processes = ["test/process/**/*.test.ts", "test/**/*.process.test.ts"];
 
 /** Unit tests that open no sockets and change no globals. They share workers, so each module is loaded only once. */
 const pure = [
-  "test/{codec,paxos,state}/*.test.ts",
+  "test/{base/codec,paxos,state}/*.test.ts",
   "test/controller/{manifests,plan}/*.test.ts",
-  "test/node/{apply,health,members,memory,peers,reads,watches,writes}/*.test.ts",
+  "test/member/{apply,health,membership,memory,peers,reads,watches,writes}/*.test.ts",
 ];
 
 /** At least two: the search for fresh seeds keeps one of them busy for a minute. */
@@ -88,14 +88,14 @@ export default defineConfig({
         test: {
           name: "long",
           include: long,
-          exclude: ["test/tla/**", "test/stress/**", ...(tryBitFlips ? [] : ["test/**/bit-flips.long.test.ts"])],
+          exclude: ["test/docs/tla/**", "test/stress/**", ...(tryBitFlips ? [] : ["test/**/bit-flips.long.test.ts"])],
           maxWorkers: 2,
           sequence: { groupOrder: 2 },
           ...timeouts,
         },
       },
       // The model checker keeps all cores busy for minutes.
-      { test: { name: "long-model", include: ["test/tla/*.long.test.ts"], sequence: { groupOrder: 3 } } },
+      { test: { name: "long-model", include: ["test/docs/tla/*.long.test.ts"], sequence: { groupOrder: 3 } } },
       { test: { name: "long-stress", include: stress, sequence: { groupOrder: 4 } } },
     ],
   },

@@ -1,5 +1,5 @@
-import { ByteReader } from "../src/codec/byte-reader.ts";
-import { ByteWriter } from "../src/codec/byte-writer.ts";
+import { ByteReader } from "../src/base/codec/byte-reader.ts";
+import { ByteWriter } from "../src/base/codec/byte-writer.ts";
 import { ALL_KEYS, TO_THE_END } from "../src/state/key-range.ts";
 import { keyFromText } from "../src/state/key.ts";
 import { NO_LEASE } from "../src/state/records.ts";

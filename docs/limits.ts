@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Limit, LIMIT_GROUPS } from "../src/errors/limits.ts";
+import { type Limit, LIMIT_GROUPS } from "../src/base/errors/limits.ts";
 
 export const PAGE = join(import.meta.dirname, "limits.md");
 

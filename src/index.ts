@@ -18,8 +18,8 @@ export type { KeptLease, LeaseOptions } from "./client/coordination/kept-lease.t
 export type { Leader, Leadership } from "./client/coordination/leadership.ts";
 export type { Lock } from "./client/coordination/lock.ts";
 export type { Registration, RegistrationOptions } from "./client/coordination/registration.ts";
-export type { Credentials, TokenCredentials } from "./client/credentials.ts";
-export type { Condition, Step, TransactionRequest } from "./client/transaction-request.ts";
+export type { Credentials, TokenCredentials } from "./security/credentials/credentials.ts";
+export type { Condition, Step, TransactionRequest } from "./api/transaction-request.ts";
 export type {
   Consistency,
   KeyRecord,
@@ -32,9 +32,9 @@ export type {
   RangeItem,
   RangeResult,
   Role,
-  SecurityStatus,
   Status,
-} from "./client/types.ts";
+} from "./api/types.ts";
 export type { Watch, WatchedChange, WatchedRevision } from "./client/watch.ts";
-export { type ErrorBody, SynodError } from "./errors/synod-error.ts";
-export { type ErrorCode, type ErrorKind, ERRORS } from "./errors/table.ts";
+export { type ErrorBody, SynodError } from "./base/errors/synod-error.ts";
+export { type ErrorCode, type ErrorKind, ERRORS } from "./base/errors/table.ts";
+export type { SecurityStatus } from "./security/access/status.ts";

@@ -6,8 +6,8 @@ import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { json, text } from "node:stream/consumers";
-import { createCa, issueServerCertificate } from "../../src/certificates/issue.ts";
-import { findPorts } from "../../src/dev-cluster/ports.ts";
+import { createCa, issueServerCertificate } from "../../src/security/certificates/issue.ts";
+import { findPorts } from "../../src/cli/dev/ports.ts";
 import { waitFor } from "../systems/wait.ts";
 
 const HOST = "127.0.0.1";

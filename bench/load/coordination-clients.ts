@@ -1,5 +1,5 @@
 import type { ClientConnection } from "../../src/client/connection.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { encodeCommand } from "../../src/state/commands.ts";
 import { ALL_KEYS, oneKey } from "../../src/state/key-range.ts";
 import { NO_LEASE } from "../../src/state/records.ts";

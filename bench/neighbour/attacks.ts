@@ -2,10 +2,10 @@ import { once } from "node:events";
 import { type ClientHttp2Session, connect } from "node:http2";
 import { setTimeout as pause } from "node:timers/promises";
 import { WebSocket } from "ws";
-import { CLIENT_PATH, writeReadRequest } from "../../src/client/protocol.ts";
-import { ByteWriter } from "../../src/codec/byte-writer.ts";
-import { METHODS } from "../../src/etcd/methods.ts";
-import { encode } from "../../src/etcd/proto/schema.ts";
+import { CLIENT_PATH, writeReadRequest } from "../../src/api/protocol.ts";
+import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
+import { METHODS } from "../../src/server/etcd/router.ts";
+import { encode } from "../../src/server/etcd/proto/schema.ts";
 import { keysWithPrefix } from "../../src/state/key-range.ts";
 
 /** The store has this many small keys under `m/`, and one value of 1,000 KiB at `large`. */

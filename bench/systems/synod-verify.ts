@@ -1,8 +1,8 @@
 import { ClientConnection } from "../../src/client/connection.ts";
 import { endpointUrl } from "../../src/client/endpoint.ts";
 import { ALL_KEYS, rangeAfter } from "../../src/state/key-range.ts";
-import type { RangeItem, QueryResult } from "../../src/client/types.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import type { RangeItem, QueryResult } from "../../src/api/types.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 import type { LedgerResult } from "../load/job.ts";
 import { readStamp } from "../load/payload.ts";
 import { waitFor } from "./wait.ts";

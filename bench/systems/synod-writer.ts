@@ -1,6 +1,6 @@
 import { ClientConnection } from "../../src/client/connection.ts";
 import { endpointUrl } from "../../src/client/endpoint.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { encodeCommand } from "../../src/state/commands.ts";
 import type { Writer } from "./system.ts";
 

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
-import { fetchWith } from "../../src/client/fetch-with.ts";
-import { heapFlags } from "../../src/node/memory/size-heap.ts";
-import type { Status } from "../../src/client/types.ts";
+import { LocalCluster } from "../../src/cli/dev/local-cluster.ts";
+import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
+import { heapFlags } from "../../src/server/process/size-heap.ts";
+import type { Status } from "../../src/api/types.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import type { LoadProcess } from "../load/process.ts";
 import { routePeers, slowPeersFile } from "../slow/route-peers.ts";

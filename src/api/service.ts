@@ -9,11 +9,11 @@ import type {
   QueryResult,
   Status,
   UnreachablePeer,
-} from "../client/types.ts";
-import type { ChangeBatch, HistoryPosition, WatchQuery } from "../client/watch-types.ts";
-import type { SynodError } from "../errors/synod-error.ts";
+} from "./types.ts";
+import type { ChangeBatch, HistoryPosition, WatchQuery } from "./watch-types.ts";
+import type { SynodError } from "../base/errors/synod-error.ts";
 import type { MemberId } from "../paxos/ids.ts";
-import type { Job } from "../scheduler/job.ts";
+import type { Job } from "../base/scheduler/job.ts";
 import type { FrozenKeyspace } from "../state/keyspace.ts";
 import type { Result } from "../state/results.ts";
 import type { BootstrapRecord } from "../storage/interface.ts";
@@ -36,7 +36,7 @@ export type {
   Role,
   Status,
   UnreachablePeer,
-} from "../client/types.ts";
+} from "./types.ts";
 
 /** The result of a write, or an error. If the error has `outcomeUnknown`, the write may have taken effect. */
 export type WriteOutcome = Result | SynodError;
@@ -57,7 +57,7 @@ export interface ServiceEvent {
  * The leader that a member follows. If two members of a cluster disagree, the one with the higher ballot (round, then
  * member id) is up to date. Without a leader, the ballot is the highest one that the member has promised.
  */
-export interface LeaderNews {
+export interface LeaderInfo {
   readonly cluster: string | null;
   /** Name, id and address of the leader. All three are null if the member knows none. */
   readonly leader: string | null;
@@ -105,7 +105,7 @@ export interface WatchReader {
   ended(error: SynodError): void;
 }
 
-/** See src/backup/backup-format.ts for the format. Each chunk is valid only until the iterator advances. */
+/** See src/storage/backup/backup-format.ts for the format. Each chunk is valid only until the iterator advances. */
 export interface Backup {
   readonly bytes: Iterable<Uint8Array>;
   /** The same keys and leases, for other formats. Call `checkMemory` periodically while you read them. */
@@ -172,7 +172,7 @@ export interface Service {
    * Checks whether this member can reach its peers at these addresses, and returns the unreachable ones. From then on,
    * it dials the reachable peers at these addresses, regardless of the configuration.
    */
-  meet(peers: readonly PeerAddress[]): Promise<readonly UnreachablePeer[]>;
+  probePeers(peers: readonly PeerAddress[]): Promise<readonly UnreachablePeer[]>;
 
   /**
    * Deletes this member's data. Its process then exits, and starts as a new member the next time. Resolves once the
@@ -191,7 +191,7 @@ export interface Service {
   events(listener: (event: ServiceEvent) => void, afterId?: number): () => void;
 
   /** The leader that this member follows now. Each `leaderChanged` event has the same fields. */
-  leaderNews(): LeaderNews;
+  leaderNews(): LeaderInfo;
 
   readonly membership: Membership;
 

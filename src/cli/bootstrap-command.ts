@@ -1,11 +1,11 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
-import type { KeyRing } from "../auth/key-ring.ts";
-import { bootstrapCluster, type BootstrapOptions } from "../bootstrap/bootstrap-cluster.ts";
-import { drawClusterId } from "../bootstrap/cluster-id.ts";
+import type { KeyRing } from "../security/cluster-key/key-ring.ts";
+import { bootstrapCluster, type BootstrapOptions } from "../client/bootstrap/bootstrap-cluster.ts";
+import { drawClusterId } from "../api/cluster-id.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
-import { defaultFetch } from "../client/fetch-with.ts";
-import { SynodError } from "../errors/synod-error.ts";
+import { defaultFetch } from "../security/credentials/fetch-with.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { givenKeys } from "./endpoint.ts";
 import { type KeyFlags, withKeyOptions } from "./options.ts";
 import { requireDurableFolders } from "./platform.ts";

@@ -71,7 +71,7 @@ async function remove(
 
 async function connect({ namespace, timeout }: JobFlags) {
   const { KubeClient } = await import("../controller/kube/client.ts");
-  const { systemClock } = await import("../clock/clock.ts");
+  const { systemClock } = await import("../base/system/system-clock.ts");
   const { connectionFromEnvironment } = await import("../controller/kube/kube-config.ts");
   const { config, namespace: own } = await connectionFromEnvironment();
   return {

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { send } from "../client/http-call.ts";
+import { send } from "../api/calls/http-call.ts";
 import { chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { parseCount } from "./values.ts";

@@ -1,5 +1,5 @@
 import { Command, Option } from "commander";
-import { type RunningNode, runNodeProcess } from "../node/process/run.ts";
+import { type RunningNode, runNodeProcess } from "../server/process/run.ts";
 import { logLevelOption } from "./options.ts";
 import { parseAddress, parseKubernetesName } from "./values.ts";
 

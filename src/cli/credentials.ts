@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
-import { defaultCredentials, endpointsIn, setDefaultCredentials } from "../client/credentials.ts";
+import { defaultCredentials, endpointsIn, setDefaultCredentials } from "../security/credentials/credentials.ts";
 import { callKeys, isSecureLocalCluster } from "./endpoint.ts";
 import type { EndpointFlags, KeyFlags } from "./options.ts";
 import { addVariable } from "./run/environment.ts";

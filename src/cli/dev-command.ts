@@ -1,11 +1,11 @@
 import { createInterface } from "node:readline/promises";
 import { Command } from "commander";
-import { SynodError } from "../errors/synod-error.ts";
-import { requestTo } from "../dev-cluster/link-token.ts";
-import type { LocalNode } from "../dev-cluster/local-node.ts";
-import { NODE_ACTIONS, type NodeAction } from "../dev-cluster/node-actions.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { requestTo } from "./dev/link-token.ts";
+import type { LocalNode } from "./dev/local-node.ts";
+import { NODE_ACTIONS, type NodeAction } from "./dev/node-actions.ts";
 import { readClusterFile } from "./endpoint.ts";
-import { type Call, exchange, requireOk } from "../client/http-call.ts";
+import { type Call, exchange, requireOk } from "../api/calls/http-call.ts";
 import { logLevelOption } from "./options.ts";
 import { requireDurableFolders } from "./platform.ts";
 import { formatTable } from "./table.ts";
@@ -88,7 +88,7 @@ async function up(flags: UpFlags): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => stop.abort());
   // Also stop when the terminal or pipe is closed.
   process.stdout.on("error", () => stop.abort());
-  const { runDevSession } = await import("../dev-cluster/dev-session.ts");
+  const { runDevSession } = await import("./dev/dev-session.ts");
   const options = {
     nodes: flags.nodes,
     folder: flags.data,

@@ -1,15 +1,15 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { SecurityFiles } from "../access/security-files.ts";
-import { keyPaths, readCallKeys, warningsAboutKeys } from "../auth/key-folder.ts";
-import type { KeyRing } from "../auth/key-ring.ts";
-import { defaultCredentials, loadCredentials } from "../client/credentials.ts";
-import { defaultFetch } from "../client/fetch-with.ts";
-import { fetchStatus } from "../client/member-client.ts";
-import { KEY_FOLDER } from "../dev-cluster/dev-folder.ts";
-import { readJson } from "../dev-cluster/write-json.ts";
-import { SynodError } from "../errors/synod-error.ts";
+import { SecurityFiles } from "../security/access/security-files.ts";
+import { keyPaths, readCallKeys, warningsAboutKeys } from "../security/cluster-key/key-folder.ts";
+import type { KeyRing } from "../security/cluster-key/key-ring.ts";
+import { defaultCredentials, loadCredentials } from "../security/credentials/credentials.ts";
+import { defaultFetch } from "../security/credentials/fetch-with.ts";
+import { fetchStatus } from "../api/calls/member-client.ts";
+import { KEY_FOLDER } from "./dev/dev-folder.ts";
+import { readJson } from "./dev/write-json.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import type { KeyFlags } from "./options.ts";
 import { DEFAULT_DEV_FOLDER } from "./values.ts";
 

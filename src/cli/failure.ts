@@ -1,6 +1,6 @@
 import { CommanderError } from "commander";
-import { SynodError } from "../errors/synod-error.ts";
-import type { ErrorCode } from "../errors/table.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import type { ErrorCode } from "../base/errors/table.ts";
 
 /**
  * The exit code for errors in the chart's jobs that a retry cannot fix. The chart (`_job.tpl`) fails the job on this

@@ -1,15 +1,15 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { createSecureContext } from "node:tls";
-import { drawClusterId } from "../bootstrap/cluster-id.ts";
-import { SynodError } from "../errors/synod-error.ts";
-import type { EtcdCredentials } from "../etcd-import/etcd-connection.ts";
-import { Follower } from "../etcd-import/follower.ts";
-import { type EtcdSnapshot, readSnapshotFile } from "../etcd-snapshot/read-snapshot.ts";
-import { requireEmptyFolder, restoreBackup } from "../node/recovery/restore-backup.ts";
+import { drawClusterId } from "../api/cluster-id.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import type { EtcdCredentials } from "./import/etcd-connection.ts";
+import { Follower } from "./import/follower.ts";
+import { type EtcdSnapshot, readSnapshotFile } from "../server/etcd/snapshot/read-snapshot.ts";
+import { requireEmptyFolder, restoreBackup } from "../server/recovery/restore-backup.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
 import { requireDurableFolders } from "./platform.ts";
-import { writing } from "../backup/local-files.ts";
+import { writing } from "../storage/backup/local-files.ts";
 
 /** How often to print the progress. It waits for nothing. */
 const PROGRESS_MS = 1_000;

@@ -1,12 +1,12 @@
 import { isUtf8 } from "node:buffer";
 import { Command, Option } from "commander";
-import { SynodError } from "../errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { chooseEndpoint } from "./endpoint.ts";
-import { type Call, send } from "../client/http-call.ts";
-import { leaseToText } from "../client/lease-text.ts";
-import { MAX_VALUE_BYTES } from "../client/numbers.ts";
-import { MAX_RANGE_LIMIT } from "../client/protocol.ts";
-import type { LeaseId } from "../client/types.ts";
+import { type Call, send } from "../api/calls/http-call.ts";
+import { leaseToText } from "../api/lease-text.ts";
+import { MAX_VALUE_BYTES } from "../api/numbers.ts";
+import { MAX_RANGE_LIMIT } from "../api/protocol.ts";
+import type { LeaseId } from "../api/types.ts";
 import { EXIT_CODES_HELP } from "./failure.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { requireNoTerminal, writeOutput } from "./output.ts";

@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { SynodClient } from "../client/client.ts";
-import { leaseToText } from "../client/lease-text.ts";
-import type { LeaseId } from "../client/types.ts";
+import { leaseToText } from "../api/lease-text.ts";
+import type { LeaseId } from "../api/types.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";

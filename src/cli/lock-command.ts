@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { SynodError } from "../errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { type Contest, EXIT, LOCK_EXIT_HELP, runContest } from "./run/contest.ts";
 import { findSuccess, recordSuccess, reserveLease } from "./run/past-success.ts";

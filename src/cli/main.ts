@@ -1,5 +1,5 @@
 // A member starts Node.js a second time, so this file imports only what it needs to decide that.
-import { sizeHeap } from "../node/memory/size-heap.ts";
+import { sizeHeap } from "../server/process/size-heap.ts";
 import { hasReadableArguments } from "./process-input.ts";
 import { endOnSignalsAsProcess1, ignoreUserSignals } from "./run/signals.ts";
 

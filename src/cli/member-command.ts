@@ -1,10 +1,10 @@
 import { Command } from "commander";
-import { moveMembers } from "../bootstrap/move-members.ts";
-import { AdminClient, type CatchUpOptions } from "../client/admin.ts";
-import { defaultFetch } from "../client/fetch-with.ts";
-import { membersNamed } from "../client/members-named.ts";
-import type { MemberEntry, Members } from "../client/types.ts";
-import { SynodError } from "../errors/synod-error.ts";
+import { moveMembers } from "../client/bootstrap/move-members.ts";
+import { AdminClient, type CatchUpOptions } from "../client/admin/admin.ts";
+import { defaultFetch } from "../security/credentials/fetch-with.ts";
+import { membersNamed } from "../api/members-named.ts";
+import type { MemberEntry, Members } from "../api/types.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { describeHealth } from "./describe-health.ts";
 import { callKeys, chooseEndpoint, givenKeys } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./options.ts";

@@ -1,6 +1,6 @@
 import { Command, Option } from "commander";
-import type { EtcdOptions } from "../node/process/etcd-endpoint.ts";
-import { runNodeProcess } from "../node/process/run.ts";
+import type { EtcdOptions } from "../server/process/etcd-endpoint.ts";
+import { runNodeProcess } from "../server/process/run.ts";
 import { logLevelOption } from "./options.ts";
 import { requireDurableFolders } from "./platform.ts";
 import { parseAddress, parseCount, parseHostNames, parseMemberName, parsePageUrl, parsePositive } from "./values.ts";
@@ -97,7 +97,7 @@ export function nodeCommand(): Command {
 
 async function runNode({ stopWithParent, heartbeatMs, electionTimeoutMs, ...options }: NodeFlags): Promise<void> {
   requireDurableFolders();
-  const { startNode } = await import("../node/process/start.ts");
+  const { startNode } = await import("../server/process/start.ts");
   const timings = {
     ...(heartbeatMs === undefined ? {} : { heartbeatMs }),
     ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),

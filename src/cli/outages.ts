@@ -1,6 +1,7 @@
 import type { SynodClient } from "../client/client.ts";
-import { pause, systemClock } from "../clock/clock.ts";
-import { SynodError } from "../errors/synod-error.ts";
+import { pause } from "../base/time/clock.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { systemClock } from "../base/system/system-clock.ts";
 
 /**
  * How long the cluster may take to respond before it counts as unavailable, and how long to wait between two probes.

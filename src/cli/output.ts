@@ -1,4 +1,4 @@
-import { SynodError } from "../errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { reportFailure } from "./failure.ts";
 
 /**

@@ -1,6 +1,6 @@
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
-import { SynodError } from "../errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { changeOwnVariable } from "./run/environment.ts";
 
 /** Node.js substitutes this character for bytes that are not UTF-8. */

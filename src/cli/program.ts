@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { VERSION } from "../node/process/version.ts";
+import { VERSION } from "../server/process/version.ts";
 import { backupCommand } from "./backup-command.ts";
 import { bootstrapCommand } from "./bootstrap-command.ts";
 import { checkCommand } from "./check-command.ts";

@@ -1,10 +1,10 @@
 import { createInterface } from "node:readline/promises";
 import { Command } from "commander";
-import { exchange } from "../client/http-call.ts";
-import { fetchStatus } from "../client/member-client.ts";
-import { SynodError } from "../errors/synod-error.ts";
-import { drawClusterId } from "../bootstrap/cluster-id.ts";
-import { type RecoveryPlan, recoverFolder } from "../node/recovery/recover.ts";
+import { exchange } from "../api/calls/http-call.ts";
+import { fetchStatus } from "../api/calls/member-client.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { drawClusterId } from "../api/cluster-id.ts";
+import { type RecoveryPlan, recoverFolder } from "../server/recovery/recover.ts";
 import { NodeFileSystem } from "../storage/disk/file-system.ts";
 import { requireDurableFolders } from "./platform.ts";
 import { parseMemberAddress } from "./values.ts";

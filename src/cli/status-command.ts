@@ -1,8 +1,8 @@
 import { Command } from "commander";
 import type { PeerStatus, Status } from "../api/service.ts";
-import { ballotName } from "../dev-cluster/dev-view.ts";
-import { explainLostVoters } from "../node/health/lost-voters.ts";
-import { fetchStatus, MemberClient } from "../client/member-client.ts";
+import { ballotName } from "./dev/dev-view.ts";
+import { explainLostVoters } from "../server/health/lost-voters.ts";
+import { fetchStatus, MemberClient } from "../api/calls/member-client.ts";
 import { chooseEndpoint } from "./endpoint.ts";
 import { describeHealth } from "./describe-health.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";

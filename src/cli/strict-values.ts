@@ -1,5 +1,5 @@
 import { type Argument, type Command, InvalidArgumentError, type Option } from "commander";
-import { editDistance } from "../input/nearest.ts";
+import { editDistance } from "../base/input/nearest.ts";
 
 /** Options and arguments that take any text. An empty prefix is safe here, because no command deletes by prefix. */
 const ANY_TEXT: ReadonlySet<string> = new Set(["value", "prefix", "command"]);

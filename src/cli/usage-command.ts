@@ -1,9 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
 import { SynodClient } from "../client/client.ts";
-import { send } from "../client/http-call.ts";
-import type { ClientLoad } from "../client/types.ts";
-import { quotaBytesOf } from "../errors/limits.ts";
+import { send } from "../api/calls/http-call.ts";
+import type { ClientLoad } from "../api/types.ts";
+import { quotaBytesOf } from "../base/errors/limits.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";

@@ -1,11 +1,11 @@
 import { InvalidArgumentError } from "commander";
-import { isIdempotencyKey } from "../api/retry-token.ts";
+import { isIdempotencyKey } from "../server/http/retry-token.ts";
 import { endpointOrigin, splitEndpoints } from "../client/endpoint.ts";
-import { type HostPort, parseHostPort } from "../client/host-port.ts";
-import { leaseFromText } from "../client/lease-text.ts";
-import { MAX_TTL_MS, MIN_TTL_MS } from "../client/numbers.ts";
-import type { LeaseId } from "../client/types.ts";
-import { isNodeCount, MAX_NODES } from "../dev-cluster/dev-folder.ts";
+import { type HostPort, parseHostPort } from "../base/system/host-port.ts";
+import { leaseFromText } from "../api/lease-text.ts";
+import { MAX_TTL_MS, MIN_TTL_MS } from "../api/numbers.ts";
+import type { LeaseId } from "../api/types.ts";
+import { isNodeCount, MAX_NODES } from "./dev/dev-folder.ts";
 import { isMemberId, isMemberName } from "../paxos/ids.ts";
 
 /** The local cluster's folder unless `--data` is given. */

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { Command } from "commander";
-import { keyDocument, recordDocument } from "../api/record-documents.ts";
+import { keyDocument, recordDocument } from "../server/http/record-documents.ts";
 import { SynodClient } from "../client/client.ts";
 import type { WatchedChange, WatchedRevision } from "../client/watch.ts";
 import { clientEndpoints } from "./endpoint.ts";

@@ -1,26 +1,26 @@
-import { SynodError } from "../errors/synod-error.ts";
-import { badRequest } from "../input/checks.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { badRequest } from "../base/input/checks.ts";
 import { encodeCommand } from "../state/commands.ts";
 import type { ClientConnection } from "./connection.ts";
 import { Connector } from "./connector.ts";
-import { type Credentials, defaultCredentials, endpointsIn } from "./credentials.ts";
+import { type Credentials, defaultCredentials, endpointsIn } from "../security/credentials/credentials.ts";
 import { endpointUrl, splitEndpoints } from "./endpoint.ts";
 import { isDenial } from "./open-socket.ts";
 import { type Answer, Operation, type Work } from "./operation.ts";
-import { refusalError } from "./refusal.ts";
+import { refusalError } from "../api/refusal.ts";
 import { Session } from "./session.ts";
 import type { Subscription, WatchHost } from "./subscription.ts";
-import { type Clock, systemClock } from "../clock/clock.ts";
+import type { Clock } from "../base/time/clock.ts";
+import { systemClock } from "../base/system/system-clock.ts";
+import { backOffMs } from "../base/time/back-off.ts";
 
 /** The deadline of a whole call. Attempts have none, so a slow attempt is never repeated. */
 const DEFAULT_TIMEOUT_MS = 10_000;
 const DEFAULT_OUTSTANDING = 1024;
 /** Lower than the per-connection limit, because a connection may still hold requests from calls that timed out. */
 export const MAX_CALLS = 4000;
-/** The pause after an attempt has failed. It doubles from the first value to the second. */
-const FIRST_RETRY_MS = 10;
-const MAX_RETRY_MS = 250;
-const MAX_DOUBLINGS = 5;
+/** The pause after an attempt has failed. */
+const BACK_OFF = { firstMs: 10, mostMs: 250 };
 /** How long a client that closes waits for responses. Its sent requests can still take effect. */
 const CLOSE_GRACE_MS = 1000;
 
@@ -205,7 +205,7 @@ export class Calls {
       }
       if (isDenial(outcome)) for (const operation of [...this.#unnumbered]) operation.deny(outcome);
       if (outcome instanceof SynodError && MEMBER_ERRORS.has(outcome.code)) this.#connector.abandon(connection);
-      if (this.#closed === null) this.#cancelOpening = this.#clock.schedule(MAX_RETRY_MS, () => this.#pump());
+      if (this.#closed === null) this.#cancelOpening = this.#clock.schedule(BACK_OFF.mostMs, () => this.#pump());
     });
   }
 
@@ -227,8 +227,8 @@ export class Calls {
     if (operation.settled) return;
     if (error.code === "SYNOD_ERR_FORBIDDEN") return operation.deny(error);
     if (!mayRepeat(operation, error)) return operation.settle(error);
-    const delayMs = Math.min(MAX_RETRY_MS, FIRST_RETRY_MS * 2 ** Math.min(operation.failures - 1, MAX_DOUBLINGS));
-    operation.cancelRetry = this.#clock.schedule(delayMs * (0.5 + this.#clock.random() / 2), () => {
+    const delayMs = backOffMs(BACK_OFF, operation.failures, this.#clock.random());
+    operation.cancelRetry = this.#clock.schedule(delayMs, () => {
       this.#waiting.add(operation);
       this.#pump();
     });

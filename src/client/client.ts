@@ -1,36 +1,41 @@
 import { randomUUID } from "node:crypto";
-import { SynodError } from "../errors/synod-error.ts";
-import { badRequest, integer, nonEmptyText, refuseSurplus, text } from "../input/checks.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { badRequest, integer, nonEmptyText, refuseSurplus, text } from "../base/input/checks.ts";
 import { isOneKey, rangeAfter } from "../state/key-range.ts";
 import { getQuery } from "../state/queries.ts";
 import { NO_LEASE } from "../state/records.ts";
 import type { Result } from "../state/results.ts";
 import type { TransactionResult } from "../state/transactions/transaction.ts";
-import { type Bytes, keyOf, rangeOf, type RangeName, valueOf } from "./bytes.ts";
+import { type Bytes, keyOf, rangeOf, type RangeName, valueOf } from "../api/bytes.ts";
 import { type CallOptions, Calls, type ClientOptions } from "./calls.ts";
-import { commandOf, guardTransaction, type KeyWrite, resultOfGuarded, resultOfWrite } from "./conditional-write.ts";
+import {
+  commandOf,
+  guardTransaction,
+  type KeyWrite,
+  resultOfGuarded,
+  resultOfWrite,
+} from "../api/conditional-write.ts";
 import type { LockOptions } from "./coordination/acquire.ts";
 import { Coordination, type ElectionOptions } from "./coordination/coordination.ts";
 import type { KeptLease, LeaseOptions } from "./coordination/kept-lease.ts";
 import type { Leader, Leadership } from "./coordination/leadership.ts";
 import type { Lock } from "./coordination/lock.ts";
 import type { Registration, RegistrationOptions } from "./coordination/registration.ts";
-import { copyItem, copyRecord } from "./copies.ts";
-import { grantKey } from "./lease-text.ts";
-import { leaseId } from "./numbers.ts";
-import type { Write } from "./operation.ts";
+import { copyItem, copyRecord } from "../api/copies.ts";
+import { grantKey } from "../api/lease-text.ts";
+import { leaseId } from "../api/numbers.ts";
 import * as check from "./option-checks.ts";
 import type { PageOptions, PutOptions, RangeOptions, ReadOptions, WatchOptions, WriteOptions } from "./options.ts";
-import { DEFAULT_RANGE_LIMIT, MAX_RANGE_LIMIT, MAX_WATCHES } from "./protocol.ts";
-import { randomLeaseId, randomNonce } from "./random-ids.ts";
-import { type TransactionRequest, transactionRequest } from "./transaction-request.ts";
-import type { KeyRecord, LeaseId, LeaseStatus, Query, QueryResult, RangeResult, Status } from "./types.ts";
+import { DEFAULT_RANGE_LIMIT, MAX_RANGE_LIMIT, MAX_WATCHES } from "../api/protocol.ts";
+import { randomLeaseId, randomNonce } from "../api/random-ids.ts";
+import { type TransactionRequest, transactionRequest } from "../api/transaction-request.ts";
+import type { KeyRecord, LeaseId, LeaseStatus, Query, QueryResult, RangeResult, Status, Write } from "../api/types.ts";
 
 import { Watch } from "./watch.ts";
 
-export type { Bytes, RangeName } from "./bytes.ts";
+export type { Bytes, RangeName } from "../api/bytes.ts";
 export type { CallOptions, ClientOptions } from "./calls.ts";
-export type { Guard } from "./conditional-write.ts";
+export type { Guard } from "../api/conditional-write.ts";
 export type { PageOptions, PutOptions, RangeOptions, ReadOptions, WatchOptions, WriteOptions } from "./options.ts";
 
 export interface TransactionAnswer extends TransactionResult {

@@ -1,10 +1,10 @@
 import type { Socket } from "node:net";
 import WebSocket from "ws";
-import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
-import { ByteWriter } from "../codec/byte-writer.ts";
-import { SynodError } from "../errors/synod-error.ts";
+import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteWriter } from "../base/codec/byte-writer.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import type { Result } from "../state/results.ts";
-import { type Credentials, defaultCredentials } from "./credentials.ts";
+import { type Credentials, defaultCredentials } from "../security/credentials/credentials.ts";
 import { isDenial, openSocket } from "./open-socket.ts";
 import {
   CONNECTION_ID,
@@ -15,11 +15,11 @@ import {
   writeUnwatchRequest,
   writeWatchRequest,
   writeWriteRequest,
-} from "./protocol.ts";
-import { type Reply, readReply } from "./replies.ts";
-import type { Consistency, Query, QueryResult, Status } from "./types.ts";
-import type { WatchOptions } from "./watch-messages.ts";
-import type { ChangeBatch, HistoryPosition } from "./watch-types.ts";
+} from "../api/protocol.ts";
+import { type Reply, readReply } from "../api/replies.ts";
+import type { Consistency, Query, QueryResult, Status } from "../api/types.ts";
+import type { WatchOptions } from "../api/watch-messages.ts";
+import type { ChangeBatch, HistoryPosition } from "../api/watch-types.ts";
 
 /** A batch of this size is sent at once, not at the end of the event loop turn. */
 const FULL_BATCH_BYTES = 256 * 1024;

@@ -1,12 +1,11 @@
 import { ClientConnection } from "./connection.ts";
-import type { Clock } from "../clock/clock.ts";
-import type { SynodError } from "../errors/synod-error.ts";
-import type { Credentials } from "./credentials.ts";
+import type { Clock } from "../base/time/clock.ts";
+import type { SynodError } from "../base/errors/synod-error.ts";
+import type { Credentials } from "../security/credentials/credentials.ts";
+import { backOffMs } from "../base/time/back-off.ts";
 
-/** The pause after a connection has failed. It doubles from the first value to the second. */
-const FIRST_DELAY_MS = 20;
-const MAX_DELAY_MS = 500;
-const MAX_DOUBLINGS = 5;
+/** The pause after a connection has failed. */
+const BACK_OFF = { firstMs: 20, mostMs: 500 };
 /** A member has this long to send any byte after a ping. That takes one round trip and no sync. */
 const PROBE_INTERVAL_MS = 1000;
 /**
@@ -139,8 +138,7 @@ export class Connector {
   /** Fails over without delay when a working connection breaks. Backs off only while no member is serving requests. */
   #delayMs(): number {
     if (this.#attempts === 0 && this.#urls.length > 1) return 0;
-    const delayMs = Math.min(MAX_DELAY_MS, FIRST_DELAY_MS * 2 ** Math.min(this.#attempts, MAX_DOUBLINGS));
-    return delayMs * (0.5 + this.#clock.random() / 2);
+    return backOffMs(BACK_OFF, this.#attempts + 1, this.#clock.random());
   }
 
   #lost(connection: ClientConnection, reason: string): void {

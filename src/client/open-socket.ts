@@ -1,10 +1,10 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import WebSocket from "ws";
-import { SynodError } from "../errors/synod-error.ts";
-import type { AnyCredentials } from "./credentials.ts";
-import { dial } from "./dial.ts";
-import { answeredError } from "./http-call.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import type { AnyCredentials } from "../security/credentials/credentials.ts";
+import { dial } from "../security/credentials/dial.ts";
+import { answeredError } from "../api/calls/http-call.ts";
 
 type SocketOptions = WebSocket.ClientOptions & { readonly handshakeTimeout: number };
 

@@ -1,19 +1,12 @@
-import { SynodError } from "../errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { COMMANDS } from "../state/command-table.ts";
 import { type Command, encodeCommand, type RetryToken } from "../state/commands.ts";
 import type { Result } from "../state/results.ts";
 import type { ClientConnection } from "./connection.ts";
 import type { Session } from "./session.ts";
-import type { Consistency, Query, QueryResult, Status } from "./types.ts";
+import type { Consistency, Query, QueryResult, Status, Write } from "../api/types.ts";
 
 export type Answer = Result | QueryResult | Status;
-
-type WithToken = Extract<Command, { readonly retry: RetryToken }>;
-
-/** A client command, minus the retry token for command types that have one. */
-export type Write =
-  | { [T in WithToken["type"]]: Omit<Extract<WithToken, { readonly type: T }>, "retry"> }[WithToken["type"]]
-  | Extract<Command, { readonly type: "renewLease" }>;
 
 export type Work =
   | { readonly op: "write"; readonly write: Write; readonly idempotencyKey: string | undefined }

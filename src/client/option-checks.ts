@@ -1,4 +1,4 @@
-import type { Clock } from "../clock/clock.ts";
+import type { Clock } from "../base/time/clock.ts";
 import {
   aFunction,
   badRequest,
@@ -15,21 +15,21 @@ import {
   optional,
   text,
   wrong,
-} from "../input/checks.ts";
+} from "../base/input/checks.ts";
 import { MAX_IDEMPOTENCY_KEY_BYTES } from "../state/limits.ts";
-import { bytesOf } from "./bytes.ts";
+import { bytesOf } from "../api/bytes.ts";
 import { type CallOptions, type ClientOptions, MAX_CALLS } from "./calls.ts";
-import { guardCheck, type LockGuard } from "./conditional-write.ts";
+import { guardCheck, type LockGuard } from "../api/conditional-write.ts";
 import type { LockOptions } from "./coordination/acquire.ts";
 import type { ElectionOptions } from "./coordination/coordination.ts";
 import { KeptLease, type LeaseOptions } from "./coordination/kept-lease.ts";
 import type { RegistrationOptions } from "./coordination/registration.ts";
-import type { Credentials, TokenCredentials } from "./credentials.ts";
-import { leaseId, ttl } from "./numbers.ts";
+import type { Credentials, TokenCredentials } from "../security/credentials/credentials.ts";
+import { leaseId, ttl } from "../api/numbers.ts";
 import type { PageOptions, PutOptions, RangeOptions, ReadOptions, WatchOptions, WriteOptions } from "./options.ts";
-import { MAX_RANGE_LIMIT } from "./protocol.ts";
-import { type CheckedSelection, SELECTION } from "./selection.ts";
-import type { LeaseId } from "./types.ts";
+import { MAX_RANGE_LIMIT } from "../api/protocol.ts";
+import { type CheckedSelection, SELECTION } from "../api/selection.ts";
+import type { LeaseId } from "../api/types.ts";
 
 // The options of each method of `SynodClient`. Plain JavaScript can pass anything, and the compiler does not see an
 // extra field in an object that was built elsewhere.

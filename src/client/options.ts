@@ -1,8 +1,8 @@
-import type { Bytes } from "./bytes.ts";
+import type { Bytes } from "../api/bytes.ts";
 import type { CallOptions } from "./calls.ts";
-import type { Guard } from "./conditional-write.ts";
-import type { Selection } from "./selection.ts";
-import type { Consistency, LeaseId } from "./types.ts";
+import type { Guard } from "../api/conditional-write.ts";
+import type { Selection } from "../api/selection.ts";
+import type { Consistency, LeaseId } from "../api/types.ts";
 
 /** Leave out what you do not need. `undefined` is refused, because an unset variable must not drop a condition. */
 export interface WriteOptions extends CallOptions {

@@ -1,15 +1,14 @@
-import type { SynodError } from "../errors/synod-error.ts";
+import type { SynodError } from "../base/errors/synod-error.ts";
 import type { ClientConnection } from "./connection.ts";
-import type { Clock } from "../clock/clock.ts";
-import type { WatchOptions } from "./watch-messages.ts";
-import type { ChangeBatch, HistoryPosition } from "./watch-types.ts";
+import type { Clock } from "../base/time/clock.ts";
+import type { WatchOptions } from "../api/watch-messages.ts";
+import type { ChangeBatch, HistoryPosition } from "../api/watch-types.ts";
+import { backOffMs } from "../base/time/back-off.ts";
 
-/** The pause after a watch has ended with an error. It doubles from the first value to the second. */
-const FIRST_RETRY_MS = 10;
-const MAX_RETRY_MS = 500;
-/** The longest retry delay for an overloaded member. Frequent retries would add to its load. */
-const MAX_BUSY_RETRY_MS = 10_000;
-const MAX_DOUBLINGS = 10;
+/** The pause after a watch has ended with an error. */
+const BACK_OFF = { firstMs: 10, mostMs: 500 };
+/** Frequent retries would add to the load of an overloaded member. */
+const BUSY_BACK_OFF = { ...BACK_OFF, mostMs: 10_000 };
 
 /** The part of the client that its watches use. */
 export interface WatchHost {
@@ -98,10 +97,9 @@ export class Subscription {
       return this.#events.failed(error);
     }
     this.#state = "waiting";
-    const maxMs = error.code === "SYNOD_ERR_BUSY" ? MAX_BUSY_RETRY_MS : MAX_RETRY_MS;
-    const delayMs = Math.min(maxMs, FIRST_RETRY_MS * 2 ** Math.min(this.#failures, MAX_DOUBLINGS));
+    const bounds = error.code === "SYNOD_ERR_BUSY" ? BUSY_BACK_OFF : BACK_OFF;
     this.#failures += 1;
-    this.#cancel = this.#host.clock.schedule(delayMs * (0.5 + this.#host.clock.random() / 2), () => {
+    this.#cancel = this.#host.clock.schedule(backOffMs(bounds, this.#failures, this.#host.clock.random()), () => {
       this.#state = "idle";
       this.#host.connect(this);
     });

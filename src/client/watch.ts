@@ -1,10 +1,10 @@
-import { SynodError } from "../errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import type { Change, KeyRecord, LeaseId, RangeItem, RangeResult } from "../state/records.ts";
-import { copyRecord } from "./copies.ts";
+import { copyRecord } from "../api/copies.ts";
 import { eachOf } from "./each-change.ts";
 import { Subscription, type WatchHost } from "./subscription.ts";
-import type { WatchOptions } from "./watch-messages.ts";
-import { type ChangeBatch, type HistoryPosition, type RevisionChanges, revisionsOf } from "./watch-types.ts";
+import type { WatchOptions } from "../api/watch-messages.ts";
+import { type ChangeBatch, type HistoryPosition, type RevisionChanges, revisionsOf } from "../api/watch-types.ts";
 
 /**
  * One change of one key. Do not modify its bytes: other watches may share them. `current` is a key that existed when

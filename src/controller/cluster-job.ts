@@ -1,8 +1,8 @@
 import { loadYaml } from "@kubernetes/client-node";
 import { readFile } from "node:fs/promises";
-import { SynodError } from "../errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import type { KubeClient } from "./kube/client.ts";
-import { type Clock, pause } from "../clock/clock.ts";
+import { type Clock, pause } from "../base/time/clock.ts";
 import { isOutcome, type KubeError } from "./kube/kube-error.ts";
 import { RELEASE_ANNOTATION } from "./resource/names.ts";
 import { KIND, type PaxosCluster } from "./resource/paxos-cluster.ts";
@@ -56,13 +56,13 @@ export async function applyCluster(
   { takeOver = false } = {},
 ): Promise<PaxosCluster> {
   const { client, clock, timeoutMs } = options;
-  const start = clock.now();
+  const start = clock.nowMs();
   for (;;) {
     try {
       if (!takeOver) await assertOwnedByRelease(client, cluster);
       return await client.apply(cluster, { fieldManager: CHART_MANAGER });
     } catch (error) {
-      const elapsedMs = clock.now() - start;
+      const elapsedMs = clock.nowMs() - start;
       const retryable =
         isOutcome(error, "notFound", "unavailable", "conflict") ||
         (isOutcome(error, "forbidden") && elapsedMs < RBAC_MS);
@@ -173,14 +173,14 @@ async function isHook(
 
 /** Polls until the condition holds or the time is up. Retries while the API server is unavailable. */
 async function poll({ clock, timeoutMs }: JobOptions, holds: () => Promise<boolean>): Promise<boolean> {
-  const until = clock.now() + timeoutMs;
+  const until = clock.nowMs() + timeoutMs;
   for (;;) {
     try {
       if (await holds()) return true;
     } catch (error) {
-      if (!isOutcome(error, "unavailable") || clock.now() >= until) throw error;
+      if (!isOutcome(error, "unavailable") || clock.nowMs() >= until) throw error;
     }
-    if (clock.now() >= until) return false;
+    if (clock.nowMs() >= until) return false;
     await pause(clock, POLL_MS, NEVER);
   }
 }

@@ -1,9 +1,9 @@
 import type { KubeConfig } from "@kubernetes/client-node";
 import type { Logger } from "pino";
-import { SynodError } from "../errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { type HealthServer, serveHealth } from "./health-server.ts";
 import { KubeClient } from "./kube/client.ts";
-import { type Clock, systemClock } from "../clock/clock.ts";
+import type { Clock } from "../base/time/clock.ts";
 import { EventRecorder } from "./kube/event-recorder.ts";
 import { LeaseElection, type LeaseTimes } from "./kube/lease-election.ts";
 import { isOutcome } from "./kube/kube-error.ts";
@@ -22,6 +22,7 @@ import { keyOf, Reconciler, regardingOf, splitKey } from "./reconcile/reconciler
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "./resource/names.ts";
 import type { PaxosCluster } from "./resource/paxos-cluster.ts";
 import { Informers } from "./informers.ts";
+import { systemClock } from "../base/system/system-clock.ts";
 
 export interface ControllerOptions {
   readonly config: KubeConfig;
@@ -188,9 +189,9 @@ export class Controller {
   }
 
   async #pass(key: string): Promise<number | null> {
-    const startedAt = this.#clock.now();
+    const startedAt = this.#clock.nowMs();
     const ended = (outcome: "done" | "failed"): void =>
-      this.#metrics.passEnded((this.#clock.now() - startedAt) / 1_000, outcome);
+      this.#metrics.passEnded((this.#clock.nowMs() - startedAt) / 1_000, outcome);
     try {
       const againMs = await this.#reconciler.pass(key);
       ended("done");

@@ -1,9 +1,9 @@
 import type { ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { listenError, listenOptions } from "../client/host-port.ts";
-import { SynodError } from "../errors/synod-error.ts";
-import { createCountedServer } from "../ledger/http-server.ts";
-import { Ledger, SMALL_SERVER_BYTES } from "../ledger/ledger.ts";
+import { listenError, listenOptions } from "../base/system/host-port.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { createCountedServer } from "../base/ledger/http-server.ts";
+import { Ledger, SMALL_SERVER_BYTES } from "../base/ledger/ledger.ts";
 
 export interface HealthServerOptions {
   readonly host: string;

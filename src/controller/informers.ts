@@ -1,6 +1,6 @@
 import type { KubernetesObject, V1Pod } from "@kubernetes/client-node";
 import type { KubeClient } from "./kube/client.ts";
-import type { Clock } from "../clock/clock.ts";
+import type { Clock } from "../base/time/clock.ts";
 import { Informer } from "./kube/informer.ts";
 import type { Kind } from "./kube/resources.ts";
 import { applicationSelectorText } from "./manifests/labels.ts";

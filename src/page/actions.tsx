@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
-import { isHeartbeat } from "../scenario/network.ts";
+import { isHeartbeat } from "../simulation/scenario/network.ts";
 import { selectorOf } from "./edit.ts";
 import { messageText } from "./message-text.ts";
 import type { MemberView } from "./member-view.ts";

@@ -1,5 +1,5 @@
-import { describeChange, describeProposal } from "../scenario/describe.ts";
-import type { Note } from "../scenario/notes.ts";
+import { describeChange, describeProposal } from "../simulation/scenario/describe.ts";
+import type { Note } from "../simulation/scenario/notes.ts";
 
 /** Describes the response to a client or an operator. Returns null for other notes. */
 export function clientText(note: Note): string | null {

@@ -1,4 +1,4 @@
-import type { Command } from "../scenario/script.ts";
+import type { Command } from "../simulation/scenario/script.ts";
 
 /** Describes a scenario command in one sentence, for readers who do not know the script language. */
 export function commandText({ name, words }: Command): string {

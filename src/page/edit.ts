@@ -1,5 +1,5 @@
-import type { Envelope } from "../scenario/network.ts";
-import type { Command } from "../scenario/script.ts";
+import type { Envelope } from "../simulation/scenario/network.ts";
+import type { Command } from "../simulation/scenario/script.ts";
 import type { Recording } from "./recording.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { isHeartbeat } from "../scenario/network.ts";
+import { isHeartbeat } from "../simulation/scenario/network.ts";
 import { arrowOf } from "./lane-drawing.tsx";
 import type { Frame, UnderWay } from "./recording.ts";
 

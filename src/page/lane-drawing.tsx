@@ -1,5 +1,5 @@
-import type { Envelope } from "../scenario/network.ts";
-import { ballotName } from "../scenario/names.ts";
+import type { Envelope } from "../simulation/scenario/network.ts";
+import { ballotName } from "../simulation/scenario/names.ts";
 import { ballotColor, colorOf } from "./colors.ts";
 import type { Arrow } from "./arrow.ts";
 import { Diagram } from "./diagram.tsx";

@@ -1,4 +1,4 @@
-import type { Command } from "../scenario/script.ts";
+import type { Command } from "../simulation/scenario/script.ts";
 import type { Frame, Recording } from "./recording.ts";
 
 export interface Choice {

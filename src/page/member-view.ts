@@ -1,7 +1,7 @@
 import type { LogRecord } from "../paxos/records.ts";
 import type { Role } from "../paxos/interface.ts";
-import type { SimulatedMember } from "../scenario/member.ts";
-import { ballotName, valueName } from "../scenario/names.ts";
+import type { SimulatedMember } from "../simulation/scenario/member.ts";
+import { ballotName, valueName } from "../simulation/scenario/names.ts";
 
 /** Logs can be long, so a view holds only the slots near the member's last chosen slot. */
 const SLOTS_BELOW = 16;

@@ -1,7 +1,7 @@
 import type { ReportedEntry, ValueBytes } from "../paxos/messages.ts";
-import { describePayload, range } from "../scenario/describe.ts";
-import { ballotName, valueName } from "../scenario/names.ts";
-import type { Envelope } from "../scenario/network.ts";
+import { describePayload, range } from "../simulation/scenario/describe.ts";
+import { ballotName, valueName } from "../simulation/scenario/names.ts";
+import type { Envelope } from "../simulation/scenario/network.ts";
 
 /** The message in words, such as `1→2 accept 1.1: a in slot 2`. */
 export function messageText({ from, to, payload }: Envelope): string {

@@ -1,11 +1,11 @@
 import type { PaxosEvent } from "../paxos/interface.ts";
 import type { ValueBytes } from "../paxos/messages.ts";
-import { valueName } from "../scenario/names.ts";
-import { type Envelope, isHeartbeat } from "../scenario/network.ts";
-import type { Note } from "../scenario/notes.ts";
-import { Player } from "../scenario/player.ts";
-import { type Command, ScenarioError, type Script } from "../scenario/script.ts";
-import { Violation } from "../scenario/violation.ts";
+import { valueName } from "../simulation/scenario/names.ts";
+import { type Envelope, isHeartbeat } from "../simulation/scenario/network.ts";
+import type { Note } from "../simulation/scenario/notes.ts";
+import { Player } from "../simulation/scenario/player.ts";
+import { type Command, ScenarioError, type Script } from "../simulation/scenario/script.ts";
+import { Violation } from "../simulation/scenario/violation.ts";
 import { clientText } from "./client-text.ts";
 import { commandText } from "./command-text.ts";
 import { type MemberView, viewMember } from "./member-view.ts";

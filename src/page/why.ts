@@ -1,8 +1,8 @@
 import type { PaxosEvent } from "../paxos/interface.ts";
 import type { Message } from "../paxos/messages.ts";
-import { ballotName, memberNumber } from "../scenario/names.ts";
-import { range } from "../scenario/describe.ts";
-import type { Envelope } from "../scenario/network.ts";
+import { ballotName, memberNumber } from "../simulation/scenario/names.ts";
+import { range } from "../simulation/scenario/describe.ts";
+import type { Envelope } from "../simulation/scenario/network.ts";
 import type { MemberView } from "./member-view.ts";
 
 /** Whether a message arrived, or why it was lost. */

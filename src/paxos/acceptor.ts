@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import { ballotsEqual, type Ballot, compareBallots, maxBallot, ZERO_BALLOT } from "./ballot.ts";
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
@@ -81,8 +81,13 @@ export class Acceptor {
     const { ballot, fromSlot } = request;
     if (!this.promise(ballot)) return this.reject(from, ballot);
     if (log.isOnlyOnDisk(fromSlot))
-      return outbox.readLog({ peer: from, request, throughSlot: log.cutThrough, maxBytes: limits.maxMessageBytes });
-    if (fromSlot <= log.cutThrough) {
+      return outbox.readLog({
+        peer: from,
+        request,
+        throughSlot: log.truncatedThrough,
+        maxBytes: limits.maxMessageBytes,
+      });
+    if (fromSlot <= log.truncatedThrough) {
       return outbox.sendWhenDurable(from, { type: "promiseNeedsSnapshot", ballot, snapshotSlot: log.snapshotSlot });
     }
     const held = log.slice(fromSlot, log.last, limits.maxMessageBytes);
@@ -135,15 +140,15 @@ export class Acceptor {
     const { outbox, log } = this.#context;
     const { ballot, firstSlot, values, chosenThrough } = message;
     if (!this.promise(ballot)) return this.reject(from, ballot);
-    if (firstSlot <= log.cutThrough && !log.isOnlyOnDisk(firstSlot))
+    if (firstSlot <= log.truncatedThrough && !log.isOnlyOnDisk(firstSlot))
       outbox.send(from, { type: "needsSnapshot", snapshotSlot: log.snapshotSlot });
     if (values.length === 0) return this.#answerProbe(from, message);
-    const start = Math.max(firstSlot, log.cutThrough + 1) as Slot;
+    const start = Math.max(firstSlot, log.truncatedThrough + 1) as Slot;
     const end = firstSlot + values.length - 1;
     if (start > end) return;
     const empty = this.#through < this.#from;
     if (empty || start > this.#through + 1) {
-      const latestStart = Math.max(chosenThrough, log.cutThrough) + 1;
+      const latestStart = Math.max(chosenThrough, log.truncatedThrough) + 1;
       if (start > latestStart) {
         return outbox.send(from, {
           type: "acceptGap",
@@ -170,7 +175,7 @@ export class Acceptor {
   #answerProbe(from: MemberId, { ballot, firstSlot, chosenThrough }: Accept): void {
     const { outbox, log } = this.#context;
     if (firstSlot <= chosenThrough + 1) return;
-    const expected = (Math.max(this.acceptedThrough, chosenThrough, log.cutThrough) + 1) as Slot;
+    const expected = (Math.max(this.acceptedThrough, chosenThrough, log.truncatedThrough) + 1) as Slot;
     if (expected < firstSlot) outbox.send(from, { type: "acceptGap", ballot, expected });
     else if (this.acceptedThrough > chosenThrough) this.#ackTo ??= from;
   }
@@ -243,7 +248,7 @@ export class Acceptor {
     const { log } = this.#context;
     const last = log.last;
     let from = last + 1;
-    while (from - 1 > log.cutThrough) {
+    while (from - 1 > log.truncatedThrough) {
       const entry = log.get(from - 1);
       if (entry === undefined || !ballotsEqual(entry.ballot, this.#promised)) break;
       from -= 1;

@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import type { Acceptor } from "./acceptor.ts";
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
@@ -67,14 +67,14 @@ export class CatchUpServer {
     const through = Math.min(stream.through, log.chosenThrough);
     const first = stream.next;
     while (stream.next <= through && stream.window.bytes < limits.maxInflightBytes) {
-      if (stream.next > log.cutThrough) {
+      if (stream.next > log.truncatedThrough) {
         const values = log.slice(stream.next, through, limits.maxMessageBytes).map((entry) => entry.value);
-        assert(values.length > 0, "every chosen slot above the cut is in memory");
+        assert(values.length > 0, "every chosen slot above the truncation is in memory");
         this.#send(peer, stream, values);
         continue;
       }
       const request = { type: "catchUp", fromSlot: stream.next, gap: false } as const;
-      const throughSlot = Math.min(through, log.cutThrough) as Slot;
+      const throughSlot = Math.min(through, log.truncatedThrough) as Slot;
       // One read runs at a time, and takes several turns. So it covers more than one message.
       const maxBytes = Math.ceil(limits.maxInflightBytes / 2);
       if (log.isOnlyOnDisk(stream.next)) outbox.readLog({ peer, request, throughSlot, maxBytes });

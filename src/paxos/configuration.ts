@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import type { MemberId } from "./ids.ts";
 
 /** One member of a configuration. `address` (host:port) is a hint: discovery may know a newer one. */

@@ -1,4 +1,4 @@
-import { assert, unreachable } from "../codec/assert.ts";
+import { assert, unreachable } from "../base/codec/assert.ts";
 import { Acceptor } from "./acceptor.ts";
 import { type Ballot, ballotsEqual, compareBallots, ZERO_BALLOT } from "./ballot.ts";
 import { CatchUpServer } from "./catch-up-server.ts";
@@ -378,10 +378,10 @@ export class PaxosCore {
       case "logRead":
         return this.#answerFromDisk(input.read, input.values);
       case "snapshotTaken":
-        return this.#cut(input.handle.slot);
+        return this.#truncate(input.handle.slot);
       case "logKept":
         this.#keptAbove = input.above;
-        return this.#cut(this.#context.log.snapshotSlot);
+        return this.#truncate(this.#context.log.snapshotSlot);
       case "unapplied":
         return this.#learner.noteUnapplied(input.bytes);
       case "snapshotInstalled":
@@ -442,7 +442,7 @@ export class PaxosCore {
     assert(leads === (this.#readRounds !== null), "a member has rounds of reads exactly while it leads");
     assert(leads || this.#transfer === null, "only a leader hands over");
     assert(!this.#fenced || (!leads && this.#phaseOne === null), "a fenced member neither leads nor campaigns");
-    assert(log.cutThrough <= log.chosenThrough, "only chosen entries leave memory");
+    assert(log.truncatedThrough <= log.chosenThrough, "only chosen entries leave memory");
     assert(log.snapshotSlot <= log.chosenThrough, "a snapshot covers only chosen slots");
     assert(log.chosenThrough <= log.last, "the log reaches its last chosen slot");
     assert(this.#acceptor.acceptedThrough <= log.last, "the log reaches its last accepted slot");
@@ -923,9 +923,9 @@ export class PaxosCore {
     this.#stepDown("removed", "later");
   }
 
-  #cut(slot: Slot): void {
+  #truncate(slot: Slot): void {
     const { log, limits } = this.#context;
-    log.cut(slot, { bytes: limits.retainedLogBytes, onDiskAbove: this.#keptAbove });
+    log.truncate(slot, { bytes: limits.retainedLogBytes, onDiskAbove: this.#keptAbove });
   }
 
   #fence(): void {

@@ -1,5 +1,5 @@
-import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
-import type { ByteWriter } from "../codec/byte-writer.ts";
+import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import type { Ballot } from "./ballot.ts";
 import { type Configuration, MAX_MEMBERS, MAX_REMOVED, type MemberInfo } from "./configuration.ts";
 import { type MemberId, type Slot } from "./ids.ts";

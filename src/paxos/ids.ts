@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 
 /**
  * Identifies one member: 32 lowercase hex digits, generated randomly when its data folder is created. Promises, votes

@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import type { Acceptor } from "./acceptor.ts";
 import { ballotsEqual, type Ballot } from "./ballot.ts";
 import { allMembers, type Configuration, isMember, isQuorum, isVoter, quorumSize } from "./configuration.ts";
@@ -524,7 +524,7 @@ export class Leader {
   #pumpPeer(progress: Progress, made: Map<Slot, Accept>, isNeeded: boolean): void {
     const { log, limits, outbox, nowMs } = this.#context;
     while (progress.next < this.#nextSlot && progress.window.bytes < limits.maxInflightBytes) {
-      const evicted = progress.next <= log.cutThrough;
+      const evicted = progress.next <= log.truncatedThrough;
       const isFarAhead = progress.lags && (evicted || progress.aheadBytes >= limits.maxAheadBytes);
       if (isFarAhead && !this.#needsVoteOf(progress.peer)) return;
       // The member will fetch the entries that have left memory. It must not ask for those that are still on their way.
@@ -564,7 +564,7 @@ export class Leader {
   /** The first slot from `wanted` on that belongs to this ballot and is still in memory. */
   #resendFrom(wanted: Slot): Slot {
     const { log } = this.#context;
-    const held = wanted > log.cutThrough ? wanted : log.chosenThrough + 1;
+    const held = wanted > log.truncatedThrough ? wanted : log.chosenThrough + 1;
     return Math.max(held, this.#base) as Slot;
   }
 

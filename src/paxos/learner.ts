@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import { type Ballot, maxBallot, ZERO_BALLOT } from "./ballot.ts";
 import { type Configuration, isMember } from "./configuration.ts";
 import type { Context } from "./context.ts";

@@ -1,4 +1,4 @@
-import { DecodeError } from "../codec/byte-reader.ts";
+import { DecodeError } from "../base/codec/byte-reader.ts";
 import { type Ballot, ballotsEqual } from "./ballot.ts";
 import { isConfiguration } from "./configuration.ts";
 import type { MemberId, Slot } from "./ids.ts";

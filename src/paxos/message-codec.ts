@@ -1,6 +1,6 @@
-import { unreachable } from "../codec/assert.ts";
-import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
-import { ByteWriter } from "../codec/byte-writer.ts";
+import { unreachable } from "../base/codec/assert.ts";
+import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { readBallot, readSlot, writeBallot } from "./encoding.ts";
 import { type Message, MESSAGE_TYPES, type MessageType, type ReportedEntry, type ValueBytes } from "./messages.ts";
 

@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import { ballotsEqual, type Ballot, compareBallots } from "./ballot.ts";
 import { type Configuration, isQuorum } from "./configuration.ts";
 import type { Context } from "./context.ts";

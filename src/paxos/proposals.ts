@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import { type Ballot, compareBallots } from "./ballot.ts";
 import type { Slot } from "./ids.ts";
 import type { ValueBytes } from "./messages.ts";

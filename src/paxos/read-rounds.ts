@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { Leader } from "./leader.ts";

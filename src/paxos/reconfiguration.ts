@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import type { Ballot } from "./ballot.ts";
 import { type Configuration, isQuorum, isVoter } from "./configuration.ts";
 import type { Context } from "./context.ts";

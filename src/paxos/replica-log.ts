@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import { type Ballot, ZERO_BALLOT } from "./ballot.ts";
 import type { Slot } from "./ids.ts";
 import type { ValueBytes } from "./messages.ts";
@@ -25,24 +25,25 @@ export interface Retained {
  * The log of one member, in memory. It can have gaps, because a member may accept a slot before it has received the
  * ones below.
  *
- * Old entries leave memory in two ways: a snapshot covers them (`cut`), or they stay only in the log on disk (`evict`).
+ * Old entries leave memory in two ways: a snapshot covers them (`truncate`), or they stay only in the log on disk
+ * (`evict`).
  *
- * `cutThrough <= chosenThrough <= last` and `deletedThrough <= snapshotSlot <= chosenThrough`
+ * `truncatedThrough <= chosenThrough <= last` and `deletedThrough <= snapshotSlot <= chosenThrough`
  */
 export class ReplicaLog {
   readonly #entries = new Map<number, LogEntry>();
-  #cutThrough: Slot;
+  #truncatedThrough: Slot;
   #snapshotSlot: Slot;
   /** The disk may have deleted the entries up to this slot. */
   #deletedThrough: Slot;
   #last: Slot;
   #chosenThrough: Slot;
-  /** The size of the values above `#cutThrough`, up to `#chosenThrough`. */
+  /** The size of the values above `#truncatedThrough`, up to `#chosenThrough`. */
   #chosenBytes = 0;
 
   constructor(recovered: RecoveredState) {
     this.#snapshotSlot = recovered.snapshot?.slot ?? (0 as Slot);
-    this.#cutThrough = this.#snapshotSlot;
+    this.#truncatedThrough = this.#snapshotSlot;
     this.#deletedThrough = this.#snapshotSlot;
     this.#last = this.#snapshotSlot;
     this.#chosenThrough = this.#snapshotSlot;
@@ -59,13 +60,13 @@ export class ReplicaLog {
    * Entries up to this slot are not in memory. A member that needs them must fetch the snapshot, unless `isOnlyOnDisk`
    * (rule 4, phase 1 below a snapshot).
    */
-  get cutThrough(): Slot {
-    return this.#cutThrough;
+  get truncatedThrough(): Slot {
+    return this.#truncatedThrough;
   }
 
   /** Whether the entry in `slot` was evicted from memory, and the disk still has it. */
   isOnlyOnDisk(slot: Slot): boolean {
-    return this.#deletedThrough < slot && slot <= this.#cutThrough;
+    return this.#deletedThrough < slot && slot <= this.#truncatedThrough;
   }
 
   /** The slot of the newest snapshot. */
@@ -95,7 +96,7 @@ export class ReplicaLog {
 
   /** Stores `value` as accepted at `ballot`. A chosen value can be accepted again, but is never replaced. */
   accept(slot: Slot, ballot: Ballot, value: ValueBytes): void {
-    assert(slot > this.#cutThrough, "no slot is accepted below the end of the deleted log");
+    assert(slot > this.#truncatedThrough, "no slot is accepted below the end of the deleted log");
     const known = this.#entries.get(slot);
     if (known?.chosen === true) assertSameValue(slot, known.value, value);
     this.#put({ slot, ballot, value, chosen: known?.chosen === true });
@@ -103,7 +104,7 @@ export class ReplicaLog {
 
   /** Stores `value` as chosen. Returns false if that was known already. */
   learn(slot: Slot, value: ValueBytes): boolean {
-    if (slot <= this.#cutThrough) return false;
+    if (slot <= this.#truncatedThrough) return false;
     const known = this.#entries.get(slot);
     if (known?.chosen === true) {
       assertSameValue(slot, known.value, value);
@@ -142,15 +143,15 @@ export class ReplicaLog {
   }
 
   /** There is a snapshot at `slot`. Deletes the entries that it covers, except the ones to retain. */
-  cut(slot: Slot, retained: Retained): void {
-    assert(slot <= this.#chosenThrough, "the log is cut only up to chosenThrough");
+  truncate(slot: Slot, retained: Retained): void {
+    assert(slot <= this.#chosenThrough, "the log is truncated only up to chosenThrough");
     if (slot > this.#snapshotSlot) this.#snapshotSlot = slot;
     // The entries above this slot leave memory only by eviction, which waits until the disk has them.
     let keepFrom = Math.min(this.#snapshotSlot, retained.onDiskAbove ?? Infinity);
     if (keepFrom <= this.#deletedThrough) return;
     this.#deletedThrough = keepFrom as Slot;
     let bytes = 0;
-    while (keepFrom > this.#cutThrough) {
+    while (keepFrom > this.#truncatedThrough) {
       bytes += this.#entries.get(keepFrom)?.value.length ?? 0;
       if (bytes > retained.bytes) break;
       keepFrom -= 1;
@@ -164,8 +165,8 @@ export class ReplicaLog {
    */
   evict(through: Slot, maxBytes: number): void {
     assert(through <= this.#chosenThrough, "only chosen entries are evicted");
-    while (this.#chosenBytes > maxBytes && this.#cutThrough < through)
-      this.#dropThrough((this.#cutThrough + 1) as Slot);
+    while (this.#chosenBytes > maxBytes && this.#truncatedThrough < through)
+      this.#dropThrough((this.#truncatedThrough + 1) as Slot);
   }
 
   /**
@@ -177,7 +178,7 @@ export class ReplicaLog {
     // A new member can be billions of slots behind, so visit the entries instead of the slots.
     for (const held of this.#entries.keys()) if (held <= slot) this.#entries.delete(held);
     this.#chosenBytes = 0;
-    this.#cutThrough = slot;
+    this.#truncatedThrough = slot;
     this.#deletedThrough = slot;
     this.#snapshotSlot = slot;
     this.#chosenThrough = slot;
@@ -187,13 +188,13 @@ export class ReplicaLog {
 
   /** `slot` must be chosen. */
   #dropThrough(slot: Slot): void {
-    for (let gone = this.#cutThrough + 1; gone <= slot; gone++) {
+    for (let gone = this.#truncatedThrough + 1; gone <= slot; gone++) {
       this.#chosenBytes -= (this.#entries.get(gone) as LogEntry).value.length;
       this.#entries.delete(gone);
     }
-    if (slot > this.#cutThrough) this.#cutThrough = slot;
+    if (slot > this.#truncatedThrough) this.#truncatedThrough = slot;
     assert(this.#chosenBytes >= 0, "no more bytes leave memory than were counted");
-    assert(this.#cutThrough < this.#chosenThrough || this.#chosenBytes === 0, "an empty range has no bytes");
+    assert(this.#truncatedThrough < this.#chosenThrough || this.#chosenBytes === 0, "an empty range has no bytes");
   }
 
   #put(entry: LogEntry): void {

@@ -1,4 +1,4 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import type { Slot } from "./ids.ts";
 
 /** The messages with entries that a peer has not acknowledged yet, oldest first. */

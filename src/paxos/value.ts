@@ -1,5 +1,5 @@
-import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
-import { ByteWriter } from "../codec/byte-writer.ts";
+import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteWriter } from "../base/codec/byte-writer.ts";
 import type { Ballot } from "./ballot.ts";
 import { readBallot, readConfiguration, writeBallot, writeConfiguration } from "./encoding.ts";
 import type { Configuration } from "./configuration.ts";

@@ -1,5 +1,5 @@
-import { LIMITS } from "../errors/limits.ts";
-import { SynodError } from "../errors/synod-error.ts";
+import { LIMITS } from "../base/errors/limits.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import type { Keyspace } from "./keyspace.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
 import type { Query, QueryResult } from "./queries.ts";

@@ -1,5 +1,5 @@
-import { DecodeError } from "../codec/byte-reader.ts";
-import type { ErrorCode } from "../errors/table.ts";
+import { DecodeError } from "../base/codec/byte-reader.ts";
+import type { ErrorCode } from "../base/errors/table.ts";
 import { type CommandCode, COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
 import { keyToText } from "./key.ts";
 import { MAX_IDEMPOTENCY_KEY_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "./limits.ts";
@@ -27,7 +27,7 @@ export const UNCONDITIONAL = -1;
  *     renewLeases        type u8, id i64 for each lease
  *     revokeLease        type u8, retry u8, retry fields, id i64
  *     compact            type u8, retry u8, retry fields, revision u53
- *     raiseStateVersion  type u8, version u53
+ *     upgradeStateVersion  type u8, version u53
  *     changeUsers        type u8, body as in users/user-change.ts
  *
  * Two requests are the same request if their bodies are equal; the retry fields do not count.
@@ -101,7 +101,7 @@ export class CommandFields {
         this.bodyStart = this.#parseRetry(bytes);
         this.revision = u53(bytes, this.bodyStart);
         return end(bytes, this.bodyStart + 8);
-      case COMMANDS.raiseStateVersion.code:
+      case COMMANDS.upgradeStateVersion.code:
         this.version = u53(bytes, 1);
         return end(bytes, 9);
       case COMMANDS.changeUsers.code:

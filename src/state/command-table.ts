@@ -1,4 +1,4 @@
-import { STATE_VERSIONS } from "../codec/formats.ts";
+import { STATE_VERSIONS } from "../base/codec/formats.ts";
 import type { Result } from "./results.ts";
 import { commandStart } from "./users/caller.ts";
 
@@ -116,10 +116,10 @@ export const COMMANDS = {
     sender: "client",
     metric: "compaction",
   },
-  raiseStateVersion: {
+  upgradeStateVersion: {
     code: 11,
     since: 1,
-    result: "stateVersionRaised",
+    result: "stateVersionUpgraded",
     growsState: false,
     repeatable: "always",
     sender: "leader",

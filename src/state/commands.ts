@@ -1,8 +1,8 @@
-import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
-import { ByteWriter } from "../codec/byte-writer.ts";
-import { pooledCopy } from "../codec/pooled-copy.ts";
-import { LIMITS } from "../errors/limits.ts";
-import { SynodError } from "../errors/synod-error.ts";
+import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteWriter } from "../base/codec/byte-writer.ts";
+import { pooledCopy } from "../base/codec/pooled-copy.ts";
+import { LIMITS } from "../base/errors/limits.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
 import { keyFromText, keyToText } from "./key.ts";
@@ -70,7 +70,7 @@ export type Command =
   | { readonly type: "compact"; readonly revision: number; readonly retry: RetryToken }
   | { readonly type: "changeUsers"; readonly change: UserChange }
   /** See `STATE_VERSIONS`. Does nothing if the state has this version or a later one. */
-  | { readonly type: "raiseStateVersion"; readonly version: number };
+  | { readonly type: "upgradeStateVersion"; readonly version: number };
 
 export const NO_RETRY: RetryToken = Object.freeze({ kind: "none" });
 
@@ -138,8 +138,8 @@ function writeCommand(writer: ByteWriter, command: Command): ByteWriter {
       return writeRetry(writer.u8(COMMANDS.compact.code), command.retry).u53(command.revision);
     case "changeUsers":
       return writeUserChange(writer.u8(COMMANDS.changeUsers.code), command.change);
-    case "raiseStateVersion":
-      return writer.u8(COMMANDS.raiseStateVersion.code).u53(command.version);
+    case "upgradeStateVersion":
+      return writer.u8(COMMANDS.upgradeStateVersion.code).u53(command.version);
   }
 }
 
@@ -205,8 +205,8 @@ export function decodeCommand(bytes: Uint8Array): Command {
       return { type: "compact", revision: fields.revision, retry: retryOf(fields, bytes) };
     case COMMANDS.changeUsers.code:
       return { type: "changeUsers", change: userChangeOf(bytes) };
-    case COMMANDS.raiseStateVersion.code:
-      return { type: "raiseStateVersion", version: fields.version };
+    case COMMANDS.upgradeStateVersion.code:
+      return { type: "upgradeStateVersion", version: fields.version };
   }
 }
 

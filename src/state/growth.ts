@@ -1,4 +1,4 @@
-import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
+import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { CommandFields } from "./command-fields.ts";
 import { COMMANDS, traitsOf } from "./command-table.ts";
 import { readTransaction } from "./transactions/transaction-codec.ts";

@@ -1,5 +1,5 @@
-import { utf8 } from "../codec/utf8.ts";
-import { SynodError } from "../errors/synod-error.ts";
+import { utf8 } from "../base/codec/utf8.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 
 /**
  * Bytes as a string with one character for each byte. Such strings sort in byte order and work as keys of a Map, which

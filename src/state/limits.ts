@@ -1,4 +1,4 @@
-import { LIMITS } from "../errors/limits.ts";
+import { LIMITS } from "../base/errors/limits.ts";
 
 /** The maximum key size, in bytes. The minimum is 1. */
 export const MAX_KEY_BYTES = LIMITS.keyBytes.value;

@@ -1,4 +1,4 @@
-import { LIMITS } from "../errors/limits.ts";
+import { LIMITS } from "../base/errors/limits.ts";
 import { firstInOrder } from "./first-in-order.ts";
 import { compareKeys, isOneKey, keyAfter } from "./key-range.ts";
 import type { RangeItem, RangeOrder, RangeQuery, RangeResult, RevisionFilter } from "./records.ts";

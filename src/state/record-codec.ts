@@ -1,6 +1,6 @@
-import type { ByteReader } from "../codec/byte-reader.ts";
-import { DecodeError } from "../codec/byte-reader.ts";
-import type { ByteWriter } from "../codec/byte-writer.ts";
+import type { ByteReader } from "../base/codec/byte-reader.ts";
+import { DecodeError } from "../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import {
   type KeyRecord,
   NO_LEASE,

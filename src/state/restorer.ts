@@ -1,10 +1,10 @@
-import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
+import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
 import { END, HEADER, readEnd, readPosition, type StatePosition } from "./snapshot-format.ts";
 import { SnapshotRecords } from "./snapshot-records.ts";
 import { StateMachine } from "./state-machine.ts";
 import type { StateTable } from "./state-table.ts";
-import { createTables, listTables, type StateTables } from "./state-tables.ts";
+import { createTables, listTables, type StateTables } from "./all-tables.ts";
 
 /**
  * Restores a state machine from a snapshot's bytes, which may come in pieces of any size. Each `push` takes time

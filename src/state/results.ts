@@ -1,6 +1,6 @@
-import { ByteReader, DecodeError } from "../codec/byte-reader.ts";
-import { ByteWriter } from "../codec/byte-writer.ts";
-import { ERRORS, type ErrorCode } from "../errors/table.ts";
+import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteWriter } from "../base/codec/byte-writer.ts";
+import { ERRORS, type ErrorCode } from "../base/errors/table.ts";
 import { mix, mixInteger } from "./digest.ts";
 import type { LeaseStatus } from "./queries.ts";
 import type { LeaseId } from "./records.ts";
@@ -31,7 +31,7 @@ export type Result =
   | { readonly type: "leaseRevoked"; readonly revision: number; readonly deleted: number }
   /** `revision`: the oldest revision that can still be read. */
   | { readonly type: "compacted"; readonly revision: number }
-  | { readonly type: "stateVersionRaised"; readonly version: number }
+  | { readonly type: "stateVersionUpgraded"; readonly version: number }
   | { readonly type: "usersChanged" }
   /** etcd's users and roles do not allow the command. Only commands from the etcd port get this result. */
   | { readonly type: "denied"; readonly reason: Denial }
@@ -52,7 +52,7 @@ const LEASE_GRANTED = 8;
 const LEASE_RENEWED = 9;
 const LEASE_REVOKED = 10;
 const COMPACTED = 11;
-const STATE_VERSION_RAISED = 12;
+const STATE_VERSION_UPGRADED = 12;
 const LEASES_RENEWED = 13;
 const USERS_CHANGED = 14;
 const DENIED = 15;
@@ -86,8 +86,8 @@ export function mixResult(state: number, result: Result): number {
       return mixInteger(mixInteger(mix(state, LEASE_REVOKED), result.revision), result.deleted);
     case "compacted":
       return mixInteger(mix(state, COMPACTED), result.revision);
-    case "stateVersionRaised":
-      return mix(mix(state, STATE_VERSION_RAISED), result.version);
+    case "stateVersionUpgraded":
+      return mix(mix(state, STATE_VERSION_UPGRADED), result.version);
     case "usersChanged":
       return mix(state, USERS_CHANGED);
     case "denied":
@@ -130,8 +130,8 @@ export function writeResult(writer: ByteWriter, result: Result): ByteWriter {
       return writer.u8(LEASE_REVOKED).u53(result.revision).u53(result.deleted);
     case "compacted":
       return writer.u8(COMPACTED).u53(result.revision);
-    case "stateVersionRaised":
-      return writer.u8(STATE_VERSION_RAISED).u32(result.version);
+    case "stateVersionUpgraded":
+      return writer.u8(STATE_VERSION_UPGRADED).u32(result.version);
     case "usersChanged":
       return writer.u8(USERS_CHANGED);
     case "denied":
@@ -177,8 +177,8 @@ export function readResult(reader: ByteReader): Result {
       return { type: "leaseRevoked", revision: reader.u53(), deleted: reader.u53() };
     case COMPACTED:
       return { type: "compacted", revision: reader.u53() };
-    case STATE_VERSION_RAISED:
-      return { type: "stateVersionRaised", version: reader.u32() };
+    case STATE_VERSION_UPGRADED:
+      return { type: "stateVersionUpgraded", version: reader.u32() };
     case USERS_CHANGED:
       return { type: "usersChanged" };
     case DENIED:

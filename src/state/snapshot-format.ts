@@ -1,6 +1,6 @@
-import { DecodeError, type ByteReader } from "../codec/byte-reader.ts";
-import type { ByteWriter } from "../codec/byte-writer.ts";
-import { STATE_VERSIONS } from "../codec/formats.ts";
+import { DecodeError, type ByteReader } from "../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../base/codec/byte-writer.ts";
+import { STATE_VERSIONS } from "../base/codec/formats.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "./limits.ts";
 import type { FrozenTable, StateTable } from "./state-table.ts";
 

@@ -1,4 +1,4 @@
-import { ByteWriter } from "../codec/byte-writer.ts";
+import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { type StatePosition, writeEnd, writeHeader } from "./snapshot-format.ts";
 import type { FrozenTable } from "./state-table.ts";
 

@@ -1,7 +1,7 @@
-import { assert } from "../codec/assert.ts";
-import { DecodeError } from "../codec/byte-reader.ts";
-import { STATE_VERSIONS } from "../codec/formats.ts";
-import type { ErrorCode } from "../errors/table.ts";
+import { assert } from "../base/codec/assert.ts";
+import { DecodeError } from "../base/codec/byte-reader.ts";
+import { STATE_VERSIONS } from "../base/codec/formats.ts";
+import type { ErrorCode } from "../base/errors/table.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, stateVersionOf } from "./command-table.ts";
 import { decodeCommand, leasesOf, transactionOf } from "./commands.ts";
@@ -28,7 +28,7 @@ import {
   type StateBytes,
   type StateCounts,
   type StateTables,
-} from "./state-tables.ts";
+} from "./all-tables.ts";
 import { answerQuery } from "./answer-query.ts";
 import { finish, type Steps } from "./steps.ts";
 import { KeyStore } from "./store/key-store.ts";
@@ -386,8 +386,8 @@ export class StateMachine {
       case COMMANDS.changeUsers.code:
         // Only a command with a caller can change users.
         return refused("SYNOD_ERR_BAD_REQUEST");
-      case COMMANDS.raiseStateVersion.code:
-        return this.#raiseVersion(fields.version);
+      case COMMANDS.upgradeStateVersion.code:
+        return this.#upgradeVersion(fields.version);
     }
   }
 
@@ -522,10 +522,10 @@ export class StateMachine {
     return { type: "compacted", revision };
   }
 
-  #raiseVersion(version: number): Result {
+  #upgradeVersion(version: number): Result {
     assert(version <= STATE_VERSIONS.newest, "the state version is raised once all members understand it");
     this.#version = Math.max(this.#version, version);
-    return { type: "stateVersionRaised", version: this.#version };
+    return { type: "stateVersionUpgraded", version: this.#version };
   }
 
   /**

@@ -1,5 +1,5 @@
-import { DecodeError } from "../codec/byte-reader.ts";
-import { SynodError } from "../errors/synod-error.ts";
+import { DecodeError } from "../base/codec/byte-reader.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 
 /**
  * The error for stored bytes that are wrong in a way that no crash explains. The member that encounters it must fence

@@ -1,6 +1,6 @@
-import { assert } from "../codec/assert.ts";
+import { assert } from "../base/codec/assert.ts";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "../paxos/records.ts";
-import { STATE_VERSIONS } from "../codec/formats.ts";
+import { STATE_VERSIONS } from "../base/codec/formats.ts";
 import type { Slot } from "../paxos/ids.ts";
 import { saveBootstrap } from "./folder/bootstrap-file.ts";
 import { join, LOG_FOLDER } from "./folder/folder-layout.ts";
@@ -76,11 +76,11 @@ export class FolderStorage implements Storage {
     return this.#stateVersion;
   }
 
-  admitState(version: number): Promise<void> {
-    return this.#inTurn(() => this.#admitState(version));
+  allowVersion(version: number): Promise<void> {
+    return this.#inTurn(() => this.#allowVersion(version));
   }
 
-  async #admitState(version: number): Promise<void> {
+  async #allowVersion(version: number): Promise<void> {
     assert(version <= STATE_VERSIONS.newest, `this release does not know version ${version} of the state`);
     if (version <= this.#stateVersion) return;
     await writeIdentity(this.#parts.fileSystem, this.#parts.folder, { identity: this.identity, stateVersion: version });
@@ -93,7 +93,7 @@ export class FolderStorage implements Storage {
 
   async readValues(fromSlot: Slot, throughSlot: Slot, maxBytes: number): Promise<Uint8Array[]> {
     const { fileSystem, folder, segments } = this.#parts;
-    const isCovered = (): boolean => fromSlot <= segments.cutThrough;
+    const isCovered = (): boolean => fromSlot <= segments.truncatedThrough;
     if (isCovered()) return [];
     const run = segments.findMany(fromSlot, throughSlot, maxBytes);
     assert(run !== null, () => `slot ${fromSlot} is in the log when it is read`);
@@ -112,7 +112,7 @@ export class FolderStorage implements Storage {
     // Without a snapshot, a start takes a missing first segment for damage, even if that segment held no entry.
     if (this.#closed !== null || snapshots.newest === null) return;
     // The next snapshot tries again, and reports the error.
-    void segments.cut(snapshots.newest.slot, log.syncedSegment).catch(() => {});
+    void segments.truncate(snapshots.newest.slot, log.syncedSegment).catch(() => {});
   }
 
   writeSnapshot(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -123,7 +123,7 @@ export class FolderStorage implements Storage {
       await snapshots.write(handle, chunks);
       this.#bytesAtSnapshot = recordBytes;
       await snapshots.removeOlder();
-      await segments.cut(handle.slot, log.syncedSegment);
+      await segments.truncate(handle.slot, log.syncedSegment);
     });
   }
 
@@ -164,7 +164,7 @@ export class FolderStorage implements Storage {
     const { log, segments, snapshots, unlock } = this.#parts;
     await this.#writing;
     await log.close();
-    await segments.cut(0, 0);
+    await segments.truncate(0, 0);
     await snapshots.close();
     await unlock();
   }

@@ -44,7 +44,7 @@ export interface MemberFolder {
    * version: an older release would misread it, and lose acknowledged writes (rule 25a, rolling updates). Does nothing
    * if the folder has this version or a later one.
    */
-  admitState(version: number): Promise<void>;
+  allowVersion(version: number): Promise<void>;
 
   stats(): StorageStats;
 
@@ -69,7 +69,7 @@ export interface Storage extends MemberFolder {
   /**
    * Reads durable values from the log, for consecutive slots from `fromSlot` on. For each slot it returns the value
    * that was written last. It may stop before `throughSlot`, and stops before `maxBytes` is exceeded, but returns at
-   * least one value. Returns none if the log was cut at `fromSlot` or above. Throws `SYNOD_ERR_CORRUPT`.
+   * least one value. Returns none if the log was truncated at `fromSlot` or above. Throws `SYNOD_ERR_CORRUPT`.
    */
   readValues(fromSlot: Slot, throughSlot: Slot, maxBytes: number): Promise<Uint8Array[]>;
 

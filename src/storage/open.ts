@@ -1,5 +1,5 @@
-import { systemClock, type Timers } from "../clock/clock.ts";
-import { SynodError } from "../errors/synod-error.ts";
+import type { Timers } from "../base/time/clock.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import type { MemberId, Slot } from "../paxos/ids.ts";
 import { isNoSpace } from "./errors.ts";
 import { fenceError, fenceOf, saveFence, readFence } from "./folder/fence-file.ts";
@@ -23,6 +23,7 @@ import { LogWriter } from "./log/log-writer.ts";
 import { recoverLog } from "./recovery/recover-log.ts";
 import { SegmentList } from "./log/segment-list.ts";
 import { SnapshotStore } from "./snapshots/snapshot-store.ts";
+import { systemClock } from "../base/system/system-clock.ts";
 
 export interface StorageOptions {
   /** Size of a log segment in bytes. A batch that is larger gets a larger segment. Default 8 MiB. */
@@ -116,7 +117,7 @@ async function openLocked(open: OpenStorage, unlock: () => Promise<void>): Promi
       bootstrap !== null,
     );
     await snapshots.removeOlder();
-    if (snapshots.newest !== null) await segments.cut(snapshots.newest.slot, log.syncedSegment);
+    if (snapshots.newest !== null) await segments.truncate(snapshots.newest.slot, log.syncedSegment);
     return new FolderStorage({
       fileSystem,
       folder,

@@ -1,10 +1,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import { Program, Scratch } from "../dev-cluster/harness.ts";
+import { Program, Scratch } from "./dev/harness.ts";
 import { FakeApiServer } from "../support/fake-api-server.ts";
+import { LAUNCHER } from "../support/paths.ts";
 
-const launcher = join(import.meta.dirname, "..", "..", "bin", "synod.mjs");
 const CLUSTERS = "/apis/synod.dev/v1alpha1/namespaces/n/paxosclusters";
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
@@ -22,7 +22,7 @@ async function apply(prepare: (server: FakeApiServer) => void): Promise<{ code: 
     file,
     JSON.stringify({ apiVersion: "synod.dev/v1alpha1", kind: "PaxosCluster", metadata, spec: { image: "i" } }),
   );
-  const program = new Program([process.execPath, launcher, "apply-cluster", "--file", file, "--timeout", "0"], {
+  const program = new Program([process.execPath, LAUNCHER, "apply-cluster", "--file", file, "--timeout", "0"], {
     KUBECONFIG: config,
   });
   return { code: await program.ended, output: program.output };

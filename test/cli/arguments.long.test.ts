@@ -1,20 +1,18 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
 import { reportFailure } from "../../src/cli/failure.ts";
 import { buildProgram } from "../../src/cli/program.ts";
 import { parseMs, parseSeconds } from "../../src/cli/values.ts";
-import { findPorts } from "../../src/dev-cluster/ports.ts";
-import { Program, Scratch } from "../dev-cluster/harness.ts";
+import { findPorts } from "../../src/cli/dev/ports.ts";
+import { Program, Scratch } from "./dev/harness.ts";
+import { LAUNCHER, MAIN } from "../support/paths.ts";
 
-const launcher = join(import.meta.dirname, "..", "..", "bin", "synod.mjs");
-const main = join(import.meta.dirname, "..", "..", "src", "cli", "main.ts");
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
 async function run(args: readonly string[], cwd = scratch.folder()): Promise<{ code: unknown; output: string }> {
-  const program = new Program([process.execPath, launcher, ...args], {}, cwd);
+  const program = new Program([process.execPath, LAUNCHER, ...args], {}, cwd);
   return { code: await program.ended, output: program.output };
 }
 
@@ -124,7 +122,7 @@ describe("a failure ends with exit code 1, an error code, and whether a retry is
     "on Windows, where members cannot run, and says where they can: %s",
     async (...args) => {
       const windows = "data:text/javascript,Object.defineProperty(process, 'platform', { value: 'win32' })";
-      const program = new Program([process.execPath, "--import", windows, main, ...args], {}, scratch.folder());
+      const program = new Program([process.execPath, "--import", windows, MAIN, ...args], {}, scratch.folder());
       expect(await program.ended).toBe(1);
       expect(program.output).toMatch(/^SYNOD_ERR_BAD_REQUEST: Members do not run on Windows .*WSL 2/);
     },
@@ -166,7 +164,7 @@ describe("the endpoint", () => {
   it("is not set if its variable is empty, and can have spaces and a trailing comma", async () => {
     const [port] = await findPorts("127.0.0.2", [null]);
     const get = async (SYNOD_ENDPOINT: string): Promise<string> => {
-      const program = new Program([process.execPath, main, "kv", "get", "k"], { SYNOD_ENDPOINT }, scratch.folder());
+      const program = new Program([process.execPath, MAIN, "kv", "get", "k"], { SYNOD_ENDPOINT }, scratch.folder());
       await program.ended;
       return program.output;
     };
@@ -187,7 +185,7 @@ it("ends at SIGTERM as process 1 of a container, where Linux ignores it otherwis
   const endpoint = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
   const asked = once(silent, "connection");
   const first = "data:text/javascript,Object.defineProperty(process, 'pid', { value: 1 })";
-  const program = new Program([process.execPath, "--import", first, main, "check", "--endpoint", endpoint]);
+  const program = new Program([process.execPath, "--import", first, MAIN, "check", "--endpoint", endpoint]);
   await asked;
   program.child.kill("SIGTERM");
   expect(await program.ended).toBe(143);

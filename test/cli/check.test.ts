@@ -1,17 +1,16 @@
-import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Consistency, Query, QueryResult } from "../../src/api/service.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
-import { FakeService } from "../api/fake-service.ts";
-import { startApi } from "../api/fixture.ts";
-import { Program, Scratch } from "../dev-cluster/harness.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
+import { FakeService } from "../server/http/fake-service.ts";
+import { startApi } from "../server/http/fixture.ts";
+import { Program, Scratch } from "./dev/harness.ts";
+import { LAUNCHER } from "../support/paths.ts";
 
-const launcher = join(import.meta.dirname, "..", "..", "bin", "synod.mjs");
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
 async function check(url: string, ...flags: string[]): Promise<{ code: unknown; output: string }> {
-  const program = new Program([process.execPath, launcher, "check", "--endpoint", url, ...flags], {}, scratch.folder());
+  const program = new Program([process.execPath, LAUNCHER, "check", "--endpoint", url, ...flags], {}, scratch.folder());
   return { code: await program.ended, output: program.output };
 }
 

@@ -1,8 +1,6 @@
 import { execFileSync } from "node:child_process";
-import { join } from "node:path";
 import { expect, it } from "vitest";
-
-const MAIN = join(import.meta.dirname, "../../src/cli/main.ts");
+import { MAIN } from "../support/paths.ts";
 
 /** Asks bash what can follow, as its Tab key does. The last word is the one that is being typed. */
 const ASK = `

@@ -1,15 +1,15 @@
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { clusterFile, findOldNode, isAlive, isListening, Program, Scratch } from "../dev-cluster/harness.ts";
+import { clusterFile, findOldNode, isAlive, isListening, Program, Scratch } from "./dev/harness.ts";
+import { LAUNCHER } from "../support/paths.ts";
 
-const launcher = join(import.meta.dirname, "..", "..", "bin", "synod.mjs");
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
 const oldNode = findOldNode();
 
 function synod(node: string, args: readonly string[], cwd: string): Program {
-  const program = new Program([node, launcher, ...args], {}, cwd);
+  const program = new Program([node, LAUNCHER, ...args], {}, cwd);
   scratch.onClean(async () => {
     program.child.kill("SIGTERM");
     await program.ended;

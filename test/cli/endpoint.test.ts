@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { chooseAmong, chooseEndpoint } from "../../src/cli/endpoint.ts";
-import type { Status } from "../../src/client/types.ts";
+import type { Status } from "../../src/api/types.ts";
 import { MEMBER_PORT } from "../../src/controller/resource/names.ts";
 
 const NOBODY = "http://127.0.0.1:1";

@@ -1,7 +1,7 @@
 import { expect, it, vi } from "vitest";
 import { reportFailure } from "../../src/cli/failure.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
-import type { ErrorCode } from "../../src/errors/table.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
+import type { ErrorCode } from "../../src/base/errors/table.ts";
 
 it.each<[ErrorCode, RegExp]>([
   ["SYNOD_ERR_CHANGE_UNKNOWN", /^It may or may not have taken effect\. It is safe to try again\.$/],

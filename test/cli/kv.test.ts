@@ -1,11 +1,9 @@
 import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
-import { join } from "node:path";
 import { buffer, text } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
-import { startApi } from "../api/fixture.ts";
-
-const MAIN = join(import.meta.dirname, "../../src/cli/main.ts");
+import { startApi } from "../server/http/fixture.ts";
+import { MAIN } from "../support/paths.ts";
 
 interface Ended {
   readonly code: number | null;

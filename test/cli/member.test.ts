@@ -1,12 +1,11 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { ERRORS, type ErrorCode } from "../../src/errors/table.ts";
-import { Program } from "../dev-cluster/harness.ts";
+import { ERRORS, type ErrorCode } from "../../src/base/errors/table.ts";
+import { Program } from "./dev/harness.ts";
+import { LAUNCHER } from "../support/paths.ts";
 
-const launcher = join(import.meta.dirname, "..", "..", "bin", "synod.mjs");
 const ID = "4".repeat(32);
 const member = (id: string, name: string) => ({
   id,
@@ -52,7 +51,7 @@ async function serving(...codes: readonly (ErrorCode | "lost")[]): Promise<{ url
 }
 
 async function run(url: string, ...args: readonly string[]): Promise<{ code: unknown; output: string }> {
-  const program = new Program([process.execPath, launcher, "member", ...args, "--endpoint", url]);
+  const program = new Program([process.execPath, LAUNCHER, "member", ...args, "--endpoint", url]);
   return { code: await program.ended, output: program.output };
 }
 

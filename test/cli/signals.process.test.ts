@@ -1,9 +1,7 @@
-import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import { findOldNode, Program, Scratch } from "../dev-cluster/harness.ts";
+import { findOldNode, Program, Scratch } from "./dev/harness.ts";
+import { LAUNCHER, MAIN } from "../support/paths.ts";
 
-const LAUNCHER = join(import.meta.dirname, "..", "..", "bin", "synod.mjs");
-const MAIN = join(import.meta.dirname, "..", "..", "src", "cli", "main.ts");
 const NOBODY = ["--endpoint", "127.0.0.1:1"];
 const MEMBER = ["node", "--name", "a", "--data", "data", "--listen", "127.0.0.1:0"];
 

@@ -1,11 +1,9 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { startApi } from "../api/fixture.ts";
-
-const MAIN = join(import.meta.dirname, "../../src/cli/main.ts");
+import { startApi } from "../server/http/fixture.ts";
+import { MAIN } from "../support/paths.ts";
 
 /** A running `synod watch`, and the lines that it prints. */
 function startWatch(...args: readonly string[]): { child: ChildProcess; next: () => Promise<string | undefined> } {

@@ -3,11 +3,11 @@ import { type AddressInfo, createServer } from "node:net";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type ClientOptions, SynodClient } from "../../src/client/client.ts";
 import { Session } from "../../src/client/session.ts";
-import type { Clock } from "../../src/clock/clock.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import type { Clock } from "../../src/base/time/clock.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { encodeCommand } from "../../src/state/commands.ts";
-import { FakeService } from "../api/fake-service.ts";
-import { eventually, startApi } from "../api/fixture.ts";
+import { FakeService } from "../server/http/fake-service.ts";
+import { eventually, startApi } from "../server/http/fixture.ts";
 
 function clientOf(endpoints: readonly string[], options: Partial<ClientOptions> = {}): SynodClient {
   const client = new SynodClient({ endpoints, ...options });
@@ -19,7 +19,7 @@ function clientOf(endpoints: readonly string[], options: Partial<ClientOptions> 
 class ManualTimers implements Clock {
   readonly #waiting = new Map<symbol, { delayMs: number; callback: () => void }>();
 
-  now(): number {
+  nowMs(): number {
     return 0;
   }
 

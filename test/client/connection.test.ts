@@ -4,10 +4,10 @@ import { WebSocketServer, type WebSocket } from "ws";
 import { ClientConnection } from "../../src/client/connection.ts";
 import { parseUrl } from "../../src/cli/values.ts";
 import { endpointUrl } from "../../src/client/endpoint.ts";
-import { MAX_OUTSTANDING } from "../../src/client/protocol.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import { MAX_OUTSTANDING } from "../../src/api/protocol.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { encodeCommand } from "../../src/state/commands.ts";
-import { eventually, startApi } from "../api/fixture.ts";
+import { eventually, startApi } from "../server/http/fixture.ts";
 import { getQuery } from "../../src/state/queries.ts";
 
 const PUT = encodeCommand({

@@ -1,10 +1,10 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type ClientOptions, SynodClient } from "../../src/client/client.ts";
-import { LIMITS } from "../../src/errors/limits.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import { LIMITS } from "../../src/base/errors/limits.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { keyFromText } from "../../src/state/key.ts";
-import type { FakeService } from "../api/fake-service.ts";
-import { startApi } from "../api/fixture.ts";
+import type { FakeService } from "../server/http/fake-service.ts";
+import { startApi } from "../server/http/fixture.ts";
 
 async function start(options: Partial<ClientOptions> = {}): Promise<{ client: SynodClient; service: FakeService }> {
   const { endpoint, service } = await startApi();

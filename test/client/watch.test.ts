@@ -1,10 +1,10 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type ClientOptions, SynodClient } from "../../src/client/client.ts";
 import type { WatchedChange } from "../../src/client/watch.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { keysWithPrefix } from "../../src/state/key-range.ts";
-import { FakeService } from "../api/fake-service.ts";
-import { eventually, startApi } from "../api/fixture.ts";
+import { FakeService } from "../server/http/fake-service.ts";
+import { eventually, startApi } from "../server/http/fixture.ts";
 
 function clientOf(endpoints: readonly string[], options: Partial<ClientOptions> = {}): SynodClient {
   const client = new SynodClient({ endpoints, ...options });

@@ -63,7 +63,7 @@ describe("the jobs of the Helm chart", () => {
   it("give up after the timeout if the API server never knows the kind", async () => {
     fixture.server.fault = () => ({ status: 404 });
     await expect(passing(applyCluster(options, fixture.cluster))).rejects.toMatchObject({ outcome: "notFound" });
-    expect(fixture.clock.now()).toBeGreaterThanOrEqual(10_000);
+    expect(fixture.clock.nowMs()).toBeGreaterThanOrEqual(10_000);
   });
 
   it.each([400, 422])("end at once with the server's message if the resource is rejected: %i", async (status) => {
@@ -82,7 +82,7 @@ describe("the jobs of the Helm chart", () => {
     fixture.server.fault = () => (++asked <= 3 ? { status: 403 } : null);
     await passing(applyCluster(options, fixture.cluster));
     expect(asked).toBe(4);
-    const since = fixture.clock.now();
+    const since = fixture.clock.nowMs();
     fixture.server.fault = () => ({ status: 403, body: { reason: "Forbidden", message: "no right to patch" } });
     const failure = {
       code: "SYNOD_ERR_CLUSTER_REFUSED",
@@ -91,7 +91,7 @@ describe("the jobs of the Helm chart", () => {
     await expect(passing(applyCluster({ ...options, timeoutMs: 120_000 }, fixture.cluster))).rejects.toMatchObject(
       failure,
     );
-    expect(fixture.clock.now() - since).toBe(10_000);
+    expect(fixture.clock.nowMs() - since).toBe(10_000);
   });
 
   it("wait until the cluster is ready with its current spec, and report its condition after the timeout", async () => {

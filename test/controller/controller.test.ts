@@ -1,10 +1,10 @@
 import { pino } from "pino";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Controller } from "../../src/controller/controller.ts";
-import { systemClock } from "../../src/clock/clock.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
 import type { StoredObject } from "../support/fake-api-server.ts";
 import { APPS, CLUSTERS, CORE, Fixture } from "./reconcile/fixture.ts";
+import { systemClock } from "../../src/base/system/system-clock.ts";
 
 const LEASE = "/apis/coordination.k8s.io/v1/namespaces/n/leases";
 

@@ -5,7 +5,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { KubeClient, type SentRequest } from "../../src/controller/kube/client.ts";
-import { systemClock } from "../../src/clock/clock.ts";
 import { connectionFromEnvironment } from "../../src/controller/kube/kube-config.ts";
 import { EventRecorder, type EventText } from "../../src/controller/kube/event-recorder.ts";
 import { Informer } from "../../src/controller/kube/informer.ts";
@@ -22,6 +21,7 @@ import { clusterOf, HAS_HELM, only, render } from "../chart/helm.ts";
 import { HAS_CLUSTER, kubectl } from "../chart/kubectl.ts";
 import { until } from "../e2e/support/until.ts";
 import { MutatingWebhook } from "./mutating-webhook.ts";
+import { systemClock } from "../../src/base/system/system-clock.ts";
 
 const NAMESPACE = `synod-loop-${randomBytes(4).toString("hex")}`;
 

@@ -3,15 +3,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
 import { expect, it, onTestFinished } from "vitest";
-import { systemClock } from "../../src/clock/clock.ts";
 import { Controller } from "../../src/controller/controller.ts";
 import { EventStreams } from "../../src/controller/member-api/event-streams.ts";
 import type { LeaderNews } from "../../src/controller/member-api/leader-news.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
 import { fetchKeyRing } from "../../src/controller/reconcile/key-secret.ts";
-import { type RunningNode, startNode } from "../../src/node/process/start.ts";
+import { type RunningNode, startNode } from "../../src/server/process/start.ts";
 import type { StoredObject } from "../support/fake-api-server.ts";
 import { CORE, Fixture } from "./reconcile/fixture.ts";
+import { systemClock } from "../../src/base/system/system-clock.ts";
 
 /** Starts the member x-0 with the files of the cluster's Secret, as a kubelet does. */
 async function startMember({ server }: Fixture): Promise<RunningNode> {

@@ -1,8 +1,8 @@
 import { existsSync, globSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
+import { ROOT } from "../support/paths.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
 const MAX_COLUMNS = 120;
 const MAX_CELL = 110;
 /** A folder with more files than this needs a README that says which one to open. */

@@ -1,8 +1,8 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { ROOT } from "../support/paths.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
 const PAGE = "docs/rules.md";
 
 const page = read(PAGE);
@@ -60,7 +60,7 @@ describe("docs/rules.md", () => {
 
   it("names only files, scenarios, planted bugs and functions that exist", () => {
     const code = sources.map(read).join("\n");
-    const planted = JSON.parse(read("test/simulator/plants/findings.json")) as Record<string, unknown>;
+    const planted = JSON.parse(read("test/simulation/plants/findings.json")) as Record<string, unknown>;
     const exists = (name: string): boolean => {
       if (name.includes("/")) return existsSync(join(ROOT, name));
       if (/^[a-z0-9]+(-[a-z0-9]+)+$/.test(name)) return name in planted || existsSync(scenario(name));
@@ -73,5 +73,5 @@ describe("docs/rules.md", () => {
 });
 
 function scenario(name: string): string {
-  return join(ROOT, "test/scenarios", `${name}.txt`);
+  return join(ROOT, "test/simulation/scenario", `${name}.txt`);
 }

@@ -1,11 +1,11 @@
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { WAITS } from "../../src/node/waits.ts";
+import { WAITS } from "../../src/member/waits.ts";
+import { ROOT } from "../support/paths.ts";
 
-const ROOT = join(import.meta.dirname, "../..");
 /** These folders do not run in a cluster or its clients: they show it, simulate it, or run it on one machine. */
-const EXEMPT = /^src\/(page|scenario|testing|dev-cluster)\//;
+const EXEMPT = /^src\/(page|simulation|cli\/dev)\//;
 
 /** A constant such as `RETRY_MS` or `GRACE_SECONDS`. */
 const DURATION = /^(?:export )?const (\w+_(?:MS|SECONDS|S))\b/;

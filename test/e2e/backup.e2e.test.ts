@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../backup/s3-server.ts";
+import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../storage/backup/s3-server.ts";
 import { REPOSITORY } from "./support/cluster-tool.ts";
 import { Keys } from "./support/keys.ts";
 import { PaxosUnderTest } from "./support/paxos-under-test.ts";

@@ -1,6 +1,6 @@
 import type { KubernetesListObject, V1ClusterRole, V1Node } from "@kubernetes/client-node";
 import { beforeAll, describe, expect, test } from "vitest";
-import type { Members, Status } from "../../src/client/types.ts";
+import type { Members, Status } from "../../src/api/types.ts";
 import { claimName } from "../../src/controller/resource/names.ts";
 import type { Api } from "./support/api.ts";
 import { Keys } from "./support/keys.ts";

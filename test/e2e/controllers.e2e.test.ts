@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { V1Lease } from "@kubernetes/client-node";
 import { beforeAll, describe, expect, test } from "vitest";
-import type { Members } from "../../src/client/types.ts";
+import type { Members } from "../../src/api/types.ts";
 import { claimName, podName } from "../../src/controller/resource/names.ts";
 import { freeze } from "./support/freeze.ts";
 import { LeaderEvents } from "./support/leader-events.ts";

@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { beforeAll, describe, expect, test } from "vitest";
-import type { Status } from "../../src/client/types.ts";
+import type { Status } from "../../src/api/types.ts";
 import { serviceAccount } from "../../src/controller/manifests/service-account.ts";
 import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
 import { drawKey, makeSecret } from "../../src/controller/reconcile/key-secret.ts";

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { defaultFetch } from "../../src/client/fetch-with.ts";
-import { requestTo } from "../../src/dev-cluster/link-token.ts";
+import { defaultFetch } from "../../src/security/credentials/fetch-with.ts";
+import { requestTo } from "../../src/cli/dev/link-token.ts";
 import { beforeAll, describe, expect, test } from "vitest";
-import { Program } from "../dev-cluster/harness.ts";
+import { Program } from "../cli/dev/harness.ts";
 import { LoadRun } from "./support/load-run.ts";
 import { LeaderEvents } from "./support/leader-events.ts";
 import { Release } from "./support/release.ts";

@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
-import { findPorts } from "../../src/dev-cluster/ports.ts";
+import { findPorts } from "../../src/cli/dev/ports.ts";
 import { TestCluster } from "../process/cluster.ts";
 import { commandsOf, REPOSITORY, Terminal } from "./commands.ts";
 

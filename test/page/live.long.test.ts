@@ -1,8 +1,8 @@
 import type { Page } from "playwright-core";
 import { afterEach, describe, expect, it } from "vitest";
-import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
-import { serveManager } from "../../src/dev-cluster/manager-api.ts";
-import { Scratch } from "../dev-cluster/harness.ts";
+import { LocalCluster } from "../../src/cli/dev/local-cluster.ts";
+import { serveManager } from "../../src/cli/dev/manager-api.ts";
+import { Scratch } from "../cli/dev/harness.ts";
 import { axeFindings, HAS_BROWSER, setHidden, stopClock, unreadableLabels, useBrowser } from "./browser.ts";
 
 const scratch = new Scratch();

@@ -7,7 +7,11 @@ import { scriptsIn } from "./scripts.ts";
 /** Scenarios with thousands of steps take too long here. */
 const MAX_FRAMES = 400;
 
-const scenarios = scriptsIn("test/scenarios").map(([name, text]) => ({ name, text, recording: record(text) }));
+const scenarios = scriptsIn("test/simulation/scenario").map(([name, text]) => ({
+  name,
+  text,
+  recording: record(text),
+}));
 const short = scenarios.filter(({ recording }) => recording.frames.length <= MAX_FRAMES);
 
 /** A frame as somebody sees it. The version of a member's view depends on its history. */

@@ -1,10 +1,11 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-
-const ROOT = join(import.meta.dirname, "../..");
+import { ROOT } from "../support/paths.ts";
 
 /** Name and text of every script in a folder of the repository. */
-export function scriptsIn(folder: "docs/lessons" | "docs/missions" | "test/scenarios"): [name: string, text: string][] {
+export function scriptsIn(
+  folder: "docs/lessons" | "docs/missions" | "test/simulation/scenario",
+): [name: string, text: string][] {
   return readdirSync(join(ROOT, folder))
     .filter((file) => file.endsWith(".txt"))
     .toSorted()

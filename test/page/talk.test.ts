@@ -27,7 +27,9 @@ describe("the talk", () => {
   });
 
   it("has a demo and a still picture of it on most slides", () => {
-    const scripts = new Map((["docs/lessons", "docs/missions", "test/scenarios"] as const).flatMap(scriptsIn));
+    const scripts = new Map(
+      (["docs/lessons", "docs/missions", "test/simulation/scenario"] as const).flatMap(scriptsIn),
+    );
     const demos = [...text.matchAll(/<synod-(?:lesson|live) name="([^"]*)" steps="([\d ]+)">/g)];
     expect(demos).toHaveLength(10);
     for (const [, name = "", steps = ""] of demos) {

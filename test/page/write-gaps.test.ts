@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { hedge } from "../../src/dev-cluster/hedge.ts";
+import { hedge } from "../../src/cli/dev/hedge.ts";
 import { gapText, lastGap, type Write, writesSince } from "../../src/page/write-gaps.ts";
 
 /** A write that was acknowledged at this time, 5 ms after it was sent. */

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { ballotsEqual, compareBallots, maxBallot, ZERO_BALLOT } from "../../src/paxos/ballot.ts";
 import { quorumSize } from "../../src/paxos/configuration.ts";
-import { scenarioConfiguration } from "../../src/scenario/names.ts";
+import { scenarioConfiguration } from "../../src/simulation/scenario/names.ts";
 import { anyBallot } from "./arbitraries.ts";
 import { ballot } from "./lone-core.ts";
 

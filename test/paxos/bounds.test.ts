@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ZERO_BALLOT } from "../../src/paxos/ballot.ts";
-import { ByteWriter } from "../../src/codec/byte-writer.ts";
+import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { slot } from "../../src/paxos/ids.ts";
 import { writeMessage } from "../../src/paxos/message-codec.ts";
 import type { RecoveredEntry } from "../../src/paxos/records.ts";

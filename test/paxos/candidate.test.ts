@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { slot } from "../../src/paxos/ids.ts";
-import { memberIdOf } from "../../src/scenario/names.ts";
+import { memberIdOf } from "../../src/simulation/scenario/names.ts";
 import { ballot, LoneCore } from "./lone-core.ts";
 
 const ELECTION_TIMEOUT_MS = 400;

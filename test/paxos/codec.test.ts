@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { ByteReader, DecodeError } from "../../src/codec/byte-reader.ts";
-import { ByteWriter } from "../../src/codec/byte-writer.ts";
+import { ByteReader, DecodeError } from "../../src/base/codec/byte-reader.ts";
+import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { readMessage, writeMessage } from "../../src/paxos/message-codec.ts";
 import { checkValue, decodeControlValue, decodeValue, encodeValue } from "../../src/paxos/value.ts";
 import { anyMessage, anyValue } from "./arbitraries.ts";

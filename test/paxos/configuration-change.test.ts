@@ -10,7 +10,7 @@ import {
 } from "../../src/paxos/configuration.ts";
 import { memberId } from "../../src/paxos/ids.ts";
 import { changeConfiguration, type ConfigurationChange } from "../../src/paxos/configuration-change.ts";
-import { memberIdOf, memberInfo } from "../../src/scenario/names.ts";
+import { memberIdOf, memberInfo } from "../../src/simulation/scenario/names.ts";
 import { members } from "./lone-core.ts";
 
 const add = (member: number, name = String(member)): ConfigurationChange => ({

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { ZERO_BALLOT } from "../../src/paxos/ballot.ts";
 import { slot } from "../../src/paxos/ids.ts";
 import type { LogRead } from "../../src/paxos/interface.ts";
-import { memberIdOf } from "../../src/scenario/names.ts";
+import { memberIdOf } from "../../src/simulation/scenario/names.ts";
 import { ballot, commands, LoneCore, snapshotHandle } from "./lone-core.ts";
 
 const VALUE_BYTES = commands("1").length;

@@ -7,7 +7,13 @@ import type { ConfigurationChange } from "../../src/paxos/configuration-change.t
 import type { Message, MessageType, OutgoingMessage, ReportedEntry } from "../../src/paxos/messages.ts";
 import type { LogRecord, RecoveredState, SnapshotHandle } from "../../src/paxos/records.ts";
 import { encodeValue } from "../../src/paxos/value.ts";
-import { memberIdOf, memberInfo, memberNumber, scenarioConfiguration, valueName } from "../../src/scenario/names.ts";
+import {
+  memberIdOf,
+  memberInfo,
+  memberNumber,
+  scenarioConfiguration,
+  valueName,
+} from "../../src/simulation/scenario/names.ts";
 
 export const NOTHING: RecoveredState = {
   promised: ZERO_BALLOT,

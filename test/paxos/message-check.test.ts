@@ -3,7 +3,7 @@ import { slot } from "../../src/paxos/ids.ts";
 import { faultIn, type Receiver } from "../../src/paxos/message-check.ts";
 import type { Message } from "../../src/paxos/messages.ts";
 import { encodeValue } from "../../src/paxos/value.ts";
-import { memberIdOf } from "../../src/scenario/names.ts";
+import { memberIdOf } from "../../src/simulation/scenario/names.ts";
 import { ballot, commands } from "./lone-core.ts";
 
 const CHOSEN = commands("chosen");

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { ZERO_BALLOT } from "../../src/paxos/ballot.ts";
 import { slot } from "../../src/paxos/ids.ts";
 import type { PromiseReply, ReportedEntry } from "../../src/paxos/messages.ts";
-import { valueName } from "../../src/scenario/names.ts";
+import { valueName } from "../../src/simulation/scenario/names.ts";
 import { ballot, commands, LoneCore, NOTHING, snapshotHandle } from "./lone-core.ts";
 
 function promise(core: LoneCore, entries: readonly ReportedEntry[], extra: Partial<PromiseReply> = {}): PromiseReply {

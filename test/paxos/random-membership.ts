@@ -1,10 +1,10 @@
 import type { Configuration, MemberInfo } from "../../src/paxos/configuration.ts";
 import { allMembers } from "../../src/paxos/configuration.ts";
 import type { ConfigurationChange } from "../../src/paxos/configuration-change.ts";
-import { isMajority } from "../../src/scenario/decisions.ts";
-import type { SimulatedCluster } from "../../src/scenario/cluster.ts";
-import { memberIdOf, memberInfo, memberNumber } from "../../src/scenario/names.ts";
-import type { SeededRandom } from "../../src/scenario/seeded-random.ts";
+import { isMajority } from "../../src/simulation/scenario/decisions.ts";
+import type { SimulatedCluster } from "../../src/simulation/scenario/cluster.ts";
+import { memberIdOf, memberInfo, memberNumber } from "../../src/simulation/scenario/names.ts";
+import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 
 export const MEMBERSHIP_ACTIONS = [
   "add",

@@ -1,12 +1,12 @@
 import { isMember } from "../../src/paxos/configuration.ts";
-import { SimulatedCluster } from "../../src/scenario/cluster.ts";
-import type { Note } from "../../src/scenario/notes.ts";
-import { memberIdOf, memberNumber } from "../../src/scenario/names.ts";
-import { SeededRandom } from "../../src/scenario/seeded-random.ts";
-import { Trace } from "../../src/scenario/trace.ts";
-import { Violation } from "../../src/scenario/checker.ts";
-import type { ConfigurationInForce } from "../../src/scenario/decisions.ts";
-import type { SimulatedMember } from "../../src/scenario/member.ts";
+import { SimulatedCluster } from "../../src/simulation/scenario/cluster.ts";
+import type { Note } from "../../src/simulation/scenario/notes.ts";
+import { memberIdOf, memberNumber } from "../../src/simulation/scenario/names.ts";
+import { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
+import { Trace } from "../../src/simulation/scenario/trace.ts";
+import { Violation } from "../../src/simulation/scenario/checker.ts";
+import type { ConfigurationInForce } from "../../src/simulation/scenario/decisions.ts";
+import type { SimulatedMember } from "../../src/simulation/scenario/member.ts";
 import { MEMBERSHIP_ACTIONS, type MembershipAction, RandomMembership, USUAL_CHANGES } from "./random-membership.ts";
 
 const STEPS = 400;

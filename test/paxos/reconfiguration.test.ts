@@ -5,7 +5,7 @@ import { slot } from "../../src/paxos/ids.ts";
 import type { ConfigurationChange } from "../../src/paxos/configuration-change.ts";
 import type { ReportedEntry } from "../../src/paxos/messages.ts";
 import { encodeValue } from "../../src/paxos/value.ts";
-import { memberIdOf, memberInfo } from "../../src/scenario/names.ts";
+import { memberIdOf, memberInfo } from "../../src/simulation/scenario/names.ts";
 import { ballot, commands, LoneCore, members, NOTHING, snapshotHandle } from "./lone-core.ts";
 
 const add = (member: number): ConfigurationChange => ({ type: "addLearner", member: memberInfo(member) });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { slot } from "../../src/paxos/ids.ts";
 import type { Limits } from "../../src/paxos/interface.ts";
-import { memberIdOf } from "../../src/scenario/names.ts";
+import { memberIdOf } from "../../src/simulation/scenario/names.ts";
 import { ballot, commands, LoneCore } from "./lone-core.ts";
 
 const LEADER = ballot(5, 2);

@@ -3,7 +3,7 @@ import { slot } from "../../src/paxos/ids.ts";
 import { Progress } from "../../src/paxos/progress.ts";
 import { ReplicaLog } from "../../src/paxos/replica-log.ts";
 import { Thrift } from "../../src/paxos/thrift.ts";
-import { memberIdOf } from "../../src/scenario/names.ts";
+import { memberIdOf } from "../../src/simulation/scenario/names.ts";
 import { LoneCore, type LoneCoreOptions, members, NOTHING } from "./lone-core.ts";
 
 /** A thrifty leader that has just had a write chosen in slot 2. `fastest` acknowledged it first. */

@@ -4,7 +4,7 @@ import { slot } from "../../src/paxos/ids.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../src/paxos/interface.ts";
 import { MAX_OPEN_ROUNDS } from "../../src/paxos/read-rounds.ts";
 import { Timeouts } from "../../src/paxos/timeouts.ts";
-import { memberIdOf, scenarioConfiguration } from "../../src/scenario/names.ts";
+import { memberIdOf, scenarioConfiguration } from "../../src/simulation/scenario/names.ts";
 import { ballot, LoneCore } from "./lone-core.ts";
 
 /** The timeouts of member 1. Each pair is a member's round trip and sync time. */

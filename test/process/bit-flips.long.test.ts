@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { HISTORY_FOLDER } from "../linearizability/history-file.ts";
+import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
 import { withCluster } from "./cluster.ts";
 import { filesOf, type Place, spread, startFlipped } from "./flipped-node.ts";
 import { call, put } from "./http.ts";

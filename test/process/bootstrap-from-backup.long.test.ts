@@ -1,14 +1,14 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, vi } from "vitest";
-import { sha256 } from "../../src/access/access-file.ts";
-import { readBackup } from "../../src/backup/backup-location.ts";
-import { createCa, issueServerCertificate } from "../../src/certificates/issue.ts";
-import { joinPem } from "../../src/certificates/pem.ts";
-import { fetchWith } from "../../src/client/fetch-with.ts";
-import { MemberClient } from "../../src/client/member-client.ts";
-import { sampleBackup } from "../backup/backup-source.ts";
-import { Program } from "../dev-cluster/harness.ts";
+import { sha256 } from "../../src/security/access/access-file.ts";
+import { readBackup } from "../../src/storage/backup/backup-location.ts";
+import { createCa, issueServerCertificate } from "../../src/security/certificates/issue.ts";
+import { joinPem } from "../../src/security/certificates/pem.ts";
+import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
+import { MemberClient } from "../../src/api/calls/member-client.ts";
+import { sampleBackup } from "../storage/backup/backup-source.ts";
+import { Program } from "../cli/dev/harness.ts";
 import { get } from "./http.ts";
 import { SeparateMembers, SYNOD, synod } from "./separate-members.ts";
 

@@ -1,10 +1,10 @@
 import { connect } from "node:http2";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
-import { encode, messageType } from "../../src/etcd/proto/schema.ts";
-import { Gateway } from "../etcd/gateway.ts";
-import { GrpcClient } from "../etcd/grpc-client.ts";
-import { message, open } from "../grpc/test-server.ts";
+import { encode, messageType } from "../../src/server/etcd/proto/schema.ts";
+import { Gateway } from "../server/etcd/gateway.ts";
+import { GrpcClient } from "../server/etcd/grpc-client.ts";
+import { message, open } from "../server/grpc/test-server.ts";
 import { until } from "./cluster.ts";
 import { call, metric, put } from "./http.ts";
 import { SeparateMembers } from "./separate-members.ts";
@@ -142,13 +142,13 @@ it("a connection without an etcd user stays a stranger's once authentication is 
   await root.call("Auth/UserGrantRole", { user: "root", role: "root" });
   await root.call("Auth/AuthEnable");
   const { token } = await root.call("Auth/Authenticate", { name: "root", password: "secret" });
-  const strangerBytes = async (metadata: Record<string, string>): Promise<number> => {
+  const unauthenticatedBytes = async (metadata: Record<string, string>): Promise<number> => {
     const client = grpc();
     await client.call("Cluster/MemberList", {}, metadata);
     for (let stream = 0; stream < 1_000; stream++) client.open("Watch/Watch", metadata);
     await client.call("Cluster/MemberList", {}, metadata);
-    return metric(url, "synod_client_stranger_bytes");
+    return metric(url, "synod_client_unauthenticated_bytes");
   };
-  expect(await strangerBytes({ token })).toBeLessThan(MIB);
-  expect(await strangerBytes({})).toBeGreaterThan(MIB);
+  expect(await unauthenticatedBytes({ token })).toBeLessThan(MIB);
+  expect(await unauthenticatedBytes({})).toBeGreaterThan(MIB);
 });

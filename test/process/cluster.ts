@@ -4,11 +4,11 @@ import { basename, dirname, join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { routePeers, slowPeersFile } from "../../bench/slow/route-peers.ts";
 import type { SlowNetwork } from "../../bench/slow/slow-network.ts";
-import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
-import type { LocalNode } from "../../src/dev-cluster/local-node.ts";
-import { fetchStatus } from "../../src/client/member-client.ts";
-import { heapFlags } from "../../src/node/memory/size-heap.ts";
-import { HISTORY_FOLDER } from "../linearizability/history-file.ts";
+import { LocalCluster } from "../../src/cli/dev/local-cluster.ts";
+import type { LocalNode } from "../../src/cli/dev/local-node.ts";
+import { fetchStatus } from "../../src/api/calls/member-client.ts";
+import { heapFlags } from "../../src/server/process/size-heap.ts";
+import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
 import { get } from "./http.ts";
 import type { Sync } from "./syncs.ts";
 

@@ -1,7 +1,7 @@
 import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { Program } from "../dev-cluster/harness.ts";
+import { Program } from "../cli/dev/harness.ts";
 import { NODE_UNDER_TEST, type TestCluster, until, withCluster } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
 

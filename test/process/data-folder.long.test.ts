@@ -1,12 +1,11 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { HISTORY_FOLDER } from "../linearizability/history-file.ts";
-import { Program } from "../dev-cluster/harness.ts";
+import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
+import { Program } from "../cli/dev/harness.ts";
 import { type TestCluster, until, withCluster } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
-
-const MAIN = join(import.meta.dirname, "..", "..", "src", "cli", "main.ts");
+import { MAIN } from "../support/paths.ts";
 
 function nodeProgram(name: string, data: string): Program {
   return new Program([

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import { ByteReader } from "../../src/codec/byte-reader.ts";
+import { ByteReader } from "../../src/base/codec/byte-reader.ts";
 import { type Ballot, compareBallots } from "../../src/paxos/ballot.ts";
 import type { MemberId } from "../../src/paxos/ids.ts";
 import type { LogRecord } from "../../src/paxos/records.ts";

@@ -1,13 +1,12 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { Program } from "../dev-cluster/harness.ts";
+import { Program } from "../cli/dev/harness.ts";
 import { until, withCluster } from "./cluster.ts";
 import { filesOf } from "./flipped-node.ts";
 import { call, get, put } from "./http.ts";
 import { withNewcomers } from "./newcomer.ts";
-
-const MAIN = join(import.meta.dirname, "..", "..", "src", "cli", "main.ts");
+import { MAIN } from "../support/paths.ts";
 
 /** Flips one bit in the written part of the first log segment. */
 async function damage(folder: string): Promise<void> {

@@ -1,7 +1,7 @@
 import { cp, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { HISTORY_FOLDER } from "../linearizability/history-file.ts";
-import { Program } from "../dev-cluster/harness.ts";
+import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
+import { Program } from "../cli/dev/harness.ts";
 import { NODE_UNDER_TEST, until } from "./cluster.ts";
 import { call } from "./http.ts";
 

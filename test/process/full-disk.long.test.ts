@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
-import { Program } from "../dev-cluster/harness.ts";
+import { Program } from "../cli/dev/harness.ts";
 import { NODE_UNDER_TEST, TestCluster, until } from "./cluster.ts";
 import { type Answer, call, get, put } from "./http.ts";
 import { mountable, SmallDisk } from "./small-disk.ts";

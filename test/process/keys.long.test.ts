@@ -1,11 +1,11 @@
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { fingerprint } from "../../src/auth/key.ts";
-import type { Status } from "../../src/client/types.ts";
-import { findPorts } from "../../src/dev-cluster/ports.ts";
-import { key, keyText } from "../auth/keys.ts";
-import { Program, Scratch } from "../dev-cluster/harness.ts";
+import { fingerprint } from "../../src/security/cluster-key/key.ts";
+import type { Status } from "../../src/api/types.ts";
+import { findPorts } from "../../src/cli/dev/ports.ts";
+import { key, keyText } from "../security/cluster-key/keys.ts";
+import { Program, Scratch } from "../cli/dev/harness.ts";
 import { until } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
 

@@ -1,7 +1,12 @@
-import { HistoryFile } from "../linearizability/history-file.ts";
-import { readEveryKey, runLoad } from "../linearizability/load.ts";
-import type { Operation } from "../../src/testing/linearizability/operation.ts";
-import { describeSummary, requireLinearizable, summarise, type Summary } from "../linearizability/summary.ts";
+import { HistoryFile } from "../simulation/linearizability/history-file.ts";
+import { readEveryKey, runLoad } from "../simulation/linearizability/load.ts";
+import type { Operation } from "../../src/simulation/linearizability/operation.ts";
+import {
+  describeSummary,
+  requireLinearizable,
+  summarise,
+  type Summary,
+} from "../simulation/linearizability/summary.ts";
 import { STEP_TIMEOUT_MS, type TestCluster } from "./cluster.ts";
 
 export interface LoadRunOptions {

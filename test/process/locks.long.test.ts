@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { isAlive, Program, Scratch } from "../dev-cluster/harness.ts";
+import { isAlive, Program, Scratch } from "../cli/dev/harness.ts";
 import { TestCluster, until } from "./cluster.ts";
+import { LAUNCHER } from "../support/paths.ts";
 
-const LAUNCHER = join(import.meta.dirname, "..", "..", "bin", "synod.mjs");
 const TTL = "5";
 /** Ignores SIGTERM, and so does its child. Writes both process ids to a file. */
 const STUBBORN = "trap '' TERM; (while :; do sleep 0.1; done) & echo $! $$ > $PIDS; while :; do sleep 0.1; done";

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { findPorts } from "../../src/dev-cluster/ports.ts";
+import { findPorts } from "../../src/cli/dev/ports.ts";
+import { MAIN } from "../support/paths.ts";
 
 /* A member must start, serve and stop even if nobody reads its log output, or if writing it fails. */
 
-const MAIN = join(import.meta.dirname, "..", "..", "src", "cli", "main.ts");
 const STOP_MS = 5_000;
 let folder = "";
 let child: ChildProcess | null = null;

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { Program } from "../dev-cluster/harness.ts";
+import { Program } from "../cli/dev/harness.ts";
 import { canPreload, failingCall } from "./preload.ts";
 import { synod } from "./separate-members.ts";
 

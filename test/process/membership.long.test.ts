@@ -1,19 +1,17 @@
 import { rm } from "node:fs/promises";
-import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import type { Members } from "../../src/client/types.ts";
-import { ERRORS, type ErrorCode } from "../../src/errors/table.ts";
-import { AdminClient } from "../../src/client/admin.ts";
+import type { Members } from "../../src/api/types.ts";
+import { ERRORS, type ErrorCode } from "../../src/base/errors/table.ts";
+import { AdminClient } from "../../src/client/admin/admin.ts";
 import type { Configuration } from "../../src/paxos/configuration.ts";
-import { describeSummary, type Summary } from "../linearizability/summary.ts";
-import { Program } from "../dev-cluster/harness.ts";
+import { describeSummary, type Summary } from "../simulation/linearizability/summary.ts";
+import { Program } from "../cli/dev/harness.ts";
 import { STEPS, type Step, StepKiller } from "./step-killer.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "./cluster.ts";
 import { get, put } from "./http.ts";
 import { type LoadRun, underLoad } from "./load-run.ts";
 import { withNewcomers } from "./newcomer.ts";
-
-const MAIN = join(import.meta.dirname, "..", "..", "src", "cli", "main.ts");
+import { MAIN } from "../support/paths.ts";
 
 /** A client that uses all running members in turn, and retries after errors that may be temporary. */
 function retrying(cluster: TestCluster): AdminClient {

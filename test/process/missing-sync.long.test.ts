@@ -1,7 +1,7 @@
 import { readFile } from "node:fs/promises";
 import { expect, it } from "vitest";
-import { SynodError } from "../../src/errors/synod-error.ts";
-import { checkHistory } from "../../src/testing/linearizability/checker.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
+import { checkHistory } from "../../src/simulation/linearizability/checker.ts";
 import { type ClusterOptions, type TestCluster, withCluster } from "./cluster.ts";
 import { LoadRun } from "./load-run.ts";
 import { countSkipped, type Sync } from "./syncs.ts";

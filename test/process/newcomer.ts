@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { findPorts } from "../../src/dev-cluster/ports.ts";
-import { Program } from "../dev-cluster/harness.ts";
+import { findPorts } from "../../src/cli/dev/ports.ts";
+import { Program } from "../cli/dev/harness.ts";
 import { call, get } from "./http.ts";
 import { NODE_UNDER_TEST, STEP_TIMEOUT_MS, type TestCluster, until } from "./cluster.ts";
 

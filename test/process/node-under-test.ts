@@ -1,8 +1,8 @@
 import { flushCompileCache } from "node:module";
 import { parseArgs } from "node:util";
 import { reportFailure } from "../../src/cli/failure.ts";
-import { runNodeProcess } from "../../src/node/process/run.ts";
-import { startNode } from "../../src/node/process/start.ts";
+import { runNodeProcess } from "../../src/server/process/run.ts";
+import { startNode } from "../../src/server/process/start.ts";
 import { DEFAULT_LIMITS, DEFAULT_TIMINGS } from "../../src/paxos/interface.ts";
 import { VolatileFileSystem } from "../support/volatile-file-system.ts";
 import { callsOf, skippedLine, type Sync, SYNCS } from "./syncs.ts";

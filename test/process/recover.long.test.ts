@@ -1,10 +1,9 @@
-import { join } from "node:path";
 import { expect, it } from "vitest";
-import { Program } from "../dev-cluster/harness.ts";
+import { Program } from "../cli/dev/harness.ts";
 import { until, withCluster } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
+import { MAIN } from "../support/paths.ts";
 
-const MAIN = join(import.meta.dirname, "..", "..", "src", "cli", "main.ts");
 const KEYS = 30;
 const valueOf = (index: number): string => `value ${index} `.padEnd(3_000, "v");
 

@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findPorts } from "../../src/dev-cluster/ports.ts";
-import { Program } from "../dev-cluster/harness.ts";
+import { findPorts } from "../../src/cli/dev/ports.ts";
+import { Program } from "../cli/dev/harness.ts";
 
 export const SYNOD = [process.execPath, join(import.meta.dirname, "..", "..", "src", "cli", "main.ts")];
 

@@ -3,7 +3,7 @@ import { Agent, request } from "node:http";
 import { connect, type Socket } from "node:net";
 import { expect, it } from "vitest";
 import { WebSocket } from "ws";
-import { CLIENT_PATH } from "../../src/client/protocol.ts";
+import { CLIENT_PATH } from "../../src/api/protocol.ts";
 import { withCluster } from "./cluster.ts";
 import { underLoad } from "./load-run.ts";
 

@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { decodePeerMessage } from "../../src/node/peers/peer-messages.ts";
+import { decodePeerMessage } from "../../src/member/peers/peer-messages.ts";
 import { ballotsEqual } from "../../src/paxos/ballot.ts";
 import type { MemberId } from "../../src/paxos/ids.ts";
 import type { Message } from "../../src/paxos/messages.ts";
-import { DEFAULT_LIMITS } from "../../src/transport/limits.ts";
-import { MessageAssembler } from "../../src/transport/message-assembler.ts";
+import { DEFAULT_LIMITS } from "../../src/server/transport/limits.ts";
+import { MessageAssembler } from "../../src/server/transport/message-assembler.ts";
 import { fileWith, type TestCluster, withCluster } from "./cluster.ts";
 import { type DurableRecord, durableRecords, promises } from "./durable-records.ts";
 import { put } from "./http.ts";

@@ -1,13 +1,13 @@
 import { once } from "node:events";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { WebSocket } from "ws";
-import { CLIENT_PATH, writeReadRequest, writeStatusRequest, writeWatchRequest } from "../../src/client/protocol.ts";
-import { ByteWriter } from "../../src/codec/byte-writer.ts";
+import { CLIENT_PATH, writeReadRequest, writeStatusRequest, writeWatchRequest } from "../../src/api/protocol.ts";
+import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { keysWithPrefix } from "../../src/state/key-range.ts";
 import { getQuery } from "../../src/state/queries.ts";
-import { Gateway } from "../etcd/gateway.ts";
-import { GrpcClient, type Reply } from "../etcd/grpc-client.ts";
-import { startWithEtcdPort } from "../etcd/synod-member.ts";
+import { Gateway } from "../server/etcd/gateway.ts";
+import { GrpcClient, type Reply } from "../server/etcd/grpc-client.ts";
+import { startWithEtcdPort } from "../server/etcd/synod-member.ts";
 import { GATEWAY_BODIES, HTTP_BODIES } from "./costly-bodies.ts";
 import { SeparateMembers } from "./separate-members.ts";
 

@@ -1,9 +1,9 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
-import { fetchStatus } from "../../src/client/member-client.ts";
-import { findPorts } from "../../src/dev-cluster/ports.ts";
-import { NEXT_VERSION } from "../next-release/next-version.ts";
+import { fetchStatus } from "../../src/api/calls/member-client.ts";
+import { findPorts } from "../../src/cli/dev/ports.ts";
+import { NEXT_VERSION } from "../support/next-release/next-version.ts";
 import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
 import { SeparateMembers } from "./separate-members.ts";
@@ -12,7 +12,7 @@ const NAMES = ["n1", "n2", "n3"];
 
 /** The environment that makes `synod node` one release or the other. */
 const THIS = {};
-const NEXT = { NODE_OPTIONS: `--import=${join(import.meta.dirname, "../next-release/preload.ts")}` };
+const NEXT = { NODE_OPTIONS: `--import=${join(import.meta.dirname, "../support/next-release/preload.ts")}` };
 const NEXT_HELD = { ...NEXT, SYNOD_HOLD_STATE_VERSION: String(NEXT_VERSION - 1) };
 type Release = Readonly<Record<string, string>>;
 

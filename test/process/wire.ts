@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { connect as connectTls, createServer as createTlsServer } from "node:tls";
-import { selfSigned } from "../../src/api/self-signed.ts";
+import { selfSigned } from "../../src/security/certificates/self-signed.ts";
 
 const CREDENTIALS = selfSigned();
 

@@ -1,5 +1,5 @@
 import * as fc from "fast-check";
-import { ERRORS, type ErrorCode } from "../../src/errors/table.ts";
+import { ERRORS, type ErrorCode } from "../../src/base/errors/table.ts";
 import type { Command, RetryToken } from "../../src/state/commands.ts";
 import type { Query, QueryResult } from "../../src/state/queries.ts";
 import type { KeyRecord, RangeItem, RangeQuery, RangeResult } from "../../src/state/records.ts";
@@ -125,7 +125,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ type: type("revokeLease"), id: lease, retry: retryToken }),
   fc.record({ type: type("renewLeases"), ids: fc.array(lease) }),
   fc.record({ type: type("compact"), revision: integer, retry: retryToken }),
-  fc.record({ type: type("raiseStateVersion"), version: integer }),
+  fc.record({ type: type("upgradeStateVersion"), version: integer }),
 );
 
 const { results } = fc.letrec<{ results: OperationResult[]; result: OperationResult }>((tie) => ({
@@ -162,5 +162,5 @@ export const result: fc.Arbitrary<Result> = fc.oneof(
   fc.record({ type: type("leasesRenewed"), results: fc.array(renewal) }),
   fc.record({ type: type("leaseRevoked"), revision: integer, deleted: integer }),
   fc.record({ type: type("compacted"), revision: integer }),
-  fc.record({ type: type("stateVersionRaised"), version: fc.nat() }),
+  fc.record({ type: type("stateVersionUpgraded"), version: fc.nat() }),
 );

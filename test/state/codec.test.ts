@@ -1,6 +1,6 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { DecodeError } from "../../src/codec/byte-reader.ts";
+import { DecodeError } from "../../src/base/codec/byte-reader.ts";
 import { decodeCommand, encodeCommand, validateCommand, type RetryToken } from "../../src/state/commands.ts";
 import { keyFromText, keyToText } from "../../src/state/key.ts";
 import { decodeResult, encodeResult } from "../../src/state/results.ts";

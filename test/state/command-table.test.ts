@@ -4,7 +4,7 @@ import { growsState } from "../../src/state/growth.ts";
 import { encodeCommand } from "../../src/state/commands.ts";
 import { DEFAULT_STATE_LIMITS } from "../../src/state/limits.ts";
 import { END, HEADER } from "../../src/state/snapshot-format.ts";
-import { createTables, listTables } from "../../src/state/state-tables.ts";
+import { createTables, listTables } from "../../src/state/all-tables.ts";
 import { del, inSession, put, withKey, TIME_BALLOT } from "./helpers.ts";
 
 describe("the table of commands", () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { LIMITS } from "../../src/errors/limits.ts";
+import { LIMITS } from "../../src/base/errors/limits.ts";
 import { encodeCommand, NO_RETRY, validateCommand } from "../../src/state/commands.ts";
 import { keyFromText } from "../../src/state/key.ts";
 import { keysWithPrefix, oneKey } from "../../src/state/key-range.ts";

@@ -1,4 +1,4 @@
-import { buildTransaction, type TransactionRequest } from "../../src/client/transaction-request.ts";
+import { buildTransaction, type TransactionRequest } from "../../src/api/transaction-request.ts";
 import { encodeCommand, type RetryToken } from "../../src/state/commands.ts";
 import { keyFromText, keyToText } from "../../src/state/key.ts";
 import { keysWithPrefix, rangeAfter } from "../../src/state/key-range.ts";

@@ -1,4 +1,4 @@
-import type { ErrorCode } from "../../src/errors/table.ts";
+import type { ErrorCode } from "../../src/base/errors/table.ts";
 import type { Command } from "../../src/state/commands.ts";
 import { includesKey, type KeyRange } from "../../src/state/key-range.ts";
 import { type LeaseId, NO_LEASE, type RangeItem, type RangeQuery, type RangeResult } from "../../src/state/records.ts";

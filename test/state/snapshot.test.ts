@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { DecodeError } from "../../src/codec/byte-reader.ts";
+import { DecodeError } from "../../src/base/codec/byte-reader.ts";
 import { StateRestorer } from "../../src/state/restorer.ts";
 import { bytesOfSnapshot, contents, del, inSession, Machine, put, restore, withKey } from "./helpers.ts";
 

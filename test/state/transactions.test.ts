@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { Condition, TransactionRequest } from "../../src/client/transaction-request.ts";
+import type { Condition, TransactionRequest } from "../../src/api/transaction-request.ts";
 import { encodeCommand } from "../../src/state/commands.ts";
 import { keyFromText, keyToText } from "../../src/state/key.ts";
 import { getQuery } from "../../src/state/queries.ts";

@@ -1,15 +1,15 @@
 import * as fc from "fast-check";
 import { expect, it } from "vitest";
-import { ByteReader, DecodeError } from "../../src/codec/byte-reader.ts";
-import { ByteWriter } from "../../src/codec/byte-writer.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import { ByteReader, DecodeError } from "../../src/base/codec/byte-reader.ts";
+import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { memberId, slot } from "../../src/paxos/ids.ts";
 import type { LogRecord } from "../../src/paxos/records.ts";
 import { type Batch, encodeBatch, readBatch } from "../../src/storage/log/batch-codec.ts";
 import { readRecord, recordBytesBound, writeRecord } from "../../src/storage/log/record-codec.ts";
 import { isZero } from "../../src/storage/log/sector.ts";
 import { A, accepted, FOLDER, BOOTSTRAP, Boot, snapshotHandle, stream } from "./fixtures.ts";
-import { SimulatedDisk } from "../../src/testing/simulator/simulated-disk.ts";
+import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
 
 const anyNumber = fc.nat({ max: Number.MAX_SAFE_INTEGER });
 const anyMemberId = fc

@@ -2,11 +2,11 @@ import { listKeys } from "../state/helpers.ts";
 import { crc32 } from "node:zlib";
 import { beforeAll, describe, expect, it, vi } from "vitest";
 import { slot } from "../../src/paxos/ids.ts";
-import { startNode } from "../../src/node/process/start.ts";
-import { restoreState } from "../../src/node/apply/restore-state.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import { startNode } from "../../src/server/process/start.ts";
+import { restoreState } from "../../src/member/apply/restore-state.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { decodeValue } from "../../src/paxos/value.ts";
-import { SimulatedDisk } from "../../src/testing/simulator/simulated-disk.ts";
+import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
 import { encodeCommand } from "../../src/state/commands.ts";
 import { openStorage } from "../../src/storage/open.ts";
 import { FlippedFiles } from "../support/flipped-files.ts";
@@ -77,7 +77,7 @@ async function digestOf(files: FlippedFiles): Promise<string> {
         throw error;
       },
     },
-    options: { segmentBytes: SEGMENT_BYTES, timers: { now: () => 0, schedule: () => () => {} } },
+    options: { segmentBytes: SEGMENT_BYTES, timers: { nowMs: () => 0, schedule: () => () => {} } },
   });
   try {
     const { identity, bootstrap, recovered } = storage;

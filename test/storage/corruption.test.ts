@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 import {
   accepted,
   campaign,
@@ -12,7 +12,7 @@ import {
   snapshotHandle,
   stream,
 } from "./fixtures.ts";
-import { type Operation, SimulatedDisk } from "../../src/testing/simulator/simulated-disk.ts";
+import { type Operation, SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
 
 const SECTOR = 512;
 const LOG = `${FOLDER}/log/0000000001.log`;

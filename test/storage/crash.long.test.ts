@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { crashRun } from "./crash-run.ts";
-import type { Operation } from "../../src/testing/simulator/simulated-disk.ts";
+import type { Operation } from "../../src/simulation/simulator/simulated-disk.ts";
 
 const SEEDS = 2000;
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { SimulatedDisk } from "../../src/testing/simulator/simulated-disk.ts";
+import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
 import { saveFence, readFence } from "../../src/storage/folder/fence-file.ts";
 import { FOLDER } from "./fixtures.ts";
 

@@ -4,7 +4,7 @@ import type { LogRecord, RecoveredState, SnapshotHandle } from "../../src/paxos/
 import type { BootstrapRecord, Storage, StorageListener } from "../../src/storage/interface.ts";
 import { openStorage, type StorageOptions } from "../../src/storage/open.ts";
 import { ManualClock } from "../support/manual-clock.ts";
-import type { SimulatedDisk } from "../../src/testing/simulator/simulated-disk.ts";
+import type { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
 
 export const FOLDER = "/data";
 export const A = memberId("a".repeat(32));

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { SynodError } from "../../src/errors/synod-error.ts";
-import { SeededRandom } from "../../src/scenario/seeded-random.ts";
-import { SimulatedDisk } from "../../src/testing/simulator/simulated-disk.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
+import { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
+import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
 import { accepted, entriesOf, FOLDER, Boot, promised, snapshotHandle, stream } from "./fixtures.ts";
 
 const SEGMENT = 8192;

@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, it } from "vitest";
 import { FOLDER, BOOTSTRAP, Boot, Recorder } from "./fixtures.ts";
-import { addNextVersion } from "../next-release/next-version.ts";
+import { addNextVersion } from "../support/next-release/next-version.ts";
 import { writeIdentity } from "../../src/storage/folder/identity-file.ts";
 import { openStorage } from "../../src/storage/open.ts";
-import { SimulatedDisk } from "../../src/testing/simulator/simulated-disk.ts";
+import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
 
 it("creates a member id for each new folder and keeps it", async () => {
   const [one, two] = [new SimulatedDisk(), new SimulatedDisk()];
@@ -66,8 +66,8 @@ describe("the state version of a folder", () => {
     const disk = new SimulatedDisk();
     const { storage } = await Boot.start(disk);
     expect(storage.stateVersion).toBe(1);
-    await storage.admitState(2);
-    await storage.admitState(1);
+    await storage.allowVersion(2);
+    await storage.allowVersion(1);
     disk.losePower(0);
     const again = (await Boot.start(disk)).storage;
     expect([again.stateVersion, again.identity]).toEqual([2, storage.identity]);

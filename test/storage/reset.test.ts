@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { SimulatedDisk } from "../../src/testing/simulator/simulated-disk.ts";
+import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
 import { saveFence } from "../../src/storage/folder/fence-file.ts";
 import { commitReset } from "../../src/storage/folder/folder-swap.ts";
 import { accepted, chosen, FOLDER, BOOTSTRAP, Boot, promised, snapshotHandle, stream, text } from "./fixtures.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { SegmentAllocator } from "../../src/storage/log/segment-allocator.ts";
-import { SimulatedDisk } from "../../src/testing/simulator/simulated-disk.ts";
+import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
 import { FOLDER } from "./fixtures.ts";
 
 const MIB = 1024 * 1024;
@@ -19,7 +19,7 @@ async function start(syncMs: number, onSync = (): void => {}) {
     };
     return file;
   };
-  const timers = { now: () => syncedMib.length * syncMs, schedule: () => () => {} };
+  const timers = { nowMs: () => syncedMib.length * syncMs, schedule: () => () => {} };
   const options = { fileSystem, folder: FOLDER, segmentBytes: 6 * MIB, timers, onDiskFull: () => {} };
   return { allocator: new SegmentAllocator(options), syncedMib, fileSystem };
 }

@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import type { SeededRandom } from "../../src/scenario/seeded-random.ts";
+import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 import type { Door, Member } from "./door.ts";
 import { gateway, grpc } from "./etcd-doors.ts";
 import type { Request } from "./grammar.ts";

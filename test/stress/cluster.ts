@@ -2,9 +2,9 @@ import { exec } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
-import { defaultFetch } from "../../src/client/fetch-with.ts";
-import { fetchStatus } from "../../src/client/member-client.ts";
-import { LocalCluster } from "../../src/dev-cluster/local-cluster.ts";
+import { defaultFetch } from "../../src/security/credentials/fetch-with.ts";
+import { fetchStatus } from "../../src/api/calls/member-client.ts";
+import { LocalCluster } from "../../src/cli/dev/local-cluster.ts";
 import type { Member } from "./door.ts";
 
 export const MEMORY_MIB = 512;

@@ -1,5 +1,5 @@
-import { LIMITS } from "../../src/errors/limits.ts";
-import type { SeededRandom } from "../../src/scenario/seeded-random.ts";
+import { LIMITS } from "../../src/base/errors/limits.ts";
+import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 import { keyAt, PREFIX } from "./states.ts";
 
 /**

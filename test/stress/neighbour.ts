@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { setTimeout as pause } from "node:timers/promises";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
 import { SynodClient } from "../../src/client/client.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 
 const KEY = "stress/neighbour";
 

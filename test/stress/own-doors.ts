@@ -1,4 +1,4 @@
-import { defaultCredentials } from "../../src/client/credentials.ts";
+import { defaultCredentials } from "../../src/security/credentials/credentials.ts";
 import { endpointUrl } from "../../src/client/endpoint.ts";
 import { openSocket } from "../../src/client/open-socket.ts";
 import {
@@ -7,11 +7,11 @@ import {
   writeStatusRequest,
   writeWatchRequest,
   writeWriteRequest,
-} from "../../src/client/protocol.ts";
-import { readReply } from "../../src/client/replies.ts";
-import { buildTransaction, type TransactionRequest } from "../../src/client/transaction-request.ts";
-import { ByteReader } from "../../src/codec/byte-reader.ts";
-import { ByteWriter } from "../../src/codec/byte-writer.ts";
+} from "../../src/api/protocol.ts";
+import { readReply } from "../../src/api/replies.ts";
+import { buildTransaction, type TransactionRequest } from "../../src/api/transaction-request.ts";
+import { ByteReader } from "../../src/base/codec/byte-reader.ts";
+import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { type Command, encodeCommand } from "../../src/state/commands.ts";
 import type { Query } from "../../src/state/queries.ts";
 import type { Door, Visit } from "./door.ts";

@@ -1,7 +1,7 @@
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { defaultCredentials } from "../../src/client/credentials.ts";
-import { dial } from "../../src/client/dial.ts";
+import { defaultCredentials } from "../../src/security/credentials/credentials.ts";
+import { dial } from "../../src/security/credentials/dial.ts";
 import type { Prepared, Visit } from "./door.ts";
 import { etcdTls } from "./etcd-tls.ts";
 

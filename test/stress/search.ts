@@ -1,4 +1,4 @@
-import type { SeededRandom } from "../../src/scenario/seeded-random.ts";
+import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 import { drawRequest, type Request } from "./grammar.ts";
 
 /** The cost of one request, for each byte of it. */

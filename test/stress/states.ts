@@ -1,6 +1,6 @@
 import type { SynodClient } from "../../src/client/client.ts";
-import type { Step } from "../../src/client/transaction-request.ts";
-import { SynodError } from "../../src/errors/synod-error.ts";
+import type { Step } from "../../src/api/transaction-request.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
 
 /** Requests touch only keys with this prefix. */
 export const PREFIX = "stress/keys/";

@@ -1,5 +1,5 @@
 import { SynodClient } from "../../src/client/client.ts";
-import type { SeededRandom } from "../../src/scenario/seeded-random.ts";
+import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 import { type Attack, burstOf, type Effect, launch, probeOf } from "./attack.ts";
 import { type Cluster, PATIENCE_MS, patiently, scrape } from "./cluster.ts";
 import type { Member } from "./door.ts";

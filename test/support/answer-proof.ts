@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { PROOF_HEADER, proveKeys, provenKey } from "../../src/auth/call-proof.ts";
-import { channelId } from "../../src/auth/channel-id.ts";
-import type { KeyRing } from "../../src/auth/key-ring.ts";
+import { PROOF_HEADER, proveKeys, provenKey } from "../../src/security/cluster-key/call-proof.ts";
+import { channelId } from "../../src/security/cluster-key/channel-id.ts";
+import type { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
 
 /** Answers a caller's proof as a member does. Returns the fingerprint of the proven key, or null for a refusal. */
 export function answerProof(keys: KeyRing | null, request: IncomingMessage, response: ServerResponse): string | null {

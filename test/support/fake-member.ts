@@ -1,13 +1,14 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
-import { ACCESS_FILE, CA_FILE, fileFingerprint, TLS_FILE } from "../../src/access/access-file.ts";
-import { acceptTls } from "../../src/api/accept-tls.ts";
-import { selfSigned } from "../../src/api/self-signed.ts";
-import { PROOF_PATH } from "../../src/auth/call-proof.ts";
-import type { KeyRing } from "../../src/auth/key-ring.ts";
-import type { Members, NamedBallot, SecurityStatus, Status } from "../../src/client/types.ts";
-import type { BootstrapBody } from "../../src/client/member-client.ts";
+import { ACCESS_FILE, CA_FILE, fileFingerprint, TLS_FILE } from "../../src/security/access/access-file.ts";
+import { acceptTls } from "../../src/server/http/accept-tls.ts";
+import { selfSigned } from "../../src/security/certificates/self-signed.ts";
+import { PROOF_PATH } from "../../src/security/cluster-key/call-proof.ts";
+import type { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
+import type { Members, NamedBallot, Status } from "../../src/api/types.ts";
+import type { BootstrapBody } from "../../src/api/calls/member-client.ts";
 import { answerProof } from "./answer-proof.ts";
+import type { SecurityStatus } from "../../src/security/access/status.ts";
 
 export interface MemberCall {
   readonly method: string;

@@ -1,4 +1,4 @@
-import type { Clock } from "../../src/clock/clock.ts";
+import type { Clock } from "../../src/base/time/clock.ts";
 
 /** A clock that the test advances. */
 export class ManualClock implements Clock {
@@ -6,7 +6,7 @@ export class ManualClock implements Clock {
   readonly #waiting = new Set<() => void>();
   #now = 0;
 
-  now(): number {
+  nowMs(): number {
     return this.#now;
   }
 

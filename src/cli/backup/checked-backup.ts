@@ -1,10 +1,10 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { readBackup } from "../../backup/backup-location.ts";
-import type { BackupStore } from "../../backup/backup-store.ts";
-import { writeParts, writing } from "../../backup/local-files.ts";
-import type { CheckedBackup } from "../../node/recovery/drill.ts";
+import { readBackup } from "../../storage/backup/backup-location.ts";
+import type { BackupStore } from "../../storage/backup/backup-store.ts";
+import { writeParts, writing } from "../../storage/backup/local-files.ts";
+import type { CheckedBackup } from "../../server/recovery/verify-backup.ts";
 import { NodeFileSystem } from "../../storage/disk/file-system.ts";
 
 export interface ScratchFlags {
@@ -37,9 +37,9 @@ export function saveChecked({ parts, store, nameFor, scratch }: NewBackup): Prom
 /** Restores the backup at `location` in a scratch member. Windows cannot run members, so it restores only in memory. */
 export async function checkBackup(location: string, { scratch }: ScratchFlags): Promise<CheckedBackup> {
   if (process.platform === "win32") return readBackup(location);
-  const { drill } = await import("../../node/recovery/drill.ts");
+  const { verifyBackup } = await import("../../server/recovery/verify-backup.ts");
   return withScratch(scratch, (folder) =>
-    writing(folder, () => drill({ fileSystem: new NodeFileSystem(), folder, read: () => readBackup(location) })),
+    writing(folder, () => verifyBackup({ fileSystem: new NodeFileSystem(), folder, read: () => readBackup(location) })),
   );
 }
 

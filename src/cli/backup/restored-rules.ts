@@ -2,10 +2,10 @@ import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { ACCESS_FILE } from "../../access/access-file.ts";
-import type { BackupFacts } from "../../backup/backup-format.ts";
-import { writing } from "../../backup/local-files.ts";
-import { SynodError } from "../../errors/synod-error.ts";
+import { ACCESS_FILE } from "../../security/access/access-file.ts";
+import type { BackupFacts } from "../../storage/backup/backup-format.ts";
+import { writing } from "../../storage/backup/local-files.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { NodeFileSystem } from "../../storage/disk/file-system.ts";
 import { replaceFile } from "../../storage/disk/replace-file.ts";
 

@@ -1,5 +1,5 @@
 import { SynodClient } from "../../client/client.ts";
-import type { SynodError } from "../../errors/synod-error.ts";
+import type { SynodError } from "../../base/errors/synod-error.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import { reportFailure } from "../failure.ts";
 import { addVariable } from "./environment.ts";

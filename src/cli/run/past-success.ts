@@ -3,9 +3,9 @@ import type { SynodClient } from "../../client/client.ts";
 import type { KeptLease } from "../../client/coordination/kept-lease.ts";
 import type { Lock } from "../../client/coordination/lock.ts";
 import { untilSuccess } from "../../client/coordination/until-success.ts";
-import { systemClock } from "../../clock/clock.ts";
-import { SynodError } from "../../errors/synod-error.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Contest } from "./contest.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
 
 /** This key cannot collide with the lock's own keys, which all start with `name/`. */
 function keyOf(name: string): string {

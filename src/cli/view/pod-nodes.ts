@@ -1,12 +1,13 @@
 import type { KubeConfig, V1Pod } from "@kubernetes/client-node";
 import { EventEmitter } from "node:events";
-import { pause, systemClock } from "../../clock/clock.ts";
+import { pause } from "../../base/time/clock.ts";
 import { KubeClient } from "../../controller/kube/client.ts";
 import { PodTunnel } from "../../controller/kube/pod-tunnel.ts";
 import { selectorText } from "../../controller/manifests/labels.ts";
 import { MEMBER_PORT } from "../../controller/resource/names.ts";
-import type { LocalNode } from "../../dev-cluster/local-node.ts";
-import { SynodError } from "../../errors/synod-error.ts";
+import type { LocalNode } from "../dev/local-node.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
 
 /** The pause after each poll, so a slow answer only makes the polls rarer. */
 const POLL_MS = 1_000;

@@ -12,7 +12,7 @@ export function viewCommand(): Command {
 
 async function view(flags: KubernetesFlags): Promise<void> {
   const { connectToPods } = await import("./connect-to-pods.ts");
-  const { serveLive } = await import("../../dev-cluster/live-server.ts");
+  const { serveLive } = await import("../dev/live-server.ts");
   const { POD_ACTIONS } = await import("./pod-nodes.ts");
   const nodes = await connectToPods(flags);
   const server = await serveLive(nodes, {

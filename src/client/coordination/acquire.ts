@@ -1,6 +1,6 @@
-import { SynodError } from "../../errors/synod-error.ts";
-import type { ErrorCode } from "../../errors/table.ts";
-import { pause } from "../../clock/clock.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { ErrorCode } from "../../base/errors/table.ts";
+import { pause } from "../../base/time/clock.ts";
 import { Contender } from "./contender.ts";
 import { EitherSignal } from "./either-signal.ts";
 import { KeptLease, type LeaseContext, type LeaseOptions } from "./kept-lease.ts";

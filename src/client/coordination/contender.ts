@@ -1,10 +1,10 @@
 import { randomUUID } from "node:crypto";
-import { SynodError } from "../../errors/synod-error.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { NO_LEASE, type RangeItem } from "../../state/records.ts";
 import type { TransactionResult } from "../../state/transactions/transaction.ts";
-import { leaseToText } from "../lease-text.ts";
+import { leaseToText } from "../../api/lease-text.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
-import type { Consistency } from "../types.ts";
+import type { Consistency } from "../../api/types.ts";
 import type { KeptLease } from "./kept-lease.ts";
 
 const NO_FILTER = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };

@@ -1,7 +1,7 @@
-import type { Bytes, RangeName } from "../bytes.ts";
-import type { Guard } from "../conditional-write.ts";
-import type { TransactionRequest } from "../transaction-request.ts";
-import type { Consistency, KeyRecord, LeaseId, RangeQuery, RangeResult } from "../types.ts";
+import type { Bytes, RangeName } from "../../api/bytes.ts";
+import type { Guard } from "../../api/conditional-write.ts";
+import type { TransactionRequest } from "../../api/transaction-request.ts";
+import type { Consistency, KeyRecord, LeaseId, RangeQuery, RangeResult } from "../../api/types.ts";
 import type { WatchedChange } from "../watch.ts";
 import type { TransactionResult } from "../../state/transactions/transaction.ts";
 

@@ -1,5 +1,5 @@
-import { SynodError } from "../../errors/synod-error.ts";
-import { type Clock, systemClock } from "../../clock/clock.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { Clock } from "../../base/time/clock.ts";
 import { acquire, type LockOptions } from "./acquire.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import { KeptLease, type LeaseContext, type LeaseOptions } from "./kept-lease.ts";
@@ -7,6 +7,7 @@ import { findLeader, watchLeader, type Leader, Leadership } from "./leadership.t
 import { Lock } from "./lock.ts";
 import { PauseDetector } from "./pause-detector.ts";
 import { Registration, type RegistrationOptions } from "./registration.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
 
 export interface ElectionOptions extends LockOptions {
   /** Shown to others while this process leads, for example its host name or address. Default: empty. */

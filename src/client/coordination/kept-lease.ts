@@ -1,7 +1,7 @@
-import { SynodError } from "../../errors/synod-error.ts";
-import { aFunction, refuseSurplus, text } from "../../input/checks.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { aFunction, refuseSurplus, text } from "../../base/input/checks.ts";
 import type { LeaseId } from "../../state/records.ts";
-import type { Clock } from "../../clock/clock.ts";
+import type { Clock } from "../../base/time/clock.ts";
 import { ContenderKeys } from "./contender-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import type { PauseDetector } from "./pause-detector.ts";

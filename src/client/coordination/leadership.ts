@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { refuseSurplus, text } from "../../input/checks.ts";
+import { refuseSurplus, text } from "../../base/input/checks.ts";
 import { untilSuccess } from "./until-success.ts";
 import type { Place } from "./acquire.ts";
 import type { CoordinationClient } from "./coordination-client.ts";

@@ -1,7 +1,7 @@
-import { SynodError } from "../../errors/synod-error.ts";
-import { aFunction, refuseSurplus } from "../../input/checks.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { aFunction, refuseSurplus } from "../../base/input/checks.ts";
 import { giveUp, type Place } from "./acquire.ts";
-import type { Guard } from "../conditional-write.ts";
+import type { Guard } from "../../api/conditional-write.ts";
 import type { LeaseContext } from "./kept-lease.ts";
 
 /**

@@ -1,4 +1,4 @@
-import type { Clock } from "../../clock/clock.ts";
+import type { Clock } from "../../base/time/clock.ts";
 
 /** How often to look at the clocks. It waits for nothing. */
 const TICK_MS = 250;
@@ -39,7 +39,7 @@ export class PauseDetector {
 
   /** The monotonic time. Checks for a pause since the last reading, and notifies the listeners at once. */
   nowMs(): number {
-    const nowMs = this.#clock.now();
+    const nowMs = this.#clock.nowMs();
     if (this.#listeners.size === 0) return nowMs;
     const wallMs = this.#clock.wallMs();
     const stepMs = nowMs - this.#lastMs;
@@ -57,7 +57,7 @@ export class PauseDetector {
   /** Calls `onPause` after each pause, until the returned function is called. */
   listen(onPause: () => void): () => void {
     if (this.#listeners.size === 0) {
-      this.#lastMs = this.#clock.now();
+      this.#lastMs = this.#clock.nowMs();
       this.#lastWallMs = this.#clock.wallMs();
       this.#cancelTick = this.#clock.schedule(TICK_MS, () => this.#tick());
     }

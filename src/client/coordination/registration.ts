@@ -1,8 +1,8 @@
 import { randomUUID } from "node:crypto";
-import type { SynodError } from "../../errors/synod-error.ts";
-import { refuseSurplus, text } from "../../input/checks.ts";
-import { valueOf } from "../bytes.ts";
-import { pause } from "../../clock/clock.ts";
+import type { SynodError } from "../../base/errors/synod-error.ts";
+import { refuseSurplus, text } from "../../base/input/checks.ts";
+import { valueOf } from "../../api/bytes.ts";
+import { pause } from "../../base/time/clock.ts";
 import { grantLease } from "./acquire.ts";
 import type { KeptLease, LeaseContext, LeaseOptions } from "./kept-lease.ts";
 import { untilSuccess, untilAborted } from "./until-success.ts";

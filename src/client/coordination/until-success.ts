@@ -1,10 +1,9 @@
-import { SynodError } from "../../errors/synod-error.ts";
-import { type Clock, pause } from "../../clock/clock.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { type Clock, pause } from "../../base/time/clock.ts";
+import { backOffMs } from "../../base/time/back-off.ts";
 
-/** The pause after a call has failed. It doubles from the first value to the second. */
-const FIRST_PAUSE_MS = 50;
-const MAX_PAUSE_MS = 1_000;
-const MAX_DOUBLINGS = 5;
+/** The pause after a call has failed. */
+const BACK_OFF = { firstMs: 50, mostMs: 1_000 };
 
 export interface RetryOptions {
   readonly clock: Clock;
@@ -27,8 +26,7 @@ export async function untilSuccess<T>({ clock, signal, onRetry }: RetryOptions, 
       signal.throwIfAborted();
       if (!mayPass(error)) throw error;
       onRetry?.(error);
-      const pauseMs = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(failures, MAX_DOUBLINGS));
-      await pause(clock, pauseMs * (0.5 + clock.random() / 2), signal);
+      await pause(clock, backOffMs(BACK_OFF, failures + 1, clock.random()), signal);
     }
   }
 }

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
-import { CA_FILE, TLS_FILE } from "../../access/access-file.ts";
-import { createCa } from "../../certificates/issue.ts";
-import { type CertifiedKey, certificatesIn, joinPem, splitPem } from "../../certificates/pem.ts";
+import { CA_FILE, TLS_FILE } from "../../security/access/access-file.ts";
+import { createCa } from "../../security/certificates/issue.ts";
+import { type CertifiedKey, certificatesIn, joinPem, splitPem } from "../../security/certificates/pem.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Files } from "./files.ts";
 

@@ -1,4 +1,4 @@
-import { ACCESS_FILE, type AccessFile, CA_FILE, fileFingerprint, TLS_FILE } from "../../access/access-file.ts";
+import { ACCESS_FILE, type AccessFile, CA_FILE, fileFingerprint, TLS_FILE } from "../../security/access/access-file.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { nameConflict } from "../plan/objects.ts";
 import type { ObservedCredentials } from "../plan/observed.ts";

@@ -1,4 +1,4 @@
-import { ACCESS_FILE, type AccessFile, parseAccessFile } from "../../access/access-file.ts";
+import { ACCESS_FILE, type AccessFile, parseAccessFile } from "../../security/access/access-file.ts";
 import { accessRules, audienceOf } from "../resource/access.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Files } from "./files.ts";

@@ -1,5 +1,5 @@
-import type { AccessFile } from "../../access/access-file.ts";
-import type { Clock } from "../../clock/clock.ts";
+import type { AccessFile } from "../../security/access/access-file.ts";
+import type { Clock } from "../../base/time/clock.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { KubeError } from "../kube/kube-error.ts";
 
@@ -22,7 +22,7 @@ export class TokenIssuer {
 
   /** Null if the API server does not provide them. */
   keys(): Promise<IssuerKeys | null> {
-    const atMs = this.#clock.now();
+    const atMs = this.#clock.nowMs();
     if (this.#latest === null || atMs - this.#latest.atMs >= CACHE_MS) this.#latest = { atMs, keys: this.#read() };
     return this.#latest.keys;
   }

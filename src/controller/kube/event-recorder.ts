@@ -1,6 +1,6 @@
 import { type KubernetesObject, V1MicroTime } from "@kubernetes/client-node";
 import type { KubeClient } from "./client.ts";
-import type { Clock } from "../../clock/clock.ts";
+import type { Clock } from "../../base/time/clock.ts";
 import { apiVersionOf } from "./resources.ts";
 
 /** The object that an Event is about. `kubectl describe` finds Events by its uid. */
@@ -73,7 +73,7 @@ export class EventRecorder {
     const { client, clock } = this.#options;
     const key = JSON.stringify([regarding.uid, text.reason, text.action, text.message]);
     const known = this.#series.get(key);
-    const nowMs = clock.now();
+    const nowMs = clock.nowMs();
     if (known !== undefined && nowMs - known.lastMs < SERIES_MS) {
       known.count += 1;
       known.lastMs = nowMs;

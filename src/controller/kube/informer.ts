@@ -1,7 +1,7 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
-import { backOffMs } from "./back-off.ts";
+import { backOffMs } from "../../base/time/back-off.ts";
 import type { KubeClient, WatchEvent } from "./client.ts";
-import { type Clock, pause } from "../../clock/clock.ts";
+import { type Clock, pause } from "../../base/time/clock.ts";
 import { isOutcome } from "./kube-error.ts";
 import type { Place } from "./resources.ts";
 
@@ -80,8 +80,8 @@ export class Informer<Kept> {
     while (!signal.aborted) {
       if (!(await this.#attempt(() => this.#list()))) continue;
       this.#synced.resolve();
-      const relistAt = clock.now() + relistMs;
-      while (!signal.aborted && this.#version !== "" && clock.now() < relistAt)
+      const relistAt = clock.nowMs() + relistMs;
+      while (!signal.aborted && this.#version !== "" && clock.nowMs() < relistAt)
         await this.#attempt(() => this.#watch());
     }
   }
@@ -118,7 +118,7 @@ export class Informer<Kept> {
   async #watch(): Promise<void> {
     const { client, clock, place, labelSelector } = this.#options;
     const { signal } = this.#stop;
-    const startedAt = clock.now();
+    const startedAt = clock.nowMs();
     await client.watch(place, {
       resourceVersion: this.#version,
       seconds: WATCH_SECONDS,
@@ -126,7 +126,7 @@ export class Informer<Kept> {
       onEvent: (event) => this.#take(event),
       ...(labelSelector === undefined ? {} : { labelSelector }),
     });
-    if (signal.aborted || clock.now() - startedAt >= SHORT_WATCH_MS) return;
+    if (signal.aborted || clock.nowMs() - startedAt >= SHORT_WATCH_MS) return;
     this.#failures += 1;
     await pause(clock, backOffMs(BACK_OFF, this.#failures, clock.random()), signal);
   }

@@ -1,4 +1,4 @@
-import { SynodError } from "../../errors/synod-error.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 
 /** The kinds of failed requests that callers distinguish. */
 export type KubeOutcome =

@@ -1,6 +1,6 @@
 import { type KubernetesObject, V1MicroTime } from "@kubernetes/client-node";
 import type { KubeClient } from "./client.ts";
-import { type Clock, pause } from "../../clock/clock.ts";
+import { type Clock, pause } from "../../base/time/clock.ts";
 import { isOutcome } from "./kube-error.ts";
 import { apiVersionOf } from "./resources.ts";
 
@@ -72,7 +72,7 @@ export class LeaseElection {
 
   /** Whether this process holds the Lease and may act. */
   get held(): boolean {
-    return this.#heldUntil !== null && this.#options.clock.now() < this.#heldUntil;
+    return this.#heldUntil !== null && this.#options.clock.nowMs() < this.#heldUntil;
   }
 
   start(): void {
@@ -106,13 +106,13 @@ export class LeaseElection {
   #nextMs(): number {
     const { clock } = this.#options;
     if (this.held) return this.#times.renewMs;
-    const leftMs = this.#seenAt + this.#times.leaseMs - clock.now();
+    const leftMs = this.#seenAt + this.#times.leaseMs - clock.nowMs();
     return this.#seenVersion !== "" && leftMs > 0 ? Math.min(leftMs, this.#times.pollMs) : this.#times.pollMs;
   }
 
   async #check(): Promise<void> {
     const { client, clock, namespace, name, identity } = this.#options;
-    const askedAt = clock.now();
+    const askedAt = clock.nowMs();
     const lease = await client.get<Lease>({ kind: "Lease", namespace, name });
     if (this.#stop.signal.aborted) return;
     if (lease === null) return this.#take(askedAt, null);
@@ -131,11 +131,11 @@ export class LeaseElection {
     const version = lease.metadata?.resourceVersion ?? "";
     if (version !== this.#seenVersion) {
       this.#seenVersion = version;
-      this.#seenAt = clock.now();
+      this.#seenAt = clock.nowMs();
       return false;
     }
     const durationMs = Math.max(this.#times.leaseMs, (lease.spec?.leaseDurationSeconds ?? 0) * 1_000);
-    return clock.now() - this.#seenAt >= durationMs;
+    return clock.nowMs() - this.#seenAt >= durationMs;
   }
 
   /**
@@ -165,17 +165,17 @@ export class LeaseElection {
             { metadata: { resourceVersion: lease.metadata?.resourceVersion, annotations }, spec },
           );
     this.#seenVersion = written.metadata?.resourceVersion ?? "";
-    this.#seenAt = clock.now();
+    this.#seenAt = clock.nowMs();
     this.#hold(askedAt + this.#times.giveUpMs);
   }
 
   #hold(until: number): void {
     const { clock, onHeld } = this.#options;
-    if (clock.now() >= until) return;
+    if (clock.nowMs() >= until) return;
     const before = this.#heldUntil;
     this.#heldUntil = until;
     this.#watchdog?.();
-    this.#watchdog = clock.schedule(until - clock.now(), () => this.#lose());
+    this.#watchdog = clock.schedule(until - clock.nowMs(), () => this.#lose());
     if (before === null) onHeld();
   }
 

@@ -1,5 +1,5 @@
-import { backOffMs } from "./back-off.ts";
-import type { Cancel, Clock } from "../../clock/clock.ts";
+import { backOffMs } from "../../base/time/back-off.ts";
+import type { Cancel, Clock } from "../../base/time/clock.ts";
 
 export interface WorkQueueOptions {
   readonly clock: Clock;
@@ -69,7 +69,7 @@ export class WorkQueue {
   addLater(key: string, delayMs: number): void {
     if (!this.#running) return;
     const { clock } = this.#options;
-    const atMs = clock.now() + delayMs;
+    const atMs = clock.nowMs() + delayMs;
     const present = this.#later.get(key);
     if (this.#waiting.has(key) || (present !== undefined && present.atMs <= atMs)) return;
     present?.cancel();

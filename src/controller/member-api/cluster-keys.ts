@@ -1,5 +1,5 @@
-import { fingerprint, parseKey } from "../../auth/key.ts";
-import { KeyRing } from "../../auth/key-ring.ts";
+import { fingerprint, parseKey } from "../../security/cluster-key/key.ts";
+import { KeyRing } from "../../security/cluster-key/key-ring.ts";
 
 /** The keys of one cluster as stored in its Secret, 64 hex digits each. */
 export interface ClusterKeys {

@@ -1,7 +1,7 @@
-import type { KeyRing } from "../../auth/key-ring.ts";
-import { followStream, type StreamEvent } from "../../client/event-stream.ts";
-import { backOffMs } from "../kube/back-off.ts";
-import { type Clock, pause } from "../../clock/clock.ts";
+import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
+import { followStream, type StreamEvent } from "../../client/admin/event-stream.ts";
+import { backOffMs } from "../../base/time/back-off.ts";
+import { type Clock, pause } from "../../base/time/clock.ts";
 import { type LeaderNews, parseLeaderNews } from "./leader-news.ts";
 import type { PodAddress } from "./member-calls.ts";
 

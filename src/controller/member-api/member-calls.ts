@@ -1,7 +1,7 @@
-import { type Fetch, fetchWith } from "../../client/fetch-with.ts";
-import { MemberClient } from "../../client/member-client.ts";
-import type { Members, Status } from "../../client/types.ts";
-import { SynodError } from "../../errors/synod-error.ts";
+import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
+import { MemberClient } from "../../api/calls/member-client.ts";
+import type { Members, Status } from "../../api/types.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { MEMBER_PORT } from "../resource/names.ts";
 import { type ClusterKeys, ringOf } from "./cluster-keys.ts";
 

@@ -1,4 +1,4 @@
-import { asSentence } from "../../errors/synod-error.ts";
+import { asSentence } from "../../base/errors/synod-error.ts";
 import { claimName } from "../resource/names.ts";
 import type { ObservedPod } from "./observed.ts";
 import type { Situation } from "./situation.ts";

@@ -1,6 +1,7 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import type { AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
-import type { Health, SecurityStatus } from "../../client/types.ts";
+import type { Health } from "../../api/types.ts";
+import type { SecurityStatus } from "../../security/access/status.ts";
 
 /** A pod of the cluster's StatefulSet, as read from the API server. */
 export interface ObservedPod {

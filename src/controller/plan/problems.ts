@@ -1,4 +1,4 @@
-import { asSentence } from "../../errors/synod-error.ts";
+import { asSentence } from "../../base/errors/synod-error.ts";
 import { majorityOf } from "../../paxos/configuration.ts";
 import { faultOf } from "../resource/access.ts";
 import { namesOf, podName } from "../resource/names.ts";

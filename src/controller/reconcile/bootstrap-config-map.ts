@@ -1,6 +1,6 @@
 import type { V1ConfigMap } from "@kubernetes/client-node";
-import type { BootstrapBody } from "../../client/member-client.ts";
-import { SynodError } from "../../errors/synod-error.ts";
+import type { BootstrapBody } from "../../api/calls/member-client.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { isClusterId, isMemberId } from "../../paxos/ids.ts";
 import { keptMetadata } from "../manifests/kept-objects.ts";
 import type { ObservedBootstrap } from "../plan/observed.ts";

@@ -1,8 +1,8 @@
 import type { V1Secret } from "@kubernetes/client-node";
 import { randomBytes } from "node:crypto";
-import { isKey } from "../../auth/key.ts";
-import type { KeyRing } from "../../auth/key-ring.ts";
-import { SynodError } from "../../errors/synod-error.ts";
+import { isKey } from "../../security/cluster-key/key.ts";
+import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Files, secretDataOf } from "../credentials/files.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { keptMetadata } from "../manifests/kept-objects.ts";

@@ -1,4 +1,4 @@
-import type { Members, Status } from "../../client/types.ts";
+import type { Members, Status } from "../../api/types.ts";
 import type { MemberCalls, PodAddress } from "../member-api/member-calls.ts";
 import type { Observed, ObservedConfiguration, ObservedMember, ObservedPod } from "../plan/observed.ts";
 

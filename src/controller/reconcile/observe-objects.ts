@@ -8,7 +8,7 @@ import type {
   V1Secret,
   V1StatefulSet,
 } from "@kubernetes/client-node";
-import { SynodError } from "../../errors/synod-error.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import type { KubeClient } from "../kube/client.ts";
 import type { Kind } from "../kube/resources.ts";
 import { isExposed } from "../manifests/kept-objects.ts";

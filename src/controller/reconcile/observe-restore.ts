@@ -1,6 +1,6 @@
 import { gunzipSync } from "node:zlib";
 import type { V1Job, V1Pod } from "@kubernetes/client-node";
-import { parseAccessFile } from "../../access/access-file.ts";
+import { parseAccessFile } from "../../security/access/access-file.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { backupLabels, textOf } from "../manifests/labels.ts";
 import { belonging } from "../manifests/owner.ts";

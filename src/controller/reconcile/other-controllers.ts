@@ -1,4 +1,4 @@
-import type { Clock } from "../../clock/clock.ts";
+import type { Clock } from "../../base/time/clock.ts";
 import type { KubeClient } from "../kube/client.ts";
 import type { Lease } from "../kube/lease-election.ts";
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "../resource/names.ts";
@@ -35,9 +35,9 @@ export class OtherControllers {
   /** The namespace of another controller that manages the clusters of `namespace`; null if there is none. */
   async managing(namespace: string): Promise<string | null> {
     const { clock, own } = this.#options;
-    if (clock.now() - this.#readAtMs >= READ_MS) {
+    if (clock.nowMs() - this.#readAtMs >= READ_MS) {
       this.#leases = await this.#read();
-      this.#readAtMs = clock.now();
+      this.#readAtMs = clock.nowMs();
     }
     const isOwn = ({ metadata }: Lease): boolean => metadata?.namespace === own.namespace;
     const present = this.#leases.filter((lease) => isOwn(lease) || this.#isRenewed(lease));

@@ -1,7 +1,7 @@
-import { SynodError } from "../../errors/synod-error.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { TokenIssuer } from "../credentials/token-issuer.ts";
 import type { KubeClient } from "../kube/client.ts";
-import type { Clock } from "../../clock/clock.ts";
+import type { Clock } from "../../base/time/clock.ts";
 import type { EventRecorder, EventText, Regarding } from "../kube/event-recorder.ts";
 import { isOutcome, KubeError } from "../kube/kube-error.ts";
 import type { Action, Notice, Plan } from "../plan/actions.ts";

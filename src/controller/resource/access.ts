@@ -1,4 +1,4 @@
-import type { AccessRule } from "../../access/access-file.ts";
+import type { AccessRule } from "../../security/access/access-file.ts";
 import { namesOf } from "./names.ts";
 import type { AccessRuleSpec, PaxosCluster } from "./paxos-cluster.ts";
 

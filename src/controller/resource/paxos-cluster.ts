@@ -11,7 +11,7 @@ import type {
   V1Volume,
   V1VolumeMount,
 } from "@kubernetes/client-node";
-import type { RuleLimits } from "../../access/access-file.ts";
+import type { RuleLimits } from "../../security/access/access-file.ts";
 
 export const GROUP = "synod.dev";
 export const VERSION = "v1alpha1";

@@ -1,7 +1,7 @@
-import type { ByteReader } from "../../codec/byte-reader.ts";
-import { utf8 } from "../../codec/utf8.ts";
+import type { ByteReader } from "../../base/codec/byte-reader.ts";
+import { utf8 } from "../../base/codec/utf8.ts";
 import { bigintMap, type OrderedMap } from "../ordered-map.ts";
-import { Holdings } from "../owners/holdings.ts";
+import { OwnerCounts } from "../owners/owner-counts.ts";
 import { mayUse, type Owner, readOwnerName } from "../owners/owner.ts";
 import type { LeaseStatus } from "../queries.ts";
 import type { LeaseId } from "../records.ts";
@@ -36,7 +36,7 @@ export class LeaseTable implements StateTable {
   readonly #leases: OrderedMap<LeaseId, Lease> = bigintMap();
   /** One entry per lease. The entry of a revoked lease stays until its expiry time or the next `#tidy`. */
   #ends = new EndQueue();
-  readonly #holdings = new Holdings();
+  readonly #leasesOf = new OwnerCounts();
 
   get size(): number {
     return this.#leases.size;
@@ -49,7 +49,7 @@ export class LeaseTable implements StateTable {
 
   /** The number of leases that an owner has. */
   heldBy(owner: string): number {
-    return this.#holdings.of(owner);
+    return this.#leasesOf.of(owner);
   }
 
   get(id: LeaseId): Lease | undefined {
@@ -93,7 +93,7 @@ export class LeaseTable implements StateTable {
 
   remove(id: LeaseId): void {
     const lease = this.#leases.get(id);
-    if (lease !== undefined) this.#holdings.add(lease.owner, -1);
+    if (lease !== undefined) this.#leasesOf.add(lease.owner, -1);
     this.#leases.delete(id);
     if (this.#ends.size > 2 * this.#leases.size + MIN_STALE_ENDS) this.#tidy();
   }
@@ -138,7 +138,7 @@ export class LeaseTable implements StateTable {
   #add(lease: Lease): void {
     this.#leases.set(lease.id, lease);
     this.#ends.add(lease.id, lease.endsAtMs);
-    this.#holdings.add(lease.owner, 1);
+    this.#leasesOf.add(lease.owner, 1);
   }
 }
 

@@ -1,4 +1,4 @@
-import type { ByteReader } from "../../codec/byte-reader.ts";
+import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
 import { type OrderedMap, stringMap } from "../ordered-map.ts";
 import type { LeaseId } from "../records.ts";

@@ -1,5 +1,5 @@
-import { ByteReader, DecodeError } from "../../codec/byte-reader.ts";
-import { ByteWriter } from "../../codec/byte-writer.ts";
+import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { keyToText } from "../key.ts";
 
 /** The most bytes that the keys under a prefix may take; see `PrefixSizes`. */

@@ -1,4 +1,4 @@
-import { quotaBytesOf } from "../../errors/limits.ts";
+import { quotaBytesOf } from "../../base/errors/limits.ts";
 import { byteStringOf, type ByteString } from "../key.ts";
 import { keysWithPrefix, rangeAfter } from "../key-range.ts";
 import { KEYS_PER_STEP, type Steps } from "../steps.ts";

@@ -1,10 +1,10 @@
-import type { ByteReader } from "../../codec/byte-reader.ts";
-import { ByteWriter } from "../../codec/byte-writer.ts";
-import { utf8 } from "../../codec/utf8.ts";
+import type { ByteReader } from "../../base/codec/byte-reader.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { utf8 } from "../../base/codec/utf8.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
 import type { StateLimits } from "../limits.ts";
 import { numberMap, type OrderedMap } from "../ordered-map.ts";
-import { Holdings } from "../owners/holdings.ts";
+import { OwnerCounts } from "../owners/owner-counts.ts";
 import { readOwnerName } from "../owners/owner.ts";
 import {
   partsOf,
@@ -58,7 +58,7 @@ export class IdempotencyTable implements ExpiringTable {
   #nextOrdinal = 0;
   /** The total number of parts in all results. See `partsOf`. */
   #parts = 0;
-  readonly #partsOf = new Holdings();
+  readonly #partsOf = new OwnerCounts();
   #keyBytes = 0;
 
   constructor(limits: StateLimits) {

@@ -1,5 +1,5 @@
-import type { ByteReader } from "../../codec/byte-reader.ts";
-import type { ByteWriter } from "../../codec/byte-writer.ts";
+import type { ByteReader } from "../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import type { Digest } from "../digest.ts";
 import { readResult, writeResult, type Result } from "../results.ts";
 import type { TransactionResult } from "../transactions/transaction.ts";

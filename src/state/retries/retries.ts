@@ -1,4 +1,4 @@
-import { assert } from "../../codec/assert.ts";
+import { assert } from "../../base/codec/assert.ts";
 import type { CommandFields } from "../command-fields.ts";
 import { RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "../command-table.ts";
 import type { Digest } from "../digest.ts";

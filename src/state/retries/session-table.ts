@@ -1,9 +1,9 @@
-import { assert } from "../../codec/assert.ts";
-import type { ByteReader } from "../../codec/byte-reader.ts";
-import { ByteWriter } from "../../codec/byte-writer.ts";
+import { assert } from "../../base/codec/assert.ts";
+import type { ByteReader } from "../../base/codec/byte-reader.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { MAX_SESSION_WINDOW, type StateLimits } from "../limits.ts";
 import { numberMap, type OrderedMap } from "../ordered-map.ts";
-import { Holdings } from "../owners/holdings.ts";
+import { OwnerCounts } from "../owners/owner-counts.ts";
 import { mayUse, type Owner } from "../owners/owner.ts";
 import { partsOf, type RecordedResult, RESULT_PART_BYTES } from "./recorded-result.ts";
 import { Session, UseOrder } from "./session.ts";
@@ -35,8 +35,8 @@ export class SessionTable implements ExpiringTable {
   #uses = 0;
   /** The total number of result parts across all sessions. See `partsOf`. */
   #parts = 0;
-  readonly #sessionsOf = new Holdings();
-  readonly #partsOf = new Holdings();
+  readonly #sessionsOf = new OwnerCounts();
+  readonly #partsOf = new OwnerCounts();
 
   constructor(limits: StateLimits) {
     assert(limits.maxSessions >= 1, "a cluster allows at least one session");

@@ -1,6 +1,6 @@
-import type { ByteReader } from "../../codec/byte-reader.ts";
-import type { ByteWriter } from "../../codec/byte-writer.ts";
-import { utf8 } from "../../codec/utf8.ts";
+import type { ByteReader } from "../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { utf8 } from "../../base/codec/utf8.ts";
 import { numberMap, type OrderedMap } from "../ordered-map.ts";
 import { readOwnerName } from "../owners/owner.ts";
 import { partsOf, readRecordedResult, type RecordedResult, writeRecordedResult } from "./recorded-result.ts";

@@ -1,5 +1,5 @@
-import { assert } from "../../codec/assert.ts";
-import type { ByteWriter } from "../../codec/byte-writer.ts";
+import { assert } from "../../base/codec/assert.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { ALL_KEYS } from "../key-range.ts";
 import type { StoredVersion } from "../records.ts";
 import type { FrozenTable } from "../state-table.ts";

@@ -1,5 +1,5 @@
-import { assert } from "../../codec/assert.ts";
-import { type ByteReader, DecodeError } from "../../codec/byte-reader.ts";
+import { assert } from "../../base/codec/assert.ts";
+import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { includesKey, isOneKey, isToTheEnd, type KeyRange } from "../key-range.ts";
 import {
   type Change,

@@ -1,4 +1,4 @@
-import { assert } from "../../codec/assert.ts";
+import { assert } from "../../base/codec/assert.ts";
 
 const CHUNK_SHIFT = 12;
 const CHUNK_LENGTH = 1 << CHUNK_SHIFT;

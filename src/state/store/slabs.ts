@@ -1,4 +1,4 @@
-import { assert } from "../../codec/assert.ts";
+import { assert } from "../../base/codec/assert.ts";
 
 /** 64 KiB. A reader's view keeps its whole slab in memory, so slabs are kept small. */
 const SLAB_WORDS = 16 * 1024;

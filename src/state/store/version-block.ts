@@ -1,5 +1,5 @@
-import { type ByteReader, DecodeError } from "../../codec/byte-reader.ts";
-import type { ByteWriter } from "../../codec/byte-writer.ts";
+import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 
 /** The first byte of the store's records in a snapshot. */
 export const VERSION_RECORD = 6;

@@ -1,5 +1,5 @@
-import { assert } from "../../codec/assert.ts";
-import { DecodeError } from "../../codec/byte-reader.ts";
+import { assert } from "../../base/codec/assert.ts";
+import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
 
 /**
@@ -11,7 +11,7 @@ import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
  *     3  position in the log of changes, low 32 bits
  *
  * Then come the bytes of the key and the value, padded to a word boundary. If the flag `DETAILED` is set, the create
- * revision and the version follow (two words each), then the ids of the previous version and the last landmark. If
+ * revision and the version follow (two words each), then the ids of the previous version and the last skip target. If
  * `LEASED` is set, the lease follows (two words). So a key that was written once takes 28 bytes on top of its key and
  * value.
  */
@@ -27,7 +27,7 @@ export const HEADER = 7;
 export const CREATE_REVISION = 0;
 export const VERSION = 2;
 export const PREVIOUS = 4;
-export const LANDMARK = 5;
+export const SKIP_POINTER = 5;
 export const DETAILS = 6;
 
 export const WORD = 2 ** 32;

@@ -1,4 +1,4 @@
-import { assert } from "../../codec/assert.ts";
+import { assert } from "../../base/codec/assert.ts";
 import { type KeyRecord, type LeaseId, NO_LEASE, type RangeItem } from "../records.ts";
 import { Column } from "./column.ts";
 import { headOf, type KeyNames } from "./key-tree.ts";
@@ -18,7 +18,7 @@ import {
   KEPT,
   KEY,
   keyBytesOf,
-  LANDMARK,
+  SKIP_POINTER,
   LEASED,
   lengthOf,
   NEXT,
@@ -34,18 +34,18 @@ import {
 } from "./version-layout.ts";
 
 /**
- * One in this many versions is a landmark, on average. All versions after it, up to the next one, link to it, so that a
- * search need not visit each version of a key that changes all the time.
+ * One in this many versions is a skip target, on average. All versions after it, up to the next one, have a skip
+ * pointer to it, so that a search need not visit each version of a key that changes all the time.
  */
-const LANDMARK_EVERY = 512;
+const SKIP_EVERY = 512;
 
 const NO_VALUE = new Uint8Array(0);
 
 export interface VersionsOptions {
   /** The size of shared slabs in words of 4 bytes: a power of two. */
   readonly slabWords?: number | undefined;
-  /** One in this many versions is a landmark. */
-  readonly landmarkEvery?: number | undefined;
+  /** One in this many versions is a skip target. */
+  readonly skipEvery?: number | undefined;
 }
 
 export interface NewVersion {
@@ -69,7 +69,7 @@ export interface NewVersion {
  */
 export class Versions implements KeyNames {
   readonly #slabs: Slabs;
-  readonly #landmarkBound: number;
+  readonly #skipBound: number;
   readonly #shift: number;
   readonly #mask: number;
   readonly #ids = new NumberPool();
@@ -82,8 +82,8 @@ export class Versions implements KeyNames {
   #emptying: Uint32Array | null = null;
   #emptied = 0;
 
-  constructor({ slabWords, landmarkEvery = LANDMARK_EVERY }: VersionsOptions = {}) {
-    this.#landmarkBound = WORD / landmarkEvery;
+  constructor({ slabWords, skipEvery = SKIP_EVERY }: VersionsOptions = {}) {
+    this.#skipBound = WORD / skipEvery;
     this.#slabs = new Slabs(slabWords);
     this.#shift = this.#slabs.shift;
     this.#mask = this.#slabs.slabWords - 1;
@@ -277,8 +277,8 @@ export class Versions implements KeyNames {
   at(number: number, revision: number): number {
     let at = this.#newest.get(number);
     while (at !== 0 && this.revision(at) > revision) {
-      const landmark = this.#landmark(at);
-      at = landmark !== 0 && this.revision(landmark) > revision ? landmark : this.previous(at);
+      const skipTarget = this.#skipTarget(at);
+      at = skipTarget !== 0 && this.revision(skipTarget) > revision ? skipTarget : this.previous(at);
     }
     return at;
   }
@@ -286,7 +286,7 @@ export class Versions implements KeyNames {
   /** The address of the oldest version of a key. */
   oldest(number: number): number {
     let at = this.#newest.get(number);
-    for (let previous = at; previous !== 0; previous = this.#landmark(at) || this.previous(at)) at = previous;
+    for (let previous = at; previous !== 0; previous = this.#skipTarget(at) || this.previous(at)) at = previous;
     return at;
   }
 
@@ -353,7 +353,7 @@ export class Versions implements KeyNames {
     if (!this.isDetailed(at)) return;
     const details = fields + this.#tail(at);
     words[details + PREVIOUS] = 0;
-    words[details + LANDMARK] = 0;
+    words[details + SKIP_POINTER] = 0;
   }
 
   /**
@@ -437,31 +437,31 @@ export class Versions implements KeyNames {
     const id = this.#word(older, ID);
     this.#setWord(older, NEXT, this.#word(at, ID));
     this.#setWord(at, this.#tail(at) + PREVIOUS, id);
-    const landmark = this.#isLandmark(this.#word(older, POSITION)) ? id : this.#landmarkId(older);
-    this.#setWord(at, this.#tail(at) + LANDMARK, landmark);
+    const skipTarget = this.#isSkipTarget(this.#word(older, POSITION)) ? id : this.#skipPointer(older);
+    this.#setWord(at, this.#tail(at) + SKIP_POINTER, skipTarget);
   }
 
   /** Hashes the log position, so that the choice is deterministic but unaffected by regular write patterns. */
-  #isLandmark(position: number): boolean {
-    return Math.imul(position, 0x9e3779b1) >>> 0 < this.#landmarkBound;
+  #isSkipTarget(position: number): boolean {
+    return Math.imul(position, 0x9e3779b1) >>> 0 < this.#skipBound;
   }
 
   #previousId(at: number): number {
     return this.isDetailed(at) ? this.#word(at, this.#tail(at) + PREVIOUS) : 0;
   }
 
-  #landmarkId(at: number): number {
-    return this.isDetailed(at) ? this.#word(at, this.#tail(at) + LANDMARK) : 0;
+  #skipPointer(at: number): number {
+    return this.isDetailed(at) ? this.#word(at, this.#tail(at) + SKIP_POINTER) : 0;
   }
 
   /**
-   * The last landmark before a version; 0 if it was removed. The landmark's id may have been reused, so it counts only
-   * if it refers to an older version of the same key.
+   * The last skip target before a version; 0 if it was removed. The skip target's id may have been reused, so it counts
+   * only if it refers to an older version of the same key.
    */
-  #landmark(at: number): number {
-    const landmark = this.#addresses.get(this.#landmarkId(at));
-    if (landmark === 0 || this.#word(landmark, KEY) !== this.#word(at, KEY)) return 0;
-    return this.revision(landmark) < this.revision(at) ? landmark : 0;
+  #skipTarget(at: number): number {
+    const skipTarget = this.#addresses.get(this.#skipPointer(at));
+    if (skipTarget === 0 || this.#word(skipTarget, KEY) !== this.#word(at, KEY)) return 0;
+    return this.revision(skipTarget) < this.revision(at) ? skipTarget : 0;
   }
 
   #detail(at: number, field: number): number {

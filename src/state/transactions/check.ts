@@ -1,5 +1,5 @@
-import { LIMITS } from "../../errors/limits.ts";
-import { SynodError } from "../../errors/synod-error.ts";
+import { LIMITS } from "../../base/errors/limits.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
 import { isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../key-range.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";

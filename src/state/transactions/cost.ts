@@ -1,4 +1,4 @@
-import { LIMITS } from "../../errors/limits.ts";
+import { LIMITS } from "../../base/errors/limits.ts";
 import { isOneKey, type KeyRange } from "../key-range.ts";
 import { sizeOf } from "../read-range.ts";
 import type { RangeQuery } from "../records.ts";

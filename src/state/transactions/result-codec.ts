@@ -1,5 +1,5 @@
-import { type ByteReader, DecodeError } from "../../codec/byte-reader.ts";
-import type { ByteWriter } from "../../codec/byte-writer.ts";
+import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { sizeOf } from "../read-range.ts";
 import { readItems, readRangeResult, readRecord, writeItems, writeRangeResult, writeRecord } from "../record-codec.ts";
 import type { OperationResult, TransactionResult } from "./transaction.ts";

@@ -1,6 +1,6 @@
-import { assert } from "../../codec/assert.ts";
-import { LIMITS } from "../../errors/limits.ts";
-import type { ErrorCode } from "../../errors/table.ts";
+import { assert } from "../../base/codec/assert.ts";
+import { LIMITS } from "../../base/errors/limits.ts";
+import type { ErrorCode } from "../../base/errors/table.ts";
 import { isOneKey, keyAfter } from "../key-range.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";

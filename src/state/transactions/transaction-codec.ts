@@ -1,5 +1,5 @@
-import { type ByteReader, DecodeError } from "../../codec/byte-reader.ts";
-import type { ByteWriter } from "../../codec/byte-writer.ts";
+import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { readRangeQuery, writeRangeQuery } from "../record-codec.ts";
 import type { Compare, Operation, Relation, Transaction } from "./transaction.ts";
 

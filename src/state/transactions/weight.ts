@@ -1,4 +1,4 @@
-import { LIMITS } from "../../errors/limits.ts";
+import { LIMITS } from "../../base/errors/limits.ts";
 import { isOneKey, type KeyRange, oneKey } from "../key-range.ts";
 import { MAX_ANSWER_BYTES, sizeOf } from "../read-range.ts";
 import type { KeyStore } from "../store/key-store.ts";

@@ -4,7 +4,7 @@ import { type KeyRange, oneKey } from "../key-range.ts";
 import type { LeasedKeys } from "../leases/leased-keys.ts";
 import { type LeaseId, NO_LEASE } from "../records.ts";
 import type { Result } from "../results.ts";
-import type { StateTables } from "../state-tables.ts";
+import type { StateTables } from "../all-tables.ts";
 import type { Operation, Transaction } from "../transactions/transaction.ts";
 import type { UserCaller } from "./caller.ts";
 import { changeUsers } from "./change-users.ts";
@@ -44,7 +44,7 @@ function mayRun(rights: UserRights, command: Command, leased: LeasedKeys): boole
     case "closeSession":
     case "advanceTime":
     case "renewLeases":
-    case "raiseStateVersion":
+    case "upgradeStateVersion":
       return false;
   }
 }

@@ -1,6 +1,6 @@
-import type { ByteReader } from "../../codec/byte-reader.ts";
-import { ByteWriter } from "../../codec/byte-writer.ts";
-import { LIMITS } from "../../errors/limits.ts";
+import type { ByteReader } from "../../base/codec/byte-reader.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { LIMITS } from "../../base/errors/limits.ts";
 import { numberMap, type OrderedMap } from "../ordered-map.ts";
 import type { FrozenTable, StateTable } from "../state-table.ts";
 import type { UserCaller } from "./caller.ts";

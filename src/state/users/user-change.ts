@@ -1,5 +1,5 @@
-import { type ByteReader, DecodeError } from "../../codec/byte-reader.ts";
-import type { ByteWriter } from "../../codec/byte-writer.ts";
+import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { type ByteString, bytesOf, byteStringOf } from "../key.ts";
 import { decodeName } from "./caller.ts";
 

@@ -1,6 +1,6 @@
 import { extname, join } from "node:path";
 import { Worker } from "node:worker_threads";
-import { assert } from "../../codec/assert.ts";
+import { assert } from "../../base/codec/assert.ts";
 import type { DiskThreadMemory, DiskThreadReply } from "./disk-thread-main.ts";
 import type { WriteDone } from "../interface.ts";
 

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { closeSync, openSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
-import { SynodError } from "../../errors/synod-error.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 
 const SQLITE_BUSY = 5;
 /** SQLITE_IOERR_LOCK and SQLITE_IOERR_RDLOCK: the file system does not support locks at all. */

@@ -1,5 +1,5 @@
-import { InvariantError } from "../../codec/assert.ts";
-import { SynodError } from "../../errors/synod-error.ts";
+import { InvariantError } from "../../base/codec/assert.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { assertConfiguration, type Configuration, type MemberInfo } from "../../paxos/configuration.ts";
 import { isClusterId, isMemberId, type MemberId, slot } from "../../paxos/ids.ts";
 import { corrupt } from "../errors.ts";

@@ -1,4 +1,4 @@
-import { SynodError } from "../../errors/synod-error.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { FENCE_FILE, join } from "./folder-layout.ts";
 import type { FileSystem } from "../interface.ts";
 import { readSealed, writeSealed } from "./sealed-document.ts";

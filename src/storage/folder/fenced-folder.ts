@@ -23,7 +23,7 @@ export async function holdFencedFolder(
     stateVersion: owner?.stateVersion ?? 1,
     bootstrap: await loadBootstrap(fileSystem, folder).catch(() => null),
     saveBootstrap: () => Promise.reject(fenceError(fence)),
-    admitState: () => Promise.reject(fenceError(fence)),
+    allowVersion: () => Promise.reject(fenceError(fence)),
     stats: () => ({
       logBytes: 0,
       segments: 0,

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
-import { FOLDER_FORMAT, STATE_VERSIONS } from "../../codec/formats.ts";
-import { SynodError } from "../../errors/synod-error.ts";
+import { FOLDER_FORMAT, STATE_VERSIONS } from "../../base/codec/formats.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { type MemberId, memberId, isMemberId, NO_MEMBER_ID } from "../../paxos/ids.ts";
 import { corrupt } from "../errors.ts";
 import { IDENTITY_FILE, join, RECOVERED_FOLDER } from "./folder-layout.ts";

@@ -1,8 +1,8 @@
 import { crc32 } from "node:zlib";
-import { assert } from "../../codec/assert.ts";
-import { ByteReader, DecodeError } from "../../codec/byte-reader.ts";
-import { ByteWriter } from "../../codec/byte-writer.ts";
-import { crc32 as crc32OfFew } from "../../codec/crc32.ts";
+import { assert } from "../../base/codec/assert.ts";
+import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
+import { crc32 as crc32OfFew } from "../../base/codec/crc32.ts";
 import { writeMemberId } from "../../paxos/encoding.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import {

@@ -1,6 +1,6 @@
-import type { Timers } from "../../clock/clock.ts";
-import { assert } from "../../codec/assert.ts";
-import { ByteWriter } from "../../codec/byte-writer.ts";
+import type { Timers } from "../../base/time/clock.ts";
+import { assert } from "../../base/codec/assert.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 import type { LogRecord } from "../../paxos/records.ts";
 import { type Batch, batchBytes, encodeBatch, type LogPosition } from "./batch-codec.ts";
@@ -177,9 +177,9 @@ export class LogWriter {
     const { summary, timers, maxBatchBytes } = this.#options;
     const batch = this.#queue.take(maxBatchBytes);
     for (const record of batch.records) summary.note(record);
-    const started = timers.now();
+    const started = timers.nowMs();
     this.#write(batch, (error) => {
-      if (error === null) this.#committed(batch, (timers.now() - started) / 1000);
+      if (error === null) this.#committed(batch, (timers.nowMs() - started) / 1000);
       else this.#fail(error);
       this.#commitNext();
     });
@@ -275,7 +275,7 @@ export class LogWriter {
     // Delete the segments that the newest snapshot covers. On a full disk, there may be no space to write the next
     // snapshot, which would otherwise delete them.
     const covered = this.#options.snapshotSlot();
-    if (covered > 0) void segments.cut(covered, segment).catch(() => {});
+    if (covered > 0) void segments.truncate(covered, segment).catch(() => {});
   }
 
   #headerPayload(blank: BlankSegment, records: Uint8Array): Uint8Array {

@@ -1,4 +1,4 @@
-import { ByteReader } from "../../codec/byte-reader.ts";
+import { ByteReader } from "../../base/codec/byte-reader.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { LogRecord } from "../../paxos/records.ts";
 import { corrupt, decodeOrCorrupt } from "../errors.ts";

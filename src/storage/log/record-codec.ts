@@ -1,6 +1,6 @@
-import { unreachable } from "../../codec/assert.ts";
-import { type ByteReader, DecodeError } from "../../codec/byte-reader.ts";
-import type { ByteWriter } from "../../codec/byte-writer.ts";
+import { unreachable } from "../../base/codec/assert.ts";
+import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { readBallot, readSlot, writeBallot } from "../../paxos/encoding.ts";
 import type { Slot } from "../../paxos/ids.ts";
 import type { LogRecord } from "../../paxos/records.ts";

@@ -1,4 +1,4 @@
-import { ByteWriter } from "../../codec/byte-writer.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import type { LogRecord } from "../../paxos/records.ts";
 import { recordBytesBound, writeRecord } from "./record-codec.ts";
 

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { assert } from "../../codec/assert.ts";
+import { assert } from "../../base/codec/assert.ts";
 
 /**
  * The unit that a disk writes atomically. The last four bytes of each sector in the log are the tag of its batch. A tag

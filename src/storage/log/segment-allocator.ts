@@ -1,4 +1,4 @@
-import type { Timers } from "../../clock/clock.ts";
+import type { Timers } from "../../base/time/clock.ts";
 import { join, RESERVE_FILE, segmentName } from "../folder/folder-layout.ts";
 import type { FileHandle, FileSystem } from "../interface.ts";
 import { isNoSpace } from "../errors.ts";
@@ -195,9 +195,9 @@ export class SegmentAllocator {
       const end = Math.min(at + ZERO_STEP_BYTES, sizeBytes);
       await file.write(ZEROS.subarray(0, end - at), at);
       if (syncMs >= SLOW_SYNC_MS && end < sizeBytes && end % SLOW_STEP_BYTES !== 0) continue;
-      const startedMs = timers.now();
+      const startedMs = timers.nowMs();
       await file.datasync();
-      syncMs = timers.now() - startedMs;
+      syncMs = timers.nowMs() - startedMs;
     }
   }
 

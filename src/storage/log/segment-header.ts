@@ -1,5 +1,5 @@
-import type { ByteReader } from "../../codec/byte-reader.ts";
-import type { ByteWriter } from "../../codec/byte-writer.ts";
+import type { ByteReader } from "../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import type { Ballot } from "../../paxos/ballot.ts";
 import { readBallot, readSlot, writeBallot } from "../../paxos/encoding.ts";
 import type { Slot } from "../../paxos/ids.ts";

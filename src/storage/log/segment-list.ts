@@ -14,10 +14,10 @@ export class SegmentList {
   readonly #fileSystem: FileSystem;
   readonly #folder: string;
   readonly #segments: SegmentEntry[];
-  /** Settles when the last cut has ended. Cuts run one at a time. */
-  #cutting: Promise<void> = Promise.resolve();
-  #cutThrough = 0;
-  /** No cut deletes an entry above this slot. */
+  /** Settles when the last truncation has ended. They run one at a time. */
+  #truncating: Promise<void> = Promise.resolve();
+  #truncatedThrough = 0;
+  /** No truncation deletes an entry above this slot. */
   keptAbove = Infinity;
 
   constructor(fileSystem: FileSystem, folder: string, segments: readonly SegmentEntry[]) {
@@ -35,8 +35,8 @@ export class SegmentList {
   }
 
   /** Entries up to this slot may be deleted at any moment, or are gone. */
-  get cutThrough(): number {
-    return this.#cutThrough;
+  get truncatedThrough(): number {
+    return this.#truncatedThrough;
   }
 
   add(segment: SegmentEntry): void {
@@ -75,15 +75,15 @@ export class SegmentList {
    * kept, because the durable header of `before` repeats the promises in the deleted segments (rule 21, promise
    * outlives the log). Each deletion is durable before the next one, so that a crash leaves no gap in the log.
    */
-  cut(slot: number, before: number): Promise<void> {
+  truncate(slot: number, before: number): Promise<void> {
     const through = Math.min(slot, this.keptAbove);
-    this.#cutThrough = Math.max(this.#cutThrough, through);
-    const done = this.#cutting.then(() => this.#cut(through, before));
-    this.#cutting = done.catch(() => {});
+    this.#truncatedThrough = Math.max(this.#truncatedThrough, through);
+    const done = this.#truncating.then(() => this.#truncate(through, before));
+    this.#truncating = done.catch(() => {});
     return done;
   }
 
-  async #cut(slot: number, before: number): Promise<void> {
+  async #truncate(slot: number, before: number): Promise<void> {
     for (;;) {
       const oldest = this.#segments[0];
       if (oldest === undefined || oldest.segment >= before || oldest.index.highestSlot > slot) return;

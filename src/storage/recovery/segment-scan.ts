@@ -1,4 +1,4 @@
-import { ByteReader, DecodeError } from "../../codec/byte-reader.ts";
+import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { LogRecord } from "../../paxos/records.ts";
 import { type Batch, type LogPosition, readBatch } from "../log/batch-codec.ts";

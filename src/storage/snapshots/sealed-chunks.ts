@@ -1,4 +1,4 @@
-import { ByteWriter } from "../../codec/byte-writer.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { CHUNK_BYTES, chunkChecksum, SEALED_CHUNK_BYTES } from "./snapshot-format.ts";
 
 /** This many chunks are written at once, because each write has to wake another thread. */

@@ -1,4 +1,4 @@
-import { assert } from "../../codec/assert.ts";
+import { assert } from "../../base/codec/assert.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
 import { corrupt } from "../errors.ts";
 import type { FileHandle, FileSystem, SnapshotReader } from "../interface.ts";

@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
-import { ByteReader, DecodeError } from "../../codec/byte-reader.ts";
-import { ByteWriter } from "../../codec/byte-writer.ts";
+import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
+import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { readBallot, readConfiguration, readSlot, writeBallot, writeConfiguration } from "../../paxos/encoding.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
 import { decodeOrCorrupt } from "../errors.ts";

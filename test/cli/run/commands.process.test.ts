@@ -1,12 +1,11 @@
 import { execFile } from "node:child_process";
-import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { buildProgram } from "../../../src/cli/program.ts";
-import { startApi } from "../../api/fixture.ts";
-import { findOldNode, Program } from "../../dev-cluster/harness.ts";
+import { startApi } from "../../server/http/fixture.ts";
+import { findOldNode, Program } from "../dev/harness.ts";
+import { LAUNCHER } from "../../support/paths.ts";
 
-const LAUNCHER = join(import.meta.dirname, "..", "..", "..", "bin", "synod.mjs");
 const LOCK_VARIABLES = ["SYNOD_ENDPOINT", "SYNOD_FENCING_TOKEN", "SYNOD_LOCK_KEY"];
 
 /** The commands of synod that run another command, and the variables that docs/locks.md says they add. */

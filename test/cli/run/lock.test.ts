@@ -1,13 +1,11 @@
-import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Consistency, Query, QueryResult, WriteOutcome } from "../../../src/api/service.ts";
-import { SynodError } from "../../../src/errors/synod-error.ts";
+import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { encodeOwner } from "../../../src/state/owners/owner.ts";
-import { FakeService } from "../../api/fake-service.ts";
-import { startApi } from "../../api/fixture.ts";
-import { Program } from "../../dev-cluster/harness.ts";
-
-const launcher = join(import.meta.dirname, "..", "..", "..", "bin", "synod.mjs");
+import { FakeService } from "../../server/http/fake-service.ts";
+import { startApi } from "../../server/http/fixture.ts";
+import { Program } from "../dev/harness.ts";
+import { LAUNCHER } from "../../support/paths.ts";
 
 /** Refuses the first read and calls `interrupt`. The client handles any signal before it retries. */
 class Interrupting extends FakeService {
@@ -34,7 +32,7 @@ class Limited extends FakeService {
 function lock(url: string, ...flags: readonly string[]): Program {
   const program = new Program([
     process.execPath,
-    launcher,
+    LAUNCHER,
     "lock",
     "--endpoint",
     url,

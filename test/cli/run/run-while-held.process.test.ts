@@ -2,8 +2,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { type HeldLock, runWhileHeld } from "../../../src/cli/run/run-while-held.ts";
-import { isAlive, Scratch } from "../../dev-cluster/harness.ts";
-import { eventually } from "../../api/fixture.ts";
+import { isAlive, Scratch } from "../dev/harness.ts";
+import { eventually } from "../../server/http/fixture.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { expect, it, onTestFinished } from "vitest";
 import { ProcessGroup } from "../../../src/cli/run/process-group.ts";
 import { Watchdog } from "../../../src/cli/run/watchdog.ts";
-import { eventually } from "../../api/fixture.ts";
+import { eventually } from "../../server/http/fixture.ts";
 
 function readProc(pid: string, file: string): string {
   try {

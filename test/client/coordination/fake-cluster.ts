@@ -1,10 +1,10 @@
-import { type Bytes, type RangeName, rangeOf } from "../../../src/client/bytes.ts";
-import { commandOf, type Guard, type KeyWrite, resultOfWrite } from "../../../src/client/conditional-write.ts";
+import { type Bytes, type RangeName, rangeOf } from "../../../src/api/bytes.ts";
+import { commandOf, type Guard, type KeyWrite, resultOfWrite } from "../../../src/api/conditional-write.ts";
 import type { CoordinationClient } from "../../../src/client/coordination/coordination-client.ts";
-import { refusalError } from "../../../src/client/refusal.ts";
-import { buildTransaction, type TransactionRequest } from "../../../src/client/transaction-request.ts";
-import type { RangeQuery } from "../../../src/client/types.ts";
-import { SynodError } from "../../../src/errors/synod-error.ts";
+import { refusalError } from "../../../src/api/refusal.ts";
+import { buildTransaction, type TransactionRequest } from "../../../src/api/transaction-request.ts";
+import type { RangeQuery } from "../../../src/api/types.ts";
+import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { type Command, encodeCommand, type RetryToken } from "../../../src/state/commands.ts";
 import { keyFromText } from "../../../src/state/key.ts";
 import { includesKey, type KeyRange } from "../../../src/state/key-range.ts";
@@ -201,12 +201,12 @@ export class FakeClient implements CoordinationClient {
 /** Lets time pass. Everything that follows from one timer happens before the next one fires. */
 export async function pass(clock: ManualClock, ms: number): Promise<void> {
   await settle();
-  const untilMs = clock.now() + ms;
-  while (clock.nextMs !== null && clock.now() + clock.nextMs <= untilMs) {
+  const untilMs = clock.nowMs() + ms;
+  while (clock.nextMs !== null && clock.nowMs() + clock.nextMs <= untilMs) {
     clock.advance(Math.max(0, clock.nextMs));
     await settle();
   }
-  clock.advance(untilMs - clock.now());
+  clock.advance(untilMs - clock.nowMs());
 }
 
 /** Resolves when no promise is left to run. */

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { KeptLease, type LeaseOptions } from "../../../src/client/coordination/kept-lease.ts";
 import { PauseDetector } from "../../../src/client/coordination/pause-detector.ts";
-import { SynodError } from "../../../src/errors/synod-error.ts";
+import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { type FakeClient, FakeCluster, pass } from "./fake-cluster.ts";
 import { ProcessClock } from "./process-clock.ts";
@@ -28,7 +28,7 @@ function grant(options: LeaseOptions = {}): Promise<KeptLease> {
 /** The time at which the lease is lost. */
 function timeOfLoss(lease: KeptLease): { ms: number | null } {
   const loss: { ms: number | null } = { ms: null };
-  lease.lost.addEventListener("abort", () => (loss.ms = world.now()));
+  lease.lost.addEventListener("abort", () => (loss.ms = world.nowMs()));
   return loss;
 }
 

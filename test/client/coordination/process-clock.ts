@@ -1,4 +1,4 @@
-import type { Clock } from "../../../src/clock/clock.ts";
+import type { Clock } from "../../../src/base/time/clock.ts";
 import type { ManualClock } from "../../support/manual-clock.ts";
 
 interface Task {
@@ -27,8 +27,8 @@ export class ProcessClock implements Clock {
     return this.#state === "running";
   }
 
-  now(): number {
-    const worldMs = this.#state === "asleep" ? this.#asleepSinceMs : this.#world.now();
+  nowMs(): number {
+    const worldMs = this.#state === "asleep" ? this.#asleepSinceMs : this.#world.nowMs();
     return worldMs - this.#sleptMs;
   }
 
@@ -41,7 +41,7 @@ export class ProcessClock implements Clock {
   }
 
   schedule(delayMs: number, callback: () => void): () => void {
-    const task = { dueMs: this.now() + delayMs, callback };
+    const task = { dueMs: this.nowMs() + delayMs, callback };
     this.#tasks.add(task);
     this.#plan();
     return () => void this.#tasks.delete(task);
@@ -54,11 +54,11 @@ export class ProcessClock implements Clock {
   sleep(): void {
     if (this.#state !== "running") return;
     this.#state = "asleep";
-    this.#asleepSinceMs = this.#world.now();
+    this.#asleepSinceMs = this.#world.nowMs();
   }
 
   resume(): void {
-    if (this.#state === "asleep") this.#sleptMs += this.#world.now() - this.#asleepSinceMs;
+    if (this.#state === "asleep") this.#sleptMs += this.#world.nowMs() - this.#asleepSinceMs;
     this.#state = "running";
     this.#plan();
   }
@@ -67,7 +67,7 @@ export class ProcessClock implements Clock {
     this.#cancelNext();
     const [next] = [...this.#tasks].toSorted((a, b) => a.dueMs - b.dueMs);
     if (next === undefined || !this.isRunning) return;
-    this.#cancelNext = this.#world.schedule(Math.max(0, next.dueMs - this.now()), () => this.#fire(next));
+    this.#cancelNext = this.#world.schedule(Math.max(0, next.dueMs - this.nowMs()), () => this.#fire(next));
   }
 
   #fire(task: Task): void {

@@ -93,10 +93,10 @@ describe("electing a controller with a Lease", () => {
     await aHolds();
     b.election.start();
     await waits(b.clock);
-    const frozenAt = b.clock.now();
+    const frozenAt = b.clock.nowMs();
     while (holder() === "a") await turn(b, b.clock.nextMs ?? 0);
-    expect(b.clock.now() - frozenAt).toBeLessThanOrEqual(4_500);
-    a.clock.freeze(b.clock.now() - frozenAt);
+    expect(b.clock.nowMs() - frozenAt).toBeLessThanOrEqual(4_500);
+    a.clock.freeze(b.clock.nowMs() - frozenAt);
     expect(a.election.held).toBe(false);
     await turn(a, 0);
     expect(a.calls).toEqual(["held", "lost"]);

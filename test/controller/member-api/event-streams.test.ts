@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { KeyRing } from "../../../src/auth/key-ring.ts";
+import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { EventStreams, type FollowedPod } from "../../../src/controller/member-api/event-streams.ts";
-import { key } from "../../auth/keys.ts";
+import { key } from "../../security/cluster-key/keys.ts";
 import { FakeMember } from "../../support/fake-member.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 

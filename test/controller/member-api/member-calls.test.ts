@@ -3,7 +3,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { ringOf } from "../../../src/controller/member-api/cluster-keys.ts";
 import { MemberCalls } from "../../../src/controller/member-api/member-calls.ts";
-import { keyText } from "../../auth/keys.ts";
+import { keyText } from "../../security/cluster-key/keys.ts";
 import { FakeMember } from "../../support/fake-member.ts";
 
 const KEYS = { current: keyText(1), previous: null };

@@ -9,7 +9,7 @@ import type {
   ObservedPod,
   ObservedSecret,
 } from "../../../src/controller/plan/observed.ts";
-import { SeededRandom } from "../../../src/scenario/seeded-random.ts";
+import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { CREDENTIALS, SECURITY } from "./observation.ts";
 
 export type Fence = NonNullable<ObservedMember["fence"]>;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { fingerprint, parseKey } from "../../../src/auth/key.ts";
-import { KeyRing } from "../../../src/auth/key-ring.ts";
+import { fingerprint, parseKey } from "../../../src/security/cluster-key/key.ts";
+import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import type { Action } from "../../../src/controller/plan/actions.ts";
 import { describeAction } from "../../../src/controller/reconcile/describe-action.ts";
 import { observe } from "../plan/observation.ts";

@@ -1,5 +1,5 @@
-import { SeededRandom } from "../../../src/scenario/seeded-random.ts";
-import type { Summary } from "../../linearizability/summary.ts";
+import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
+import type { Summary } from "../../simulation/linearizability/summary.ts";
 import { Holders } from "../holders/holders.ts";
 import type { Images } from "../support/images.ts";
 import { LoadRun } from "../support/load-run.ts";

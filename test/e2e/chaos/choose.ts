@@ -1,4 +1,4 @@
-import { SeededRandom } from "../../../src/scenario/seeded-random.ts";
+import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import type { Fault } from "./fault.ts";
 
 /** All faults, in an order that depends only on the seed. */

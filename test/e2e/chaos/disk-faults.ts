@@ -1,6 +1,6 @@
 import { rm, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Status } from "../../../src/client/types.ts";
+import type { Status } from "../../../src/api/types.ts";
 import { claimName, ordinalOf } from "../../../src/controller/resource/names.ts";
 import { killAll } from "../support/kill.ts";
 import { run } from "../support/run-command.ts";

@@ -1,4 +1,4 @@
-import type { SeededRandom } from "../../../src/scenario/seeded-random.ts";
+import type { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import type { ClusterTool } from "../support/cluster-tool.ts";
 import type { ControllerUnderTest } from "../support/controller-under-test.ts";
 import type { LoadRun } from "../support/load-run.ts";

@@ -1,5 +1,5 @@
 import { parseArgs } from "node:util";
-import { describeSummary } from "../../linearizability/summary.ts";
+import { describeSummary } from "../../simulation/linearizability/summary.ts";
 import { prepareImages } from "../support/images.ts";
 import { target } from "../support/target.ts";
 import { ChaosRun } from "./chaos-run.ts";

@@ -1,4 +1,4 @@
-import type { SeededRandom } from "../../../src/scenario/seeded-random.ts";
+import type { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 
 /** Percentage of operations that read a key of an earlier epoch, because old acknowledged writes must persist, too. */
 const OLD_PERCENT = 5;

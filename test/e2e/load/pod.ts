@@ -9,9 +9,11 @@ const MOUNT = "/e2e";
 /** The program's files. They keep their paths from the repository, so that imports work in the pod. */
 const FILES = [
   ...["main.ts", "worker.ts", "epochs.ts", "record.ts", "settings.ts"].map((name) => join(import.meta.dirname, name)),
-  ...["src/scenario/seeded-random.ts", "src/testing/linearizability/last-seen.ts", "test/linearizability/now.ts"].map(
-    (path) => join(REPOSITORY, path),
-  ),
+  ...[
+    "src/simulation/scenario/seeded-random.ts",
+    "src/simulation/linearizability/last-seen.ts",
+    "test/simulation/linearizability/now.ts",
+  ].map((path) => join(REPOSITORY, path)),
 ].map((path) => relative(REPOSITORY, path));
 
 /** Keys of a ConfigMap cannot contain slashes. */

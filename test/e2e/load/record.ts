@@ -1,4 +1,4 @@
-import type { Operation } from "../../../src/testing/linearizability/operation.ts";
+import type { Operation } from "../../../src/simulation/linearizability/operation.ts";
 
 /**
  * The maximum number of operations that wait to be fetched. Beyond it the program fails, because a history with gaps

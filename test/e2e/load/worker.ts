@@ -1,10 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { LastSeen } from "../../../src/testing/linearizability/last-seen.ts";
-import type { Operation, Outcome, Request } from "../../../src/testing/linearizability/operation.ts";
+import { LastSeen } from "../../../src/simulation/linearizability/last-seen.ts";
+import type { Operation, Outcome, Request } from "../../../src/simulation/linearizability/operation.ts";
 import type { SynodClient, SynodError, WriteOptions } from "../../../src/index.ts";
-import type { SeededRandom } from "../../../src/scenario/seeded-random.ts";
+import type { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import type { Epochs } from "./epochs.ts";
-import { nowNs } from "../../linearizability/now.ts";
+import { nowNs } from "../../simulation/linearizability/now.ts";
 import type { Record } from "./record.ts";
 
 /** Pause after a failed operation, to avoid a tight loop while the cluster is down. */

@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { compiledPreload } from "../../next-release/compiled.ts";
+import { compiledPreload } from "../../support/next-release/compiled.ts";
 import { type ClusterTool, REPOSITORY } from "./cluster-tool.ts";
 
 /** References of the images that the tests install. The nodes have them or can pull them. */
@@ -57,10 +57,10 @@ export async function prepareBrokenImages(node: ClusterTool, synod: string): Pro
   return { crashing: CRASHING, neverReady: NEVER_READY };
 }
 
-/** Builds an image of the next release on top of one of this release; see test/next-release. */
+/** Builds an image of the next release on top of one of this release; see test/support/next-release. */
 export async function prepareNextImage(node: ClusterTool, synod: string): Promise<string> {
   const files = compiledPreload();
-  const folder = "/opt/synod/test/next-release";
+  const folder = "/opt/synod/test/support/next-release";
   const steps = [
     `FROM ${synod}`,
     `COPY ${Object.keys(files).join(" ")} ${folder}/`,

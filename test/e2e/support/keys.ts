@@ -1,5 +1,5 @@
 import { MEMBER_PORT } from "../../../src/controller/resource/names.ts";
-import type { SynodError } from "../../../src/errors/synod-error.ts";
+import type { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { PaxosUnderTest } from "./paxos-under-test.ts";
 
 /**
@@ -22,8 +22,8 @@ export class Keys {
   }
 
   /**
-   * Writes a key for which the next release uses its new command; see test/next-release. Resolves with the error code,
-   * or null on success.
+   * Writes a key for which the next release uses its new command; see test/support/next-release. Resolves with the
+   * error code, or null on success.
    */
   useNewCommand(): Promise<string | null> {
     const call = { method: "PUT", body: Buffer.from("value"), timeoutMs: 30_000 } as const;

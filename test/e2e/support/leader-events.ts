@@ -1,5 +1,5 @@
 import { EventEmitter, once } from "node:events";
-import { followStream } from "../../../src/client/event-stream.ts";
+import { followStream } from "../../../src/client/admin/event-stream.ts";
 import { withMemberUrl } from "./member-connection.ts";
 import type { PaxosUnderTest } from "./paxos-under-test.ts";
 import { BoundError } from "./until.ts";

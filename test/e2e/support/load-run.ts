@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { type Operation, parseOperation } from "../../../src/testing/linearizability/operation.ts";
-import { HistoryFile } from "../../linearizability/history-file.ts";
-import { requireLinearizable, type Summary } from "../../linearizability/summary.ts";
+import { type Operation, parseOperation } from "../../../src/simulation/linearizability/operation.ts";
+import { HistoryFile } from "../../simulation/linearizability/history-file.ts";
+import { requireLinearizable, type Summary } from "../../simulation/linearizability/summary.ts";
 import { loadPod, loadProgram } from "../load/pod.ts";
 import { CONTROL_PORT, type LoadSettings } from "../load/settings.ts";
 import type { Api } from "./api.ts";

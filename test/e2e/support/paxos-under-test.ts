@@ -1,8 +1,8 @@
 import type { V1Pod } from "@kubernetes/client-node";
-import type { KeyRing } from "../../../src/auth/key-ring.ts";
-import { defaultFetch } from "../../../src/client/fetch-with.ts";
-import { type Call, send } from "../../../src/client/http-call.ts";
-import type { Members, Status } from "../../../src/client/types.ts";
+import type { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
+import { defaultFetch } from "../../../src/security/credentials/fetch-with.ts";
+import { type Call, send } from "../../../src/api/calls/http-call.ts";
+import type { Members, Status } from "../../../src/api/types.ts";
 import { ringOf } from "../../../src/controller/member-api/cluster-keys.ts";
 import { readKeys } from "../../../src/controller/reconcile/key-secret.ts";
 import { MEMBER_PORT, namesOf, ordinalOf, podName } from "../../../src/controller/resource/names.ts";

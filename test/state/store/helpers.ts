@@ -1,5 +1,5 @@
-import { ByteReader } from "../../../src/codec/byte-reader.ts";
-import { ByteWriter } from "../../../src/codec/byte-writer.ts";
+import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
+import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
 import type { KeyRange } from "../../../src/state/key-range.ts";
 import type { RangeItem } from "../../../src/state/records.ts";
 import type { FrozenStore } from "../../../src/state/store/frozen-store.ts";
@@ -7,7 +7,7 @@ import { KeyStore, type StoreOptions } from "../../../src/state/store/key-store.
 import type { ModelStore } from "./model-store.ts";
 
 /** Nodes and slabs so small that they split, merge and move all the time. */
-export const SMALL: Partial<StoreOptions> = { leafKeys: 4, branchChildren: 4, slabWords: 128, landmarkEvery: 3 };
+export const SMALL: Partial<StoreOptions> = { leafKeys: 4, branchChildren: 4, slabWords: 128, skipEvery: 3 };
 
 /** The bytes of a frozen store. `pause` runs after each record. */
 export function bytesOf(frozen: FrozenStore, pause: () => void = () => {}): Buffer {

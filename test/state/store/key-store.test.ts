@@ -1,7 +1,7 @@
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
-import { DecodeError } from "../../../src/codec/byte-reader.ts";
+import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
 import { ALL_KEYS, compareKeys, keysWithPrefix, TO_THE_END } from "../../../src/state/key-range.ts";
 import { keyFromText, keyToText } from "../../../src/state/key.ts";
 import { type Change, NO_LEASE } from "../../../src/state/records.ts";
@@ -131,7 +131,7 @@ describe("a compaction", () => {
 });
 
 test("a key that changes all the time can be read at each revision that is left", () => {
-  const store = new KeyStore({ ...SMALL, landmarkEvery: 3 });
+  const store = new KeyStore({ ...SMALL, skipEvery: 3 });
   for (let round = 0; round < 300; round++) {
     const revision = put(store, "a", `${round}`);
     compact(store, Math.max(2, revision - 20));

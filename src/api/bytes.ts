@@ -1,0 +1,67 @@
+import { SynodError } from "../base/errors/synod-error.ts";
+import { type Check, type Fields, isPlainObject, object, theOneField, wrong } from "../base/input/checks.ts";
+import { keyFromText } from "../state/key.ts";
+import { ALL_KEYS, compareKeys, type KeyRange, keysWithPrefix, oneKey, TO_THE_END } from "../state/key-range.ts";
+import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../state/limits.ts";
+
+/** Text is encoded as UTF-8. Do not modify a byte array before the call has ended. */
+export type Bytes = string | Uint8Array;
+
+/**
+ * Names a range of keys: one key, all keys with a prefix, or all keys from `start` up to but not including `end`.
+ * Without `end`, the range has no upper bound.
+ */
+export type RangeName =
+  | { readonly key: Bytes }
+  | { readonly prefix: Bytes }
+  | { readonly start: Bytes; readonly end?: Bytes };
+
+/** Throws `SYNOD_ERR_BAD_REQUEST` for anything but a string or byte array, such as a number from untyped JavaScript. */
+export const bytesOf: Check<Uint8Array> = (value, path) => {
+  if (typeof value === "string") return keyFromText(value);
+  if (value instanceof Uint8Array) return value;
+  throw wrong(path, "must be a string or a byte array (Uint8Array)");
+};
+
+/** Throws `SYNOD_ERR_KEY_LENGTH` if the key is empty or too long. */
+export function keyOf(key: unknown, path = "key"): Uint8Array {
+  const bytes = bytesOf(key, path);
+  if (bytes.length < 1 || bytes.length > MAX_KEY_BYTES) throw new SynodError("SYNOD_ERR_KEY_LENGTH");
+  return bytes;
+}
+
+/** Throws `SYNOD_ERR_VALUE_TOO_LARGE` if the value is too large. */
+export function valueOf(value: unknown): Uint8Array {
+  const bytes = bytesOf(value, "value");
+  if (bytes.length > MAX_VALUE_BYTES) throw new SynodError("SYNOD_ERR_VALUE_TOO_LARGE");
+  return bytes;
+}
+
+/** The fields of a `RangeName`, each checked by itself. */
+export type RangeFields = Partial<Readonly<Record<"key" | "prefix" | "start" | "end", Uint8Array>>>;
+
+export function rangeFields(bytes: Check<Uint8Array>): Fields<RangeFields> {
+  return { key: bytes, prefix: bytes, start: bytes, end: bytes };
+}
+
+/** Throws `SYNOD_ERR_BAD_REQUEST` unless the fields name exactly one range, whose end sorts after its start. */
+export function rangeOfFields(fields: RangeFields, path: string): KeyRange {
+  const kind = theOneField(fields, ["key", "prefix", "start"], path);
+  const bytes = fields[kind] as Uint8Array;
+  if (kind !== "start" && fields.end !== undefined) throw wrong(path, `has an end, which does not go with a ${kind}`);
+  if (kind === "key") return oneKey(keyOf(bytes));
+  if (kind === "prefix") return keysWithPrefix(bytes);
+  const start = bytes.length === 0 ? ALL_KEYS.start : bytes;
+  if (fields.end === undefined) return { start, end: TO_THE_END };
+  const end = keyOf(fields.end);
+  if (compareKeys(start, end) >= 0) throw wrong(path, "has an end that does not come after its start. Swap the two");
+  return { start, end };
+}
+
+const rangeName = object(rangeFields(bytesOf));
+
+/** Converts a `RangeName` or a prefix to a key range. Throws `SYNOD_ERR_BAD_REQUEST`. */
+export function rangeOf(name: Bytes | RangeName): KeyRange {
+  if (isPlainObject(name)) return rangeOfFields(rangeName(name, "range"), "range");
+  return keysWithPrefix(bytesOf(name, "The prefix"));
+}

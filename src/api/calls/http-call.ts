@@ -1,0 +1,136 @@
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { ERRORS, type ErrorCode } from "../../base/errors/table.ts";
+import { defaultFetch, type Fetch } from "../../security/credentials/fetch-with.ts";
+
+export type { Fetch };
+
+export interface Call {
+  readonly method: "GET" | "PUT" | "POST" | "DELETE";
+  readonly url: URL;
+  readonly body?: Uint8Array<ArrayBuffer>;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Default: `defaultFetch()`. */
+  readonly fetch?: Fetch | undefined;
+}
+
+export interface Answer {
+  readonly headers: Headers;
+  readonly body: Buffer;
+}
+
+export interface RawAnswer extends Answer {
+  readonly status: number;
+}
+
+/** An HTTP error without a synod error code: something other than a synod process responded. */
+export class ForeignAnswer extends SynodError {}
+
+/** Failures that happen before any byte of the request is sent. */
+const NOT_CONNECTED = new Set([
+  "ECONNREFUSED",
+  "ENOTFOUND",
+  "EAI_AGAIN",
+  "EHOSTUNREACH",
+  "ENETUNREACH",
+  "UND_ERR_CONNECT_TIMEOUT",
+]);
+
+/**
+ * Errors from a failed TLS handshake, which mean that the member has not seen the request: it responded in plain text,
+ * or it has only the certificate that members generate for the links between them.
+ */
+const NO_HTTPS = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "DEPTH_ZERO_SELF_SIGNED_CERT"]);
+
+/**
+ * Sends one request without retries, and resolves with a successful response. Otherwise throws:
+ *
+ * - the error that the response carries, or a `ForeignAnswer`;
+ * - `SYNOD_ERR_UNREACHABLE` when no response arrived and nothing was changed: no connection was made, or it was a GET;
+ * - `SYNOD_ERR_OUTCOME_UNKNOWN` when no response arrived to any other request.
+ */
+export async function send(call: Call): Promise<Answer> {
+  return requireOk(call.url, await exchange(call));
+}
+
+/** Like `send`, but also resolves with responses that are HTTP errors. */
+export async function exchange(call: Call): Promise<RawAnswer> {
+  const { method, url, body, headers = {}, timeoutMs, signal, fetch = defaultFetch() } = call;
+  const timeout = AbortSignal.timeout(timeoutMs);
+  try {
+    const response = await fetch(url.href, {
+      method,
+      headers,
+      signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
+      ...(body === undefined ? {} : { body }),
+    });
+    return { status: response.status, headers: response.headers, body: Buffer.from(await response.arrayBuffer()) };
+  } catch (error) {
+    throw noAnswer(call, error);
+  }
+}
+
+/** Throws the error that a response carries, if it is not a success. */
+export function requireOk(url: URL, answer: RawAnswer): Answer {
+  if (answer.status < 200 || answer.status > 299) throw answeredError(url, answer.status, answer.body);
+  return answer;
+}
+
+/** The error for a request that got no complete response; see `send`. */
+export function noAnswer(
+  { method, url, timeoutMs }: Pick<Call, "method" | "url" | "timeoutMs">,
+  error: unknown,
+): SynodError {
+  if (error instanceof SynodError) return error;
+  const cause = (error as { cause?: { code?: string; message?: string } }).cause;
+  if (cause?.message === "bad port")
+    return new SynodError(
+      "SYNOD_ERR_UNREACHABLE",
+      `Node.js and web browsers refuse to connect to port ${url.port}. Let the member listen on another port, such as 7400.`,
+    );
+  if (NO_HTTPS.has(cause?.code ?? ""))
+    return new SynodError(
+      "SYNOD_ERR_UNREACHABLE",
+      `${url.host} has no certificate for clients. Write http:// instead of https://.`,
+    );
+  if (/CERT|^UNABLE_TO_VERIFY/.test(cause?.code ?? ""))
+    return new SynodError(
+      "SYNOD_ERR_UNREACHABLE",
+      `Cannot verify the certificate of ${url.host} (${cause?.code}). Set SYNOD_CREDENTIALS to a folder with the cluster's ca.crt and a token.`,
+    );
+  const why = isTimeout(error)
+    ? `no response within ${timeoutMs} ms`
+    : (cause?.code ?? cause?.message ?? String(error));
+  if (method === "GET" || NOT_CONNECTED.has(cause?.code ?? "")) {
+    return new SynodError("SYNOD_ERR_UNREACHABLE", `Cannot reach ${url.origin} (${why}).`);
+  }
+  return new SynodError(
+    "SYNOD_ERR_OUTCOME_UNKNOWN",
+    `The connection to ${url.origin} broke before the response arrived (${why}).`,
+  );
+}
+
+function isTimeout(error: unknown): boolean {
+  return error instanceof DOMException && error.name === "TimeoutError";
+}
+
+/** The error in a response that is not a success. */
+export function answeredError(url: URL, status: number, body: Buffer): SynodError {
+  const { code, message } = parseBody(body);
+  if (typeof code === "string" && Object.hasOwn(ERRORS, code)) {
+    return new SynodError(code as ErrorCode, typeof message === "string" ? message : undefined);
+  }
+  return new ForeignAnswer(
+    "SYNOD_ERR_INTERNAL",
+    `${url.origin} answered HTTP ${status} without a synod error code. It may not be a synod member.`,
+  );
+}
+
+function parseBody(body: Buffer): { code?: unknown; message?: unknown } {
+  try {
+    return (JSON.parse(body.toString("utf8")) as { code?: unknown; message?: unknown } | null) ?? {};
+  } catch {
+    return {};
+  }
+}

@@ -1,0 +1,19 @@
+import { SynodError } from "../base/errors/synod-error.ts";
+import { type Check, integer, matching } from "../base/input/checks.ts";
+import { MAX_TTL_MS } from "../state/commands.ts";
+import type { LeaseId } from "./types.ts";
+
+export { MAX_TTL_MS, MIN_TTL_MS } from "../state/commands.ts";
+export { MAX_VALUE_BYTES } from "../state/limits.ts";
+
+export const leaseId = matching<LeaseId>(
+  "the id of a lease: a 64-bit bigint, as grantLease returns it",
+  (id) => typeof id === "bigint" && BigInt.asIntN(64, id) === id,
+);
+
+/** Throws `SYNOD_ERR_TTL` for a number that cannot be a TTL. The cluster checks the lower bound. */
+export const ttl: Check<number> = (value, path) => {
+  if (typeof value === "number" && !(Number.isInteger(value) && value >= 0 && value <= MAX_TTL_MS))
+    throw new SynodError("SYNOD_ERR_TTL");
+  return integer(value, path);
+};

@@ -1,0 +1,112 @@
+import { type ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../base/codec/byte-writer.ts";
+import type { LeaseStatus, Query, QueryResult } from "../state/queries.ts";
+import { readRangeQuery, readRangeResult, writeRangeQuery, writeRangeResult } from "../state/record-codec.ts";
+
+/*
+ * Queries and their results in the client protocol.
+ *
+ *     query    kind u8, then by kind:
+ *       range    as src/state/record-codec.ts encodes it
+ *       lease    id i64, keys u8
+ *       leases   nothing
+ *     result   kind u8, then by kind:
+ *       range    as src/state/record-codec.ts encodes it
+ *       lease    revision u53, found u8, status if found, more u8, keys u32, key bytes each
+ *       leases   revision u53, more u8, count u32, status each
+ *     status   id i64, ttl u53, remaining u53, both in milliseconds
+ */
+
+const RANGE = 1;
+const LEASE = 2;
+const LEASES = 3;
+const STATUS_BYTES = 24;
+
+export function writeQuery(writer: ByteWriter, query: Query): void {
+  switch (query.type) {
+    case "range":
+      return writeRangeQuery(writer.u8(RANGE), query);
+    case "lease":
+      return void writer
+        .u8(LEASE)
+        .i64(query.id)
+        .u8(query.keys ? 1 : 0);
+    case "leases":
+      return void writer.u8(LEASES);
+  }
+}
+
+/** Throws `DecodeError`. */
+export function readQuery(reader: ByteReader): Query {
+  const kind = reader.u8();
+  switch (kind) {
+    case RANGE:
+      return readRangeQuery(reader);
+    case LEASE:
+      return { type: "lease", id: reader.i64(), keys: reader.boolean() };
+    case LEASES:
+      return { type: "leases" };
+    default:
+      throw new DecodeError(`unknown query ${kind}`);
+  }
+}
+
+export function writeQueryResult(writer: ByteWriter, result: QueryResult): void {
+  switch (result.type) {
+    case "range":
+      return writeRangeResult(writer.u8(RANGE), result);
+    case "lease":
+      writer
+        .u8(LEASE)
+        .u53(result.revision)
+        .u8(result.lease === null ? 0 : 1);
+      if (result.lease !== null) writeLeaseStatus(writer, result.lease);
+      writer.u8(result.more ? 1 : 0).u32(result.keys.length);
+      for (const key of result.keys) writer.bytes(key);
+      return;
+    case "leases":
+      writer
+        .u8(LEASES)
+        .u53(result.revision)
+        .u8(result.more ? 1 : 0)
+        .u32(result.leases.length);
+      for (const lease of result.leases) writeLeaseStatus(writer, lease);
+      return;
+  }
+}
+
+/** Keys and values are views. Throws `DecodeError`. */
+export function readQueryResult(reader: ByteReader): QueryResult {
+  const kind = reader.u8();
+  switch (kind) {
+    case RANGE:
+      return { type: "range", ...readRangeResult(reader) };
+    case LEASE: {
+      const revision = reader.u53();
+      const lease = reader.boolean() ? readLeaseStatus(reader) : null;
+      const more = reader.boolean();
+      return { type: "lease", revision, lease, more, keys: readList(reader, 4, () => reader.bytes()) };
+    }
+    case LEASES: {
+      const revision = reader.u53();
+      const more = reader.boolean();
+      return { type: "leases", revision, more, leases: readList(reader, STATUS_BYTES, () => readLeaseStatus(reader)) };
+    }
+    default:
+      throw new DecodeError(`unknown result of a query: ${kind}`);
+  }
+}
+
+function writeLeaseStatus(writer: ByteWriter, { id, ttlMs, remainingMs }: LeaseStatus): void {
+  writer.i64(id).u53(ttlMs).u53(remainingMs);
+}
+
+function readLeaseStatus(reader: ByteReader): LeaseStatus {
+  return { id: reader.i64(), ttlMs: reader.u53(), remainingMs: reader.u53() };
+}
+
+function readList<T>(reader: ByteReader, minimumBytes: number, readOne: () => T): T[] {
+  const items: T[] = [];
+  for (let left = reader.count(minimumBytes); left > 0; left--) items.push(readOne());
+  return items;
+}

@@ -1,0 +1,36 @@
+import { boolean, type Check, type Fields, integer, object, oneOf, optional } from "../base/input/checks.ts";
+import type { RangeOrder, RangeQuery, RevisionFilter } from "../state/records.ts";
+
+/** Which keys of a range a read returns, and in which order. */
+export interface Selection {
+  /** `keys` omits the values, and `count` omits the items. */
+  readonly only?: "keys" | "count";
+  /** Inclusive bounds on the revisions of the keys. They apply before `order` and `limit`, and not to `count`. */
+  readonly filter?: Partial<RevisionFilter>;
+  /** Default: ascending by key. */
+  readonly order?: Pick<RangeOrder, "by"> & Partial<RangeOrder>;
+}
+
+export type CheckedSelection = Pick<RangeQuery, keyof Selection>;
+
+const NO_BOUNDS: RevisionFilter = { minModRevision: 0, maxModRevision: 0, minCreateRevision: 0, maxCreateRevision: 0 };
+
+const bounds = object<Partial<RevisionFilter>>({
+  minModRevision: integer,
+  maxModRevision: integer,
+  minCreateRevision: integer,
+  maxCreateRevision: integer,
+});
+const filter: Check<RevisionFilter> = (value, path) => ({ ...NO_BOUNDS, ...bounds(value, path) });
+
+const direction = object<NonNullable<Selection["order"]>>(
+  { by: oneOf("key", "version", "createRevision", "modRevision", "value"), descending: optional(boolean) },
+  ["by"],
+);
+const order: Check<RangeOrder> = (value, path) => ({ descending: false, ...direction(value, path) });
+
+export const SELECTION: Fields<CheckedSelection> = {
+  only: optional(oneOf("keys", "count")),
+  filter: optional(filter),
+  order: optional(order),
+};

@@ -1,0 +1,229 @@
+import {
+  anyObject,
+  boolean,
+  type Check,
+  fieldPath,
+  integer,
+  isPlainObject,
+  listOf,
+  matching,
+  object,
+  optional,
+  theOneField,
+  unknownName,
+  wrong,
+} from "../base/input/checks.ts";
+import { ALL_KEYS, compareKeys, isToTheEnd, type KeyRange, oneKey } from "../state/key-range.ts";
+import { NO_LEASE } from "../state/records.ts";
+import { checkTotals } from "../state/transactions/check.ts";
+import type { Compare, Operation, Transaction } from "../state/transactions/transaction.ts";
+import { type Bytes, bytesOf, keyOf, type RangeFields, rangeFields, type RangeName, rangeOfFields } from "./bytes.ts";
+import { type Guard, guardCheck, guardTransaction, type LockGuard } from "./conditional-write.ts";
+import { leaseId } from "./numbers.ts";
+import { type CheckedSelection, type Selection, SELECTION } from "./selection.ts";
+import type { LeaseId } from "./types.ts";
+
+/** A plain operand means "equal to". */
+export type Test<T> = T | { readonly not: T } | { readonly greater: T } | { readonly less: T };
+
+/**
+ * One test of a key, or of every key of a range. For two tests, write two conditions. A key that does not exist has 0
+ * as its revisions, version and lease, and every condition on its value is false. An empty range is treated like a
+ * missing key.
+ */
+export type Condition = RangeName &
+  (
+    | { readonly exists: boolean }
+    | { readonly value: Test<Bytes> }
+    | { readonly modRevision: Test<number> }
+    | { readonly createRevision: Test<number> }
+    | { readonly version: Test<number> }
+    | { readonly lease: Test<LeaseId> }
+  );
+
+/**
+ * One step of a transaction. Steps run in order, and each sees the effects of those before it. Only `{ allKeys: true }`
+ * deletes every key: an empty prefix is refused there. A `limit` of 0 means none.
+ */
+export type Step =
+  | { readonly put: Bytes; readonly value: Bytes; readonly lease?: LeaseId; readonly returnPrevious?: boolean }
+  | { readonly delete: Bytes | RangeName | { readonly allKeys: true }; readonly returnPrevious?: boolean }
+  | { readonly get: Bytes; readonly revision?: number }
+  | ({ readonly range: RangeName; readonly revision?: number; readonly limit?: number } & Selection)
+  | { readonly transaction: Omit<TransactionRequest, "guard"> };
+
+export interface TransactionRequest {
+  /** Run the transaction only while this lock is held. Otherwise it fails with `SYNOD_ERR_LOCK_LOST`. */
+  readonly guard?: Guard;
+  readonly if?: readonly Condition[];
+  readonly then?: readonly Step[];
+  readonly else?: readonly Step[];
+}
+
+/** How bytes and lease ids are written. That is all that differs between the library and the HTTP API. */
+export interface Notation {
+  readonly bytes: Check<Uint8Array>;
+  readonly lease: Check<LeaseId>;
+}
+
+/** A checked request. `guardTransaction` joins the two parts. */
+export interface CheckedTransaction {
+  readonly transaction: Transaction;
+  readonly guard: LockGuard | null;
+}
+
+/** As deep as etcd's limits allow. A deeper request could exhaust the stack. */
+const MAX_DEPTH = 128;
+const TARGETS = ["exists", "value", "modRevision", "createRevision", "version", "lease"] as const;
+const RELATIONS = { not: "notEqual", greater: "greater", less: "less" } as const;
+const STEPS = ["put", "delete", "get", "range", "transaction"] as const;
+
+/** Checks a `TransactionRequest` in a notation, and turns it into a transaction of the state machine. */
+export function transactionCheck(notation: Notation): Check<CheckedTransaction> {
+  const steps = stepChecks(notation);
+  const conditions = listOf(conditionCheck(notation));
+  const list = matching<unknown[]>("a list", Array.isArray);
+  const branches = { if: list, then: list, else: list };
+  const outer = object<Partial<Branches & { guard: LockGuard }>>({ ...branches, guard: guardCheck(notation.bytes) });
+  const inner = object<{ transaction: Partial<Branches> }>({ transaction: object<Partial<Branches>>(branches) });
+
+  return (value, path) => {
+    const totals = { steps: 0, conditions: 0 };
+    const operationOf = (step: unknown, path: string, depth: number): Operation => {
+      const kind = kindOfStep(step, path);
+      if (kind !== "transaction") return steps[kind](step, path);
+      if (depth === MAX_DEPTH) throw wrong("The transaction", `has more than ${MAX_DEPTH} levels`);
+      return { type: kind, ...transactionOf(inner(step, path).transaction, `${path}.${kind}`, depth + 1) };
+    };
+    const transactionOf = (given: Partial<Branches>, path: string, depth: number): Transaction => {
+      const { if: tests = [], then = [], else: otherwise = [] } = given;
+      // Checking 25,000 steps before counting them would hold up the event loop (rule 26, bounded work).
+      checkTotals((totals.steps += then.length + otherwise.length), (totals.conditions += tests.length));
+      const branch = listOf((step, path) => operationOf(step, path, depth));
+      return {
+        compares: conditions(tests, fieldPath(path, "if")),
+        success: branch(then, fieldPath(path, "then")),
+        failure: branch(otherwise, fieldPath(path, "else")),
+      };
+    };
+    const request = outer(value, path);
+    return { transaction: transactionOf(request, path, 1), guard: request.guard ?? null };
+  };
+}
+
+/** The check for the requests of the library. */
+export const transactionRequest = transactionCheck({ bytes: bytesOf, lease: leaseId });
+
+/** Turns a request of the library into a transaction of the state machine. Throws `SYNOD_ERR_BAD_REQUEST`. */
+export function buildTransaction(request: TransactionRequest): Transaction {
+  const { transaction, guard } = transactionRequest(request, "request");
+  return guardTransaction(transaction, guard);
+}
+
+interface Branches {
+  readonly if: readonly unknown[];
+  readonly then: readonly unknown[];
+  readonly else: readonly unknown[];
+}
+
+type Comparison = Pick<Compare, "relation" | "operand">;
+
+function conditionCheck({ bytes, lease }: Notation): Check<Compare> {
+  const number = comparisonCheck(integer);
+  const condition = object<RangeFields & Partial<Record<(typeof TARGETS)[number], Comparison>>>({
+    ...rangeFields(bytes),
+    exists: (value, path) => ({ relation: boolean(value, path) ? "greater" : "equal", operand: 0 }),
+    value: comparisonCheck(bytes),
+    modRevision: number,
+    createRevision: number,
+    version: number,
+    lease: comparisonCheck(lease),
+  });
+  return (value, path) => {
+    const fields = condition(value, path);
+    const { start, end } = rangeOfFields(fields, path);
+    const target = theOneField(fields, TARGETS, path);
+    const { relation, operand } = fields[target] as Comparison;
+    return { start, end, target: target === "exists" ? "version" : target, relation, operand } as Compare;
+  };
+}
+
+function comparisonCheck(operand: Check<Compare["operand"]>): Check<Comparison> {
+  const relations = object({ not: operand, greater: operand, less: operand });
+  return (value, path) => {
+    if (!hasFields(value)) return { relation: "equal", operand: operand(value, path) };
+    const fields = relations(value, path);
+    const name = theOneField(fields, ["not", "greater", "less"], path);
+    return { relation: RELATIONS[name], operand: fields[name] };
+  };
+}
+
+/** False for bytes in either notation. */
+function hasFields(value: unknown): value is object {
+  return isPlainObject(value) && !Object.hasOwn(value, "base64");
+}
+
+function kindOfStep(value: unknown, path: string): (typeof STEPS)[number] {
+  const step = anyObject(value, path);
+  if (STEPS.some((kind) => Object.hasOwn(step, kind))) return theOneField(step, STEPS, path);
+  const [first] = Object.keys(step);
+  throw first === undefined ? wrong(path, `needs one of ${STEPS.join(", ")}`) : unknownName(path, "step", first, STEPS);
+}
+
+function stepChecks({ bytes, lease }: Notation): Record<"put" | "delete" | "get" | "range", Check<Operation>> {
+  const key: Check<Uint8Array> = (value, path) => keyOf(bytes(value, path));
+  const rangeName = object(rangeFields(bytes));
+  const range: Check<KeyRange> = (value, path) => rangeOfFields(rangeName(value, path), path);
+  const returnPrevious = optional(boolean);
+  const revision = optional(integer);
+  const put = object<{ put: Uint8Array; value: Uint8Array; lease?: LeaseId; returnPrevious?: boolean }>(
+    { put: key, value: bytes, lease, returnPrevious },
+    ["value"],
+  );
+  const remove = object({ delete: deletedCheck(bytes), returnPrevious });
+  const get = object({ get: key, revision });
+  const read = object<{ range: KeyRange; revision?: number; limit?: number } & CheckedSelection>({
+    range,
+    revision,
+    limit: optional(integer),
+    ...SELECTION,
+  });
+  return {
+    put: (step, path) => {
+      const { put: key, value, lease = NO_LEASE, returnPrevious = false } = put(step, path);
+      return { type: "put", key, value, lease, returnPrevious };
+    },
+    delete: (step, path) => {
+      const { delete: range, returnPrevious = false } = remove(step, path);
+      return { type: "delete", ...range, returnPrevious };
+    },
+    get: (step, path) => {
+      const { get: key, revision = 0 } = get(step, path);
+      return { type: "range", ...oneKey(key), revision, limit: 1 };
+    },
+    range: (step, path) => {
+      const { range, revision = 0, limit = 0, ...selection } = read(step, path);
+      return { type: "range", ...range, revision, limit, ...selection };
+    },
+  };
+}
+
+/** An unset variable makes an empty prefix. So a delete of every key must say so. */
+function deletedCheck(bytes: Check<Uint8Array>): Check<KeyRange> {
+  const deleted = object<RangeFields & { allKeys?: true }>({
+    ...rangeFields(bytes),
+    allKeys: matching("true", (value) => value === true),
+  });
+  return (value, path) => {
+    if (!hasFields(value)) return oneKey(keyOf(bytes(value, path)));
+    const fields = deleted(value, path);
+    if (fields.allKeys === true) {
+      theOneField(fields, ["allKeys", "key", "prefix", "start", "end"], path);
+      return ALL_KEYS;
+    }
+    const range = rangeOfFields(fields, path);
+    if (isToTheEnd(range) && compareKeys(range.start, ALL_KEYS.start) === 0)
+      throw wrong(path, 'covers every key. If you mean that, write {"allKeys": true} instead');
+    return range;
+  };
+}

@@ -1,0 +1,168 @@
+import type { MemberId } from "../paxos/ids.ts";
+import type { Role } from "../paxos/interface.ts";
+import type { SecurityStatus } from "../security/access/status.ts";
+import type { Command, RetryToken } from "../state/commands.ts";
+
+/** A `local` read returns the state of the member that responds, which can be stale. A `linearizable` read never is. */
+export type Consistency = "linearizable" | "local";
+
+export type { LeaseStatus, Query, QueryResult } from "../state/queries.ts";
+export type { Change, KeyRecord, LeaseId, RangeItem, RangeQuery, RangeResult } from "../state/records.ts";
+export type { Role };
+export type LinkState = "up" | "dialing" | "down";
+
+export interface MemberStatus {
+  readonly name: string;
+  readonly id: string;
+  readonly address: string;
+}
+
+export interface PeerStatus extends MemberStatus {
+  readonly link: LinkState;
+  /** The peer's clock minus this member's, in milliseconds. Set only if they differ by over a minute. */
+  readonly clockSkewMs?: number;
+  /** The recent peaks of the round trip to the peer and of its syncs, in milliseconds. Unset until measured. */
+  readonly roundTripMs?: number;
+  readonly syncMs?: number;
+  /** The reason why either side refused the last attempt to connect, or null. */
+  readonly refused: string | null;
+}
+
+/**
+ * A ballot with the name of the member that owns it. The name is null if the configuration does not contain that
+ * member.
+ */
+export interface NamedBallot {
+  readonly round: number;
+  readonly memberName: string | null;
+  readonly memberId: string;
+}
+
+/** The health of a member. */
+export interface Health {
+  /** Its disk and its applying make progress. */
+  readonly works: boolean;
+  /** It works, votes, and can serve a linearizable read now. */
+  readonly ready: boolean;
+  /** Why it does not work, or else why it is not ready. "ok" if it is ready. */
+  readonly reason: string;
+}
+
+/**
+ * A member of the configuration and its progress. The progress comes from the leader: it is null if no leader responds,
+ * or if the leader has not heard from the member yet.
+ */
+export interface MemberEntry {
+  readonly id: string;
+  readonly name: string;
+  readonly address: string;
+  readonly role: "voter" | "learner";
+  readonly leader: boolean;
+  /** Number of slots behind the leader. */
+  readonly behind: number | null;
+  /** Milliseconds since the leader last heard from it. */
+  readonly heardMs: number | null;
+  /** Whether the member is nearly up to date and has responded recently. A learner in this state can be promoted. */
+  readonly caughtUp: boolean | null;
+  /** The member's last report to the leader, about a second old. Null if the leader has no contact with it. */
+  readonly health: Health | null;
+}
+
+export interface Members {
+  /** The slot of the configuration, which identifies it. A change can require that this is still the current one. */
+  readonly configuration: number;
+  /** Whether the last change is still in progress. Null if no leader responds; the list may be outdated then. */
+  readonly pending: boolean | null;
+  readonly members: readonly MemberEntry[];
+  /** Ids of the most recently removed members. */
+  readonly removed: readonly string[];
+}
+
+/** The name and ids of a member, and the state version that it supports: the JSON of `GET /v1/bootstrap`. */
+export interface MemberIdentity {
+  readonly name: string;
+  readonly id: MemberId;
+  /** Null until the member is bootstrapped. */
+  readonly cluster: string | null;
+  /** The newest version of the state that the member understands. */
+  readonly newestStateVersion: number;
+}
+
+export interface PeerAddress {
+  readonly id: MemberId;
+  /** As host:port. */
+  readonly address: string;
+}
+
+/** A peer that does not respond at its address, and the reason. */
+export interface UnreachablePeer extends PeerAddress {
+  readonly problem: string;
+}
+
+/** The status of a member: the JSON of `GET /v1/status`. */
+export interface Status {
+  readonly name: string;
+  readonly id: string;
+  /** Null until the member is bootstrapped. */
+  readonly cluster: string | null;
+  readonly role: Role;
+  /** Name of the leader that this member follows, which can be itself. Null if it knows none. */
+  readonly leader: string | null;
+  readonly ballot: NamedBallot;
+  /** Highest slot that this member knows to be chosen. */
+  readonly chosen: number;
+  readonly applied: number;
+  /** Null while a restarted member restores its snapshot and replays its log. */
+  readonly revision: number | null;
+  readonly health: Health;
+  readonly configuration: { readonly voters: readonly MemberStatus[]; readonly learners: readonly MemberStatus[] };
+  readonly peers: readonly PeerStatus[];
+  /** The reason why the member has fenced itself, or null. */
+  readonly fenced: string | null;
+  /**
+   * The fence's reason together with its kind. A restart can clear a `disk` fence. A member that is `corrupt` or
+   * `copied` never votes again under this id.
+   */
+  readonly fence: { readonly kind: "corrupt" | "copied" | "disk"; readonly reason: string } | null;
+  /**
+   * Fingerprints of the keys that the member accepts, starting with the one that it uses. Empty if the cluster has no
+   * key.
+   */
+  readonly keys: readonly string[];
+  readonly security: SecurityStatus;
+  /** The disk is full except for a reserve, so the member refuses writes that make the state grow. */
+  readonly diskFull: boolean;
+  /**
+   * The share of the last minute's scheduling periods, from 0 to 1, in which the kernel throttled the member because of
+   * its CPU limit.
+   */
+  readonly cpuThrottled: number;
+  /** The recent peak of the member's own syncs, and the timeouts in force. Unset until it is bootstrapped. */
+  readonly timings?: { readonly syncMs: number; readonly electionTimeoutMs: number; readonly diskStallMs: number };
+  /** The URL at which the member serves etcd's API, if it does. */
+  readonly etcd?: string;
+  readonly version: string;
+  /** The version of the member's state. It is raised once every member of the cluster understands the next one. */
+  readonly stateVersion: number;
+  /** The newest version of the state that the member understands. */
+  readonly newestStateVersion: number;
+}
+
+/** The requests of one client to one member. The numbers grow, but a member may reset them at any time. */
+export interface ClientLoad {
+  /** An identity such as `token:billing`, or `address:…` for a client without one. */
+  readonly client: string;
+  readonly reads: number;
+  readonly writes: number;
+  /** The size of its writes, as commands. */
+  readonly writtenBytes: number;
+  /** The watches that it has begun. */
+  readonly watches: number;
+}
+
+type WithToken = Extract<Command, { readonly retry: RetryToken }>;
+
+/** A client command, minus the retry token for command types that have one. */
+export type Write =
+  | { [T in WithToken["type"]]: Omit<Extract<WithToken, { readonly type: T }>, "retry"> }[WithToken["type"]]
+  | Extract<Command, { readonly type: "renewLease" }>;

@@ -1,0 +1,99 @@
+import type { ByteReader } from "../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../base/codec/byte-writer.ts";
+import { readRecord, writeRecord } from "../state/record-codec.ts";
+import type { Change } from "../state/records.ts";
+import type { ChangeBatch, HistoryPosition, WatchQuery } from "./watch-types.ts";
+
+/*
+ * The messages for watches. One connection can have many. The client begins a watch with a request, whose id
+ * names the watch from then on, and ends it with another.
+ *
+ *     watch     op u8, id u32, flags u8, start bytes, end bytes, position if flag 1 is set
+ *               flags: 1 begin at the position, not with the next change; 2 puts only; 4 deletes only;
+ *               8 without the previous records
+ *     unwatch   op u8, id u32 of the watch
+ *
+ * The member responds with
+ *
+ *     watching  kind u8, id u32, position       every change from the position on will be sent
+ *     changes   kind u8, id u32, count u32, further ids u32 each, then the changes:
+ *               next position, count u32, change each
+ *     unwatched kind u8, id u32                 answers unwatch; the last message of a watch
+ *     error     ends the watch, or refuses it; nothing follows
+ *
+ *     position  revision u53, skip u32          see HistoryPosition
+ *     change    flags u8 (1 put, 2 has a previous record), revision u53, key bytes, record if put, previous record
+ *
+ * Everything before the next position has then been sent. Without changes, the message only reports progress. The
+ * changes of a revision are in one message, unless they are very many or very large: the revision is complete once the
+ * next position is in a later one.
+ */
+
+const AT_POSITION = 1;
+const PUTS_ONLY = 2;
+const DELETES_ONLY = 4;
+const WITHOUT_PREVIOUS = 8;
+
+const PUT = 1;
+const HAS_PREVIOUS = 2;
+const MINIMUM_CHANGE_BYTES = 13;
+
+/** `from` is null to begin with the next change. */
+export interface WatchOptions extends Omit<WatchQuery, "from"> {
+  readonly from: HistoryPosition | null;
+  /** Whether changes carry the previous record. */
+  readonly previous: boolean;
+}
+
+export function writeWatchOptions(writer: ByteWriter, { start, end, from, only, previous }: WatchOptions): void {
+  const filter = only === undefined ? 0 : only === "puts" ? PUTS_ONLY : DELETES_ONLY;
+  writer.u8((from === null ? 0 : AT_POSITION) | filter | (previous ? 0 : WITHOUT_PREVIOUS));
+  writer.bytes(start).bytes(end);
+  if (from !== null) writePosition(writer, from);
+}
+
+export function readWatchOptions(reader: ByteReader): WatchOptions {
+  const flags = reader.u8();
+  const start = reader.bytes();
+  const end = reader.bytes();
+  const from = (flags & AT_POSITION) === 0 ? null : readPosition(reader);
+  const previous = (flags & WITHOUT_PREVIOUS) === 0;
+  if ((flags & (PUTS_ONLY | DELETES_ONLY)) === 0) return { start, end, from, previous };
+  return { start, end, from, previous, only: (flags & PUTS_ONLY) === 0 ? "deletes" : "puts" };
+}
+
+export function writePosition(writer: ByteWriter, { revision, skip }: HistoryPosition): void {
+  writer.u53(revision).u32(skip);
+}
+
+export function readPosition(reader: ByteReader): HistoryPosition {
+  return { revision: reader.u53(), skip: reader.u32() };
+}
+
+export function writeChanges(writer: ByteWriter, { next, changes }: ChangeBatch, withPrevious: boolean): void {
+  writePosition(writer, next);
+  writer.u32(changes.length);
+  for (const { key, revision, record, previous } of changes) {
+    const shown = withPrevious ? previous : null;
+    writer.u8((record === null ? 0 : PUT) | (shown === null ? 0 : HAS_PREVIOUS));
+    writer.u53(revision).bytes(key);
+    if (record !== null) writeRecord(writer, record);
+    if (shown !== null) writeRecord(writer, shown);
+  }
+}
+
+/** Keys and values are views into the message. */
+export function readChanges(reader: ByteReader): ChangeBatch {
+  const next = readPosition(reader);
+  const count = reader.count(MINIMUM_CHANGE_BYTES);
+  const changes: Change[] = [];
+  for (let index = 0; index < count; index++) {
+    const flags = reader.u8();
+    const revision = reader.u53();
+    const key = reader.bytes();
+    const record = (flags & PUT) === 0 ? null : readRecord(reader);
+    const previous = (flags & HAS_PREVIOUS) === 0 ? null : readRecord(reader);
+    changes.push({ key, revision, record, previous });
+  }
+  return { next, changes };
+}

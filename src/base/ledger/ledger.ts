@@ -1,0 +1,280 @@
+import type { Socket } from "node:net";
+
+/** The limit for a server that admits nobody, such as one for probes. Its callers get a quarter of this. */
+export const SMALL_SERVER_BYTES = 64 * 1024 * 1024;
+/** The memory of a connection that holds no data: its socket, its parser and its timers. */
+const CONNECTION_BYTES = 8 * 1024;
+/** The objects around one piece of data, however short it is. */
+export const CHUNK_BYTES = 512;
+/** An account of this size is never refused, so probes and lease renewals always get through. */
+const MODEST_BYTES = 128 * 1024;
+
+/** The share of the limit for unauthenticated callers, and what is left of it while the whole ledger is full. */
+const UNAUTHENTICATED_SHARE = 1 / 4;
+const LAST_UNAUTHENTICATED_SHARE = 1 / 16;
+/** Unauthenticated callers get no more than this, however large the member is. It has room for 256 TLS handshakes. */
+const MAX_UNAUTHENTICATED_BYTES = 16 * 1024 * 1024;
+/** The share that connections and watches may keep, and the share up to which modest accounts may keep more. */
+const KEPT_SHARE = 5 / 8;
+const LAST_KEPT_SHARE = 3 / 4;
+/** New work may fill this share of the room. The rest is for what cannot be refused, such as the results of writes. */
+const NEW_WORK_SHARE = 3 / 4;
+
+/** The accounts of one identity, or of one address. */
+class Client {
+  used = 0;
+  readonly accounts = new Set<Account>();
+  readonly name: string;
+  readonly side: Side;
+
+  constructor(name: string, side: Side) {
+    this.name = name;
+    this.side = side;
+  }
+}
+
+/** All unauthenticated callers, or all admitted clients. */
+class Side {
+  used = 0;
+  accounts = 0;
+  readonly clients = new Map<string, Client>();
+
+  join(name: string, account: Account): Client {
+    const client = this.clients.get(name) ?? new Client(name, this);
+    this.clients.set(name, client);
+    client.accounts.add(account);
+    this.accounts += 1;
+    return client;
+  }
+
+  leave(client: Client, account: Account): void {
+    client.accounts.delete(account);
+    this.accounts -= 1;
+    if (client.accounts.size === 0) this.clients.delete(client.name);
+  }
+}
+
+/**
+ * Counts all memory that clients make a process hold, in one account for each connection. A connection is
+ * unauthenticated until it is admitted. docs/memory.md explains what happens as the ledger fills up. All numbers are
+ * bytes.
+ */
+export class Ledger {
+  readonly limit: number;
+  readonly unauthenticatedLimit: number;
+  /** Called for each refusal, and for each connection that the ledger closes. */
+  readonly onLimit: () => void;
+  /** Only `Account` changes the fields from here to `shared`. */
+  used = 0;
+  /** The part of `used` that admitted connections and their watches keep for as long as they are open. */
+  kept = 0;
+  opened = 0;
+  readonly unauthenticated = new Side();
+  readonly admitted = new Side();
+  /** The accounts that hold each buffer. The first one pays for it. */
+  readonly shared = new Map<ArrayBufferLike, Set<Account>>();
+  /** The owner of the one response that may exceed the limit. It could never be sent otherwise. */
+  overdrawnBy: Account | undefined;
+  readonly #accounts = new WeakMap<Socket, Account>();
+
+  constructor(limit: number, onLimit: () => void = () => {}) {
+    this.limit = limit;
+    this.unauthenticatedLimit = Math.min(limit * UNAUTHENTICATED_SHARE, MAX_UNAUTHENTICATED_BYTES);
+    this.onLimit = onLimit;
+  }
+
+  /** The account of a connection. It opens with the first call, and closes with the socket. */
+  of(socket: Socket): Account {
+    let account = this.#accounts.get(socket);
+    if (account === undefined) this.#accounts.set(socket, (account = new Account(this, socket)));
+    return account;
+  }
+
+  /** `secure` is the decrypted side of `socket`. Both have the same account. */
+  secured(socket: Socket, secure: Socket): void {
+    this.#accounts.set(secure, this.of(socket));
+  }
+
+  /** How much more work fits before it is time to slow down and to keep buffers small. */
+  get slack(): number {
+    return (this.limit + this.kept) / 2 - this.used;
+  }
+
+  get tight(): boolean {
+    return this.slack < 0;
+  }
+
+  /** Whether a few more connections would use up what connections and watches may keep. */
+  get crowded(): boolean {
+    return this.kept + MODEST_BYTES > this.limit * LAST_KEPT_SHARE;
+  }
+
+  /** Closes connections until the limits hold. The client that holds the most loses its largest connection. */
+  settle(): void {
+    for (;;) {
+      const isFull = this.used > this.limit;
+      const { used } = this.unauthenticated;
+      if (used > this.unauthenticatedLimit || (isFull && used > this.limit * LAST_UNAUTHENTICATED_SHARE)) {
+        // Peers and probes are unauthenticated only for a moment, so age counts too.
+        this.#evict(this.unauthenticated, (account) => account.used * (this.opened - account.number + 1));
+      } else if (isFull) this.#evict(this.admitted, (account) => account.used);
+      else return;
+    }
+  }
+
+  #evict(side: Side, weigh: (account: Account) => number): void {
+    const { accounts } = heaviest(side.clients.values(), ({ used }) => used);
+    this.onLimit();
+    heaviest(accounts, weigh).evict();
+  }
+}
+
+/** The last one wins a tie. */
+function heaviest<T>(all: Iterable<T>, weigh: (one: T) => number): T {
+  return [...all].reduce((most, next) => (weigh(next) >= weigh(most) ? next : most));
+}
+
+/** One connection's part of the ledger. A charge may destroy this socket or another one. */
+export class Account {
+  readonly ledger: Ledger;
+  /** Accounts are numbered in the order in which they open. */
+  readonly number: number;
+  used = 0;
+  readonly #socket: Socket;
+  /** How often this account holds each buffer. */
+  readonly #held = new Map<ArrayBufferLike, number>();
+  #client: Client;
+  #kept = 0;
+  #closed = false;
+
+  constructor(ledger: Ledger, socket: Socket) {
+    this.ledger = ledger;
+    this.number = ++ledger.opened;
+    this.#socket = socket;
+    this.#client = ledger.unauthenticated.join(socket.remoteAddress ?? "", this);
+    socket.once("close", () => this.close());
+    if (socket.destroyed) this.close();
+    this.keep(CONNECTION_BYTES);
+  }
+
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
+  get isUnauthenticated(): boolean {
+    return this.#client.side === this.ledger.unauthenticated;
+  }
+
+  /**
+   * Moves an unauthenticated connection to the client with this identity, or without one to the client at its address.
+   * Returns false, and moves nothing, if there is no room for another connection.
+   */
+  admit(identity: string | null): boolean {
+    if (this.#closed || !this.isUnauthenticated) return !this.#closed;
+    const { ledger, used } = this;
+    const name = identity ?? this.#client.name;
+    if (!this.#hasRoomToKeep(this.#kept, ledger.admitted.clients.get(name)?.used ?? 0)) return this.#refuse();
+    this.#count(-used);
+    ledger.unauthenticated.leave(this.#client, this);
+    this.#client = ledger.admitted.join(name, this);
+    this.#count(used);
+    ledger.kept += this.#kept;
+    return true;
+  }
+
+  /** Whether there is room for work that can wait or be refused. Everybody gets at least a fair share. */
+  admits(bytes: number): boolean {
+    if (this.#closed) return false;
+    const { limit, used, kept, unauthenticated, unauthenticatedLimit } = this.ledger;
+    if (this.used + bytes <= MODEST_BYTES) return true;
+    const fits = used + bytes <= kept + (limit - kept) * NEW_WORK_SHARE;
+    if (this.isUnauthenticated)
+      return (fits && unauthenticated.used + bytes <= unauthenticatedLimit * NEW_WORK_SHARE) || this.#refuse();
+    const { clients, accounts } = this.#client.side;
+    const isFair = this.#client.used + bytes <= limit / 2 / clients.size || this.used + bytes <= limit / 2 / accounts;
+    return fits || isFair || this.#refuse();
+  }
+
+  /** Like `admits`, for memory that stays in use. Enough is always left for requests and responses. */
+  mayKeep(bytes: number): boolean {
+    if (this.#closed || this.isUnauthenticated) return this.admits(bytes);
+    return this.#hasRoomToKeep(bytes, this.#client.used) || this.#refuse();
+  }
+
+  /** A negative number releases memory. */
+  charge(bytes: number): void {
+    if (this.#closed) return;
+    this.#count(bytes);
+    if (bytes > 0) this.ledger.settle();
+  }
+
+  /** Like `charge`, for memory that stays in use. */
+  keep(bytes: number): void {
+    if (this.#closed) return;
+    this.#kept += bytes;
+    if (!this.isUnauthenticated) this.ledger.kept += bytes;
+    this.charge(bytes);
+  }
+
+  /** Counts the whole buffer behind a view until `release`. A buffer counts once, however many hold it. */
+  hold({ buffer }: Uint8Array): void {
+    if (this.#closed) return;
+    const count = this.#held.get(buffer) ?? 0;
+    this.#held.set(buffer, count + 1);
+    if (count > 0) return;
+    const { shared } = this.ledger;
+    const holders = shared.get(buffer) ?? new Set();
+    shared.set(buffer, holders.add(this));
+    if (holders.size === 1) this.charge(buffer.byteLength);
+  }
+
+  release({ buffer }: Uint8Array): void {
+    const count = this.#held.get(buffer) ?? 0;
+    if (count > 1) this.#held.set(buffer, count - 1);
+    else if (count === 1) this.#drop(buffer);
+  }
+
+  /** Releases everything. The socket stays as it is. */
+  close(): void {
+    if (this.#closed) return;
+    for (const buffer of this.#held.keys()) this.#drop(buffer);
+    if (!this.isUnauthenticated) this.ledger.kept -= this.#kept;
+    this.charge(-this.used);
+    this.#client.side.leave(this.#client, this);
+    this.#closed = true;
+  }
+
+  evict(): void {
+    this.close();
+    this.#socket.destroy();
+  }
+
+  #hasRoomToKeep(bytes: number, clientBytes: number): boolean {
+    const { limit, kept, admitted } = this.ledger;
+    if (kept + bytes <= limit * (this.#kept + bytes <= MODEST_BYTES ? LAST_KEPT_SHARE : KEPT_SHARE)) return true;
+    return clientBytes + bytes <= (limit * (1 - LAST_KEPT_SHARE)) / (admitted.clients.size + 1);
+  }
+
+  #drop(buffer: ArrayBufferLike): void {
+    const holders = this.ledger.shared.get(buffer) as Set<Account>;
+    const [payer, heir] = holders;
+    this.#held.delete(buffer);
+    holders.delete(this);
+    if (payer !== this) return;
+    this.#count(-buffer.byteLength);
+    if (heir === undefined) this.ledger.shared.delete(buffer);
+    else heir.#count(buffer.byteLength);
+  }
+
+  #count(bytes: number): void {
+    this.used += bytes;
+    this.#client.used += bytes;
+    this.#client.side.used += bytes;
+    this.ledger.used += bytes;
+  }
+
+  #refuse(): false {
+    this.ledger.onLimit();
+    return false;
+  }
+}

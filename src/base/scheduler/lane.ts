@@ -1,0 +1,83 @@
+import type { Socket } from "node:net";
+import { type Flow, type Party, scheduler, UNAUTHENTICATED } from "./scheduler.ts";
+
+/** A request up to this size takes so little time to parse that it need not wait for a turn. */
+export const SMALL_REQUEST_BYTES = 4 * 1024;
+
+const lanes = new WeakMap<Socket, Lane>();
+
+/** The lane of a client's connection. Its party is the client's address until `identify` names another. */
+export function laneOf(socket: Socket): Lane {
+  let lane = lanes.get(socket);
+  if (lane === undefined) lanes.set(socket, (lane = new Lane(`address:${socket.remoteAddress}`, socket)));
+  return lane;
+}
+
+/** The way into the scheduler for one connection, or for one kind of the member's own work. */
+export class Lane implements Flow {
+  party: string;
+  readonly tasks: (() => void)[] = [];
+  usedMs = 0;
+  queuedIn: Party | null = null;
+  heavyQuanta = 0;
+  readonly #connection: { readonly destroyed: boolean };
+  #isIdentified = false;
+
+  constructor(party: string, connection: { readonly destroyed: boolean } = { destroyed: false }) {
+    this.party = party;
+    this.#connection = connection;
+  }
+
+  /** Whether the client has gone. The lane still runs its tasks, because some of them clean up. */
+  get isClosed(): boolean {
+    return this.#connection.destroyed;
+  }
+
+  /** From now on, the lane shares its time with the other lanes of this identity. */
+  identify(identity: string): void {
+    this.party = identity;
+    this.#isIdentified = true;
+  }
+
+  /** The client lacks the required credentials. This changes nothing if it has shown some on this connection. */
+  markAsUnauthenticated(): void {
+    if (!this.#isIdentified) this.party = UNAUTHENTICATED;
+  }
+
+  /** Runs `task` in the lane's turn, never synchronously. It must not throw, and should take under a millisecond. */
+  defer(task: () => void): void {
+    scheduler.defer(this, task);
+  }
+
+  /** Like `defer`, for a task that has a result or may throw. */
+  call<T>(task: () => T): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.defer(() => {
+        try {
+          resolve(task());
+        } catch (error) {
+          reject(error);
+        }
+      });
+    });
+  }
+
+  /** Calls `step` until it returns false: at once while there is time, and then in the lane's turns. */
+  repeat(step: () => boolean): void {
+    const proceed = (): void => {
+      while (step()) if (!scheduler.hasTime(this)) return this.defer(proceed);
+    };
+    if (scheduler.hasTime(this)) proceed();
+    else this.defer(proceed);
+  }
+
+  /** Like `repeat`, with one step for each item. */
+  each<T>(items: Iterable<T>, visit: (item: T) => void): void {
+    const iterator = items[Symbol.iterator]();
+    this.repeat(() => {
+      const next = iterator.next();
+      if (next.done !== true) visit(next.value);
+      return next.done !== true;
+    });
+  }
+}

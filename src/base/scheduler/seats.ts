@@ -1,0 +1,85 @@
+import type { Lane } from "./lane.ts";
+import { UNAUTHENTICATED } from "./scheduler.ts";
+
+/** With two seats, one long read does not hold up all other reads of its connection. */
+const SEATS_PER_LANE = 2;
+
+/** Gives a seat back. Call it exactly once. */
+export type Leave = () => void;
+
+/**
+ * Bounds how much of one kind of work runs at once. Parties take turns for a free seat, and so do the lanes of a party.
+ * If there are several seats, no party gets all of them, and unauthenticated callers get one.
+ */
+export class Seats {
+  readonly #size: number;
+  readonly #maxWaiting: number;
+  readonly #taken = new Set<{ readonly lane: Lane; readonly party: string }>();
+  /** Both maps are in the order of the next turns. */
+  readonly #waiting = new Map<string, Map<Lane, ((leave: Leave) => void)[]>>();
+  #waitingCount = 0;
+
+  /** Once `maxWaiting` requests wait, only lanes that have none waiting may add one. */
+  constructor(size: number, maxWaiting: number) {
+    this.#size = size;
+    this.#maxWaiting = maxWaiting;
+  }
+
+  /** Takes a seat, or returns null if none is free for this lane. */
+  take(lane: Lane): Leave | null {
+    return this.#admitsParty(lane.party) && this.#admitsLane(lane) ? this.#seat(lane, lane.party) : null;
+  }
+
+  /**
+   * Calls `seated` once the lane has a seat, possibly at once. Returns false, and never calls it, if too many requests
+   * wait.
+   */
+  request(lane: Lane, seated: (leave: Leave) => void): boolean {
+    const lanes = this.#waiting.get(lane.party) ?? new Map<Lane, (typeof seated)[]>();
+    const queue = lanes.get(lane) ?? [];
+    if (this.#waitingCount >= this.#maxWaiting && queue.length > 0) return false;
+    queue.push(seated);
+    this.#waiting.set(lane.party, lanes.set(lane, queue));
+    this.#waitingCount += 1;
+    this.#seatNext();
+    return true;
+  }
+
+  #seat(lane: Lane, party: string): Leave {
+    const seat = { lane, party };
+    this.#taken.add(seat);
+    return () => {
+      this.#taken.delete(seat);
+      while (this.#seatNext());
+    };
+  }
+
+  /** Returns whether somebody got a seat. */
+  #seatNext(): boolean {
+    if (this.#taken.size === this.#size) return false;
+    for (const [party, lanes] of this.#waiting) {
+      if (!this.#admitsParty(party)) continue;
+      for (const [lane, queue] of lanes) {
+        if (!this.#admitsLane(lane)) continue;
+        const seated = queue.shift();
+        this.#waitingCount -= 1;
+        lanes.delete(lane);
+        if (queue.length > 0) lanes.set(lane, queue);
+        this.#waiting.delete(party);
+        if (lanes.size > 0) this.#waiting.set(party, lanes);
+        seated?.(this.#seat(lane, party));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  #admitsParty(party: string): boolean {
+    const limit = party === UNAUTHENTICATED ? 1 : Math.max(1, this.#size - 1);
+    return this.#taken.size < this.#size && [...this.#taken].filter((seat) => seat.party === party).length < limit;
+  }
+
+  #admitsLane(lane: Lane): boolean {
+    return [...this.#taken].filter((seat) => seat.lane === lane).length < SEATS_PER_LANE;
+  }
+}

@@ -1,0 +1,28 @@
+import type { Clock, EventLoop } from "../time/clock.ts";
+
+/** The longest delay of a Node.js timer, almost 25 days. A longer one would fire at once. */
+const MAX_DELAY_MS = 2 ** 31 - 1;
+
+/** Calls `callback` once after `delayMs`, however long that is. Returns a function that cancels it. */
+function startTimer(delayMs: number, callback: () => void): () => void {
+  let timer: NodeJS.Timeout;
+  const wait = (leftMs: number): void => {
+    if (leftMs > MAX_DELAY_MS) timer = setTimeout(() => wait(leftMs - MAX_DELAY_MS), MAX_DELAY_MS);
+    else timer = setTimeout(callback, leftMs);
+  };
+  wait(delayMs);
+  return () => clearTimeout(timer);
+}
+
+/** The machine's time, timers and random numbers. */
+export const systemClock: Clock & EventLoop = {
+  nowMs: () => performance.now(),
+  wallMs: () => Date.now(),
+  random: () => Math.random(),
+  schedule: startTimer,
+  defer: (task) => void setImmediate(task),
+  every(periodMs, task) {
+    const timer = setInterval(task, periodMs);
+    return () => clearInterval(timer);
+  },
+};

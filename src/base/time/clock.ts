@@ -1,0 +1,40 @@
+/** Cancels a scheduled callback; harmless after it has run. */
+export type Cancel = () => void;
+
+/** Monotonic time, injected so that tests and the simulator control it. */
+export interface Timers {
+  /** Milliseconds from an arbitrary start. Never decreases. */
+  nowMs(): number;
+  /** Calls `callback` once after `delayMs` milliseconds. */
+  schedule(delayMs: number, callback: () => void): Cancel;
+}
+
+/** Monotonic time, wall-clock time and randomness. */
+export interface Clock extends Timers {
+  /** Wall-clock time in milliseconds since 1970. For display only, never to measure durations. */
+  wallMs(): number;
+  /** A uniform random number from [0, 1). */
+  random(): number;
+}
+
+/** Deferred and periodic tasks. */
+export interface EventLoop {
+  /** Runs `task` after all inputs that are already waiting, never synchronously. */
+  defer(task: () => void): void;
+  /** Runs `task` every `periodMs` milliseconds. */
+  every(periodMs: number, task: () => void): Cancel;
+}
+
+/** Resolves after `delayMs` milliseconds, or as soon as `signal` is aborted. */
+export function pause(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
+  if (signal.aborted) return Promise.resolve();
+  return new Promise((resolve) => {
+    const over = (): void => {
+      cancel();
+      signal.removeEventListener("abort", over);
+      resolve();
+    };
+    const cancel = clock.schedule(delayMs, over);
+    signal.addEventListener("abort", over);
+  });
+}

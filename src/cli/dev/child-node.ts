@@ -1,0 +1,193 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { LogFile } from "./log-file.ts";
+import { parseListeningLine } from "../../server/process/run.ts";
+
+export type NodeState = "running" | "stopped" | "killed" | "paused" | "crashed";
+
+export interface ChildCommand {
+  /** Program and arguments. */
+  readonly command: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+  /** Time limit for the process to start listening, in milliseconds. */
+  readonly readyTimeoutMs: number;
+}
+
+/** The process of one node, across restarts. Its state tells how the last process ended. */
+export class ChildNode {
+  readonly name: string;
+  readonly #log: LogFile;
+  readonly #onChange: () => void;
+  #child: ChildProcess | null = null;
+  #exited: Promise<void> = Promise.resolve();
+  #state: NodeState = "stopped";
+  #listening = false;
+  /** The state to enter when the process ends. */
+  #endsAs: NodeState = "crashed";
+
+  constructor(name: string, logPath: string, onChange: () => void) {
+    this.name = name;
+    this.#log = new LogFile(logPath);
+    this.#onChange = onChange;
+  }
+
+  get state(): NodeState {
+    return this.#state;
+  }
+  get pid(): number | null {
+    return this.#child?.pid ?? null;
+  }
+  /** Whether the current process has reported that it is listening. */
+  get listening(): boolean {
+    return this.#listening;
+  }
+  get alive(): boolean {
+    return this.#child !== null;
+  }
+  /** Resolves when the process has ended, or at once if there is none. */
+  get exited(): Promise<void> {
+    return this.#exited;
+  }
+
+  /**
+   * Starts a process and resolves with its URL once it is listening. Rejects with `SYNOD_ERR_NODE_STATE` if it exits or
+   * times out first.
+   */
+  start({ command, env, readyTimeoutMs }: ChildCommand): Promise<string> {
+    this.#require(this.#child === null, "is already running");
+    this.#log.rotate();
+    this.#endsAs = "crashed";
+    const [program = "", ...args] = command;
+    // Use a separate process group, so that Ctrl-C in the terminal reaches only the manager, which then stops its nodes
+    // gracefully.
+    const child = spawn(program, args, { env, detached: true, stdio: ["pipe", "pipe", "pipe"] });
+    this.#child = child;
+    const ready = this.#untilListening(child, readyTimeoutMs);
+    this.#exited = new Promise((resolve) => {
+      const ended = (): void => {
+        this.#ended(child);
+        resolve();
+      };
+      child.once("error", ended).once("exit", ended);
+    });
+    this.#become("running");
+    return ready;
+  }
+
+  /** Stops the process gracefully, resuming it first if it is paused. Kills it after `timeoutMs`. */
+  async stop(timeoutMs: number): Promise<void> {
+    this.#require(this.#child !== null, "is not running");
+    this.#end("stopped", "SIGTERM");
+    if (this.#state === "paused") this.#child?.kill("SIGCONT");
+    const timer = setTimeout(() => this.#child?.kill("SIGKILL"), timeoutMs);
+    await this.#exited;
+    clearTimeout(timer);
+  }
+
+  async kill(): Promise<void> {
+    this.#require(this.#child !== null, "is not running");
+    this.#end("killed", "SIGKILL");
+    await this.#exited;
+  }
+
+  pause(): void {
+    this.#require(this.#state === "running" && this.#child !== null, "is not running");
+    this.#child?.kill("SIGSTOP");
+    this.#become("paused");
+  }
+
+  resume(): void {
+    this.#require(this.#state === "paused", "is not paused");
+    this.#child?.kill("SIGCONT");
+    this.#become("running");
+  }
+
+  #end(endsAs: NodeState, signal: NodeJS.Signals): void {
+    this.#endsAs = endsAs;
+    this.#child?.kill(signal);
+  }
+
+  #ended(child: ChildProcess): void {
+    if (this.#child !== child) return;
+    this.#child = null;
+    this.#listening = false;
+    this.#become(this.#endsAs);
+  }
+
+  #untilListening(child: ChildProcess, timeoutMs: number): Promise<string> {
+    const { promise, resolve, reject } = Promise.withResolvers<string>();
+    const output = new StartupOutput();
+    const fail = (why: string): void => {
+      reject(new SynodError("SYNOD_ERR_NODE_STATE", `Node ${this.name} ${why}.${output.quote()}`));
+    };
+    this.#capture(child, (bytes) => {
+      const url = output.add(bytes);
+      if (url === null) return;
+      this.#listening = true;
+      resolve(url);
+      this.#onChange();
+    });
+    const timer = setTimeout(() => {
+      fail(`did not start listening within ${timeoutMs} ms`);
+      child.kill("SIGKILL");
+    }, timeoutMs);
+    child.once("error", (error) => fail(`could not start (${error.message})`));
+    child.once("close", (code, signal) => fail(`ended (${signal ?? `exit code ${code}`}) before it started listening`));
+    return promise.finally(() => clearTimeout(timer));
+  }
+
+  #capture(child: ChildProcess, onOutput: (bytes: Buffer) => void): void {
+    for (const stream of [child.stdout, child.stderr]) {
+      stream?.on("data", (bytes: Buffer) => {
+        this.#log.write(bytes);
+        onOutput(bytes);
+      });
+    }
+    child.stdin?.on("error", () => {});
+    child.once("close", () => {
+      if (this.#child === null) this.#log.close();
+    });
+  }
+
+  #become(state: NodeState): void {
+    this.#state = state;
+    this.#onChange();
+  }
+
+  #require(condition: boolean, otherwise: string): void {
+    if (!condition)
+      throw new SynodError("SYNOD_ERR_NODE_STATE", `Node ${this.name} ${otherwise}. Its state is ${this.#state}.`);
+  }
+}
+
+/**
+ * The output of a process up to the point where it starts listening. It contains either the line with the address or
+ * the reason that startup failed.
+ */
+class StartupOutput {
+  static readonly MAX_CHARS = 16_384;
+  #text = "";
+  #listening = false;
+
+  /** Appends output. Returns the URL once the line that contains it is complete. */
+  add(bytes: Buffer): string | null {
+    if (this.#listening) return null;
+    this.#text = (this.#text + bytes.toString("utf8")).slice(-StartupOutput.MAX_CHARS);
+    const complete = this.#text.split("\n").slice(0, -1);
+    const url = complete.map(parseListeningLine).find((found) => found !== null) ?? null;
+    if (url !== null) {
+      this.#listening = true;
+      this.#text = "";
+    }
+    return url;
+  }
+
+  quote(): string {
+    const lines = this.#text
+      .trim()
+      .split("\n")
+      .slice(-6)
+      .map((line) => `\n  ${line.slice(0, 300)}`);
+    return this.#text.trim() === "" ? "" : ` Its output:${lines.join("")}`;
+  }
+}

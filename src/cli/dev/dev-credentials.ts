@@ -1,0 +1,48 @@
+import { randomBytes } from "node:crypto";
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { ACCESS_FILE, type AccessFile, CA_FILE, sha256, TLS_FILE } from "../../security/access/access-file.ts";
+import { joinPem } from "../../security/certificates/pem.ts";
+
+const IDENTITY = "developer";
+
+/** The folder with the credentials for clients of a secure local cluster. */
+export function credentialsIn(keyFolder: string): string {
+  return join(keyFolder, "credentials");
+}
+
+/** Writes a new CA, a certificate and access rules. Clients get a token and a certificate with all rights. */
+export async function secureKeyFolder(keyFolder: string, host: string): Promise<void> {
+  const { createCa, issueClientCertificate, issueServerCertificate } =
+    await import("../../security/certificates/issue.ts");
+  const ca = await createCa("synod dev");
+  const server = await issueServerCertificate(ca, ["localhost", host]);
+  const client = await issueClientCertificate(ca, IDENTITY);
+  const token = randomBytes(32).toString("hex");
+  const access: AccessFile = {
+    clients: "Require",
+    tokens: [{ name: IDENTITY, sha256: sha256(token) }],
+    rules: [{ token: IDENTITY }, { commonName: IDENTITY }].flatMap((subject) => [
+      { ...subject, may: "write" },
+      { ...subject, may: "backup" },
+    ]),
+  };
+  writeFiles(credentialsIn(keyFolder), { [CA_FILE]: ca.cert, token, "tls.crt": client.cert, "tls.key": client.key });
+  writeFiles(keyFolder, {
+    [CA_FILE]: ca.cert,
+    [TLS_FILE]: joinPem(server),
+    [ACCESS_FILE]: JSON.stringify(access, null, 2),
+  });
+}
+
+/** Undoes `secureKeyFolder`. If that never ran, the files belong to the user and are left alone. */
+export function openKeyFolder(keyFolder: string): void {
+  if (!existsSync(credentialsIn(keyFolder))) return;
+  for (const name of [ACCESS_FILE, TLS_FILE, CA_FILE]) rmSync(join(keyFolder, name), { force: true });
+  rmSync(credentialsIn(keyFolder), { recursive: true });
+}
+
+function writeFiles(folder: string, files: Readonly<Record<string, string>>): void {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text, { mode: 0o600 });
+}

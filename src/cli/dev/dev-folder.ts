@@ -1,0 +1,202 @@
+import { randomBytes } from "node:crypto";
+import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { deleteMemberFiles, hasMemberFiles } from "./member-files.ts";
+import { readJson, writeJson } from "./write-json.ts";
+
+/** The manager's settings, kept in dev.json between runs. */
+export interface DevSettings {
+  /** The current nodes. They can be added and removed while the cluster runs. */
+  readonly nodes: readonly DevNode[];
+  /** The number in the name of the next node. Names are never reused. */
+  readonly nextNumber: number;
+  /** Whether every initial member has confirmed the bootstrap record. */
+  readonly bootstrapped: boolean;
+}
+
+export interface DevNode {
+  readonly name: string;
+  /** The port that the node last used, or null if it has never run. */
+  readonly port: number | null;
+  /** The port that the node last used for the etcd API. */
+  readonly etcdPort?: number;
+}
+
+/** The maximum number of nodes in a local cluster. */
+export const MAX_NODES = 9;
+export const DEFAULT_NODES = 5;
+
+/** The manager's small files. The settings are deleted last, because without them `--fresh` deletes nothing. */
+const SETTINGS_FILE = "dev.json";
+const MANAGER_FILES = ["cluster.json", "peers.json", "bootstrap.json", SETTINGS_FILE];
+/** The subfolder that holds the key. The next cluster reuses it, even with `--fresh`. */
+export const KEY_FOLDER = "key";
+const NODE_NAME = /^n[1-9]\d{0,5}$/;
+/** Matches a node's data folder or log file. */
+const NODE_ENTRY = /^n([1-9]\d{0,5})(\.log(\.1)?)?$/;
+/** How many names an error lists. */
+const MAX_LISTED = 5;
+
+/** The folder of a local cluster: a data folder and a log for each node, and the manager's own small files. */
+export class DevFolder {
+  readonly path: string;
+
+  constructor(path: string) {
+    this.path = resolve(path);
+    makeFolder(this.path);
+  }
+
+  get lockFile(): string {
+    return join(this.path, "manager.lock");
+  }
+  get clusterFile(): string {
+    return join(this.path, "cluster.json");
+  }
+  get peersFile(): string {
+    return join(this.path, "peers.json");
+  }
+  get bootstrapFile(): string {
+    return join(this.path, "bootstrap.json");
+  }
+  /** The folder that holds the cluster key, as passed to `synod node --key-folder`. */
+  get keyFolder(): string {
+    return join(this.path, KEY_FOLDER);
+  }
+
+  /** Creates the cluster's key, unless one already exists. Only the owner of the folder can read it. */
+  ensureKey(): void {
+    const file = join(this.keyFolder, "current");
+    if (statSync(file, { throwIfNoEntry: false }) !== undefined) return;
+    mkdirSync(this.keyFolder, { recursive: true, mode: 0o700 });
+    writeFileSync(file, `${randomBytes(32).toString("hex")}\n`, { mode: 0o600 });
+  }
+
+  dataOf(name: string): string {
+    return join(this.path, name);
+  }
+  logOf(name: string): string {
+    return join(this.path, `${name}.log`);
+  }
+
+  /**
+   * Deletes everything that an earlier cluster in the folder created, and no other files. If the folder has no cluster
+   * settings, it deletes nothing, because the files could belong to anybody.
+   */
+  clear(): void {
+    const kept = this.#keptSettings();
+    if (kept === null) return;
+    for (const entry of readdirSync(this.path)) {
+      const [, number, isLog] = NODE_ENTRY.exec(entry) ?? [];
+      if (number === undefined || Number(number) >= kept.nextNumber) continue;
+      if (isLog === undefined) this.removeData(entry);
+      else rmSync(join(this.path, entry));
+    }
+    for (const name of MANAGER_FILES)
+      for (const file of [`${name}.tmp`, name]) rmSync(join(this.path, file), { force: true });
+  }
+
+  /** Deletes the data of a removed node. Its log is kept for inspection. */
+  removeData(name: string): void {
+    deleteMemberFiles(this.dataOf(name));
+  }
+
+  /** Throws `SYNOD_ERR_BAD_REQUEST` if the files of a new node would overwrite existing files. */
+  requireFree(name: string): void {
+    this.#refuse(this.#taken([name]));
+  }
+
+  /**
+   * The settings of the cluster in the folder or, if there is none, of a new one with `nodes` nodes (default 5). Throws
+   * `SYNOD_ERR_NODES_DIFFER` if the existing cluster has a different number of nodes, and `SYNOD_ERR_BAD_REQUEST` if a
+   * new cluster would overwrite files that were not created by a cluster.
+   */
+  settings(nodes: number | undefined): DevSettings {
+    const kept = this.#keptSettings();
+    if (kept === null) {
+      const settings = newSettings(nodes ?? DEFAULT_NODES);
+      const present = readdirSync(this.path).filter((file) => MANAGER_FILES.includes(file));
+      this.#refuse([...present, ...this.#taken(settings.nodes.map(({ name }) => name))]);
+      return settings;
+    }
+    const { length } = kept.nodes;
+    if (nodes !== undefined && nodes !== length) {
+      throw new SynodError(
+        "SYNOD_ERR_NODES_DIFFER",
+        `The cluster in ${this.path} has ${length} nodes, not ${nodes}. ` +
+          `Omit --nodes to use it, or add --fresh to delete it and start a new one.`,
+      );
+    }
+    return kept;
+  }
+
+  save(settings: DevSettings): void {
+    writeJson(join(this.path, SETTINGS_FILE), settings);
+  }
+
+  /** The existing files and folders that these new nodes would overwrite. */
+  #taken(names: readonly string[]): string[] {
+    const present = readdirSync(this.path);
+    return names.flatMap((name) => [
+      ...(hasMemberFiles(this.dataOf(name)) ? [name] : []),
+      ...present.filter((file) => file === `${name}.log` || file === `${name}.log.1`),
+    ]);
+  }
+
+  #refuse(taken: readonly string[]): void {
+    if (taken.length === 0) return;
+    const more = taken.length > MAX_LISTED ? ` and ${taken.length - MAX_LISTED} more` : "";
+    throw new SynodError(
+      "SYNOD_ERR_BAD_REQUEST",
+      `${this.path} already has ${taken.slice(0, MAX_LISTED).join(", ")}${more}, and its local cluster did not create them. ` +
+        `Nothing was changed. Move them away, or choose another folder with --data.`,
+    );
+  }
+
+  #keptSettings(): DevSettings | null {
+    const value = readJson(join(this.path, SETTINGS_FILE)) as Partial<DevSettings> | null;
+    if (!Array.isArray(value?.nodes) || !isNodeCount(value.nodes.length)) return null;
+    const nodes = value.nodes.map(readNode);
+    const names = new Set(nodes.map(({ name }) => name));
+    if (names.size !== nodes.length || ![...names].every((name) => NODE_NAME.test(name))) return null;
+    const nextNumber = Math.max(Number(value.nextNumber) || 0, ...nodes.map(({ name }) => Number(name.slice(1)) + 1));
+    return { nodes, nextNumber, bootstrapped: value.bootstrapped === true };
+  }
+}
+
+export function isNodeCount(value: number): boolean {
+  return Number.isInteger(value) && value >= 1 && value <= MAX_NODES;
+}
+
+function newSettings(nodes: number): DevSettings {
+  if (!isNodeCount(nodes))
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `A local cluster has 1 to ${MAX_NODES} nodes, not ${nodes}.`);
+  return {
+    nodes: Array.from({ length: nodes }, (_, index) => ({ name: `n${index + 1}`, port: null })),
+    nextNumber: nodes + 1,
+    bootstrapped: false,
+  };
+}
+
+function readNode(node: Partial<DevNode> | null): DevNode {
+  const etcdPort = portOrNull(node?.etcdPort);
+  return { name: String(node?.name), port: portOrNull(node?.port), ...(etcdPort === null ? {} : { etcdPort }) };
+}
+
+function portOrNull(value: unknown): number | null {
+  return typeof value === "number" && Number.isInteger(value) && value > 0 && value < 65_536 ? value : null;
+}
+
+/**
+ * Creates a folder and its parents one by one. Node's recursive mkdir never returns on file systems such as /proc,
+ * which fail mkdir with ENOENT. Throws `SYNOD_ERR_BAD_REQUEST` if the folder cannot be created.
+ */
+function makeFolder(path: string): void {
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return;
+  if (dirname(path) !== path) makeFolder(dirname(path));
+  try {
+    mkdirSync(path, 0o700);
+  } catch (error) {
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot create the folder ${path}: ${(error as Error).message}`);
+  }
+}

@@ -1,0 +1,68 @@
+import { execFile } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
+import { setTimeout as pause } from "node:timers/promises";
+import { promisify } from "node:util";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { DevFolder } from "./dev-folder.ts";
+import { readJson } from "./write-json.ts";
+
+const EXIT_TIMEOUT_MS = 5_000;
+const POLL_MS = 10;
+
+/**
+ * Kills node processes left behind by a manager that was killed; a paused node cannot notice that its manager has died.
+ * The caller must hold the folder's lock. The pid may belong to another program by now, so a process counts only if its
+ * command line names a node's data folder in `folder`. Returns the pids that were killed.
+ */
+export async function endLeftovers(folder: DevFolder): Promise<number[]> {
+  const ours: number[] = [];
+  for (const { name, pid } of recordedNodes(folder)) {
+    if ((await commandLine(pid)).includes(folder.dataOf(name))) ours.push(pid);
+  }
+  for (const pid of ours) killQuietly(pid);
+  await Promise.all(ours.map((pid) => untilGone(pid)));
+  return ours;
+}
+
+function recordedNodes(folder: DevFolder): { name: string; pid: number }[] {
+  const value = readJson(folder.clusterFile) as { nodes?: unknown } | null;
+  const rows = Array.isArray(value?.nodes) ? (value.nodes as { name?: unknown; pid?: unknown }[]) : [];
+  return rows.flatMap(({ name, pid }) =>
+    typeof name === "string" && typeof pid === "number" && Number.isInteger(pid) && pid > 1 ? [{ name, pid }] : [],
+  );
+}
+
+/** The arguments of a live process. A process that has ended, or is a zombie, has none. */
+async function commandLine(pid: number): Promise<readonly string[]> {
+  if (existsSync("/proc/self/cmdline")) {
+    try {
+      return readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
+    } catch {
+      return [];
+    }
+  }
+  return promisify(execFile)("ps", ["-o", "command=", "-p", String(pid)]).then(
+    ({ stdout }) => stdout.trim().split(" "),
+    () => [],
+  );
+}
+
+function killQuietly(pid: number): void {
+  try {
+    process.kill(pid, "SIGKILL");
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+  }
+}
+
+/** Polls, because only a parent is notified when a process ends. */
+async function untilGone(pid: number): Promise<void> {
+  for (let waitedMs = 0; waitedMs < EXIT_TIMEOUT_MS; waitedMs += POLL_MS) {
+    if ((await commandLine(pid)).join("") === "") return;
+    await pause(POLL_MS);
+  }
+  throw new SynodError(
+    "SYNOD_ERR_NODE_STATE",
+    `Process ${pid}, left over from an earlier run, is still running after SIGKILL.`,
+  );
+}

@@ -1,0 +1,53 @@
+import { randomBytes, timingSafeEqual } from "node:crypto";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import { SynodError } from "../../base/errors/synod-error.ts";
+
+const BYTES = 24;
+
+/**
+ * Requires the token from the printed link, because every user of this machine can reach its ports.
+ *
+ * A browser that opens the link gets the token as a cookie, and is redirected to the same page without the token in its
+ * address. So the token is neither in the browser history nor in a link that somebody copies, and no script can read
+ * it.
+ */
+export class LinkToken {
+  readonly #token = randomBytes(BYTES).toString("base64url");
+
+  /** The link to print for the server at this address. */
+  linkTo(url: string): string {
+    return `${url}/?token=${this.#token}`;
+  }
+
+  /** Throws `SYNOD_ERR_UNAUTHORIZED` if the request has no token. Redirects a request that comes from the link. */
+  check(request: FastifyRequest, reply: FastifyReply): FastifyReply | undefined {
+    const { headers, method, socket, url } = request;
+    // Cookies are shared across ports, and several clusters can run on this machine.
+    const cookie = `synod-${socket.localPort}=`;
+    const kept = headers.cookie?.split("; ").find((one) => one.startsWith(cookie));
+    const isKnown =
+      this.#isToken(kept?.slice(cookie.length)) || this.#isToken(headers.authorization?.replace(/^Bearer /, ""));
+    const address = new URL(url, "http://localhost");
+    const inLink = method === "GET" ? address.searchParams.get("token") : null;
+    if (!isKnown && !this.#isToken(inLink ?? undefined))
+      throw new SynodError("SYNOD_ERR_UNAUTHORIZED", "Open the full link that the command printed, with its token.");
+    // Redirect even if the browser already has the cookie, or the token would stay in the address bar.
+    if (inLink === null) return undefined;
+    address.searchParams.delete("token");
+    // Not `Strict`, because the terminal that displays the link can itself be a web page.
+    void reply.header("set-cookie", `${cookie}${this.#token}; Path=/; HttpOnly; SameSite=Lax`);
+    // A browser reads a path that starts with two slashes as another host.
+    return reply.redirect(address.pathname.replace(/^\/+/, "/") + address.search, 303);
+  }
+
+  #isToken(given = ""): boolean {
+    const [a, b] = [Buffer.from(given), Buffer.from(this.#token)];
+    return a.length === b.length && timingSafeEqual(a, b);
+  }
+}
+
+/** Builds an authenticated request for `path` from a printed link, for use by programs. */
+export function requestTo(link: string, path: string): { url: URL; headers: Record<string, string> } {
+  const token = new URL(link).searchParams.get("token") ?? "";
+  return { url: new URL(path, link), headers: { authorization: `Bearer ${token}` } };
+}

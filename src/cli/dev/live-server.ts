@@ -1,0 +1,59 @@
+import Fastify, { type FastifyInstance } from "fastify";
+import { HostNames } from "../../server/http/host-names.ts";
+import { sendError, toSynodError } from "../../server/http/http-errors.ts";
+import { isCrossOrigin } from "../../server/http/request-fields.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { createCountedServer } from "../../base/ledger/http-server.ts";
+import { Ledger, SMALL_SERVER_BYTES } from "../../base/ledger/ledger.ts";
+import { LinkToken } from "./link-token.ts";
+import { LivePage, type LivePageOptions } from "./live-page.ts";
+import type { LiveNodes } from "./local-node.ts";
+
+/** Longer than clients keep an idle connection, so that none is closed just as a request arrives. */
+const KEEP_ALIVE_MS = 72_000;
+
+export interface LiveServerOptions extends LivePageOptions {
+  /** Adds the routes through which the page controls the nodes. */
+  addRoutes(app: FastifyInstance): void;
+}
+
+export interface LiveServer {
+  /** The address to print, with the token that requests need. */
+  readonly link: string;
+  close(): Promise<void>;
+}
+
+/**
+ * Serves the page with the live nodes on a free loopback port. Requests need the link's token. No other web page can
+ * use it.
+ */
+export async function serveLive(nodes: LiveNodes, options: LiveServerOptions): Promise<LiveServer> {
+  const app = Fastify({
+    forceCloseConnections: true,
+    serverFactory: (handler) =>
+      createCountedServer(new Ledger(SMALL_SERVER_BYTES), { keepAliveTimeout: KEEP_ALIVE_MS }, handler),
+  });
+  app.setErrorHandler((error, _request, reply) => {
+    sendError(reply, toSynodError(error) ?? new SynodError("SYNOD_ERR_INTERNAL", String(error)));
+  });
+  app.setNotFoundHandler((_request, reply) => sendError(reply, new SynodError("SYNOD_ERR_NO_ROUTE")));
+  const names = new HostNames({ allowed: [], searchDomains: [], members: () => [] });
+  const token = new LinkToken();
+  app.addHook("onRequest", async (request, reply) => {
+    const { headers } = request;
+    if (isCrossOrigin(headers) || !names.allows(headers.host))
+      throw new SynodError("SYNOD_ERR_BAD_REQUEST", "Web pages cannot use the manager.");
+    return token.check(request, reply);
+  });
+  options.addRoutes(app);
+  const page = new LivePage(nodes, options);
+  page.addRoutes(app);
+  const url = await app.listen({ host: "127.0.0.1", port: 0 });
+  return {
+    link: token.linkTo(url),
+    close: async () => {
+      await page.close();
+      await app.close();
+    },
+  };
+}

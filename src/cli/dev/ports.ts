@@ -1,0 +1,57 @@
+import { readFile } from "node:fs/promises";
+import { createServer, type Server } from "node:net";
+import { SynodError } from "../../base/errors/synod-error.ts";
+
+/** Lower ports belong to well-known services. `fetch` refuses some of them, up to 10,080. */
+const LOWEST_PORT = 11_000;
+const DEFAULT_EPHEMERAL_START = 32_768;
+const MAX_ATTEMPTS = 200;
+
+/**
+ * Finds a free port on `host` for each entry of `wanted`: the requested port if it is free, or any other port if it is
+ * taken or the entry is null. New ports are below the kernel's range for outgoing connections. Otherwise a client's
+ * connection could take the port of a node while that node is down. Throws `SYNOD_ERR_INTERNAL` if no port is free.
+ */
+export async function findPorts(host: string, wanted: readonly (number | null)[]): Promise<number[]> {
+  const held: Server[] = [];
+  try {
+    const ports: number[] = [];
+    for (const port of wanted) {
+      const server = (port === null ? null : await tryListen(host, port)) ?? (await listenAnywhere(host));
+      held.push(server);
+      ports.push(portOf(server));
+    }
+    return ports;
+  } finally {
+    await Promise.all(held.map((server) => new Promise((closed) => server.close(closed))));
+  }
+}
+
+async function listenAnywhere(host: string): Promise<Server> {
+  const end = await ephemeralStart();
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
+    const server = await tryListen(host, LOWEST_PORT + Math.floor(Math.random() * (end - LOWEST_PORT)));
+    if (server !== null) return server;
+  }
+  throw new SynodError("SYNOD_ERR_INTERNAL", `Found no free port on ${host}.`);
+}
+
+/** A server that listens on the port, or null if the port is taken. */
+function tryListen(host: string, port: number): Promise<Server | null> {
+  return new Promise((resolve) => {
+    const server = createServer();
+    server.once("error", () => resolve(null));
+    server.listen({ host, port, exclusive: true }, () => resolve(server));
+  });
+}
+
+function portOf(server: Server): number {
+  const address = server.address();
+  return typeof address === "object" && address !== null ? address.port : 0;
+}
+
+async function ephemeralStart(): Promise<number> {
+  const text = await readFile("/proc/sys/net/ipv4/ip_local_port_range", "utf8").catch(() => "");
+  const start = Number.parseInt(text, 10);
+  return Number.isInteger(start) && start > LOWEST_PORT + 1_000 ? start : DEFAULT_EPHEMERAL_START;
+}

@@ -1,0 +1,66 @@
+import type Long from "long";
+import { toCount, toLeaseId } from "../../server/etcd/proto/integers.ts";
+import { encode, messageType } from "../../server/etcd/proto/schema.ts";
+import { EventType } from "../../server/etcd/proto/watch.ts";
+import type { KeyVersion } from "../../state/records.ts";
+
+/** The methods that an import calls, with the types of their request and response. */
+const TYPES = {
+  "Auth/Authenticate": ["AuthenticateRequest", "AuthenticateResponse"],
+  "KV/Range": ["RangeRequest", "RangeResponse"],
+  "Lease/LeaseLeases": ["Empty", "LeaseLeasesResponse"],
+  "Lease/LeaseTimeToLive": ["LeaseTimeToLiveRequest", "LeaseTimeToLiveResponse"],
+  "Watch/Watch": ["WatchRequest", "WatchResponse"],
+} as const;
+
+export type Method = keyof typeof TYPES;
+
+interface KeyValue {
+  key: Uint8Array;
+  value: Uint8Array;
+  create_revision: Long;
+  mod_revision: Long;
+  version: Long;
+  lease: Long;
+}
+
+interface WatchEvent {
+  type: number;
+  kv: KeyValue;
+}
+
+/** The fields that an import reads. */
+export interface Responses {
+  "Auth/Authenticate": { token: string };
+  "KV/Range": { header: { revision: Long }; kvs: KeyValue[]; count: Long };
+  "Lease/LeaseLeases": { leases: { ID: Long }[] };
+  "Lease/LeaseTimeToLive": { ID: Long; grantedTTL: Long };
+  "Watch/Watch": {
+    events: WatchEvent[];
+    fragment: boolean;
+    canceled: boolean;
+    cancel_reason: string;
+    compact_revision: Long;
+  };
+}
+
+export function encodeRequest(method: Method, request: object): Uint8Array {
+  return encode(messageType(TYPES[method][0]), request);
+}
+
+export function decodeResponse<M extends Method>(method: M, bytes: Uint8Array): Responses[M] {
+  return messageType(TYPES[method][1]).decode(bytes) as unknown as Responses[M];
+}
+
+export function changeOf({ type, kv }: WatchEvent): KeyVersion {
+  const [key, revision] = [kv.key, toCount(kv.mod_revision)];
+  if (type === EventType.delete) return { key, revision, record: null };
+  const record = {
+    value: kv.value,
+    createRevision: toCount(kv.create_revision),
+    modRevision: revision,
+    version: toCount(kv.version),
+    lease: toLeaseId(kv.lease),
+  };
+  return { key, revision, record };
+}

@@ -1,0 +1,37 @@
+import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { defaultFetch } from "../../security/credentials/fetch-with.ts";
+import { type Fetch, noAnswer, requireOk } from "../../api/calls/http-call.ts";
+
+export interface Download {
+  readonly url: URL;
+  /** The cluster's keys; null if it has none. */
+  readonly keys: KeyRing | null;
+  /** How long to wait for each part of the response, in milliseconds. */
+  readonly timeoutMs: number;
+  readonly fetch?: Fetch;
+}
+
+/**
+ * Streams a response of any size. Throws the error that the member responds with, and `SYNOD_ERR_UNREACHABLE` if there
+ * is no response or it is truncated.
+ */
+export async function* download(options: Download): AsyncGenerator<Uint8Array, void, undefined> {
+  const { url, timeoutMs, fetch = defaultFetch(options.keys) } = options;
+  const abort = new AbortController();
+  const late = setTimeout(() => abort.abort(new DOMException("", "TimeoutError")), timeoutMs);
+  try {
+    const response = await fetch(url.href, { signal: abort.signal });
+    const { ok, status, headers } = response;
+    if (!ok) requireOk(url, { status, headers, body: Buffer.from(await response.arrayBuffer()) });
+    for await (const part of response.body ?? []) {
+      late.refresh();
+      yield part;
+    }
+  } catch (error) {
+    throw error instanceof SynodError ? error : noAnswer({ method: "GET", url, timeoutMs }, error);
+  } finally {
+    clearTimeout(late);
+    abort.abort();
+  }
+}

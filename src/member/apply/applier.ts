@@ -1,0 +1,231 @@
+import { assert } from "../../base/codec/assert.ts";
+import { type Ballot, maxBallot, ZERO_BALLOT } from "../../paxos/ballot.ts";
+import type { Slot } from "../../paxos/ids.ts";
+import type { ChosenEntry } from "../../paxos/interface.ts";
+import type { SnapshotHandle } from "../../paxos/records.ts";
+import { decodeValue } from "../../paxos/value.ts";
+import { COMMANDS } from "../../state/command-table.ts";
+import type { Result } from "../../state/results.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import { commandStart } from "../../state/users/caller.ts";
+import type { BootstrapRecord } from "../../storage/interface.ts";
+
+export interface ApplierDeps {
+  nowMs(): number;
+  /** This member's proposal `proposalId` was applied with these results. */
+  applied(proposalId: number, results: readonly Result[]): void;
+  /** The next command compacts history, perhaps all of it. */
+  compacting?(): void;
+  /** `slot` was applied, and the state now has this checksum. */
+  checkpoint(slot: Slot, checksum: number): void;
+}
+
+/**
+ * The longest time to apply entries without a break. A whole turn of the event loop must stay well below 20 ms (rule
+ * 26, bounded work).
+ */
+const BUDGET_MS = 5;
+/**
+ * How many steps of memory reclamation to run per turn. Each command leaves about one version to free and one to move.
+ */
+const RECLAIM_STEPS = 1_024;
+/** How many small commands to apply between clock checks. A larger one can have a thousand steps. */
+const COMMANDS_PER_TIME_CHECK = 64;
+const SMALL_COMMAND_BYTES = 1_024;
+
+type AppliedPrefix = Omit<SnapshotHandle, "checksum" | "promised">;
+
+/**
+ * Applies chosen entries to the state in slot order.
+ *
+ * The slot, configuration and barrier ballot that belong to the applied entries change together with the state (rule 6,
+ * same slot, same state).
+ */
+export class Applier {
+  readonly #deps: ApplierDeps;
+  #state: StateMachine;
+  #handle: AppliedPrefix;
+  #queue: ChosenEntry[] = [];
+  #done = 0;
+  #waitingBytes = 0;
+  /** The entry at the head of the queue, if it was only partly applied when time ran out. */
+  #partial: { readonly commands: readonly Uint8Array[]; readonly results: Result[] } | null = null;
+  #paused = false;
+  /** Whether the state was discarded, and a snapshot is being restored. */
+  #replacing = false;
+  #freeing = false;
+
+  constructor(
+    deps: ApplierDeps,
+    start: { state: StateMachine; snapshot: SnapshotHandle | null; bootstrap: BootstrapRecord },
+  ) {
+    this.#deps = deps;
+    this.#state = start.state;
+    this.#handle = start.snapshot ?? {
+      slot: 0 as Slot,
+      configuration: start.bootstrap.configuration,
+      configurationSlot: start.bootstrap.configurationSlot,
+      leaderBallot: ZERO_BALLOT,
+      cluster: start.bootstrap.cluster,
+    };
+  }
+
+  get state(): StateMachine {
+    return this.#state;
+  }
+
+  get slot(): Slot {
+    return this.#handle.slot;
+  }
+
+  get leaderBallot(): Ballot {
+    return this.#handle.leaderBallot;
+  }
+
+  /** The size of the entries that are not applied yet. */
+  get waitingBytes(): number {
+    return this.#waitingBytes;
+  }
+
+  get waiting(): number {
+    return this.#queue.length - this.#done;
+  }
+
+  /** Describes the current state, as the header of a snapshot. Only valid between two entries. */
+  handle(): Omit<SnapshotHandle, "promised"> {
+    assert(this.#partial === null, "a snapshot is taken between two entries");
+    return { ...this.#handle, checksum: this.#state.checksum };
+  }
+
+  /**
+   * Whether a snapshot can be taken now. That is the case between two entries, once the state has reached the slot of
+   * the configuration.
+   *
+   * A member that joins is given a configuration before it has applied the log up to that configuration's slot. The
+   * configuration governs only later slots, so a snapshot of an earlier slot must not carry it (rule 16, configuration
+   * in the log).
+   */
+  get canSnapshot(): boolean {
+    return !this.#replacing && this.#partial === null && this.#handle.slot >= this.#handle.configurationSlot;
+  }
+
+  push(entries: readonly ChosenEntry[]): void {
+    for (const entry of entries) {
+      this.#queue.push(entry);
+      this.#waitingBytes += entry.value.length;
+    }
+  }
+
+  /** Applies entries for a few milliseconds, then frees memory. Returns true if more is left to do. */
+  run(): boolean {
+    const more = this.#applyQueue();
+    this.#freeing = this.#state.reclaim(RECLAIM_STEPS);
+    return this.#freeing || more;
+  }
+
+  /** Whether the memory of compacted history is still being freed. */
+  get freeing(): boolean {
+    return this.#freeing;
+  }
+
+  #applyQueue(): boolean {
+    if (this.#queue.length === 0 || this.#replacing) return false;
+    const untilMs = this.#deps.nowMs() + BUDGET_MS;
+    while (!this.#paused && this.#done < this.#queue.length) {
+      if (!this.#applyHead(untilMs)) return true;
+      this.#waitingBytes -= (this.#queue[this.#done] as ChosenEntry).value.length;
+      this.#done += 1;
+      if (this.#deps.nowMs() >= untilMs) break;
+    }
+    if (this.#done === this.#queue.length) {
+      this.#queue = [];
+      this.#done = 0;
+    }
+    return !this.#paused && this.waiting > 0;
+  }
+
+  /** Returns false if time ran out in the middle of the entry. */
+  #applyHead(untilMs: number): boolean {
+    const { slot, value, proposalId } = this.#queue[this.#done] as ChosenEntry;
+    assert(slot === this.#handle.slot + 1, "entries are applied in slot order");
+    const decoded = this.#partial === null ? decodeValue(value) : null;
+    if (decoded?.kind === "barrier") {
+      this.#handle = { ...this.#handle, leaderBallot: maxBallot(this.#handle.leaderBallot, decoded.ballot) };
+    } else if (decoded?.kind === "configuration" && slot > this.#handle.configurationSlot) {
+      this.#handle = { ...this.#handle, configuration: decoded.configuration, configurationSlot: slot };
+    } else if (decoded?.kind === "commands") {
+      this.#partial = { commands: decoded.commands, results: [] };
+    }
+    const results = this.#partial?.results;
+    if (!this.#applyCommands(slot, untilMs)) return false;
+    this.#partial = null;
+    this.#handle = { ...this.#handle, slot };
+    if (proposalId !== null) this.#deps.applied(proposalId, results ?? []);
+    this.#deps.checkpoint(slot, this.#state.checksum);
+    return true;
+  }
+
+  #applyCommands(slot: Slot, untilMs: number): boolean {
+    if (this.#partial === null) return true;
+    const { commands, results } = this.#partial;
+    while (results.length < commands.length) {
+      const command = commands[results.length] as Uint8Array;
+      const result = this.#applyCommand(slot, command, untilMs);
+      if (result === null) return false;
+      results.push(result);
+      const isDue = results.length % COMMANDS_PER_TIME_CHECK === 0 || command.length > SMALL_COMMAND_BYTES;
+      if (isDue && results.length < commands.length && this.#deps.nowMs() >= untilMs) return false;
+    }
+    return true;
+  }
+
+  /** Returns null if time ran out in the middle of the command. */
+  #applyCommand(slot: Slot, command: Uint8Array, untilMs: number): Result | null {
+    if (command[commandStart(command)] === COMMANDS.compact.code) this.#deps.compacting?.();
+    let result = this.#state.isBusy ? this.#state.resume() : this.#state.begin(slot, command);
+    while (result === null && this.#deps.nowMs() < untilMs) result = this.#state.resume();
+    return result;
+  }
+
+  /**
+   * Stops applying because this state differs from the majority's. A snapshot will replace it (rule 6, same slot, same
+   * state).
+   */
+  pause(): void {
+    this.#paused = true;
+  }
+
+  get paused(): boolean {
+    return this.#paused;
+  }
+
+  /** Whether the state was discarded, so that nothing can be read. */
+  get replacing(): boolean {
+    return this.#replacing;
+  }
+
+  /**
+   * Frees the memory of the state, because a snapshot will replace it. Until `install`, entries are queued but not
+   * applied. An empty state with the same position takes the old one's place.
+   */
+  giveUp(): void {
+    this.#state = this.#state.emptied();
+    this.#partial = null;
+    this.#replacing = true;
+  }
+
+  /** Replaces the state with a snapshot's. Drops queued entries up to the snapshot's slot and keeps the later ones. */
+  install(handle: SnapshotHandle, state: StateMachine): void {
+    assert(handle.slot >= this.slot, "installing a snapshot never moves the state to an earlier slot");
+    assert(state.checksum === handle.checksum, "a restored state has the checksum of its snapshot");
+    this.#queue = this.#queue.slice(this.#done).filter((entry) => entry.slot > handle.slot);
+    this.#done = 0;
+    this.#waitingBytes = this.#queue.reduce((sum, { value }) => sum + value.length, 0);
+    this.#partial = null;
+    this.#state = state;
+    const { slot, configuration, configurationSlot, leaderBallot, cluster } = handle;
+    this.#handle = { slot, configuration, configurationSlot, leaderBallot, cluster };
+    this.#paused = false;
+    this.#replacing = false;
+  }
+}

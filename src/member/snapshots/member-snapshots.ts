@@ -1,0 +1,191 @@
+import type { MemberId, Slot } from "../../paxos/ids.ts";
+import type { SnapshotHandle } from "../../paxos/records.ts";
+import type { Storage } from "../../storage/interface.ts";
+import type { PeerMessage } from "../peers/peer-messages.ts";
+import { SnapshotFetch } from "./snapshot-fetch.ts";
+import { SNAPSHOT_PART_BYTES, SnapshotServer } from "./snapshot-server.ts";
+import { SnapshotTaker, type SnapshotTakerDeps } from "./snapshot-taker.ts";
+import type { MemberClock } from "../member-parts.ts";
+
+const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
+/**
+ * The log that is kept for peers may grow to this many snapshots plus this many of the shortest logs between snapshots.
+ * If the link is faster than the writes, the log grows by less than one snapshot while a peer receives one.
+ */
+const KEPT_SNAPSHOTS = 2;
+const KEPT_LOGS = 4;
+/** Room on top of that, because the log grows and shrinks by whole segments. */
+const SEGMENTS_BYTES = 128 * 1024 * 1024;
+
+export interface MemberSnapshotsOptions {
+  readonly storage: Storage;
+  readonly clock: MemberClock;
+  readonly snapshotBytes?: number | undefined;
+  readonly snapshotPartBytes?: number | undefined;
+  /** The log grows by at most this much before the next snapshot is due. */
+  readonly maxLogBytes: number;
+}
+
+export interface MemberSnapshotsDeps extends Pick<SnapshotTakerDeps, "freeze" | "taken"> {
+  send(to: MemberId, message: PeerMessage): void;
+  /** A fetched snapshot is durable: replace the member's state with it. */
+  install(handle: SnapshotHandle): Promise<void>;
+  /** Whether the state is wrong, or older than a snapshot at this slot. */
+  needs(slot: Slot): boolean;
+  /** See `PaxosCore.laggingThrough`. */
+  laggingThrough(): Slot | null;
+  /** The disk keeps the log above this slot from now on. Null: it keeps nothing that a snapshot covers. */
+  kept(above: Slot | null): void;
+  /** See `StateMachine.workSinceSnapshot`. */
+  workSinceSnapshot(): number;
+  /** Whether clients are waiting for this member. */
+  busy(): boolean;
+  /** Frees the memory of objects that are no longer in use. */
+  collectGarbage(): void;
+  warning(message: string, error: unknown): void;
+  /** A snapshot on this member's own disk could not be read. */
+  unreadable(error: unknown): void;
+}
+
+/**
+ * Handles all snapshots of a member: takes its own, serves them to peers, and fetches one from a peer when the member
+ * is too far behind or its state is wrong.
+ */
+export class MemberSnapshots {
+  readonly #storage: Storage;
+  readonly #clock: MemberClock;
+  readonly #deps: MemberSnapshotsDeps;
+  readonly #taker: SnapshotTaker;
+  readonly #server: SnapshotServer;
+  readonly #partBytes: number;
+  readonly #everyBytes: number;
+  #fetch: SnapshotFetch | null = null;
+  #keptAbove: Slot | null = null;
+
+  constructor(options: MemberSnapshotsOptions, deps: MemberSnapshotsDeps) {
+    const { storage, clock, snapshotBytes, snapshotPartBytes, maxLogBytes } = options;
+    this.#storage = storage;
+    this.#clock = clock;
+    this.#deps = deps;
+    this.#partBytes = snapshotPartBytes ?? SNAPSHOT_PART_BYTES;
+    this.#everyBytes = Math.min(snapshotBytes ?? DEFAULT_SNAPSHOT_BYTES, maxLogBytes);
+    this.#taker = new SnapshotTaker(this.#takerDeps(), {
+      everyBytes: this.#everyBytes,
+      maxLogBytes,
+    });
+    this.#server = new SnapshotServer(storage, {
+      partBytes: this.#partBytes,
+      nowMs: () => clock.nowMs(),
+      send: (to, message) => deps.send(to, message),
+      requestSnapshot: () => this.request(),
+      busy: () => deps.busy(),
+      after: (ms, task) => this.#after(ms, task),
+      failed: (error) => deps.unreadable(error),
+    });
+  }
+
+  /** Whether `tick` may have work beyond its periodic checks. */
+  get busy(): boolean {
+    return this.#taker.busy || this.#server.serves || this.#fetch !== null || this.#wantedAbove !== this.#keptAbove;
+  }
+
+  get fetching(): boolean {
+    return this.#fetch !== null;
+  }
+
+  /** Takes a snapshot as soon as possible. */
+  request(): void {
+    this.#taker.request();
+  }
+
+  /**
+   * Fetches a snapshot at or above `minSlot`, unless a fetch is already running. A fetch from a peer that no longer
+   * responds is replaced by a fetch from another peer, because the first peer may have left the cluster.
+   */
+  fetch(from: MemberId, minSlot: Slot): void {
+    if (this.#fetch?.stalled === true && this.#fetch.from !== from) this.#fetch.abandon();
+    if (this.#fetch !== null && !this.#fetch.ended) return;
+    this.#fetch = new SnapshotFetch(
+      {
+        partBytes: this.#partBytes,
+        nowMs: () => this.#clock.nowMs(),
+        send: (to, message) => this.#deps.send(to, message),
+        needs: (slot) => this.#deps.needs(slot),
+        write: (handle, chunks) => this.#storage.writeSnapshot(handle, chunks),
+        install: (handle) => this.#deps.install(handle),
+        collectGarbage: () => this.#deps.collectGarbage(),
+        failed: (error) => this.#deps.warning("a snapshot could not be received", error),
+      },
+      from,
+      minSlot,
+    );
+  }
+
+  /** Handles a snapshot message from a peer. */
+  take(
+    from: MemberId,
+    message: Extract<PeerMessage, { type: "snapshotRequest" | "snapshotChunk" | "snapshotUnavailable" }>,
+  ): void {
+    if (message.type === "snapshotRequest") void this.#server.answer(from, message);
+    else if (message.type === "snapshotChunk") this.#fetch?.take(from, message);
+    else this.#fetch?.unavailable(from);
+  }
+
+  /** Takes a snapshot if one is due, and retries or ends a fetch. */
+  tick(): void {
+    this.#keepLog();
+    this.#taker.tick();
+    this.#fetch?.tick();
+    if (this.#fetch?.ended === true) this.#fetch = null;
+  }
+
+  #keepLog(): void {
+    const above = this.#wantedAbove;
+    if (above === this.#keptAbove) return;
+    this.#keptAbove = above;
+    this.#storage.keepLog(above);
+    this.#deps.kept(above);
+  }
+
+  /**
+   * Peers that catch up need the log above this slot. Without it they would need the next snapshot, and so on. The disk
+   * keeps it while it has room, so neither snapshots nor writes wait for them.
+   */
+  get #wantedAbove(): Slot | null {
+    const above = Math.min(this.#server.lowestSlot, this.#deps.laggingThrough() ?? Infinity);
+    if (above === Infinity) return null;
+    const { logBytes, snapshotBytes, full } = this.#storage.stats();
+    const fits = !full && logBytes <= KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES;
+    return fits ? (above as Slot) : null;
+  }
+
+  /** Closes snapshots that peers have stopped reading. */
+  closeIdle(): void {
+    void this.#server.tick();
+  }
+
+  async stop(): Promise<void> {
+    this.#fetch?.abandon();
+    await this.#server.close();
+    await this.#taker.running;
+  }
+
+  #takerDeps(): SnapshotTakerDeps {
+    return {
+      nowMs: () => this.#clock.nowMs(),
+      bytesSinceSnapshot: () => this.#storage.stats().bytesSinceSnapshot + this.#deps.workSinceSnapshot(),
+      snapshotBytes: () => this.#storage.stats().snapshotBytes,
+      freeze: () => this.#deps.freeze(),
+      write: (handle, chunks) => this.#storage.writeSnapshot(handle, chunks),
+      taken: (handle) => this.#deps.taken(handle),
+      failed: (error) => this.#deps.warning("a snapshot could not be taken", error),
+    };
+  }
+
+  #after(ms: number, task: () => void): void {
+    const cancel = this.#clock.every(ms, () => {
+      cancel();
+      task();
+    });
+  }
+}

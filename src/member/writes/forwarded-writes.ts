@@ -1,0 +1,77 @@
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { MemberId } from "../../paxos/ids.ts";
+import type { Result } from "../../state/results.ts";
+import { recordBytes } from "../../state/transactions/result-codec.ts";
+import type { ForwardedAnswer, PeerMessage } from "../peers/peer-messages.ts";
+import type { WriteDone, WriteSource } from "./write-router.ts";
+
+/** A message is sent once its answers hold this many bytes of records. One answer adds up to about 4 MiB. */
+const MESSAGE_BYTES = 256 * 1024;
+/** While a link has this many bytes queued, the peer's writes that have large answers are not proposed. */
+const CONGESTED_BYTES = 4 * 1024 * 1024;
+/** Beyond this many queued bytes, answers with records are given up. The log needs the rest of the link's queue. */
+const OVERFLOW_BYTES = 16 * 1024 * 1024;
+
+export interface ForwardedWritesDeps {
+  submit(command: Uint8Array, done: WriteDone, source: WriteSource): void;
+  send(to: MemberId, message: PeerMessage): void;
+  /** The bytes that wait on the link to a peer. */
+  queuedBytes(peer: MemberId): number;
+}
+
+/** The answers to one batch that were not sent yet. */
+interface Reply {
+  readonly peer: MemberId;
+  readonly id: number;
+  answers: ForwardedAnswer[];
+  bytes: number;
+}
+
+/**
+ * Handles the batches of writes that followers forward to the leader. A batch can be answered in several messages. So
+ * no message is too large for the link, and no write waits for a slow one that happens to share its batch.
+ */
+export class ForwardedWrites {
+  readonly #deps: ForwardedWritesDeps;
+  readonly #unsent = new Set<Reply>();
+
+  constructor(deps: ForwardedWritesDeps) {
+    this.#deps = deps;
+  }
+
+  /** Submits each command of batch `id`, and sends its outcome to `peer` exactly once. */
+  take(peer: MemberId, id: number, commands: readonly Uint8Array[]): void {
+    const reply: Reply = { peer, id, answers: [], bytes: 0 };
+    const source: WriteSource = { isCongested: () => this.#deps.queuedBytes(peer) >= CONGESTED_BYTES };
+    let missing = commands.length;
+    commands.forEach((command, index) => {
+      const done: WriteDone = (outcome) => {
+        missing -= 1;
+        this.#add(reply, index, outcome);
+        if (missing === 0 || reply.bytes >= MESSAGE_BYTES) this.#send(reply);
+        else this.#unsent.add(reply);
+      };
+      this.#deps.submit(command, done, source);
+    });
+  }
+
+  /** Sends the outcomes that are known so far, because the rest of their batches may take long. */
+  flush(): void {
+    for (const reply of this.#unsent) this.#send(reply);
+  }
+
+  #add(reply: Reply, index: number, outcome: Result | SynodError): void {
+    const bytes = "type" in outcome && outcome.type === "transaction" ? recordBytes(outcome) : 0;
+    const fits = bytes === 0 || this.#deps.queuedBytes(reply.peer) < OVERFLOW_BYTES;
+    reply.answers.push({ index, outcome: fits ? outcome : new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") });
+    if (fits) reply.bytes += bytes;
+  }
+
+  #send(reply: Reply): void {
+    const { peer, id, answers } = reply;
+    this.#unsent.delete(reply);
+    reply.answers = [];
+    reply.bytes = 0;
+    this.#deps.send(peer, { type: "forwarded", id, answers: answers.sort((a, b) => a.index - b.index) });
+  }
+}

@@ -1,0 +1,157 @@
+import { createHash } from "node:crypto";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import {
+  anyObject,
+  type Check,
+  integer,
+  listOf,
+  matching,
+  nonEmptyText,
+  object,
+  oneOf,
+  theOneField,
+  wrong,
+} from "../../base/input/checks.ts";
+import { parseJson } from "../../base/input/json.ts";
+
+/** The files in a key folder that secure client access. docs/security.md describes them. */
+export const ACCESS_FILE = "access.json";
+export const TLS_FILE = "tls.pem";
+export const CA_FILE = "ca.crt";
+
+/** `write` includes `read`. `backup` covers all keys, so it takes no prefix. */
+export type Right = "read" | "write" | "backup";
+
+/** The identity that a rule applies to. A namespace without `serviceAccount` means all of its ServiceAccounts. */
+export type Subject =
+  | { readonly namespace: string; readonly serviceAccount?: string }
+  | { readonly token: string }
+  | { readonly commonName: string };
+
+/** Grants a right on the keys that start with the UTF-8 bytes of `prefix`. Without a prefix, it covers all keys. */
+export type AccessRule = Subject & RuleLimits & { readonly prefix?: string; readonly may: Right };
+
+/** Limits for each identity that a rule applies to. If several rules have a limit, all of them hold. */
+export interface RuleLimits {
+  /** The identity cannot make the keys under the prefix larger than this. Each key counts with 64 bytes more. */
+  readonly maxBytes?: number;
+  /** Its leases in the cluster. */
+  readonly maxLeases?: number;
+  /** Its watches on one member. */
+  readonly maxWatches?: number;
+}
+
+export interface StaticToken {
+  readonly name: string;
+  /** The SHA-256 of the token, as 64 hex digits. */
+  readonly sha256: string;
+}
+
+/** The content of `access.json`. */
+export interface AccessFile {
+  /** `Require`: clients need TLS and an identity. `Accept`: clients without one may still read and write all keys. */
+  readonly clients: "Accept" | "Require";
+  /** The `aud` and `iss` that ServiceAccount tokens must have. Both are required with `tokenKeys`. */
+  readonly audience?: string;
+  readonly issuer?: string;
+  /**
+   * A second audience, valid only for the ServiceAccounts of one namespace. With it, their manifests do not have to
+   * name that namespace.
+   */
+  readonly local?: { readonly namespace: string; readonly audience: string };
+  /** The public keys that sign ServiceAccount tokens, as a JWKS. */
+  readonly tokenKeys?: { readonly keys: readonly object[] };
+  readonly tokens?: readonly StaticToken[];
+  readonly rules: readonly AccessRule[];
+}
+
+const ruleFields = object<
+  Partial<Record<"namespace" | "serviceAccount" | "token" | "commonName" | "prefix", string>> &
+    RuleLimits & { may: Right }
+>(
+  {
+    namespace: nonEmptyText,
+    serviceAccount: nonEmptyText,
+    token: nonEmptyText,
+    commonName: nonEmptyText,
+    // An unset variable in a template gives an empty prefix, which would cover all keys.
+    prefix: nonEmptyText,
+    may: oneOf("read", "write", "backup"),
+    maxBytes: integer,
+    maxLeases: integer,
+    maxWatches: integer,
+  },
+  ["may"],
+);
+
+const rule: Check<AccessRule> = (value, path) => {
+  const fields = ruleFields(value, path);
+  const kind = theOneField(fields, ["namespace", "token", "commonName"], path);
+  if (kind !== "namespace" && fields.serviceAccount !== undefined)
+    throw wrong(path, `has a serviceAccount, which does not go with a ${kind}`);
+  if (fields.may === "backup" && fields.prefix !== undefined)
+    throw wrong(path, "cannot have a prefix, because a backup has all keys");
+  return fields as AccessRule;
+};
+
+const digest = matching<string>(
+  "64 lowercase hex digits",
+  (value) => typeof value === "string" && /^[0-9a-f]{64}$/.test(value),
+);
+
+const accessFile = object<AccessFile>(
+  {
+    clients: oneOf("Accept", "Require"),
+    audience: nonEmptyText,
+    issuer: nonEmptyText,
+    local: object<NonNullable<AccessFile["local"]>>({ namespace: nonEmptyText, audience: nonEmptyText }, [
+      "namespace",
+      "audience",
+    ]),
+    // The API server writes these keys, and RFC 7517 lets it add fields to them.
+    tokenKeys: object<NonNullable<AccessFile["tokenKeys"]>>({ keys: listOf(anyObject) }, ["keys"]),
+    tokens: listOf(object<StaticToken>({ name: nonEmptyText, sha256: digest }, ["name", "sha256"])),
+    rules: listOf(rule),
+  },
+  ["clients", "rules"],
+);
+
+/**
+ * A sentence about the first rule whose token is not listed, or null. Such a file is still valid: you end a token by
+ * removing it, and refusing that file would keep the token alive.
+ */
+export function unknownTokenIn({ tokens = [], rules }: AccessFile): string | null {
+  const names = new Set(tokens.map(({ name }) => name));
+  for (const [index, rule] of rules.entries()) {
+    if ("token" in rule && !names.has(rule.token))
+      return `rules[${index}] in ${ACCESS_FILE} has no effect, because no token has the name ${JSON.stringify(rule.token.slice(0, 64))}.`;
+  }
+  return null;
+}
+
+/** Identifies the text of a file in a member's status: the first 16 hex digits of its SHA-256. */
+export function fileFingerprint(text: string): string {
+  return sha256(text).slice(0, 16);
+}
+
+export function sha256(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}
+
+/**
+ * Parses `access.json`, or throws `SYNOD_ERR_BAD_REQUEST`. Unknown fields are errors at every depth: a misspelled
+ * `prefix` would grant all keys, and an `expires` on a token would never take effect.
+ */
+export function parseAccessFile(json: string): AccessFile {
+  try {
+    const file = accessFile(parseJson(json), "");
+    if (file.tokenKeys !== undefined && (file.audience === undefined || file.issuer === undefined))
+      throw wrong("tokenKeys", "needs an audience and an issuer");
+    const digests = (file.tokens ?? []).map((token) => token.sha256);
+    if (new Set(digests).size < digests.length) throw wrong("tokens", "has the same sha256 twice");
+    return file;
+  } catch (error) {
+    if (!(error instanceof SynodError)) throw error;
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${ACCESS_FILE} is invalid: ${error.message}`);
+  }
+}

@@ -1,0 +1,78 @@
+import type { Command } from "../../state/commands.ts";
+import { type KeyRange, oneKey } from "../../state/key-range.ts";
+import type { Query } from "../../state/queries.ts";
+import type { Operation, Transaction } from "../../state/transactions/transaction.ts";
+import type { Rights } from "./rights.ts";
+
+/** A denied action. `action` completes "X may not …". `key` is a key that the caller sent. */
+export interface Denial {
+  readonly action: string;
+  readonly key?: Uint8Array;
+}
+
+/**
+ * Checks a command from a caller without write access to all keys. Null means allowed. Commands that are not listed
+ * here are denied. The state machine checks that the caller owns the leases and the session that it uses.
+ */
+export function authorizeCommand(rights: Rights, command: Command): Denial | null {
+  switch (command.type) {
+    case "put":
+    case "delete":
+      return authorizeRange(rights, "write", oneKey(command.key));
+    case "transaction":
+      // Even a read-only transaction is written to the log, and its result may be kept in the state.
+      return authorizeTransaction(rights, command.transaction) ?? forWriters(rights, "run transactions");
+    case "openSession":
+    case "closeSession":
+      return forWriters(rights, "use sessions");
+    case "grantLease":
+    case "renewLease":
+    case "revokeLease":
+      return forWriters(rights, "use leases");
+    case "changeUsers":
+      // Readers must log in too. Any other change could lock clients out of keys that this caller may not write.
+      return command.change.kind === "logIn" ? null : { action: "change etcd's users" };
+    default:
+      return { action: `send the command ${command.type}` };
+  }
+}
+
+/** Checks a query from a caller without write access to all keys. A lease's keys are checked later, in the result. */
+export function authorizeQuery(rights: Rights, query: Query): Denial | null {
+  const { type } = query;
+  if (query.type === "range") return authorizeRange(rights, "read", query);
+  if (type === "lease") return rights.read.isEmpty ? { action: "read leases" } : null;
+  if (type === "leases") return rights.read.isAll ? null : { action: "list all leases" };
+  return { action: `send the query ${type}` };
+}
+
+export function authorizeRange(rights: Rights, right: "read" | "write", range: KeyRange): Denial | null {
+  if (rights[right].covers(range)) return null;
+  return { action: range.end.length === 0 ? right : `${right} the whole range from`, key: range.start };
+}
+
+function forWriters(rights: Rights, action: string): Denial | null {
+  return rights.write.isEmpty ? { action } : null;
+}
+
+/** Checks both branches, so that the verdict does not depend on the state. */
+function authorizeTransaction(rights: Rights, transaction: Transaction): Denial | null {
+  let denial: Denial | null = null;
+  for (const compare of transaction.compares) denial ??= authorizeRange(rights, "read", compare);
+  for (const step of [...transaction.success, ...transaction.failure]) denial ??= authorizeStep(rights, step);
+  return denial;
+}
+
+/** Previous values need no check of their own, because `write` includes `read`. */
+function authorizeStep(rights: Rights, step: Operation): Denial | null {
+  switch (step.type) {
+    case "put":
+      return authorizeRange(rights, "write", oneKey(step.key));
+    case "delete":
+      return authorizeRange(rights, "write", step);
+    case "range":
+      return authorizeRange(rights, "read", step);
+    case "transaction":
+      return authorizeTransaction(rights, step);
+  }
+}

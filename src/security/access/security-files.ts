@@ -1,0 +1,144 @@
+import { type KeyObject, X509Certificate } from "node:crypto";
+import { createSecureContext } from "node:tls";
+import { type CertifiedKey, isIntactBundle, splitPem } from "../certificates/pem.ts";
+import { ACCESS_FILE, type AccessFile, CA_FILE, parseAccessFile, TLS_FILE, unknownTokenIn } from "./access-file.ts";
+import { LastGoodFile } from "./last-good-file.ts";
+import type { SecurityStatus } from "./status.ts";
+
+/** A certificate's validity period, in milliseconds since 1970. */
+export interface Validity {
+  readonly startMs: number;
+  readonly expiresMs: number;
+}
+
+type Certificate = Validity & { readonly pair: CertifiedKey };
+
+/** Admits only callers with the cluster key. */
+const CLOSED: AccessFile = { clients: "Require", rules: [] };
+/** The size limit of a Kubernetes Secret. */
+const MAX_BYTES = 1024 * 1024;
+/** Peers see this certificate too, and OpenSSL refuses a chain of over 100 KiB. */
+const MAX_TLS_BYTES = 64 * 1024;
+const CURVES: readonly unknown[] = ["prime256v1", "secp384r1", "secp521r1"];
+
+/** The files in a key folder that secure client access: `access.json`, `tls.pem` and `ca.crt`. */
+export class SecurityFiles {
+  readonly #folder: string | undefined;
+  readonly #secure: boolean;
+  readonly #access = new LastGoodFile(ACCESS_FILE, MAX_BYTES, (text) => {
+    const file = parseAccessFile(text);
+    return { file, warning: unknownTokenIn(file) };
+  });
+  readonly #tls: LastGoodFile<Certificate> = new LastGoodFile(TLS_FILE, MAX_TLS_BYTES, (text) => this.#parseTls(text));
+  readonly #ca = new LastGoodFile(CA_FILE, MAX_BYTES, parseCa);
+  readonly #listeners = new Set<() => void>();
+
+  private constructor(folder: string | undefined, secure: boolean) {
+    this.#folder = folder;
+    this.#secure = secure;
+  }
+
+  /**
+   * If `access.json` is broken, or is missing although `secure` is set, only callers with the cluster key are admitted.
+   */
+  static async read(folder: string | undefined, secure = false): Promise<SecurityFiles> {
+    const files = new SecurityFiles(folder, secure);
+    await files.refresh();
+    return files;
+  }
+
+  /** Null if the member does not require clients to authenticate. */
+  get access(): AccessFile | null {
+    return this.#access.value?.file ?? (this.#secure || this.#access.isUnusable ? CLOSED : null);
+  }
+
+  get tls(): CertifiedKey | null {
+    return this.#tls.value?.pair ?? null;
+  }
+
+  get validity(): Validity | null {
+    return this.#tls.value;
+  }
+
+  get ca(): string | null {
+    return this.#ca.value;
+  }
+
+  /** Whether the folder asks for TLS or for client certificates, but has no good file to provide that. */
+  get lacksTls(): boolean {
+    return this.#tls.isUnusable || this.#ca.isUnusable || (this.#ca.existed && this.tls === null);
+  }
+
+  /** Calls `listener` whenever the files in use change. Returns a function that unsubscribes. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Reads the files again. */
+  async refresh(): Promise<void> {
+    if (this.#folder === undefined) return;
+    // Load the rules last, because new rules may require clients to use TLS.
+    for (const file of [this.#ca, this.#tls, this.#access]) {
+      if (await file.refresh(this.#folder)) for (const listener of this.#listeners) listener();
+    }
+  }
+
+  status(): Omit<SecurityStatus, "clients" | "lastPlainRequestMs"> {
+    const closed = this.access === CLOSED ? `${ACCESS_FILE} is missing, so only the cluster key has access.` : null;
+    const access = this.#access.problem ?? this.#access.value?.warning ?? closed;
+    const problems = [access, this.#tls.problem ?? this.#tlsProblem(), this.#ca.problem];
+    return {
+      access: this.#access.fingerprint,
+      tls: this.#tls.fingerprint,
+      ca: this.#ca.fingerprint,
+      certificateExpiresMs: this.validity?.expiresMs ?? null,
+      problems: problems.filter((problem) => problem !== null),
+    };
+  }
+
+  #tlsProblem(): string | null {
+    if (this.validity !== null) return validityProblem(this.validity);
+    return this.access === null && !this.#ca.existed ? null : `${TLS_FILE} is missing.`;
+  }
+
+  /** An expired certificate is better than none, because clients can then report what is wrong. */
+  #parseTls(text: string): Certificate {
+    const certificate = parseCertificate(text);
+    const problem = validityProblem(certificate);
+    if (problem !== null && this.#tls.value !== null) throw new Error(problem);
+    return certificate;
+  }
+}
+
+function parseCertificate(text: string): Certificate {
+  const pair = splitPem(text);
+  if (pair === null) throw new Error(`${TLS_FILE} must contain a private key and the certificate for that key.`);
+  if (!isIntactBundle(text)) throw new Error(`${TLS_FILE} contains a damaged certificate.`);
+  const { publicKey, validFromDate, validToDate } = new X509Certificate(pair.cert);
+  if (!worksWithTls13(publicKey))
+    throw new Error(`The key in ${TLS_FILE} must be RSA with 2,048 bits or more, P-256, P-384, P-521 or Ed25519.`);
+  try {
+    createSecureContext(pair);
+  } catch (cause) {
+    throw new Error(`OpenSSL refuses ${TLS_FILE} (${(cause as Error).message}).`, { cause });
+  }
+  return { pair, startMs: validFromDate.getTime(), expiresMs: validToDate.getTime() };
+}
+
+/** OpenSSL loads other key types too, but then fails every handshake. That would break the links between members. */
+function worksWithTls13({ asymmetricKeyType: type, asymmetricKeyDetails: details }: KeyObject): boolean {
+  if (type === "rsa") return (details?.modulusLength ?? 0) >= 2048;
+  return type === "ed25519" || CURVES.includes(details?.namedCurve);
+}
+
+function validityProblem({ startMs, expiresMs }: Validity): string | null {
+  if (startMs > Date.now())
+    return `The certificate in ${TLS_FILE} is not valid before ${new Date(startMs).toJSON()}. Check the clocks.`;
+  return expiresMs > Date.now() ? null : `The certificate in ${TLS_FILE} expired at ${new Date(expiresMs).toJSON()}.`;
+}
+
+function parseCa(text: string): string {
+  if (!isIntactBundle(text)) throw new Error(`${CA_FILE} contains no certificate, or a damaged one.`);
+  return text;
+}

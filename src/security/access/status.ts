@@ -1,0 +1,15 @@
+/** The security files that a member has loaded from its key folder. */
+export interface SecurityStatus {
+  /** `Open`: the member has no `access.json`, so it does not require clients to authenticate. */
+  readonly clients: "Open" | "Accept" | "Require";
+  /** Fingerprints of the `access.json`, `tls.pem` and `ca.crt` in use. Null if there is none. */
+  readonly access: string | null;
+  readonly tls: string | null;
+  readonly ca: string | null;
+  /** When the certificate in use expires, in milliseconds since 1970. */
+  readonly certificateExpiresMs: number | null;
+  /** When the member last served a client without TLS or without an identity, in milliseconds since 1970. */
+  readonly lastPlainRequestMs: number | null;
+  /** One sentence for each file that the member cannot use. */
+  readonly problems: readonly string[];
+}

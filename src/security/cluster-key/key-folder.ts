@@ -1,0 +1,70 @@
+import { constants, lstat, readFile, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { type Key, parseKey } from "./key.ts";
+import { KeyRing } from "./key-ring.ts";
+
+/** File names: the key in use and, during a rotation, the one before it. */
+const CURRENT = "current";
+const PREVIOUS = "previous";
+
+/**
+ * Reads the keys in a folder, such as a mounted Secret: the file `current` and, if it exists, `previous`. Throws
+ * `SYNOD_ERR_BAD_REQUEST` if there is no current key or a file does not contain a key.
+ */
+export async function readKeyFolder(folder: string): Promise<readonly Key[]> {
+  const current = await readKey(join(folder, CURRENT));
+  if (current === null)
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `The key folder ${folder} has no file "${CURRENT}".`);
+  const previous = await readKey(join(folder, PREVIOUS));
+  return previous === null ? [current] : [current, previous];
+}
+
+/** Reads the keys that authorize a call, from a folder or a single file. Null if neither is given. */
+export async function readCallKeys({
+  keyFolder,
+  keyFile,
+}: {
+  readonly keyFolder?: string;
+  readonly keyFile?: string;
+}): Promise<KeyRing | null> {
+  if (keyFolder !== undefined && keyFile !== undefined) {
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", "Give either a key folder or a key file, not both.");
+  }
+  if (keyFolder !== undefined) return new KeyRing(await readKeyFolder(keyFolder));
+  if (keyFile === undefined) return null;
+  const key = await readKey(keyFile);
+  if (key === null) throw new SynodError("SYNOD_ERR_BAD_REQUEST", `The key file ${keyFile} does not exist.`);
+  return new KeyRing([key]);
+}
+
+async function readKey(path: string): Promise<Key | null> {
+  let text: string;
+  try {
+    text = await readFile(path, "utf8");
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    // A dangling link is a damaged key, not a missing one.
+    if (code === "ENOENT" && (await lstat(path).catch(() => null)) === null) return null;
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read the key: ${message}`);
+  }
+  return parseKey(text, path);
+}
+
+/** The paths of the cluster keys in a key folder. */
+export function keyPaths(folder: string): readonly string[] {
+  return [CURRENT, PREVIOUS].map((name) => join(folder, name));
+}
+
+/** A warning for each of these key files that every user can read. Skips files that do not exist. */
+export async function warningsAboutKeys(paths: readonly (string | undefined)[]): Promise<string[]> {
+  // Windows has no such modes.
+  if (process.platform === "win32") return [];
+  const warnings: string[] = [];
+  for (const path of paths.filter((given) => given !== undefined)) {
+    const mode = (await stat(path).catch(() => null))?.mode ?? 0;
+    if ((mode & constants.S_IROTH) !== 0)
+      warnings.push(`Every user of this machine can read ${path}, which holds a key. Protect it with chmod 600.`);
+  }
+  return warnings;
+}

@@ -1,0 +1,66 @@
+import { existsSync, readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { KeyRing } from "../cluster-key/key-ring.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+
+export interface TokenCredentials {
+  /** The CAs to trust, as PEM. Default: the CAs that Node.js trusts. */
+  readonly ca?: string | undefined;
+  /** If this is a function, it is called for each new connection, so it can return a renewed token. */
+  readonly token?: string | (() => string | Promise<string>) | undefined;
+  /** The name that the member's certificate must have. Default: the endpoint's host, or `localhost` for loopback. */
+  readonly servername?: string | undefined;
+}
+
+/**
+ * How a client verifies members and identifies itself. A string is a folder with the files `ca.crt` and `token`, which
+ * are read again for each connection. With credentials, all endpoints use TLS, whatever their scheme.
+ */
+export type Credentials = string | TokenCredentials;
+
+/** Members, the controller and administrators use the cluster key instead. */
+export type AnyCredentials = Credentials | { readonly keys: KeyRing };
+
+let processDefault: AnyCredentials | undefined;
+
+/** Sets the credentials for all connections of this process that have none of their own. */
+export function setDefaultCredentials(credentials: AnyCredentials | undefined): void {
+  processDefault = credentials;
+}
+
+/** Returns the cluster keys if given, otherwise the process-wide default, or else the folder in SYNOD_CREDENTIALS. */
+export function defaultCredentials(keys?: KeyRing | null): AnyCredentials | undefined {
+  if (keys !== undefined && keys !== null) return { keys };
+  return processDefault ?? (process.env["SYNOD_CREDENTIALS"] || undefined);
+}
+
+/** The endpoints in the `url` file of a credentials folder, if it has one. */
+export function endpointsIn(credentials: AnyCredentials | undefined): string | undefined {
+  if (typeof credentials !== "string") return undefined;
+  const path = join(credentials, "url");
+  return existsSync(path) ? readFileSync(path, "utf8").trim() : undefined;
+}
+
+/** Reads the current CA and token. Throws `SYNOD_ERR_UNAUTHENTICATED`, whose message never includes the token. */
+export async function loadCredentials(
+  credentials: Credentials,
+): Promise<TokenCredentials & { readonly token: string | undefined }> {
+  try {
+    const given = typeof credentials === "string" ? await readFolder(credentials) : credentials;
+    // Node takes an empty `ca` as a request to trust all public CAs.
+    if (given.ca === "") throw new Error("the CA is empty");
+    const token = (typeof given.token === "function" ? await given.token() : given.token)?.trim();
+    if (token !== undefined && !/^[\x21-\x7e]+$/.test(token))
+      throw new Error("the token must be printable ASCII without spaces");
+    return { ...given, token };
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error);
+    throw new SynodError("SYNOD_ERR_UNAUTHENTICATED", `Cannot load the credentials: ${why}.`);
+  }
+}
+
+async function readFolder(folder: string): Promise<TokenCredentials> {
+  const [ca, token] = await Promise.all(["ca.crt", "token"].map((name) => readFile(join(folder, name), "utf8")));
+  return { ca, token };
+}

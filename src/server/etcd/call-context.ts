@@ -1,0 +1,128 @@
+import { chargedWatch } from "../http/charged-watch.ts";
+import type { Consistency, Query, QueryResult, Service, Watch, WatchReader, WatchRequest } from "../../api/service.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { type Call, Code } from "../grpc/call.ts";
+import { Job } from "../../base/scheduler/job.ts";
+import { laneOf } from "../../base/scheduler/lane.ts";
+import type { COMMANDS } from "../../state/command-table.ts";
+import { type Command, encodeCommand, NO_RETRY } from "../../state/commands.ts";
+import type { Result } from "../../state/results.ts";
+import { type UserCaller, withCaller } from "../../state/users/caller.ts";
+import { AuthError } from "./users/auth-error.ts";
+import { Identity } from "./users/identity.ts";
+import { EtcdError } from "./errors.ts";
+import type { EtcdMember } from "./etcd-member.ts";
+
+type ResultOf<C extends Command> = Extract<Result, { type: (typeof COMMANDS)[C["type"]]["result"] }>;
+type AnswerTo<Q extends Query> = Extract<QueryResult, { type: Q["type"] }>;
+
+/**
+ * One call's view of the replicated state, restricted to its rights. Its methods fail with a `SynodError` or an
+ * `EtcdError`.
+ */
+export class CallContext {
+  readonly member: EtcdMember;
+  /** This service enforces the access rules for the call's connection. */
+  readonly service: Service;
+  readonly call: Call;
+  readonly identity: Identity;
+  /** All reads and other long work of the call run in this job's turns. */
+  readonly job: Job;
+  #ending: AbortController | null = null;
+  #closed = false;
+  #reservedBytes = 0;
+
+  constructor(member: EtcdMember, service: Service, call: Call) {
+    this.member = member;
+    this.service = service;
+    this.call = call;
+    this.identity = new Identity(member, call);
+    this.job = new Job(laneOf(call.socket));
+  }
+
+  /** Aborted when the call is over. */
+  get signal(): AbortSignal {
+    this.#ending ??= new AbortController();
+    if (this.#closed) this.#ending.abort(canceled());
+    return this.#ending.signal;
+  }
+
+  /** Executes a valid command. Its retry token, if any, is replaced with one from the member's session. */
+  write<C extends Command>(command: C, caller: UserCaller = this.identity.caller): Promise<ResultOf<C>> {
+    return new Promise((resolve, reject) => {
+      const session = "retry" in command ? this.member.session() : null;
+      const retry = session?.begin(command) ?? NO_RETRY;
+      const bytes = encodeCommand(retry === NO_RETRY ? command : ({ ...command, retry } as C));
+      // The leader can only merge renewals that have no caller. Omitting the caller is safe even in a race with `auth
+      // enable`, because a renewal changes no key.
+      const isPlain = command.type === "renewLease" && !this.member.auth.users.enabled;
+      this.service.write(isPlain ? bytes : withCaller(caller, bytes), (outcome) => {
+        session?.end(retry, outcome);
+        if (outcome instanceof SynodError) reject(outcome);
+        else if (outcome.type === "refused") reject(new SynodError(outcome.code));
+        else if (outcome.type === "denied") reject(new AuthError(outcome.reason));
+        else resolve(outcome as ResultOf<C>);
+      });
+    });
+  }
+
+  read<Q extends Query>(query: Q, consistency: Consistency = "linearizable"): Promise<AnswerTo<Q>> {
+    if (this.identity.checkQuery(query) === null) return this.#read(query, consistency);
+    // This member may not have applied the grant yet.
+    const caughtUp = consistency === "local" ? Promise.resolve() : this.member.catchUp();
+    return caughtUp.then(() => {
+      const reason = this.identity.checkQuery(query);
+      if (reason !== null) throw new AuthError(reason);
+      return this.#read(query, consistency);
+    });
+  }
+
+  /** Checks the rights again, because the read may have waited for entries that revoke them. */
+  #read<Q extends Query>(query: Q, consistency: Consistency): Promise<AnswerTo<Q>> {
+    return new Promise((resolve, reject) => {
+      const done = (outcome: QueryResult | SynodError): void => {
+        if (outcome instanceof SynodError) return reject(outcome);
+        const reason = this.identity.checkResult(query, outcome);
+        if (reason === null) resolve(outcome as AnswerTo<Q>);
+        else reject(new AuthError(reason));
+      };
+      this.service.read(query, consistency, done, this.job);
+    });
+  }
+
+  watch(request: WatchRequest, reader: WatchReader): Watch {
+    const guarded: Pick<Service, "watch"> = {
+      watch: (...watch) => this.member.watches.watch(this.service, this.identity, ...watch),
+    };
+    return chargedWatch(this.call.account, guarded, request, reader);
+  }
+
+  /** Reserves memory for a large response until it is sent. Throws if there is none left. */
+  reserve(bytes: number): void {
+    if (this.#closed) throw canceled();
+    if (!this.call.account.admits(bytes))
+      throw new EtcdError(
+        Code.resourceExhausted,
+        "The member has no memory left for a response of this size. Read the range in pages, with a limit.",
+      );
+    this.#reservedBytes += bytes;
+    this.call.account.charge(bytes);
+  }
+
+  /** Releases what `reserve` took. */
+  release(): void {
+    this.call.account.charge(-this.#reservedBytes);
+    this.#reservedBytes = 0;
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.job.end();
+    this.release();
+    this.#ending?.abort(canceled());
+  }
+}
+
+function canceled(): EtcdError {
+  return new EtcdError(Code.canceled, "context canceled");
+}

@@ -1,0 +1,158 @@
+import Long from "long";
+import type { Service } from "../../api/service.ts";
+import type { MemberStatus } from "../../api/types.ts";
+import { ALL_KEYS } from "../../state/key-range.ts";
+import { getQuery } from "../../state/queries.ts";
+import { type AuthState, NO_USERS } from "./users/identity.ts";
+import { Passwords } from "./users/passwords.ts";
+import { WatchGuard } from "./users/watch-guard.ts";
+import { hasCode } from "./errors.ts";
+import { LeaderMonitor } from "./leader-monitor.ts";
+import { shortId } from "./proto/integers.ts";
+import { WriteSession } from "./write-session.ts";
+
+/** The etcd release whose API we implement. Kubernetes and Patroni use it to decide which features to enable. */
+export const ETCD_VERSION = "3.6.8";
+
+/** What etcd's API needs from the member's process. */
+export interface EtcdHost {
+  /** This service does not check access rules. Data requests must go through their call's `CallContext`. */
+  readonly service: Service;
+  /** The revision that this member has applied. */
+  revision(): number;
+  /** Whether this member has yet to restore its snapshot or replay its log. */
+  replaying(): boolean;
+  /** The oldest revision that this member can read. */
+  compactRevision(): number;
+  /** The users and tokens that this member has applied. Undefined until it has a state. */
+  auth(): AuthState | undefined;
+  memory(): { readonly usedBytes: number; readonly quotaBytes: number };
+  /** The URL at which a member serves etcd's API, or null if that is unknown. Never rejects. */
+  clientUrl(member: MemberStatus): Promise<string | null>;
+  /** Reports a bug. */
+  onFault(error: unknown, method: string): void;
+  /** How often idle watches get a progress notification, in milliseconds. */
+  readonly progressMs: number;
+  /** How long an ordinary election may take now, in milliseconds. */
+  electionMs(): number;
+}
+
+export interface ResponseHeader {
+  readonly cluster_id: Long;
+  readonly member_id: Long;
+  readonly revision: number;
+  readonly raft_term: number;
+}
+
+/** This member as etcd's clients see it. All calls share it. */
+export class EtcdMember {
+  readonly host: EtcdHost;
+  readonly id: Long;
+  readonly passwords = new Passwords();
+  readonly watches: WatchGuard = new WatchGuard(this);
+  readonly leaderMonitor: LeaderMonitor;
+  readonly #unfollow: () => void;
+  /** The number of snapshots and hashes in progress. */
+  exports = 0;
+  /** Whether `catchUp` has succeeded since the member started. Until then, its state can be hours old. */
+  hasCaughtUp = false;
+  #cluster = Long.UZERO;
+  #term = 0;
+  #hasLeader = false;
+  #stale = true;
+  #session: WriteSession | null = null;
+  #reportedRevision = 0;
+  #header: ResponseHeader | null = null;
+
+  constructor(host: EtcdHost) {
+    this.host = host;
+    this.id = shortId(host.service.identity().id);
+    this.leaderMonitor = new LeaderMonitor(this, () => host.electionMs());
+    this.#unfollow = host.service.events(() => (this.#stale = true));
+  }
+
+  close(): void {
+    this.#unfollow();
+    this.watches.close();
+    this.leaderMonitor.close();
+  }
+
+  get auth(): AuthState {
+    return this.host.auth() ?? NO_USERS;
+  }
+
+  get hasLeader(): boolean {
+    this.#refresh();
+    return this.#hasLeader;
+  }
+
+  /** The newest revision that this member has applied or reported to a client. */
+  get revision(): number {
+    return Math.max(this.#reportedRevision, this.host.revision());
+  }
+
+  /**
+   * A follower acknowledges a write when the leader does, which can be before it has applied the write itself. etcd's
+   * clients expect that a member never falls behind its own responses.
+   */
+  get lagsOwnResponses(): boolean {
+    return this.#reportedRevision > this.host.revision();
+  }
+
+  /** The header of a response that reports `revision` to a client. Equal headers in a row are the same object. */
+  header(revision = this.revision): ResponseHeader {
+    this.#refresh();
+    if (revision > this.#reportedRevision) this.#reportedRevision = revision;
+    if (this.#header?.revision !== revision)
+      this.#header = { cluster_id: this.#cluster, member_id: this.id, revision, raft_term: this.#term };
+    return this.#header;
+  }
+
+  /** Resolves once this member has applied every write acknowledged before this call. Fails the same way as a read. */
+  catchUp(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.host.service.read(getQuery(ALL_KEYS.start), "linearizable", (outcome) => {
+        if (outcome instanceof Error) return reject(outcome);
+        this.hasCaughtUp = true;
+        resolve();
+      });
+    });
+  }
+
+  /** Resolves once this member has replayed its log. Fails the same way as a local read. */
+  replayed(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.host.service.read(getQuery(ALL_KEYS.start), "local", (outcome) =>
+        outcome instanceof Error ? reject(outcome) : resolve(),
+      );
+    });
+  }
+
+  /** Like `catchUp`, but a member without a quorum makes do with the state that it has. */
+  async catchUpIfPossible(): Promise<void> {
+    if (this.leaderMonitor.isCutOff) return;
+    try {
+      await this.catchUp();
+    } catch (error) {
+      if (!hasCode(error, "SYNOD_ERR_NO_LEADER") && !hasCode(error, "SYNOD_ERR_TIMEOUT")) throw error;
+    }
+  }
+
+  /** The session for the next write. */
+  session(): WriteSession {
+    if (this.#session === null || this.#session.retired) this.#session = new WriteSession(this.host.service);
+    return this.#session;
+  }
+
+  #refresh(): void {
+    if (!this.#stale) return;
+    const { cluster, leader, ballot } = this.host.service.leaderNews();
+    this.#header = null;
+    this.#hasLeader = leader !== null;
+    this.#stale = !this.#hasLeader;
+    if (cluster !== null) this.#cluster = shortId(cluster);
+    // The ballot of a failed campaign does not count as a term: clients distrust members that report a lower term than
+    // another did.
+    if (this.#hasLeader) this.#term = Math.max(this.#term, ballot.round);
+  }
+}

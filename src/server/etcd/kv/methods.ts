@@ -1,0 +1,90 @@
+import type Long from "long";
+import { NO_RETRY } from "../../../state/commands.ts";
+import { MAX_KEY_BYTES } from "../../../state/limits.ts";
+import { NO_LEASE, type RangeResult } from "../../../state/records.ts";
+import type { Operation, OperationResult } from "../../../state/transactions/transaction.ts";
+import { type Method, unary } from "../method.ts";
+import { toCount } from "../proto/integers.ts";
+import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "../proto/kv.ts";
+import type { CallContext } from "../call-context.ts";
+import { isReadOnly, runReadOnly } from "./read-only.ts";
+import { type RangeOperation, toDelete, toPut, toRange, toTransaction } from "./requests.ts";
+import { responseOfAnySize } from "./responses.ts";
+import { only, transact } from "./transact.ts";
+import { isCutShort, readWholeRange } from "./whole-range.ts";
+
+export const KV_METHODS: readonly Method[] = [
+  unary(["etcdserverpb.KV/Range", "kv/range", "RangeRequest", "RangeResponse"], range),
+  unary(["etcdserverpb.KV/Put", "kv/put", "PutRequest", "PutResponse"], put),
+  unary(["etcdserverpb.KV/DeleteRange", "kv/deleterange", "DeleteRangeRequest", "DeleteRangeResponse"], deleteRange),
+  unary(["etcdserverpb.KV/Txn", "kv/txn", "TxnRequest", "TxnResponse"], txn),
+  unary(["etcdserverpb.KV/Compact", "kv/compaction", "CompactionRequest", "HeaderResponse"], compact),
+];
+
+async function range(request: RangeRequest, context: CallContext): Promise<object> {
+  const query = toRange(request);
+  context.job.keepSeat();
+  let result = await (request.serializable ? readSerializable(context, query) : context.read(query));
+  if (isCutShort(query, result)) {
+    const revision = query.revision === 0 ? result.revision : query.revision;
+    result = { ...result, ...(await readWholeRange(context, { ...query, revision }, result.items)) };
+  }
+  return responseOfAnySize(context.job, context.member.header(result.revision), query, result);
+}
+
+/** Works without a quorum. If there is a quorum, the read sees every write that this member has acknowledged. */
+function readSerializable(
+  context: CallContext,
+  query: RangeOperation,
+): Promise<RangeResult & { readonly type: "range" }> {
+  const { lagsOwnResponses, hasLeader } = context.member;
+  if (!lagsOwnResponses || !hasLeader) return context.read(query, "local");
+  return context.read(query).catch(() => context.read(query, "local"));
+}
+
+async function put(request: PutRequest, context: CallContext): Promise<object> {
+  const operation = toPut(request);
+  const { key, value, lease, returnPrevious } = operation;
+  if (value === null || lease !== NO_LEASE || returnPrevious || key.length > MAX_KEY_BYTES)
+    return run(context, operation);
+  // A plain put is cheaper than a transaction on every member.
+  const { revision } = await context.write({ type: "put", key, value, prevRevision: null, retry: NO_RETRY });
+  return { header: context.member.header(revision) };
+}
+
+function deleteRange(request: DeleteRangeRequest, context: CallContext): Promise<object> {
+  return run(context, toDelete(request));
+}
+
+async function run(context: CallContext, operation: Operation): Promise<object> {
+  context.job.keepSeat();
+  const { revision, results } = await transact(context, only(operation));
+  return responseOfAnySize(context.job, context.member.header(revision), operation, results[0] as OperationResult);
+}
+
+async function txn(request: TxnRequest, context: CallContext): Promise<object> {
+  const transaction = toTransaction(request);
+  context.job.keepSeat();
+  const result = await (isReadOnly(transaction)
+    ? runReadOnly(context, transaction, isSerializable(request))
+    : transact(context, transaction));
+  const header = context.member.header(result.revision);
+  return responseOfAnySize(
+    context.job,
+    header,
+    { ...transaction, type: "transaction" },
+    { ...result, type: "transaction" },
+  );
+}
+
+function isSerializable({ success, failure }: TxnRequest): boolean {
+  const operations = [...success, ...failure];
+  return operations.length > 0 && operations.every(({ request_range }) => request_range?.serializable === true);
+}
+
+async function compact(request: { readonly revision: Long }, context: CallContext): Promise<object> {
+  await context.write({ type: "compact", revision: toCount(request.revision), retry: NO_RETRY });
+  // The client's next watch on this member must find the history compacted.
+  await context.member.catchUp().catch(() => {});
+  return { header: context.member.header() };
+}

@@ -1,0 +1,194 @@
+import { type ServerResponse, STATUS_CODES } from "node:http";
+import type { Socket } from "node:net";
+import { parseInTurns } from "../../http/parse-in-turns.ts";
+import { LIMITS } from "../../../base/errors/limits.ts";
+import { type Call, type CallHandler, type CallListener, Code } from "../../grpc/call.ts";
+import type { CountedRequest } from "../../../base/ledger/http-messages.ts";
+import type { Account } from "../../../base/ledger/ledger.ts";
+import { laneOf, SMALL_REQUEST_BYTES } from "../../../base/scheduler/lane.ts";
+import { scheduler } from "../../../base/scheduler/scheduler.ts";
+import { finish } from "../../../state/steps.ts";
+import { EtcdError, etcdError } from "../errors.ts";
+import { MAX_MESSAGE_BYTES, type Method } from "../method.ts";
+import { JsonOutput } from "./json-output.ts";
+import { fromJson, JsonSplitter } from "./json.ts";
+
+/** The HTTP status for each gRPC code. */
+const HTTP_STATUS = [200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401];
+/** Base64 and field names make a request larger than its protobuf. */
+const MAX_JSON_LENGTH = 2 * MAX_MESSAGE_BYTES;
+/** A response is held twice while it is converted to JSON, and tiny records grow to four times their size. */
+const MAX_RESPONSE_BYTES = LIMITS.gatewayResponseBytes.value;
+/** As with gRPC, a response of this size is never refused. */
+const SMALL_RESPONSE_BYTES = 16 * 1024;
+const BASE64_GROWTH = 4 / 3;
+
+/** Adapts a JSON gateway request to the interface of a gRPC call. */
+export class GatewayCall implements Call {
+  readonly path: string;
+  readonly socket: Socket;
+  readonly account: Account;
+  readonly #method: Method;
+  readonly #request: CountedRequest;
+  readonly #response: ServerResponse;
+  readonly #splitter = new JsonSplitter();
+  readonly #output: JsonOutput;
+  #listener: CallListener | undefined;
+  #body: "open" | "ended" | "delivered" = "open";
+  #hasRequest = false;
+  #paused = false;
+  /** Whether further requests wait for the connection's next turn. */
+  #yields = false;
+  #over = false;
+
+  constructor(method: Method, request: CountedRequest, response: ServerResponse, account: Account) {
+    this.path = method.path;
+    this.socket = request.socket;
+    this.#method = method;
+    this.#request = request;
+    this.#response = response;
+    this.account = account;
+    this.#output = new JsonOutput(response, account, () => this.#listener?.drained());
+  }
+
+  start(handler: CallHandler): void {
+    this.#response.setHeader("content-type", "application/json");
+    const listener = handler(this);
+    this.#listener = listener;
+    this.#response.once("close", () => {
+      this.#over = true;
+      listener.closed();
+    });
+    // Node would replace bytes that are not UTF-8. `fromJson` refuses them.
+    this.#request.setEncoding("latin1");
+    this.#request.on("data", (text: string) => this.#read(text));
+    this.#request.once("end", () => {
+      this.#body = "ended";
+      this.#deliverAll();
+    });
+  }
+
+  get congested(): boolean {
+    return this.#output.congested;
+  }
+
+  metadata(name: string): string | undefined {
+    const value = this.#request.headers[name === "authorization" ? name : `grpc-metadata-${name}`];
+    return typeof value === "string" ? value : undefined;
+  }
+
+  send(...parts: Uint8Array[]): void {
+    if (this.#over) return;
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    if (bytes > MAX_RESPONSE_BYTES)
+      return this.end(Code.resourceExhausted, "The request was executed, but its response exceeds 16 MiB. Use gRPC.");
+    if (bytes > SMALL_RESPONSE_BYTES && !this.account.admits(bytes * BASE64_GROWTH))
+      return this.end(Code.unavailable, "The server had no memory for this response. Try again.");
+    if (this.#method.streams) return this.#output.write(this.#method.response, Buffer.concat(parts));
+    this.#stopReading();
+    this.#output.endWith(this.#method.response, Buffer.concat(parts));
+  }
+
+  /** Errors include the fields of both etcd 3.5 and 3.6, because each format has clients that rely on it. */
+  end(code: Code, message = ""): void {
+    if (this.#over) return;
+    if (code === Code.ok) return this.#finish("");
+    const status = HTTP_STATUS[code] ?? 500;
+    if (!this.#output.hasBegun) this.#response.statusCode = status;
+    const inStream = { code, message, grpc_code: code, http_code: status, http_status: STATUS_CODES[status] };
+    this.#finish(`${JSON.stringify(this.#method.streams ? { error: inStream } : { error: message, code, message })}\n`);
+  }
+
+  pause(): void {
+    this.#paused = true;
+    if (!this.#over) this.#request.pause();
+  }
+
+  resume(): void {
+    if (!this.#paused) return;
+    this.#paused = false;
+    if (!this.#yields) this.#request.resume();
+    // Deferred, because the listener may be in the middle of a message.
+    queueMicrotask(() => this.#deliverAll());
+  }
+
+  #finish(text: string): void {
+    this.#stopReading();
+    this.#output.end(text);
+  }
+
+  #stopReading(): void {
+    this.#over = true;
+    this.#splitter.rest();
+    this.#request.resume();
+  }
+
+  #read(text: string): void {
+    if (this.#over) return;
+    this.#splitter.push(text);
+    this.#deliverAll();
+    if (this.#splitter.length > MAX_JSON_LENGTH) this.#fail(etcdError("request is too large"));
+  }
+
+  /** Delivers requests, and then the end of the body, until the call is paused. */
+  #deliverAll(): void {
+    while (!this.#paused && !this.#yields && !this.#over) {
+      const { length } = this.#splitter;
+      if (length > (this.#hasRequest ? 0 : SMALL_REQUEST_BYTES) && !scheduler.hasTime())
+        return laneOf(this.socket).defer(this.#yield());
+      const json = this.#splitter.next() ?? this.#lastRequest();
+      if (json !== null) this.#deliver(json);
+      else if (this.#body === "ended") return this.#halfClose();
+      else return;
+    }
+  }
+
+  /** Reads nothing more until a later task calls the returned function. */
+  #yield(): () => void {
+    this.#yields = true;
+    this.#request.pause();
+    return () => {
+      this.#yields = false;
+      if (!this.#paused) this.#request.resume();
+      this.#deliverAll();
+    };
+  }
+
+  /** At the end of the body, text that is no object counts as a request too, and so does an empty body. */
+  #lastRequest(): string | null {
+    if (this.#body !== "ended") return null;
+    return this.#splitter.rest().trim() || (this.#hasRequest ? null : "{}");
+  }
+
+  #halfClose(): void {
+    this.#body = "delivered";
+    this.#listener?.halfClosed();
+  }
+
+  #deliver(json: string): void {
+    // Ignore trailing text. An error would wrongly imply that the first request was not executed.
+    if (this.#hasRequest && !this.#method.streams) return;
+    this.#hasRequest = true;
+    if (this.#method.streams)
+      this.#request.countOnly(json.length + this.#splitter.length + this.#request.readableLength);
+    const convert = (text: string): ReturnType<typeof fromJson> => fromJson(this.#method.request, text);
+    if (json.length <= SMALL_REQUEST_BYTES) return this.#handOver(finish(convert(json)));
+    const proceed = this.#yield();
+    parseInTurns(this.socket, json, convert, (outcome) =>
+      laneOf(this.socket).defer(() => {
+        this.#handOver(outcome);
+        proceed();
+      }),
+    );
+  }
+
+  #handOver(outcome: Buffer | Error): void {
+    if (this.#over) return;
+    if (outcome instanceof Error) this.#fail(outcome instanceof EtcdError ? outcome : etcdError("too many requests"));
+    else this.#listener?.message(outcome);
+  }
+
+  #fail({ code, message }: EtcdError): void {
+    this.end(code, message);
+  }
+}

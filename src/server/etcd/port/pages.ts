@@ -1,0 +1,72 @@
+import { ETCD_STORAGE_VERSION } from "../snapshot/records.ts";
+import { ETCD_VERSION, type EtcdMember } from "../etcd-member.ts";
+import { hasNoSpace } from "../maintenance.ts";
+
+export interface Page {
+  readonly status: number;
+  readonly type: string;
+  readonly text: string;
+}
+
+type PageHandler = (member: EtcdMember, query: URLSearchParams) => Promise<Page>;
+type Check = (typeof CHECKS)[number];
+
+const CHECKS = ["data_corruption", "serializable_read", "linearizable_read", "non_learner"] as const;
+const VERSIONS = { etcdserver: ETCD_VERSION, etcdcluster: ETCD_STORAGE_VERSION, storage: ETCD_STORAGE_VERSION };
+
+/** The pages that etcd serves besides its API, by path. None of them exposes stored data. */
+export const PAGES = new Map<string, PageHandler>([
+  ["/version", async () => json(200, VERSIONS)],
+  ["/health", health],
+  ...probePages("/livez", ["serializable_read"]),
+  ...probePages("/readyz", CHECKS),
+  ["/metrics", metrics],
+]);
+
+export function json(status: number, body: object): Page {
+  return { status, type: "application/json", text: JSON.stringify(body) };
+}
+
+async function health(member: EtcdMember, query: URLSearchParams): Promise<Page> {
+  const reason = findProblem(member, query);
+  return json(reason === "" ? 200 : 503, { health: String(reason === ""), reason });
+}
+
+function findProblem(member: EtcdMember, query: URLSearchParams): string {
+  if (hasNoSpace(member) && !query.getAll("exclude").includes("NOSPACE")) return "ALARM NOSPACE";
+  // Liveness probes ask in this way, for example those of kubeadm.
+  if (query.get("serializable") === "true") return "";
+  const { works, ready, reason } = member.host.service.health();
+  if (works && !member.hasLeader) return "RAFT NO LEADER";
+  return ready ? "" : `RANGE ERROR:${reason}`;
+}
+
+/** A probe's page, plus a subpage for each of its checks. */
+function probePages(path: string, checks: readonly Check[]): [string, PageHandler][] {
+  const single = checks.map((check): [string, PageHandler] => [`${path}/${check}`, probe([check])]);
+  return [[path, probe(checks)], ...single];
+}
+
+function probe(checks: readonly Check[]): PageHandler {
+  return async ({ host }, query) => {
+    const { ready, reason } = host.service.health();
+    const { fenced, role } = host.service.status();
+    const passes = {
+      // This is the check of /livez. A restart would bring back neither a quorum nor a disk.
+      serializable_read: true,
+      linearizable_read: ready,
+      data_corruption: fenced === null,
+      non_learner: role !== "learner",
+    };
+    const wanted = checks.filter((check) => !query.getAll("exclude").includes(check));
+    const lines = wanted.map((check) => (passes[check] ? `[+]${check} ok\n` : `[-]${check} failed: ${reason}\n`));
+    const type = "text/plain; charset=utf-8";
+    if (!wanted.every((check) => passes[check])) return { status: 503, type, text: lines.join("") };
+    return { status: 200, type, text: `${query.has("verbose") ? lines.join("") : ""}ok\n` };
+  };
+}
+
+async function metrics({ host }: EtcdMember): Promise<Page> {
+  const { contentType, text } = await host.service.metrics();
+  return { status: 200, type: contentType, text };
+}

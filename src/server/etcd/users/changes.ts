@@ -1,0 +1,62 @@
+import { Code } from "../../grpc/call.ts";
+import { byteStringOf } from "../../../state/key.ts";
+import { MAX_NAME_BYTES } from "../../../state/users/caller.ts";
+import { ACCESS_TYPES, type Permission, type UserChange } from "../../../state/users/user-change.ts";
+import { EtcdError } from "../errors.ts";
+import type {
+  GrantPermissionRequest,
+  PasswordRequest,
+  PermissionRange,
+  RoleRequest,
+  UserAddRequest,
+} from "../proto/auth.ts";
+import type { CallContext } from "../call-context.ts";
+import { AuthError } from "./auth-error.ts";
+
+/** Applies a change to users or roles, and returns the response. The member must have caught up. */
+export async function applyChange(context: CallContext, change: UserChange): Promise<object> {
+  const { member } = context;
+  if ("user" in change) checkName(change.user);
+  if ("role" in change) checkName(change.role);
+  await context.write({ type: "changeUsers", change });
+  // The client's next request to this member must see the change, even a serializable read.
+  await member.catchUp().catch(() => {});
+  return { header: member.header() };
+}
+
+export function checkName(name: string): void {
+  if (Buffer.byteLength(name) > MAX_NAME_BYTES)
+    throw new EtcdError(Code.invalidArgument, `A user or role name can have at most ${MAX_NAME_BYTES} bytes.`);
+}
+
+export async function addUser({ name, password, options }: UserAddRequest, context: CallContext): Promise<UserChange> {
+  checkName(name);
+  const passwordHash = options?.no_password === true ? "" : await context.member.passwords.hash(password, context);
+  return { kind: "addUser", user: name, passwordHash };
+}
+
+export async function changePassword({ name, password }: PasswordRequest, context: CallContext): Promise<UserChange> {
+  checkName(name);
+  // A client that sends a bcrypt hash leaves this field empty. That must not set an empty password.
+  if (password === "") throw new EtcdError(Code.invalidArgument, "The new password is empty. Send it unhashed.");
+  return {
+    kind: "changePassword",
+    user: name,
+    passwordHash: await context.member.passwords.hash(password, context),
+  };
+}
+
+export function grantPermission({ name, perm }: GrantPermissionRequest): UserChange {
+  if (perm === null) throw new AuthError("noPermission");
+  const access = ACCESS_TYPES[perm.permType];
+  if (access === undefined) throw new AuthError("invalidChange");
+  return { kind: "grantPermission", role: name, permission: toPermission(access, perm) };
+}
+
+export function revokePermission(request: RoleRequest & PermissionRange): UserChange {
+  return { kind: "revokePermission", role: request.role, permission: toPermission("readWrite", request) };
+}
+
+function toPermission(access: Permission["access"], range: PermissionRange): Permission {
+  return { access, start: byteStringOf(range.key), end: byteStringOf(range.range_end) };
+}

@@ -1,0 +1,143 @@
+import type { Caller, Need } from "./access-control.ts";
+import type { Service } from "../../api/service.ts";
+import type { ClientLoad } from "../../api/types.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { Lane } from "../../base/scheduler/lane.ts";
+import type { OwnerCounts } from "../../state/owners/owner-counts.ts";
+import type { AuditEntry, AuditLog } from "./audit-log.ts";
+import { type Authority, AuthorizedService } from "./authorized-service.ts";
+import type { Denial } from "../../security/access/authorize.ts";
+import type { LoadTable } from "./load-table.ts";
+import type { Policy } from "../../security/access/policy.ts";
+import { nameOf, type Principal } from "../../security/access/principal.ts";
+import { Rights } from "../../security/access/rights.ts";
+
+/** The state that all callers of one member share. */
+export interface CallerHost {
+  readonly service: Service;
+  readonly audit: AuditLog;
+  policy: Policy;
+  /** The callers that have a WebSocket, a watch or a stream open. */
+  readonly connected: Set<AdmittedCaller>;
+  /** The number of watches of each identity. */
+  readonly watches: OwnerCounts;
+  readonly load: LoadTable;
+}
+
+const MAX_LOGGED_KEY_BYTES = 128;
+/** A caller can have tens of thousands of watches, so ending them takes several turns (rule 26, bounded work). */
+const REVOCATIONS = new Lane("revocations");
+
+/** A principal, its current rights, and the open connections that must close when it loses a right. */
+export class AdmittedCaller implements Caller, Authority {
+  readonly principal: Principal;
+  readonly service: Service;
+  readonly identity: string | null;
+  readonly scope: string | null;
+  revocations = 0;
+  readonly #host: CallerHost;
+  readonly #address: string | undefined;
+  /** Its name in the table of load. */
+  readonly #client: string;
+  #ends: Set<() => void> | undefined;
+  #policy: Policy;
+  #rights: Rights;
+  /** The rights at the last `review`. */
+  #reviewed: Rights;
+
+  constructor(host: CallerHost, principal: Principal, address: string | undefined) {
+    this.principal = principal;
+    this.identity = principal.kind === "anonymous" ? null : nameOf(principal);
+    this.scope = "name" in principal ? nameOf(principal) : null;
+    this.#host = host;
+    this.#address = address;
+    this.#client = this.identity ?? (address === undefined ? "anonymous" : `address:${address}`);
+    this.#policy = host.policy;
+    this.#rights = host.policy.rightsOf(principal);
+    this.#reviewed = this.#rights;
+    this.service = new AuthorizedService(host.service, this);
+  }
+
+  get rights(): Rights {
+    if (this.#policy !== this.#host.policy) {
+      this.#policy = this.#host.policy;
+      this.#rights = this.#policy.rightsOf(this.principal);
+    }
+    return this.#rights;
+  }
+
+  require(need: Need, action: string): void {
+    const { rights } = this;
+    if (need === "client") {
+      if (rights.isEmpty) throw this.deny({ action });
+    } else if (need === "backup" ? rights.backup : rights.administer) {
+      this.record(action);
+    } else if (need === "backup" && this.scope !== null) {
+      throw this.deny({ action });
+    } else {
+      this.#host.audit.refused("forbidden", this.#entry(action));
+      throw new SynodError("SYNOD_ERR_UNAUTHORIZED");
+    }
+  }
+
+  get counters(): ReturnType<LoadTable["of"]> {
+    return this.#host.load.of(this.#client);
+  }
+
+  load(): readonly ClientLoad[] {
+    if (!this.rights.read.isAll) throw this.deny({ action: "see the load of other clients" });
+    return this.#host.load.all();
+  }
+
+  get watches(): OwnerCounts {
+    return this.#host.watches;
+  }
+
+  record(action: string): void {
+    this.#host.audit.privileged(this.#entry(action));
+  }
+
+  deny({ action, key }: Denial): SynodError {
+    const shown = key === undefined ? null : Buffer.from(key.subarray(0, MAX_LOGGED_KEY_BYTES)).toString();
+    const entry = this.#entry(shown === null ? action : `${action} ${JSON.stringify(shown)}`);
+    this.#host.audit.refused("forbidden", entry);
+    return new SynodError(
+      "SYNOD_ERR_FORBIDDEN",
+      `${entry.who} may not ${entry.what}. Nothing was changed. Check the cluster's access rules.`,
+    );
+  }
+
+  onRevoked(end: () => void): () => void {
+    const ends = (this.#ends ??= new Set());
+    if (ends.size === 0) this.#reviewed = this.rights;
+    ends.add(end);
+    this.#host.connected.add(this);
+    return () => {
+      ends.delete(end);
+      if (ends.size === 0 && ends === this.#ends) this.#host.connected.delete(this);
+    };
+  }
+
+  /**
+   * Closes the caller's open connections if its token has expired or a rule was removed. Adding a rule closes nothing.
+   */
+  review(nowMs: number): void {
+    const { principal } = this;
+    const isExpired = "expiresMs" in principal && principal.expiresMs <= nowMs;
+    this.#policy = this.#host.policy;
+    this.#rights = isExpired ? Rights.NONE : this.#policy.rightsOf(principal);
+    const isIntact = !this.#rights.isEmpty && this.#rights.keeps(this.#reviewed);
+    this.#reviewed = this.#rights;
+    if (isIntact) return;
+    this.#host.connected.delete(this);
+    this.revocations += 1;
+    const ends = this.#ends ?? [];
+    this.#ends = undefined;
+    // One callback can unregister others: closing a WebSocket also closes its watches.
+    REVOCATIONS.each(ends, (end) => end());
+  }
+
+  #entry(what: string): AuditEntry {
+    return { who: nameOf(this.principal), address: this.#address, what };
+  }
+}

@@ -1,0 +1,227 @@
+import { type Caller, revokedError } from "./access-control.ts";
+import type {
+  Backup,
+  Consistency,
+  LeaderInfo,
+  MemberIdentity,
+  Membership,
+  PeerAddress,
+  Query,
+  QueryResult,
+  Health,
+  Service,
+  ServiceEvent,
+  Status,
+  UnreachablePeer,
+  Watch,
+  WatchReader,
+  WatchRequest,
+  WriteOutcome,
+} from "../../api/service.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { MemberId } from "../../paxos/ids.ts";
+import type { Job } from "../../base/scheduler/job.ts";
+import { COMMANDS, hasIdempotencyKey, traitsOf } from "../../state/command-table.ts";
+import { decodeCommand } from "../../state/commands.ts";
+import { oneKey } from "../../state/key-range.ts";
+import type { OwnerCounts } from "../../state/owners/owner-counts.ts";
+import { encodeOwner } from "../../state/owners/owner.ts";
+import { withoutCaller } from "../../state/users/caller.ts";
+import type { BootstrapRecord } from "../../storage/interface.ts";
+import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from "../../security/access/authorize.ts";
+import type { LoadTable } from "./load-table.ts";
+import type { KeySet, Rights } from "../../security/access/rights.ts";
+
+/** What `AuthorizedService` needs to know about its caller. */
+export interface Authority extends Omit<Caller, "service" | "identity"> {
+  /** The rights at this moment. */
+  readonly rights: Rights;
+  /** How often the caller has lost a right. Its earlier watches get no more keys, although they end later. */
+  readonly revocations: number;
+  /** The name under which this caller owns leases, sessions and idempotency keys. Null if it has none. */
+  readonly scope: string | null;
+  /** The number of watches that each identity has on this member. */
+  readonly watches: OwnerCounts;
+  /** Where its requests are counted. */
+  readonly counters: ReturnType<LoadTable["of"]>;
+  /** Logs a denial and returns its error. */
+  deny(denial: Denial): SynodError;
+  /** Logs a privileged action that was allowed. */
+  record(action: string): void;
+}
+
+const EXPORT = "export all keys";
+const FOREIGN_LEASE: Denial = { action: "use a lease that another client has granted" };
+const FOREIGN_KEYS: Denial = { action: "read a lease that has keys outside its prefixes, or over 10,000 keys" };
+
+/**
+ * The member's `Service`, restricted to one caller's rights. Every API calls this, so no route has to check keys
+ * itself.
+ */
+export class AuthorizedService implements Service {
+  readonly #service: Service;
+  readonly #caller: Authority;
+  #owner: { readonly rights: Rights; readonly bytes: Uint8Array } | undefined;
+
+  constructor(service: Service, caller: Authority) {
+    this.#service = service;
+    this.#caller = caller;
+  }
+
+  write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
+    const { rights, counters } = this.#caller;
+    counters.writes += 1;
+    counters.writtenBytes += command.length;
+    if (rights.write.isAll) return this.#service.write(this.#owned(command), done);
+    const denial = authorizeCommand(rights, decodeCommand(withoutCaller(command)));
+    if (denial !== null) return done(this.#caller.deny(denial));
+    this.#service.write(this.#owned(command), (outcome) => {
+      const isForeign = "type" in outcome && outcome.type === "refused" && outcome.code === "SYNOD_ERR_FORBIDDEN";
+      done(isForeign ? this.#caller.deny(FOREIGN_LEASE) : outcome);
+    });
+  }
+
+  /** Puts the caller and its limits before a command, unless they cannot affect it. */
+  #owned(command: Uint8Array): Uint8Array {
+    const { scope: name, rights } = this.#caller;
+    const { write, maxLeases, quotas } = rights;
+    const traits = traitsOf(command);
+    const creates = traits === COMMANDS.grantLease || traits === COMMANDS.openSession || hasIdempotencyKey(command);
+    // The leader lets the transactions of different owners take turns.
+    const needsOwner = creates || traits === COMMANDS.transaction || !write.isAll || quotas.length > 0;
+    if (name === null || !needsOwner) return command;
+    if (this.#owner?.rights !== rights)
+      this.#owner = { rights, bytes: encodeOwner({ name, confined: !write.isAll, maxLeases, quotas }) };
+    return Buffer.concat([this.#owner.bytes, command]);
+  }
+
+  read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void {
+    const { rights, counters } = this.#caller;
+    counters.reads += 1;
+    const denial = rights.write.isAll ? null : authorizeQuery(rights, query);
+    if (denial !== null) return done(this.#caller.deny(denial));
+    if (query.type !== "lease" || rights.read.isAll) return this.#service.read(query, consistency, done, job);
+    this.#service.read(
+      query,
+      consistency,
+      (outcome) => {
+        const isForeign = !(outcome instanceof SynodError) && hasForeignKeys(outcome, rights.read);
+        done(isForeign ? this.#caller.deny(FOREIGN_KEYS) : outcome);
+      },
+      job,
+    );
+  }
+
+  watch(request: WatchRequest, reader: WatchReader): Watch {
+    const denial = authorizeRange(this.#caller.rights, "read", request);
+    if (denial !== null) throw this.#caller.deny(denial);
+    const { scope, rights, watches, counters, revocations } = this.#caller;
+    counters.watches += 1;
+    const name = scope ?? "";
+    if (rights.maxWatches !== null && watches.of(name) >= rights.maxWatches) throw new SynodError("SYNOD_ERR_QUOTA");
+    const watch = this.#service.watch(request, {
+      take: (batch) => this.#caller.revocations === revocations && reader.take(batch),
+      ended: (error) => {
+        forget();
+        reader.ended(error);
+      },
+    });
+    let open = true;
+    watches.add(name, 1);
+    const unsubscribe = this.#caller.onRevoked(() => {
+      close();
+      reader.ended(revokedError());
+    });
+    const forget = (): void => {
+      if (open) watches.add(name, -1);
+      open = false;
+      unsubscribe();
+    };
+    const close = (): void => {
+      forget();
+      watch.close();
+    };
+    return { from: watch.from, position: () => watch.position(), resume: () => watch.resume(), close };
+  }
+
+  /** Events are about members and leaders. They contain no keys. */
+  events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {
+    const stop = this.#service.events(listener, afterId);
+    const forget = this.#caller.onRevoked(stop);
+    return () => {
+      forget();
+      stop();
+    };
+  }
+
+  async backup(only?: "keyspace", consistency?: Consistency): Promise<Backup> {
+    if (only === "keyspace") return this.#export(consistency);
+    this.#caller.require("backup", "take a backup");
+    return this.#service.backup(only, consistency);
+  }
+
+  /** An export can take minutes, so the rights are checked again before each part. */
+  async #export(consistency: Consistency | undefined): Promise<Backup> {
+    const caller = this.#caller;
+    if (caller.rights.read.isAll) caller.record(EXPORT);
+    else caller.require("backup", EXPORT);
+    const backup = await this.#service.backup("keyspace", consistency);
+    const checkMemory = (): void => {
+      if (!caller.rights.read.isAll && !caller.rights.backup) throw caller.deny({ action: EXPORT });
+      backup.checkMemory();
+    };
+    // The bytes also contain the access rules and password hashes.
+    return { ...backup, bytes: [], checkMemory };
+  }
+
+  get membership(): Membership {
+    return {
+      members: () => this.#service.membership.members(),
+      add: async (newcomer, plan) => this.#withKey("add a member").membership.add(newcomer, plan),
+      promote: async (id, plan) => this.#withKey("promote a member").membership.promote(id, plan),
+      remove: async (id, plan) => this.#withKey("remove a member").membership.remove(id, plan),
+      transferLeadership: async (id) => this.#withKey("transfer leadership").membership.transferLeadership(id),
+    };
+  }
+
+  async bootstrap(bootstrap: BootstrapRecord, memberId: MemberId): Promise<void> {
+    return this.#withKey("bootstrap a member").bootstrap(bootstrap, memberId);
+  }
+
+  async probePeers(peers: readonly PeerAddress[]): Promise<readonly UnreachablePeer[]> {
+    return this.#withKey("move peers").probePeers(peers);
+  }
+
+  async reset(memberId: MemberId): Promise<void> {
+    return this.#withKey("reset a member").reset(memberId);
+  }
+
+  #withKey(action: string): Service {
+    this.#caller.require("clusterKey", action);
+    return this.#service;
+  }
+
+  status(): Status {
+    return this.#service.status();
+  }
+
+  identity(): MemberIdentity {
+    return this.#service.identity();
+  }
+
+  health(): Health {
+    return this.#service.health();
+  }
+
+  leaderNews(): LeaderInfo {
+    return this.#service.leaderNews();
+  }
+
+  metrics(): ReturnType<Service["metrics"]> {
+    return this.#service.metrics();
+  }
+}
+
+function hasForeignKeys(result: QueryResult, own: KeySet): boolean {
+  return result.type !== "lease" || result.more || !result.keys.every((key) => own.covers(oneKey(key)));
+}

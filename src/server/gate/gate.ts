@@ -1,0 +1,190 @@
+import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import { TLSSocket } from "node:tls";
+import type { Caller, AccessControl } from "./access-control.ts";
+import type { Service } from "../../api/service.ts";
+import { proveKeys, provenKey } from "../../security/cluster-key/call-proof.ts";
+import { channelId } from "../../security/cluster-key/channel-id.ts";
+import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
+import type { CertifiedKey } from "../../security/certificates/pem.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { OwnerCounts } from "../../state/owners/owner-counts.ts";
+import { AdmittedCaller, type CallerHost } from "./admitted-caller.ts";
+import { AuditLog, type AuditOutput } from "./audit-log.ts";
+import { LoadTable } from "./load-table.ts";
+import { Policy } from "../../security/access/policy.ts";
+import { nameOf, type Principal } from "../../security/access/principal.ts";
+import type { SecurityFiles } from "../../security/access/security-files.ts";
+import type { SecurityStatus } from "../../security/access/status.ts";
+
+export interface GateOptions extends AuditOutput {
+  readonly service: Service;
+  /** Null if the cluster has no key. */
+  readonly keys: KeyRing | null;
+  readonly files: SecurityFiles;
+  /** The wall clock, in milliseconds since 1970. */
+  readonly nowMs: () => number;
+}
+
+const ANONYMOUS: Principal = { kind: "anonymous" };
+const MAX_SHARED = 4096;
+
+/**
+ * The single entry point to a member. It identifies the caller and returns a `Service` with that caller's rights. It
+ * refuses with `SYNOD_ERR_TLS_REQUIRED`, `SYNOD_ERR_UNAUTHENTICATED` or `SYNOD_ERR_FORBIDDEN`.
+ */
+export class Gate implements AccessControl {
+  readonly files: SecurityFiles;
+  readonly #keys: KeyRing | null;
+  readonly #nowMs: () => number;
+  readonly #host: CallerHost;
+  /** Maps each connection whose caller proved that it holds a cluster key to that key's fingerprint. */
+  readonly #proven = new WeakMap<Socket, string>();
+  readonly #shared = new Map<string, Caller>();
+
+  constructor({ service, keys, files, nowMs, ...output }: GateOptions) {
+    this.files = files;
+    this.#keys = keys;
+    this.#nowMs = nowMs;
+    this.#host = {
+      service,
+      audit: new AuditLog(output),
+      policy: this.#loadPolicy(),
+      connected: new Set(),
+      watches: new OwnerCounts(),
+      load: new LoadTable(),
+    };
+    files.onChange(() => {
+      if (files.access === this.#host.policy.file) return;
+      this.#host.policy = this.#loadPolicy();
+      this.#shared.clear();
+      this.#review();
+    });
+  }
+
+  get clients(): SecurityStatus["clients"] {
+    return this.#host.policy.clients;
+  }
+
+  get certificate(): CertifiedKey | null {
+    return this.files.tls;
+  }
+
+  status(): SecurityStatus {
+    return { clients: this.clients, ...this.files.status(), lastPlainRequestMs: this.#host.audit.lastPlainMs };
+  }
+
+  /** Call this once a second. It ends the connections whose tokens have expired. */
+  tick(): void {
+    this.#host.audit.tick();
+    this.#review();
+    for (const { principal } of this.#host.connected) if (principal === ANONYMOUS) this.#countPlain();
+  }
+
+  admit(request: IncomingMessage): Caller | Promise<Caller> {
+    const { socket } = request;
+    const { authorization } = request.headers;
+    const address = socket.remoteAddress;
+    const fingerprint = this.#proven.get(socket);
+    if (fingerprint !== undefined) return this.#callerOf({ kind: "clusterKey", fingerprint }, address);
+    const encrypted = socket instanceof TLSSocket;
+    if (!encrypted || authorization === undefined || this.clients === "Open")
+      return this.#callerOf(this.#anonymous(encrypted, address), address);
+    const principal = this.#authenticate(request, address);
+    if (principal instanceof Promise) return principal.then((verified) => this.#callerOf(verified, address));
+    return this.#callerOf(principal, address);
+  }
+
+  /** The caller with a client certificate for this name. The API must have verified the certificate. */
+  forCommonName(name: string): Caller {
+    return this.#sharedCaller({ kind: "commonName", name });
+  }
+
+  forAnonymous({ encrypted }: { readonly encrypted: boolean }): Caller {
+    return this.#sharedCaller(this.#anonymous(encrypted, undefined));
+  }
+
+  /** Cached, because etcd's API asks for the caller of every request. */
+  #sharedCaller(principal: Principal): Caller {
+    const name = nameOf(principal);
+    const known = this.#shared.get(name);
+    if (known !== undefined) return known;
+    const caller = this.#callerOf(principal, undefined);
+    if (this.#shared.size >= MAX_SHARED) this.#shared.clear();
+    this.#shared.set(name, caller);
+    return caller;
+  }
+
+  #anonymous(encrypted: boolean, address: string | undefined): Principal {
+    if (this.clients === "Require")
+      this.#refuse(new SynodError(encrypted ? "SYNOD_ERR_UNAUTHENTICATED" : "SYNOD_ERR_TLS_REQUIRED"), address);
+    this.#countPlain();
+    return ANONYMOUS;
+  }
+
+  proveKey(socket: Socket, proof: string): string {
+    const channel = channelId(socket);
+    if (this.#keys !== null && channel !== null) {
+      const fingerprint = provenKey(this.#keys, "caller", channel, proof);
+      if (fingerprint !== null) {
+        this.#proven.set(socket, fingerprint);
+        return proveKeys(this.#keys, "member", channel);
+      }
+    }
+    const refusal = new SynodError("SYNOD_ERR_UNAUTHORIZED", "The proof matches no key of this member.");
+    return this.#refuse(refusal, socket.remoteAddress);
+  }
+
+  /** Logs and counts a link from somebody who did not prove to be a member. */
+  refusedLink(address: string | undefined, reason: string): void {
+    this.#host.audit.refused("unauthenticated", { who: "anonymous", address, what: `link refused: ${reason}` });
+  }
+
+  hasKey(socket: Socket): boolean {
+    return this.#proven.has(socket);
+  }
+
+  #authenticate(request: IncomingMessage, address: string | undefined): Principal | Promise<Principal> {
+    const refuse = (error: unknown): never => this.#refuse(error, address);
+    try {
+      const principal = this.#host.policy.authenticator.authenticate(tokenOf(request), address ?? "");
+      return principal instanceof Promise ? principal.catch(refuse) : principal;
+    } catch (error) {
+      return refuse(error);
+    }
+  }
+
+  #callerOf(principal: Principal, address: string | undefined): Caller {
+    const caller = new AdmittedCaller(this.#host, principal, address);
+    caller.require("client", "use this cluster");
+    return caller;
+  }
+
+  #refuse(error: unknown, address: string | undefined): never {
+    if (error instanceof SynodError) {
+      const reason = error.code === "SYNOD_ERR_TLS_REQUIRED" ? "plain" : "unauthenticated";
+      this.#host.audit.refused(reason, { who: "anonymous", address, what: error.message });
+    }
+    throw error;
+  }
+
+  #countPlain(): void {
+    if (this.clients === "Accept") this.#host.audit.servedPlain(this.#nowMs());
+  }
+
+  #loadPolicy(): Policy {
+    return new Policy(this.files.access, this.#keys, this.#nowMs);
+  }
+
+  #review(): void {
+    const nowMs = this.#nowMs();
+    for (const caller of this.#host.connected) caller.review(nowMs);
+  }
+}
+
+/** Refuses a repeated header: Node keeps the first one, and a proxy may have checked the other. */
+function tokenOf({ headersDistinct }: IncomingMessage): string {
+  const [header = "", second] = headersDistinct["authorization"] ?? [];
+  if (second === undefined && /^bearer /i.test(header)) return header.slice("bearer ".length);
+  throw new SynodError("SYNOD_ERR_UNAUTHENTICATED", 'Send exactly one header "Authorization: Bearer TOKEN".');
+}

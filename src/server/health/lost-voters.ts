@@ -1,0 +1,25 @@
+import type { Status } from "../../api/types.ts";
+import { majorityOf } from "../../paxos/configuration.ts";
+
+/**
+ * If this member cannot reach a majority, returns a message that lists the unresponsive voters and says what to do.
+ * Otherwise returns null.
+ */
+export function explainLostVoters({
+  id,
+  configuration,
+  peers,
+}: Pick<Status, "id" | "configuration" | "peers">): string | null {
+  const { voters } = configuration;
+  const linked = new Set(peers.filter(({ link }) => link === "up").map((peer) => peer.id));
+  const lost = voters.filter((voter) => voter.id !== id && !linked.has(voter.id));
+  if (voters.length - lost.length >= majorityOf(voters.length)) return null;
+  const places = lost.map((voter) => {
+    const address = peers.find((peer) => peer.id === voter.id)?.address ?? voter.address;
+    return `${voter.name} at ${address}`;
+  });
+  return (
+    `This member cannot reach a majority: there is no link to ${places.join(" and ")}. Start the members that are down. ` +
+    "If members have new addresses, run `synod member move` with the URLs of all members."
+  );
+}

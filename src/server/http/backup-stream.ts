@@ -1,0 +1,104 @@
+import type { ServerResponse } from "node:http";
+import { setTimeout as pause } from "node:timers/promises";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { type Lane, laneOf } from "../../base/scheduler/lane.ts";
+import type { Route } from "./routes.ts";
+import type { Service } from "../../api/service.ts";
+
+/** How long a client may take to read 64 KiB, and the whole backup. Meanwhile the member cannot free deleted data. */
+const CHUNK_MS = 15_000;
+const BACKUP_MS = 10 * 60_000;
+/** 32 MiB a second. A faster backup takes so much CPU time and disk bandwidth that it slows down writes. */
+const BYTES_PER_MS = (32 * 1024 * 1024) / 1_000;
+/** Timers fire late. The stream catches up by at most this much, so a stall never leads to a burst. */
+const CATCH_UP_MS = 10;
+
+/** All times are in milliseconds. */
+export interface BackupTimes {
+  readonly chunkMs: number;
+  readonly backupMs: number;
+}
+
+/** Serves `GET /v1/backup`, one request at a time. */
+export class BackupStream {
+  readonly #service: Service;
+  readonly #times: BackupTimes;
+  #running = false;
+
+  constructor(service: Service, times: BackupTimes = { chunkMs: CHUNK_MS, backupMs: BACKUP_MS }) {
+    this.#service = service;
+    this.#times = times;
+  }
+
+  route(): Route {
+    return {
+      method: "GET",
+      path: "/v1/backup",
+      access: "backup",
+      handler: async (request, reply) => {
+        if (this.#running)
+          throw new SynodError("SYNOD_ERR_BUSY", "This member is writing another backup. Try again when it is done.");
+        this.#running = true;
+        try {
+          const { bytes, release } = await this.#service.backup();
+          reply.hijack();
+          const forget = request.caller.onRevoked(() => reply.raw.destroy());
+          await this.#send(reply.raw, bytes[Symbol.iterator](), laneOf(request.socket))
+            .finally(release)
+            .finally(forget);
+        } finally {
+          this.#running = false;
+        }
+      },
+    };
+  }
+
+  /**
+   * If the client is too slow or the backup fails, the connection is dropped. The backup is then missing its trailer,
+   * so it cannot be mistaken for a complete one.
+   */
+  async #send(response: ServerResponse, parts: Iterator<Uint8Array>, lane: Lane): Promise<void> {
+    const { chunkMs, backupMs } = this.#times;
+    const cut = (): void => void response.destroy();
+    const end = setTimeout(cut, backupMs);
+    const chunk = setTimeout(cut, chunkMs);
+    response.writeHead(200, { "content-type": "application/octet-stream" });
+    try {
+      let dueMs = performance.now();
+      for (;;) {
+        const next = await lane.call(() => parts.next());
+        if (next.done === true) break;
+        const part = next.value;
+        chunk.refresh();
+        if (!(await written(response, part))) return;
+        const nowMs = performance.now();
+        dueMs = Math.max(dueMs, nowMs - CATCH_UP_MS) + part.length / BYTES_PER_MS;
+        if (dueMs > nowMs) await pause(dueMs - nowMs);
+      }
+      response.end();
+    } catch (error) {
+      response.destroy();
+      throw error;
+    } finally {
+      parts.return?.();
+      clearTimeout(end);
+      clearTimeout(chunk);
+    }
+  }
+}
+
+/**
+ * Resolves once the operating system has accepted the bytes, so the buffer can be reused. Resolves with false if they
+ * cannot be written.
+ */
+function written(response: ServerResponse, bytes: Uint8Array): Promise<boolean> {
+  if (response.destroyed) return Promise.resolve(false);
+  return new Promise((resolve) => {
+    const closed = (): void => resolve(false);
+    response.once("close", closed);
+    response.write(bytes, (error) => {
+      response.off("close", closed);
+      resolve(error === null || error === undefined);
+    });
+  });
+}

@@ -1,0 +1,71 @@
+import type { ChangeBatch, HistoryPosition } from "../../api/watch-types.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { Account } from "../../base/ledger/ledger.ts";
+import type { Service, Watch, WatchReader, WatchRequest } from "../../api/service.ts";
+
+/** A watch on a range of its own, with its entry in the index. test/base/ledger/watch-cost.process.test.ts measures it. */
+const WATCH_BYTES = 3_840;
+/** The watch has its keys, the name of its group has them too, and the index may need the key after them. */
+const COPIES_OF_KEYS = 3;
+
+const NO_ROOM = "This member has no memory for more watches. Watch a common prefix, or give the members more memory.";
+
+/** Like `Service.watch`, and `account` pays until the watch ends. Throws `SYNOD_ERR_BUSY` if there is no room. */
+export function chargedWatch(
+  account: Account,
+  service: Pick<Service, "watch">,
+  request: WatchRequest,
+  reader: WatchReader,
+): Watch {
+  const bytes = WATCH_BYTES + COPIES_OF_KEYS * (request.start.length + request.end.length);
+  if (!account.mayKeep(bytes)) throw new SynodError("SYNOD_ERR_BUSY", NO_ROOM);
+  // Copy the keys, or the watch would keep the whole network buffer alive.
+  const keys = { start: new Uint8Array(request.start), end: new Uint8Array(request.end) };
+  return new ChargedWatch(account, bytes, reader, (own) => service.watch({ ...request, ...keys }, own));
+}
+
+class ChargedWatch implements Watch, WatchReader {
+  readonly #account: Account;
+  readonly #reader: WatchReader;
+  readonly #watch: Watch;
+  #bytes: number;
+
+  constructor(account: Account, bytes: number, reader: WatchReader, begin: (reader: WatchReader) => Watch) {
+    this.#account = account;
+    this.#bytes = bytes;
+    this.#reader = reader;
+    this.#watch = begin(this);
+    account.keep(bytes);
+  }
+
+  get from(): HistoryPosition {
+    return this.#watch.from;
+  }
+
+  position(): HistoryPosition {
+    return this.#watch.position();
+  }
+
+  resume(): void {
+    this.#watch.resume();
+  }
+
+  close(): void {
+    this.#release();
+    this.#watch.close();
+  }
+
+  take(batch: ChangeBatch): boolean {
+    return this.#reader.take(batch);
+  }
+
+  ended(error: SynodError): void {
+    this.#release();
+    this.#reader.ended(error);
+  }
+
+  #release(): void {
+    this.#account.keep(-this.#bytes);
+    this.#bytes = 0;
+  }
+}

@@ -1,0 +1,54 @@
+import { LIMITS } from "../../base/errors/limits.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { EventStream } from "./event-stream.ts";
+import { parseInteger } from "./request-fields.ts";
+import type { Route } from "./routes.ts";
+
+const MAX_STREAMS = LIMITS.eventStreams.value;
+
+/** The open `GET /v1/events` streams. A single timer sends the heartbeats for all of them. */
+export class EventRoutes {
+  readonly #streams = new Set<EventStream>();
+  readonly #heartbeat: NodeJS.Timeout;
+
+  constructor(heartbeatMs: number) {
+    this.#heartbeat = setInterval(() => this.#beat(), heartbeatMs).unref();
+  }
+
+  get count(): number {
+    return this.#streams.size;
+  }
+
+  route(): Route {
+    return {
+      method: "GET",
+      path: "/v1/events",
+      access: "client",
+      handler: (request, reply) => {
+        const lastSeen = request.headers["last-event-id"];
+        const afterId = lastSeen === undefined ? undefined : parseInteger(String(lastSeen), "Last-Event-ID");
+        if (this.#streams.size >= MAX_STREAMS) {
+          throw new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_STREAMS} event streams.`);
+        }
+        reply.hijack();
+        const onEnd = (stream: EventStream): void => void this.#streams.delete(stream);
+        const stream = new EventStream(reply.raw, request.caller.service, afterId, onEnd);
+        this.#streams.add(stream);
+        reply.raw.once(
+          "close",
+          request.caller.onRevoked(() => stream.end()),
+        );
+      },
+    };
+  }
+
+  /** Ends every stream. */
+  close(): void {
+    clearInterval(this.#heartbeat);
+    for (const stream of this.#streams) stream.end();
+  }
+
+  #beat(): void {
+    for (const stream of this.#streams) stream.heartbeat();
+  }
+}

@@ -1,0 +1,50 @@
+import type { Duplex } from "node:stream";
+import type { FastifyError, FastifyReply } from "fastify";
+import { SynodError } from "../../base/errors/synod-error.ts";
+
+/** Responds with the error's status and JSON body. */
+export function sendError(reply: FastifyReply, error: SynodError): void {
+  const busy = error.code === "SYNOD_ERR_BUSY";
+  if (busy) void reply.header("retry-after", "1");
+  if (error.kind.status === 401) void reply.header("www-authenticate", "Bearer");
+  void reply.code(error.kind.status).type("application/json; charset=utf-8").send(JSON.stringify(error.toBody()));
+}
+
+/**
+ * Turns anything thrown, such as a fastify error, into a `SynodError`. Returns null for an error that is a bug in synod
+ * and must be logged.
+ */
+export function toSynodError(error: unknown): SynodError | null {
+  if (error instanceof SynodError) return error;
+  if (!(error instanceof Error)) return null;
+  const { statusCode, code, message } = error as FastifyError;
+  if (statusCode === undefined || statusCode >= 500) return null;
+  if (code === "FST_ERR_BAD_URL")
+    return new SynodError("SYNOD_ERR_BAD_REQUEST", "The path is not valid: it must be percent-encoded UTF-8.");
+  if (statusCode === 413) return new SynodError("SYNOD_ERR_BAD_REQUEST", "The body is too large.");
+  return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
+}
+
+/** Sends an error on a raw socket, for which there is no response object, and closes it. */
+export function refuseSocket(socket: Duplex, error: SynodError): void {
+  socket.end(rawErrorResponse(error), () => socket.destroy());
+}
+
+function rawErrorResponse(error: SynodError): string {
+  const body = JSON.stringify(error.toBody());
+  const { status } = error.kind;
+  return (
+    `HTTP/1.1 ${status} ${REASONS[status] ?? "Error"}\r\nContent-Type: application/json; charset=utf-8\r\n` +
+    `Content-Length: ${Buffer.byteLength(body)}\r\nConnection: close\r\n\r\n${body}`
+  );
+}
+
+const REASONS: Readonly<Record<number, string>> = {
+  400: "Bad Request",
+  401: "Unauthorized",
+  403: "Forbidden",
+  404: "Not Found",
+  421: "Misdirected Request",
+  426: "Upgrade Required",
+  503: "Service Unavailable",
+};

@@ -1,0 +1,71 @@
+import { isUtf8 } from "node:buffer";
+import type { FastifyInstance } from "fastify";
+import { leaseFromText } from "../../api/lease-text.ts";
+import type { Notation } from "../../api/transaction-request.ts";
+import { decodeBase64 } from "../../base/input/base64.ts";
+import { badRequest, type Check, isPlainObject, object, text, wrong } from "../../base/input/checks.ts";
+import { parseJsonInSteps } from "../../base/input/json.ts";
+import { SMALL_REQUEST_BYTES } from "../../base/scheduler/lane.ts";
+import { keyFromText } from "../../state/key.ts";
+import type { LeaseId } from "../../state/records.ts";
+import { finish, type Steps } from "../../state/steps.ts";
+import { parseInTurns } from "./parse-in-turns.ts";
+
+/**
+ * Makes `app` parse every body as JSON. Its content type may be anything, because `curl --data` labels it as a form. An
+ * empty body counts as none.
+ */
+export function acceptJsonBody(app: FastifyInstance): void {
+  ignoreContentType(app);
+  app.addContentTypeParser("*", { parseAs: "buffer" }, (request, body, done) => {
+    const parsed = (outcome: unknown): void => (outcome instanceof Error ? done(outcome) : done(null, outcome));
+    if (body.length <= SMALL_REQUEST_BYTES) parsed(finish(parseBody(body as Buffer)));
+    else parseInTurns(request.socket, body as Buffer, parseBody, parsed);
+  });
+}
+
+/** Returns the value of a body, or an error. */
+function* parseBody(body: Buffer): Steps<unknown> {
+  try {
+    if (!isUtf8(body)) throw badRequest('The body is not UTF-8. Write other bytes as {"base64": "…"}.');
+    return body.length === 0 ? undefined : yield* parseJsonInSteps(body.toString());
+  } catch (error) {
+    return error;
+  }
+}
+
+/** Routes all bodies to a single parser for `*`, including those with an invalid or missing content type. */
+export function ignoreContentType(app: FastifyInstance): void {
+  app.removeAllContentTypeParsers();
+  app.addHook("onRequest", (request, _reply, done) => {
+    delete request.raw.headers["content-type"];
+    done();
+  });
+}
+
+/** Checks a JSON body. A request without one counts as `{}`. */
+export function readBody<T>(body: unknown, check: Check<T>): T {
+  return check(body === undefined ? {} : body, "");
+}
+
+export const noFields = object({});
+
+const encoded = object<{ readonly base64: string }>({ base64: text }, ["base64"]);
+
+/** Text, or `{"base64": "…"}` for bytes that are not UTF-8. */
+const readBytes: Check<Uint8Array> = (value, path) => {
+  if (typeof value === "string") return keyFromText(value);
+  if (!isPlainObject(value)) throw wrong(path, 'must be a string, or {"base64": "…"}');
+  const bytes = decodeBase64(encoded(value, path).base64);
+  if (bytes === null) throw wrong(path, "is not valid base64");
+  return bytes;
+};
+
+/** A lease id in hexadecimal, the format used in responses. */
+export const readLeaseId: Check<LeaseId> = (value, path) => {
+  const id = typeof value === "string" ? leaseFromText(value) : null;
+  if (id === null) throw wrong(path, "must be a lease id: a string of up to 16 hex digits");
+  return id;
+};
+
+export const JSON_NOTATION: Notation = { bytes: readBytes, lease: readLeaseId };

@@ -1,0 +1,53 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { gzipSync } from "node:zlib";
+import type { FastifyReply, FastifyRequest } from "fastify";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { Route } from "./routes.ts";
+
+/** Where `src/page/build.mjs` writes its files, relative to the sources and to the compiled files. */
+const FOLDERS = ["../../../dist", "../.."].map((path) => join(import.meta.dirname, path));
+
+/** The page that teaches Paxos, and the slides of the talk about it. */
+export type PageFile = "page.html" | "talk.html";
+
+/** The page is self-contained and talks only to this server. Only its own presenter window may show it in a frame. */
+const HEADERS = {
+  "content-type": "text/html; charset=utf-8",
+  "content-encoding": "gzip",
+  "cache-control": "no-cache",
+  "content-security-policy":
+    "default-src 'none'; script-src 'unsafe-inline' blob:; style-src 'unsafe-inline'; img-src data:; font-src data:; frame-src 'self'; connect-src 'self'; frame-ancestors 'self'",
+  "x-content-type-options": "nosniff",
+};
+
+const pages = new Map<PageFile, Buffer>();
+
+function readPage(file: PageFile): Buffer {
+  for (const folder of FOLDERS) {
+    try {
+      return gzipSync(readFileSync(join(folder, file)));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+    }
+  }
+  throw new SynodError("SYNOD_ERR_NO_ROUTE", "The page was not built. `npm install` in a clone builds it.");
+}
+
+/** Returns a handler that sends the file. It throws `SYNOD_ERR_NO_ROUTE` if the file was not built. */
+export function sendPage(file: PageFile): (request: FastifyRequest, reply: FastifyReply) => FastifyReply {
+  return (_request, reply) => {
+    const page = pages.get(file) ?? readPage(file);
+    pages.set(file, page);
+    return reply.headers(HEADERS).send(page);
+  };
+}
+
+/** The page contains no cluster data, so it needs no authorization. */
+export const PAGE_ROUTE: Route = {
+  method: "GET",
+  path: "/",
+  access: "public",
+  head: true,
+  handler: sendPage("page.html"),
+};

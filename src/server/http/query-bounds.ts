@@ -1,0 +1,24 @@
+import { MAX_RANGE_LIMIT } from "../../api/protocol.ts";
+import { badRequest } from "../../base/input/checks.ts";
+import { isOneKey } from "../../state/key-range.ts";
+import { checkRange } from "../../state/transactions/check.ts";
+import type { Query, QueryResult } from "../../api/service.ts";
+
+/** Checks the bounds of a query. Throws `SYNOD_ERR_KEY_LENGTH`, or `SYNOD_ERR_BAD_REQUEST` for an invalid limit. */
+export function checkQuery(query: Query): void {
+  if (query.type !== "range") return;
+  checkRange(query);
+  if (isOneKey(query) || query.only === "count") return;
+  if (query.limit < 1 || query.limit > MAX_RANGE_LIMIT) throw badRequest(`limit must be from 1 to ${MAX_RANGE_LIMIT}.`);
+}
+
+/** The overhead of each item in a response, on top of its key and value. */
+const ITEM_BYTES = 64;
+
+/** The approximate size of the response to a query, in bytes. */
+export function answerBytes(result: QueryResult): number {
+  if (result.type === "range")
+    return result.items.reduce((sum, { key, value }) => sum + key.length + value.length + ITEM_BYTES, ITEM_BYTES);
+  if (result.type === "lease") return result.keys.reduce((sum, key) => sum + key.length, ITEM_BYTES);
+  return (1 + result.leases.length) * ITEM_BYTES;
+}

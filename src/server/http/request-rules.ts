@@ -1,0 +1,44 @@
+import type { IncomingMessage } from "node:http";
+import type { FastifyRequest } from "fastify";
+import { badRequest } from "../../base/input/checks.ts";
+
+/** Node keeps the first of each and drops the others, or joins them into a value that the client never sent. */
+const SINGLE_HEADERS = ["authorization", "host", "idempotency-key"];
+
+/** Each of these asks for a condition, a part or a lease. Ignoring it would write what the client did not ask for. */
+const UNSUPPORTED_HEADERS = [
+  "if-match",
+  "if-none-match",
+  "if-unmodified-since",
+  "content-range",
+  "synod-revision",
+  "synod-lease",
+];
+
+/** Throws `SYNOD_ERR_BAD_REQUEST` for headers that are ambiguous, or that change the meaning of a write. */
+export function checkHeaders({ method, headers, headersDistinct }: IncomingMessage): void {
+  for (const name of SINGLE_HEADERS)
+    if ((headersDistinct[name]?.length ?? 0) > 1) throw badRequest(`The request has more than one ${name} header.`);
+  if (method === "GET" || method === "HEAD") return;
+  for (const name of UNSUPPORTED_HEADERS) {
+    if (headers[name] !== undefined)
+      throw badRequest(
+        `The header ${name} is not supported. Use the parameters prevRevision and lease, or a transaction.`,
+      );
+  }
+  const { "content-encoding": content = "identity", "transfer-encoding": transfer = "chunked" } = headers;
+  if (content.toLowerCase() !== "identity" || transfer.toLowerCase() !== "chunked")
+    throw badRequest("The member does not decompress bodies. Leave out the header that names the encoding.");
+}
+
+export function hasBody({ headers }: IncomingMessage): boolean {
+  return Number(headers["content-length"] ?? 0) > 0 || headers["transfer-encoding"] !== undefined;
+}
+
+/** Throws `SYNOD_ERR_BAD_REQUEST` if a GET or DELETE has a body, because a condition in it would be ignored. */
+export function refuseBody({ method, raw, body }: FastifyRequest): void {
+  // Some clients send an empty body in chunks with each DELETE. Fastify does not read the body of a GET.
+  const isEmpty =
+    method === "DELETE" ? body === undefined || (Buffer.isBuffer(body) && body.length === 0) : !hasBody(raw);
+  if (!isEmpty) throw badRequest(`${method} takes no body. Pass everything as query parameters.`);
+}

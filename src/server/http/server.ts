@@ -1,0 +1,427 @@
+import type { IncomingMessage, RequestListener, Server, ServerOptions, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { TLSSocket } from "node:tls";
+import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
+import { PROOF_HEADER, PROOF_PATH } from "../../security/cluster-key/call-proof.ts";
+import { listenOptions } from "../../base/system/host-port.ts";
+import { CLIENT_PATH } from "../../api/protocol.ts";
+import { LIMITS } from "../../base/errors/limits.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { badRequest } from "../../base/input/checks.ts";
+import { createCountedServer } from "../../base/ledger/http-server.ts";
+import { CHUNK_BYTES, Ledger } from "../../base/ledger/ledger.ts";
+import { laneOf } from "../../base/scheduler/lane.ts";
+import { acceptTls } from "./accept-tls.ts";
+import { BackupStream, type BackupTimes } from "./backup-stream.ts";
+import { WebSocketEndpoint } from "./websocket-endpoint.ts";
+import { Connections } from "./connections.ts";
+import { EventRoutes } from "./event-routes.ts";
+import { type Caller, type AccessControl, openGate } from "../gate/access-control.ts";
+import { refuseSocket, sendError, toSynodError } from "./http-errors.ts";
+import { coordinationRoutes } from "./coordination-routes.ts";
+import { refuseWithoutRoom } from "./http-memory.ts";
+import { acceptAnyBody, kvRoutes } from "./kv-routes.ts";
+import { acceptJsonBody } from "./json-body.ts";
+import { statusRoutes, probeRoutes } from "./status-routes.ts";
+import { membershipRoutes } from "./membership-routes.ts";
+import { isCrossOrigin, splitTarget } from "./request-fields.ts";
+import { PAGE_ROUTE } from "./page.ts";
+import { hasBody } from "./request-rules.ts";
+import { addRoutes, type Route } from "./routes.ts";
+import type { Service } from "../../api/service.ts";
+import { WatchRoutes } from "./watch-routes.ts";
+import type { CertifiedKey } from "../../security/certificates/pem.ts";
+
+/** Methods that change nothing. Web pages of any origin may use them. */
+const READS: ReadonlySet<string> = new Set(["GET", "HEAD"]);
+const MAX_URL_PART_LENGTH = 8192;
+/** Node silently drops headers beyond its own limit, and an idempotency key could be among them. */
+const MAX_HEADERS = LIMITS.headers.value;
+/** Against clients that hold a connection without a request. Headers need a few round trips at most. */
+const DEFAULT_HEADERS_TIMEOUT_MS = 10_000;
+/**
+ * A connection is closed if the headers of its first request are still incomplete after this multiple of the header
+ * timeout. Connections that started sending HTTP right away have been timed out and closed by Node before then.
+ */
+const SILENT_FACTOR = 1.2;
+/** For receiving a whole request. The largest body takes 2 s at 20 Mbit/s. */
+const REQUEST_TIMEOUT_MS = 60_000;
+/** Above the minute after which many proxies close an idle connection, so that they close it first. */
+const KEEP_ALIVE_TIMEOUT_MS = 65_000;
+const DEFAULT_MAX_CONNECTIONS = 10_000;
+const DEFAULT_LEDGER_BYTES = 128 * 1024 * 1024;
+const TOO_MANY_CONNECTIONS =
+  "Clients have reached their connection limit on this member. The request was not executed. Ask another member, and close connections that you no longer need.";
+const NO_HTTPS = "This member has no certificate for clients. Use http://, or put tls.pem into its key folder.";
+/** For clients to close their connections. Open requests extend it; see `Api.close`. */
+const DEFAULT_CLOSE_GRACE_MS = 1000;
+/** Keeps an idle stream open through proxies. It waits for nothing. */
+const DEFAULT_EVENT_HEARTBEAT_MS = 15_000;
+/** A client has this long for its pong. The unsent replies ahead of the ping take 7 s at 20 Mbit/s. */
+const DEFAULT_CLIENT_PROBE_MS = 30_000;
+
+export interface ApiOptions {
+  /**
+   * Accepts the WebSocket handshakes of peers at `path`, and owns their sockets from then on. `close` destroys any that
+   * are still open. A connection is unauthenticated until `accept` calls `linked`.
+   */
+  readonly peers?: {
+    readonly path: string;
+    readonly accept: (request: IncomingMessage, socket: Duplex, head: Buffer, linked: () => void) => void;
+  };
+  /** If set, the port also accepts TLS. These credentials are used for peers until the gate has a certificate. */
+  readonly credentials?: CertifiedKey;
+  /** Called with errors that are bugs in synod. The client only gets `SYNOD_ERR_INTERNAL`. */
+  readonly onFault?: (error: unknown, request: { readonly method: string; readonly url: string }) => void;
+  /** Decides who may do what. If absent, everybody may do everything. */
+  readonly gate?: AccessControl;
+  /**
+   * The combined connection limit for clients, probes and peers. A member needs additional file descriptors for itself;
+   * see `connectionLimit`.
+   */
+  readonly maxConnections?: number;
+  /** Whether requests may address this member by the name in this `Host` header. If absent, every name is allowed. */
+  readonly allowsHost?: (header: string | undefined) => boolean;
+  /** Called whenever clients are refused or disconnected because of `maxConnections`. */
+  readonly onLimit?: () => void;
+  /** Counts and limits the memory that clients hold. */
+  readonly ledger?: Ledger;
+  /** How long `close` waits for outstanding responses. */
+  readonly closeGraceMs?: number;
+  readonly eventHeartbeatMs?: number;
+  readonly watchHeartbeatMs?: number;
+  readonly clientProbeMs?: number;
+  /** How long a client may take to read a backup. */
+  readonly backupTimes?: BackupTimes;
+  /** How long a connection may take to send the headers of its first request. */
+  readonly headersTimeoutMs?: number;
+}
+
+export interface Api {
+  readonly server: Server;
+  /** The table of all routes. */
+  readonly routes: readonly Route[];
+  /**
+   * Port 0 selects a free port, which the result reports. Rejects with the error from `net.Server`, for example
+   * EADDRINUSE.
+   */
+  listen(address: {
+    readonly host: string;
+    readonly port: number;
+  }): Promise<{ readonly host: string; readonly port: number }>;
+  /**
+   * Stops accepting requests, answers the outstanding ones, ends event streams and watches, and closes client
+   * connections (code 1001). Once `closeGraceMs` has passed and `answered` has resolved, it force-closes whatever is
+   * still open. Repeated calls return the same promise.
+   */
+  close(answered?: Promise<void>): Promise<void>;
+}
+
+/** The routes that take JSON bodies, by resource. To add a resource, write a similar routes file and list it here. */
+export function jsonRoutes(service: Service): readonly Route[] {
+  return [...statusRoutes(service), ...probeRoutes(service), ...membershipRoutes(service), ...coordinationRoutes()];
+}
+
+/** The HTTP and WebSocket API of one member. It serves nothing until `listen` is called. */
+export function createApi(service: Service, options: ApiOptions = {}): Api {
+  return new ApiServer(service, options);
+}
+
+class ApiServer implements Api {
+  readonly server: Server;
+  readonly routes: readonly Route[];
+  readonly #app: FastifyInstance;
+  readonly #options: ApiOptions;
+  readonly #gate: AccessControl;
+  readonly #gateway: WebSocketEndpoint;
+  readonly #streams: EventRoutes;
+  readonly #watches: WatchRoutes;
+  readonly #connections: Connections;
+  readonly #ledger: Ledger;
+  readonly #closeSilent: NodeJS.Timeout;
+  #closed: Promise<void> | null = null;
+
+  constructor(service: Service, options: ApiOptions) {
+    this.#options = options;
+    this.#gate = options.gate ?? openGate(service);
+    this.#ledger = options.ledger ?? new Ledger(DEFAULT_LEDGER_BYTES);
+    this.#gateway = new WebSocketEndpoint(this.#ledger, options.clientProbeMs ?? DEFAULT_CLIENT_PROBE_MS);
+    this.#streams = new EventRoutes(options.eventHeartbeatMs ?? DEFAULT_EVENT_HEARTBEAT_MS);
+    this.#watches = new WatchRoutes(options.watchHeartbeatMs);
+    this.#connections = new Connections(this.#ledger, options.maxConnections ?? DEFAULT_MAX_CONNECTIONS, () =>
+      options.onLimit?.(),
+    );
+    this.#app = this.#createApp();
+    this.server = this.#app.server;
+    const silentMs = this.#headersTimeoutMs * SILENT_FACTOR;
+    this.#closeSilent = setInterval(() => this.#connections.closeSilent(silentMs), silentMs / 10).unref();
+    this.server.on("connection", (socket: Socket) => this.#connections.add(socket));
+    this.server.on("upgrade", (request, socket, head) => this.#upgrade(request, socket, head));
+    this.#addHooks();
+    this.#addErrorHandlers();
+    this.routes = this.#addRoutes(service);
+  }
+
+  get #headersTimeoutMs(): number {
+    return this.#options.headersTimeoutMs ?? DEFAULT_HEADERS_TIMEOUT_MS;
+  }
+
+  #addRoutes(service: Service): readonly Route[] {
+    const streams = [
+      this.#streams.route(),
+      this.#watches.route(),
+      new BackupStream(service, this.#options.backupTimes).route(),
+    ];
+    const withValues = kvRoutes();
+    const withJson = [PAGE_ROUTE, this.#proofRoute(), ...jsonRoutes(service), ...streams];
+    void this.#app.register(async (scope) => {
+      acceptAnyBody(scope);
+      addRoutes(scope, withValues);
+    });
+    void this.#app.register(async (scope) => {
+      acceptJsonBody(scope);
+      addRoutes(scope, withJson);
+    });
+    return [...withValues, ...withJson];
+  }
+
+  /** Avoids fastify's own `listen`: for some host names it opens more servers, which would not handle WebSockets. */
+  async listen({
+    host,
+    port,
+  }: {
+    readonly host: string;
+    readonly port: number;
+  }): Promise<{ host: string; port: number }> {
+    await this.#app.ready();
+    await new Promise<void>((resolve, reject) => {
+      this.server.once("error", reject);
+      this.server.listen(listenOptions({ host, port }), () => {
+        this.server.off("error", reject);
+        resolve();
+      });
+    });
+    const address = this.server.address();
+    return { host, port: typeof address === "object" && address !== null ? address.port : port };
+  }
+
+  close(answered = Promise.resolve()): Promise<void> {
+    this.#closed ??= this.#close(answered);
+    return this.#closed;
+  }
+
+  async #close(answered: Promise<void>): Promise<void> {
+    const ended = new Promise<void>((resolve) => void this.server.close(() => resolve()));
+    this.#streams.close();
+    this.#watches.close();
+    this.#gateway.close();
+    this.server.closeIdleConnections();
+    const cutAll = (): void => void answered.then(() => this.#connections.closeAll());
+    const cut = setTimeout(cutAll, this.#options.closeGraceMs ?? DEFAULT_CLOSE_GRACE_MS);
+    await ended;
+    clearTimeout(cut);
+    clearInterval(this.#closeSilent);
+    await this.#app.close();
+  }
+
+  #proofRoute(): Route {
+    return {
+      method: "GET",
+      path: PROOF_PATH,
+      access: "public",
+      probe: true,
+      handler: ({ socket, headers }, reply) => {
+        const proof = this.#gate.proveKey(socket, String(headers[PROOF_HEADER]));
+        this.#ledger.of(socket).admit("clusterKey");
+        void reply.code(204).header(PROOF_HEADER, proof).send();
+      },
+    };
+  }
+
+  #createApp(): FastifyInstance {
+    return fastify({
+      logger: false,
+      exposeHeadRoutes: false,
+      return503OnClosing: false,
+      forceCloseConnections: false,
+      routerOptions: { maxParamLength: MAX_URL_PART_LENGTH, querystringParser: () => ({}) },
+      serverFactory: (handler) => {
+        const options = serverOptions(this.#headersTimeoutMs);
+        const server = createCountedServer(this.#ledger, options, (request, response) =>
+          this.#handle(request, response, handler),
+        );
+        const { credentials } = this.#options;
+        if (credentials !== undefined) {
+          acceptTls(server, credentials, {
+            certificate: () => this.#gate.certificate,
+            begins: (socket) => this.#connections.beginsTls(socket),
+            secured: (socket, secure) => this.#connections.secured(socket, secure),
+          });
+        }
+        return server;
+      },
+      clientErrorHandler: (error, socket) => this.#refuseConnection(error, socket),
+      frameworkErrors: (error, _request, reply) =>
+        sendError(reply, toSynodError(error) ?? new SynodError("SYNOD_ERR_INTERNAL")),
+    });
+  }
+
+  #handle(request: IncomingMessage, response: ServerResponse, handler: RequestListener): void {
+    const { socket } = request;
+    useOriginForm(request);
+    this.#connections.began(socket);
+    response.once("close", () => this.#connections.ended(socket));
+    handler(request, response);
+  }
+
+  #addHooks(): void {
+    this.#app.decorateRequest("caller");
+    this.#app.addHook("onRequest", (request, reply, done) => {
+      if (this.#closed !== null) {
+        void reply.header("connection", "close");
+        return done(new SynodError("SYNOD_ERR_STOPPING"));
+      }
+      const refusal = this.#refuseClient(request.raw, request.routeOptions.config.probe === true);
+      if (refusal !== null) {
+        void reply.header("connection", "close");
+        return done(refusal);
+      }
+      if (!READS.has(request.method) && isCrossOrigin(request.headers)) {
+        return done(badRequest("Web pages from another origin cannot make changes. Nothing was changed."));
+      }
+      this.#guard(request, reply, done);
+    });
+    refuseWithoutRoom(this.#app, this.#ledger);
+    this.#app.addHook("onSend", (_request, reply, payload, done) => {
+      if (this.#closed !== null) void reply.header("connection", "close");
+      done(null, payload);
+    });
+  }
+
+  /** Returns the reason for refusing a client request, or null to accept it. Not used for peers. */
+  #refuseClient({ socket, headers, rawHeaders, url }: IncomingMessage, isProbe: boolean): SynodError | null {
+    if (rawHeaders.length > 2 * MAX_HEADERS) return badRequest(`A request can have at most ${MAX_HEADERS} headers.`);
+    const lacksCertificate = socket instanceof TLSSocket && this.#gate.certificate === null;
+    if (lacksCertificate && url !== PROOF_PATH && !this.#gate.hasKey(socket)) return badRequest(NO_HTTPS);
+    if (isProbe) return null;
+    if (this.#options.allowsHost?.(headers.host) === false) return new SynodError("SYNOD_ERR_HOST_NAME");
+    if (this.#connections.refusesClients()) return new SynodError("SYNOD_ERR_BUSY", TOO_MANY_CONNECTIONS);
+    return null;
+  }
+
+  /** Refuses a request before its body is read. An unknown path needs an identity too. */
+  #guard(request: FastifyRequest, reply: FastifyReply, done: (error?: Error) => void): void {
+    const { access = "client" } = request.routeOptions.config;
+    if (access === "public") {
+      this.#connections.servesPublic(request.socket);
+      if (!hasBody(request.raw)) return done();
+      void reply.header("connection", "close");
+      return done(badRequest("This request takes no body."));
+    }
+    this.#admit(request.raw, (caller) => {
+      if (caller instanceof Error) {
+        void reply.header("connection", "close");
+        return done(caller);
+      }
+      request.caller = caller;
+      try {
+        if (access !== "client") caller.require(access, `${request.method} ${request.url.split("?", 1)[0]}`);
+      } catch (error) {
+        return done(error as Error);
+      }
+      done();
+    });
+  }
+
+  /** Calls `next` at once, unless a signature has to be verified. */
+  #admit(request: IncomingMessage, next: (outcome: Caller | Error) => void): void {
+    const admitted = (caller: Caller): void => {
+      // A stream that started now would miss the event that ends it.
+      if (this.#closed !== null || request.socket.destroyed) return next(new SynodError("SYNOD_ERR_STOPPING"));
+      if (caller.identity !== null) laneOf(request.socket).identify(caller.identity);
+      const hasRoom = this.#ledger.of(request.socket).admit(caller.identity);
+      next(hasRoom ? caller : new SynodError("SYNOD_ERR_BUSY", TOO_MANY_CONNECTIONS));
+    };
+    let caller;
+    try {
+      caller = this.#gate.admit(request);
+    } catch (error) {
+      return next(error as Error);
+    }
+    const refused = (error: Error): void => next(error);
+    if (caller instanceof Promise) void caller.then(admitted, refused);
+    else admitted(caller);
+  }
+
+  #addErrorHandlers(): void {
+    this.#app.setNotFoundHandler((_request, reply) => sendError(reply, new SynodError("SYNOD_ERR_NO_ROUTE")));
+    this.#app.setErrorHandler((thrown, request, reply) => {
+      const error = toSynodError(thrown);
+      if (error === null) this.#options.onFault?.(thrown, { method: request.method, url: request.url });
+      sendError(reply, error ?? new SynodError("SYNOD_ERR_INTERNAL"));
+    });
+  }
+
+  #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void {
+    socket.on("error", () => socket.destroy());
+    this.#connections.began(request.socket);
+    useOriginForm(request);
+    const path = (request.url ?? "").split("?", 1)[0];
+    if (this.#closed !== null) return refuseSocket(socket, new SynodError("SYNOD_ERR_STOPPING"));
+    if (isCrossOrigin(request.headers))
+      return refuseSocket(socket, badRequest("Web pages from another origin cannot connect."));
+    if (path === CLIENT_PATH) {
+      if (request.url !== path) return refuseSocket(socket, badRequest(`${path} takes no query parameters.`));
+      const refusal = this.#refuseClient(request, false);
+      if (refusal !== null) return refuseSocket(socket, refusal);
+      return this.#admit(request, (caller) => {
+        if (caller instanceof Error) refuseSocket(socket, toSynodError(caller) ?? new SynodError("SYNOD_ERR_INTERNAL"));
+        else this.#gateway.accept(request, socket, head, caller);
+      });
+    }
+    const { peers } = this.#options;
+    // Peers may address this member by a name that it does not know. Browsers always send an origin here, and peers
+    // never do.
+    if (peers !== undefined && path === peers.path && request.headers.origin === undefined) {
+      const account = this.#ledger.of(request.socket);
+      const count = (bytes: Buffer): void => account.charge(bytes.length + CHUNK_BYTES);
+      return peers.accept(request, socket.prependListener("data", count), head, () => {
+        socket.off("data", count);
+        account.close();
+      });
+    }
+    refuseSocket(socket, new SynodError("SYNOD_ERR_NO_ROUTE"));
+  }
+
+  /**
+   * Sends an error on a connection that sent invalid HTTP or headers that are too large, or that was too slow. If the
+   * connection had a valid request before, it is closed without a response, because the client could mistake the error
+   * for the response to that request.
+   */
+  #refuseConnection(error: NodeJS.ErrnoException, socket: Socket): void {
+    if (error.code === "ECONNRESET" || !socket.writable || !this.#connections.isSilent(socket))
+      return void socket.destroy();
+    refuseSocket(socket, badRequest(`The request is not valid HTTP: ${error.message}.`));
+  }
+}
+
+/** Rewrites a request whose target is a whole URL to the usual form, with the host in the `Host` header. */
+function useOriginForm(request: IncomingMessage): void {
+  const { path, host } = splitTarget(request.url ?? "");
+  if (host === null) return;
+  request.url = path;
+  request.headers.host = host;
+}
+
+/** Only WebSocket handshakes count as upgrades. Tools that offer h2c, for example, get a response over HTTP/1.1. */
+function serverOptions(headersTimeoutMs: number): ServerOptions {
+  return {
+    headersTimeout: headersTimeoutMs,
+    // By default Node checks only every 30 s, so a shorter timeout would not fire on time.
+    connectionsCheckingInterval: headersTimeoutMs / 10,
+    requestTimeout: REQUEST_TIMEOUT_MS,
+    keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
+    shouldUpgradeCallback: (request) => request.headers.upgrade?.toLowerCase() === "websocket",
+  };
+}

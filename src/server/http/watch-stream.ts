@@ -1,0 +1,76 @@
+import type { ServerResponse } from "node:http";
+import type { ChangeBatch, HistoryPosition } from "../../api/watch-types.ts";
+import type { SynodError } from "../../base/errors/synod-error.ts";
+import type { Account } from "../../base/ledger/ledger.ts";
+import { chargedWatch } from "./charged-watch.ts";
+import type { Service, Watch, WatchReader, WatchRequest } from "../../api/service.ts";
+import { encodeBatch, errorText, progressText, type WatchFormat } from "./watch-documents.ts";
+
+/** The watch pauses while more than this many bytes are unsent. */
+const MAX_UNSENT_BYTES = 64 * 1024;
+
+export interface WatchStreamOptions extends WatchRequest {
+  readonly format: WatchFormat;
+  readonly previous: boolean;
+}
+
+/** One response to `GET /v1/watch`. Its last document has the code of the error that ended the watch. */
+export class WatchStream implements WatchReader {
+  readonly #response: ServerResponse;
+  readonly #options: WatchStreamOptions;
+  readonly #watch: Watch;
+  #next: HistoryPosition;
+  /** Whether something was written since the last heartbeat. */
+  #isActive = true;
+
+  /** Throws a `SynodError`, and writes nothing, if the member refuses the watch. `onEnd` is called once. */
+  constructor(
+    response: ServerResponse,
+    account: Account,
+    service: Service,
+    options: WatchStreamOptions,
+    onEnd: () => void,
+  ) {
+    this.#response = response;
+    this.#options = options;
+    this.#watch = chargedWatch(account, service, options, this);
+    this.#next = this.#watch.from;
+    response.on("drain", () => this.#watch.resume());
+    response.once("close", () => {
+      this.#watch.close();
+      onEnd();
+    });
+  }
+
+  /** Sends the headers, and a first document with the watch's start position. */
+  begin(): void {
+    const type = this.#options.format === "lines" ? "application/x-ndjson" : "text/event-stream";
+    this.#response.writeHead(200, {
+      "content-type": `${type}; charset=utf-8`,
+      "cache-control": "no-store",
+      "x-accel-buffering": "no",
+    });
+    this.#response.write(progressText(this.#next, this.#options.format));
+  }
+
+  take(batch: ChangeBatch): boolean {
+    if (this.#response.writableLength > MAX_UNSENT_BYTES) return false;
+    this.#next = batch.next;
+    if (batch.changes.length === 0) return true;
+    this.#isActive = true;
+    const documents = encodeBatch(batch, this.#options.format, this.#options.previous);
+    this.#response.write(documents);
+    return true;
+  }
+
+  ended(error: SynodError): void {
+    this.#response.end(errorText(error.toBody(), this.#options.format));
+  }
+
+  /** After an idle interval, reports the store's revision. This also shows that the connection works. */
+  heartbeat(): void {
+    const isQuiet = !this.#isActive && this.#response.writableLength === 0;
+    if (isQuiet) this.#response.write(progressText(this.#next, this.#options.format));
+    this.#isActive = false;
+  }
+}

@@ -1,0 +1,113 @@
+import type { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
+import { WebSocketServer } from "ws";
+import { MAX_MESSAGE_BYTES } from "../../api/protocol.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { badRequest } from "../../base/input/checks.ts";
+import type { Ledger } from "../../base/ledger/ledger.ts";
+import { answerPings, BOUNDED_WEBSOCKET } from "../../base/ledger/websocket.ts";
+import { laneOf } from "../../base/scheduler/lane.ts";
+import { ClientLink, type LinkHost } from "./client-link.ts";
+import { type Caller, revokedError } from "../gate/access-control.ts";
+import { refuseSocket } from "./http-errors.ts";
+
+const MAX_LINK_WATCH_BYTES = 512 * 1024;
+/** The time budget per turn of the event loop for sending changes to watches (rule 26, bounded work). */
+const WATCHES_BUDGET_MS = 4;
+
+/**
+ * All client connections of a member. Replies that are ready in the same turn of the event loop, such as the replies
+ * for one slot, go out together at the end of that turn.
+ */
+export class WebSocketEndpoint implements LinkHost {
+  readonly #ledger: Ledger;
+  readonly #server = new WebSocketServer({
+    ...BOUNDED_WEBSOCKET,
+    noServer: true,
+    clientTracking: false,
+    perMessageDeflate: false,
+    maxPayload: MAX_MESSAGE_BYTES,
+  });
+  readonly #links = new Set<ClientLink>();
+  readonly #probe: NodeJS.Timeout;
+  #toFlush: ClientLink[] = [];
+  /** Links that have changes waiting to be sent to their watches. */
+  readonly #watching = new Set<ClientLink>();
+  #stopping = false;
+
+  constructor(ledger: Ledger, probeMs: number) {
+    this.#ledger = ledger;
+    this.#server.on("wsClientError", ({ message }, socket) => {
+      refuseSocket(socket, badRequest(`The WebSocket handshake is invalid: ${message}.`));
+    });
+    this.#probe = setInterval(() => this.#probeAll(), probeMs).unref();
+  }
+
+  get connections(): number {
+    return this.#links.size;
+  }
+
+  /** Accepts a client's WebSocket handshake. An invalid one gets an error response. */
+  accept(request: IncomingMessage, socket: Duplex, head: Buffer, caller: Caller): void {
+    this.#server.handleUpgrade(request, socket, head, (webSocket) => {
+      const link = new ClientLink(
+        webSocket,
+        this.#ledger.of(request.socket),
+        this,
+        caller.service,
+        laneOf(request.socket),
+      );
+      // Run before the WebSocket's own listener, which may complete a message with these bytes.
+      socket.prependListener("data", (bytes: Buffer) => link.received(bytes.length));
+      answerPings(webSocket);
+      this.#links.add(link);
+      webSocket.once(
+        "close",
+        caller.onRevoked(() => link.stop(revokedError())),
+      );
+      webSocket.once("close", () => this.#links.delete(link));
+    });
+  }
+
+  scheduleFlush(link: ClientLink): void {
+    if (this.#toFlush.length === 0) process.nextTick(() => this.#flush());
+    this.#toFlush.push(link);
+  }
+
+  scheduleWatches(link: ClientLink): void {
+    if (this.#watching.size === 0) process.nextTick(() => this.#flushWatches());
+    this.#watching.add(link);
+  }
+
+  get watchBytes(): number {
+    return Math.min(MAX_LINK_WATCH_BYTES, (this.#ledger.limit - this.#ledger.kept) / 2 / this.#links.size);
+  }
+
+  /** Refuses new requests, answers the outstanding ones, and closes each connection after its last response. */
+  close(): void {
+    if (this.#stopping) return;
+    this.#stopping = true;
+    clearInterval(this.#probe);
+    for (const link of this.#links) link.stop(new SynodError("SYNOD_ERR_STOPPING"));
+  }
+
+  #flush(): void {
+    const links = this.#toFlush;
+    this.#toFlush = [];
+    for (const link of links) link.flush();
+  }
+
+  #flushWatches(): void {
+    const untilMs = performance.now() + WATCHES_BUDGET_MS;
+    for (const link of this.#watching) {
+      this.#watching.delete(link);
+      link.flush();
+      if (performance.now() >= untilMs) break;
+    }
+    if (this.#watching.size > 0) setImmediate(() => this.#flushWatches());
+  }
+
+  #probeAll(): void {
+    for (const link of this.#links) link.probe();
+  }
+}

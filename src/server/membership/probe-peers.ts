@@ -1,0 +1,29 @@
+import type { PeerAddress, UnreachablePeer } from "../../api/types.ts";
+import type { Fetch } from "../../api/calls/http-call.ts";
+import { MemberClient } from "../../api/calls/member-client.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+
+/** For a peer's identity: four round trips and no sync. */
+const CALL_MS = 2_000;
+
+/** Asks the member at each address for its identity. Returns the peers that do not respond or have the wrong id. */
+export async function findUnreachable(
+  fetch: Fetch,
+  peers: readonly PeerAddress[],
+): Promise<readonly UnreachablePeer[]> {
+  const problems = await Promise.all(peers.map((peer) => findProblem(fetch, peer)));
+  return peers.flatMap((peer, index) => {
+    const problem = problems[index] ?? null;
+    return problem === null ? [] : [{ ...peer, problem }];
+  });
+}
+
+async function findProblem(fetch: Fetch, { id, address }: PeerAddress): Promise<string | null> {
+  try {
+    const found = await new MemberClient(`http://${address}`, { fetch, timeoutMs: CALL_MS }).identity();
+    return found.id === id ? null : `the member ${found.name} answers there, with the id ${found.id}`;
+  } catch (error) {
+    if (error instanceof SynodError) return error.message;
+    throw error;
+  }
+}

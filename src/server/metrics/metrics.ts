@@ -1,0 +1,289 @@
+import { monitorEventLoopDelay } from "node:perf_hooks";
+import { collectDefaultMetrics, Registry } from "prom-client";
+import type { PaxosEvent, ProposalFailure } from "../../paxos/interface.ts";
+import { COMMANDS } from "../../state/command-table.ts";
+import type { Result } from "../../state/results.ts";
+import { AccessMetrics } from "./access-metrics.ts";
+import { BucketTally } from "./bucket-tally.ts";
+import { MemberGauges } from "./gauges.ts";
+import { PeerMetrics } from "./peers.ts";
+import type { MemberSample } from "./sample.ts";
+import { Tally, type TallySeries } from "./tally.ts";
+
+export type { MemberSample } from "./sample.ts";
+
+export type ProposalOutcome = "chosen" | "memoryFull" | ProposalFailure;
+export type ReadConsistency = "linearizable" | "local";
+export type ReadEnd = "ok" | "failed";
+
+const OUTCOMES: readonly ProposalOutcome[] = [
+  "chosen",
+  "notLeader",
+  "busy",
+  "diskFull",
+  "memoryFull",
+  "superseded",
+  "unknown",
+];
+
+/** Resources that clients can use up. `files`: the process or the machine has too many open files. */
+export type ClientLimit = "connections" | "memory" | "files";
+const CLIENT_LIMITS: readonly ClientLimit[] = ["connections", "memory", "files"];
+
+type StepDownReason = Extract<PaxosEvent, { readonly type: "steppedDown" }>["reason"];
+const STEP_DOWN_REASONS: readonly StepDownReason[] = [
+  "higherBallot",
+  "quorumLost",
+  "diskStalled",
+  "transferred",
+  "syncFailed",
+  "removed",
+];
+
+/** The `kind` label of an applied command, by the type of its result. */
+const COMMAND_KINDS: readonly (readonly [result: Result["type"], kind: string])[] = [
+  ...Object.values(COMMANDS).map(({ result, metric }) => [result, metric] as const),
+  ["refused", "refused"],
+  ["denied", "denied"],
+];
+
+/** In seconds. Each is about twice the one before. */
+const LATENCY_BUCKETS = [0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5];
+/** How often to sample the delay of the event loop. */
+const DELAY_RESOLUTION_MS = 10;
+
+/**
+ * The metrics of one member. Each member has a registry of its own, because tests run several members in one process.
+ * Metrics must be cheap: gauges are read only at scrape time, and counters and histograms are plain numbers until
+ * then.
+ */
+export class MemberMetrics {
+  readonly #registry = new Registry();
+  readonly access = new AccessMetrics(this.#registry);
+  readonly #sample: () => MemberSample;
+  readonly #gauges: MemberGauges;
+  readonly #peers: PeerMetrics;
+  readonly #delay = monitorEventLoopDelay({ resolution: DELAY_RESOLUTION_MS });
+  readonly #commitSeconds: BucketTally;
+  readonly #fdatasyncSeconds: BucketTally;
+  readonly #turnSeconds: BucketTally;
+  readonly #preVotesStarted: TallySeries;
+  readonly #electionsStarted: TallySeries;
+  readonly #electionsWon: TallySeries;
+  readonly #electionsLost: TallySeries;
+  readonly #leaderChanges: TallySeries;
+  readonly #stepDowns: Tally<"reason">;
+  readonly #syncFailures: TallySeries;
+  readonly #writtenRecords: TallySeries;
+  readonly #writtenBytes: TallySeries;
+  readonly #readBytes: TallySeries;
+  readonly #commands: Readonly<Record<Result["type"], TallySeries>>;
+  readonly #proposals: Readonly<Record<ProposalOutcome, TallySeries>>;
+  readonly #reads: Readonly<Record<ReadConsistency, Readonly<Record<ReadEnd, TallySeries>>>>;
+  readonly #dropped: Tally<"reason">;
+  readonly #watchesEnded: Tally<"code">;
+  readonly #limits: Tally<"limit">;
+  #longestTurnSeconds = 0;
+
+  /** `sample` is called once for each scrape. */
+  constructor(sample: () => MemberSample) {
+    this.#sample = sample;
+    collectDefaultMetrics({ register: this.#registry });
+    this.#delay.enable();
+    this.#commitSeconds = this.#histogram(
+      "synod_commit_seconds",
+      "Time from proposing a slot until it is chosen, measured by the leader.",
+    );
+    this.#fdatasyncSeconds = this.#histogram(
+      "synod_fdatasync_seconds",
+      "Time of one write to the log, including fdatasync.",
+    );
+    this.#turnSeconds = this.#histogram("synod_eventloop_turn_seconds", "Busy time of one turn of the event loop.");
+    this.#preVotesStarted = this.#counter(
+      "synod_prevotes_started_total",
+      "Pre-votes the member started because it heard from no leader.",
+    );
+    this.#electionsStarted = this.#counter("synod_elections_started_total", "Elections the member started.");
+    this.#electionsWon = this.#counter("synod_elections_won_total", "Elections the member won.");
+    this.#electionsLost = this.#counter("synod_elections_lost_total", "Elections the member lost.");
+    this.#leaderChanges = this.#counter("synod_leader_changes_total", "Times the member began to follow a new leader.");
+    this.#stepDowns = new Tally(
+      this.#registry,
+      "synod_stepdowns_total",
+      "Times the member stopped being the leader, by reason.",
+      ["reason"],
+    );
+    for (const reason of STEP_DOWN_REASONS) this.#stepDowns.series(reason);
+    this.#syncFailures = this.#counter(
+      "synod_sync_failures_total",
+      "Failed syncs of the log, including those repaired by writing the records again.",
+    );
+    this.#writtenRecords = this.#counter("synod_log_records_total", "Records written to the log.");
+    this.#writtenBytes = this.#counter("synod_log_written_bytes_total", "Bytes written to the log.");
+    this.#readBytes = this.#counter("synod_log_read_bytes_total", "Bytes of entries read from the disk for peers.");
+    this.#commands = this.#commandSeries();
+    this.#proposals = this.#proposalSeries();
+    this.#reads = this.#readSeries();
+    this.#dropped = new Tally(
+      this.#registry,
+      "synod_dropped_messages_total",
+      "Messages to or from peers that were dropped, by message type.",
+      ["reason"],
+    );
+    this.#watchesEnded = new Tally(
+      this.#registry,
+      "synod_watches_ended_total",
+      "Watches that the member ended, by error code.",
+      ["code"],
+    );
+    this.#limits = new Tally(
+      this.#registry,
+      "synod_limits_reached_total",
+      "Times that clients were refused or closed, or the member had to wait, because of a limit.",
+      ["limit"],
+    );
+    for (const limit of CLIENT_LIMITS) this.#limits.series(limit);
+    this.#gauges = new MemberGauges(this.#registry);
+    this.#peers = new PeerMetrics(this.#registry);
+  }
+
+  /** Counts an event of the protocol core. Some events have no metric. */
+  paxosEvent(event: PaxosEvent): void {
+    if (event.type === "preVoteStarted") this.#preVotesStarted.add();
+    else if (event.type === "campaignStarted") this.#electionsStarted.add();
+    else if (event.type === "electionWon") this.#electionsWon.add();
+    else if (event.type === "electionLost") this.#electionsLost.add();
+    else if (event.type === "steppedDown") this.#stepDowns.series(event.reason).add();
+    else if (event.type === "leaderChanged" && event.leader !== null) this.#leaderChanges.add();
+  }
+
+  /** The outcome of a batch of commands that this member proposed. */
+  proposalsEnded(outcome: ProposalOutcome, commands = 1): void {
+    this.#proposals[outcome].add(commands);
+  }
+
+  readsEnded(consistency: ReadConsistency, end: ReadEnd, reads = 1): void {
+    this.#reads[consistency][end].add(reads);
+  }
+
+  /** Called once for each slot that this member proposed. */
+  committed(seconds: number): void {
+    this.#commitSeconds.observe(seconds);
+  }
+
+  /** Commands that this member proposed were applied, with these results. */
+  commandsApplied(results: readonly Pick<Result, "type">[]): void {
+    for (const { type } of results) this.#commands[type].add();
+  }
+
+  /** Called after each write to the log, including its fdatasync. */
+  synced({
+    seconds,
+    records,
+    bytes,
+  }: {
+    readonly seconds: number;
+    readonly records: number;
+    readonly bytes: number;
+  }): void {
+    this.#fdatasyncSeconds.observe(seconds);
+    this.#writtenRecords.add(records);
+    this.#writtenBytes.add(bytes);
+  }
+
+  logRead(bytes: number): void {
+    this.#readBytes.add(bytes);
+  }
+
+  syncFailed(): void {
+    this.#syncFailures.add();
+  }
+
+  /** Called after each turn of the event loop in which the member did any work. */
+  turnEnded(seconds: number): void {
+    if (seconds > this.#longestTurnSeconds) this.#longestTurnSeconds = seconds;
+    this.#turnSeconds.observe(seconds);
+  }
+
+  /** `reason` must come from a small fixed set: each value becomes a series. */
+  messagesDropped(reason: string, messages = 1): void {
+    this.#dropped.series(reason).add(messages);
+  }
+
+  /** The member, not the reader, ended a watch. */
+  watchEnded(code: string): void {
+    this.#watchesEnded.series(code).add(1);
+  }
+
+  limitReached(limit: ClientLimit): void {
+    this.#limits.series(limit).add();
+  }
+
+  /** All metrics in Prometheus' text format. */
+  async scrape(): Promise<{ readonly contentType: string; readonly text: string }> {
+    const sample = this.#sample();
+    this.#gauges.set(sample, this.#takeLongestTurnSeconds());
+    this.#peers.set(sample.peers);
+    return { contentType: this.#registry.contentType, text: await this.#registry.metrics() };
+  }
+
+  close(): void {
+    this.#delay.disable();
+    this.#registry.clear();
+  }
+
+  #histogram(name: string, help: string): BucketTally {
+    return new BucketTally(this.#registry, name, help, LATENCY_BUCKETS);
+  }
+
+  #counter(name: string, help: string): TallySeries {
+    return new Tally(this.#registry, name, help, []).series();
+  }
+
+  #commandSeries(): Readonly<Record<Result["type"], TallySeries>> {
+    const tally = new Tally(
+      this.#registry,
+      "synod_commands_total",
+      "Commands the member proposed that were applied, by kind.",
+      ["kind"],
+    );
+    const series = COMMAND_KINDS.map(([result, kind]) => [result, tally.series(kind)] as const);
+    return Object.fromEntries(series) as Record<Result["type"], TallySeries>;
+  }
+
+  #proposalSeries(): Readonly<Record<ProposalOutcome, TallySeries>> {
+    const tally = new Tally(this.#registry, "synod_proposals_total", "Commands the member proposed, by outcome.", [
+      "outcome",
+    ]);
+    return Object.fromEntries(OUTCOMES.map((outcome) => [outcome, tally.series(outcome)])) as Record<
+      ProposalOutcome,
+      TallySeries
+    >;
+  }
+
+  #readSeries(): Readonly<Record<ReadConsistency, Readonly<Record<ReadEnd, TallySeries>>>> {
+    const tally = new Tally(
+      this.#registry,
+      "synod_reads_total",
+      "Reads the member answered, by consistency and outcome.",
+      ["consistency", "outcome"],
+    );
+    const ends = (consistency: ReadConsistency): Record<ReadEnd, TallySeries> => ({
+      ok: tally.series(consistency, "ok"),
+      failed: tally.series(consistency, "failed"),
+    });
+    return { linearizable: ends("linearizable"), local: ends("local") };
+  }
+
+  /**
+   * The longest turn since the last scrape: the longest reported one, or the longest delay of a timer if that was
+   * longer.
+   */
+  #takeLongestTurnSeconds(): number {
+    const delaySeconds = Math.max(0, this.#delay.max / 1e9 - DELAY_RESOLUTION_MS / 1000);
+    const longest = Math.max(this.#longestTurnSeconds, this.#delay.count === 0 ? 0 : delaySeconds);
+    this.#longestTurnSeconds = 0;
+    this.#delay.reset();
+    return longest;
+  }
+}

@@ -1,0 +1,94 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { Logger } from "pino";
+import { type Fence, fenceOf } from "../../storage/folder/fence-file.ts";
+import { holdFencedFolder } from "../../storage/folder/fenced-folder.ts";
+import type { FileSystem, MemberFolder, Storage, StorageListener } from "../../storage/interface.ts";
+import { openStorage, type StorageOptions } from "../../storage/open.ts";
+import { openWhenFree } from "./folder-wait.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+
+/** An open data folder. If it has a `fence`, it is locked, but its contents must not be used. */
+export type Folder = Storage | (MemberFolder & { readonly fence: Fence });
+
+export interface FolderOptions {
+  readonly name: string;
+  readonly data: string;
+  readonly waitForFolder?: number;
+  readonly signal?: AbortSignal;
+  readonly storage?: StorageOptions;
+}
+
+/** Opens the data folder, and waits first while another process holds its lock. */
+export function openFolder(
+  options: FolderOptions,
+  fileSystem: FileSystem,
+  listener: StorageListener,
+  log: Logger,
+): Promise<Folder> {
+  return openWhenFree(() => openOrFence(options, fileSystem, listener), {
+    forMs: (options.waitForFolder ?? 0) * 1_000,
+    nowMs: () => systemClock.nowMs(),
+    pause: (ms) => pause(ms),
+    waiting: (waitedMs) =>
+      log.warn(
+        { data: options.data, waitedMs: Math.round(waitedMs) },
+        "another process is using the data folder; waiting for it to end",
+      ),
+    ...(options.signal === undefined ? {} : { signal: options.signal }),
+  });
+}
+
+async function openOrFence(options: FolderOptions, fileSystem: FileSystem, listener: StorageListener): Promise<Folder> {
+  const { data: folder, name: memberName } = options;
+  try {
+    return await openStorage({
+      fileSystem,
+      folder,
+      memberName,
+      listener,
+      ...(options.storage === undefined ? {} : { options: options.storage }),
+    });
+  } catch (error) {
+    const fence = fenceOf(error);
+    if (fence === null) throw error;
+    return { ...(await holdFencedFolder(fileSystem, folder, memberName, fence)), fence };
+  }
+}
+
+/**
+ * The storage needs a listener when it is opened, but the member that listens is created later. This listener stands in
+ * until then: it remembers a failed or full disk and reports it on `attach`.
+ */
+export class DeferredListener implements StorageListener {
+  #listener: StorageListener | null = null;
+  #failure: Error | null = null;
+  #full = false;
+
+  attach(listener: StorageListener): void {
+    this.#listener = listener;
+    if (this.#full) listener.onDiskFull?.(true);
+    if (this.#failure !== null) listener.onSyncFailed(this.#failure);
+  }
+
+  onDurable(record: number): void {
+    this.#listener?.onDurable(record);
+  }
+
+  onSyncFailed(error: Error): void {
+    this.#failure = error;
+    this.#listener?.onSyncFailed(error);
+  }
+
+  onSyncRetry(error: Error): void {
+    this.#listener?.onSyncRetry?.(error);
+  }
+
+  onDiskFull(full: boolean): void {
+    this.#full = full;
+    this.#listener?.onDiskFull?.(full);
+  }
+
+  onSync(sample: { readonly seconds: number; readonly records: number; readonly bytes: number }): void {
+    this.#listener?.onSync?.(sample);
+  }
+}

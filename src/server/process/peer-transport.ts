@@ -1,0 +1,86 @@
+import { randomBytes } from "node:crypto";
+import { isIPv6 } from "node:net";
+import type { Logger } from "pino";
+import type { Gate } from "../gate/gate.ts";
+import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
+import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
+import type { BootstrapRecord, Storage } from "../../storage/interface.ts";
+import { CLOSE } from "../transport/handshake.ts";
+import type { NameLookup } from "../transport/name-lookup.ts";
+import { Transport } from "../transport/transport.ts";
+import type { Member } from "../../member/member.ts";
+import type { PeerAddresses } from "./peer-addresses.ts";
+import type { PeerCodec } from "../../member/peers/peer-codec.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+
+/** HTTP calls to other members that resolve host names the same way as links do. */
+export function fetchByName(names: NameLookup, keys: KeyRing | null): Fetch {
+  const send = keys === null ? fetch : fetchWith({ keys });
+  return async (url, init) => {
+    const target = new URL(url);
+    const [address = ""] = await names.find(target.hostname.replace(/^\[|\]$/g, ""));
+    target.hostname = isIPv6(address) ? `[${address}]` : address;
+    return send(target.href, init);
+  };
+}
+
+/**
+ * Connects `member` to its peers. The caller starts the transport.
+ *
+ * With keys, every peer has proved that it belongs to the cluster, even if this member does not know it yet (rule 18,
+ * leaver still helps). Without keys, anybody can claim that. So the member then accepts only known peers, and ignores
+ * claims that its folder is a copy.
+ */
+export function createTransport(parts: {
+  readonly storage: Storage;
+  readonly bootstrap: BootstrapRecord;
+  readonly member: Member;
+  readonly codec: PeerCodec;
+  readonly log: Logger;
+  readonly gate: Pick<Gate, "refusedLink">;
+  readonly keys: KeyRing | null;
+  readonly names: NameLookup;
+  readonly addresses: PeerAddresses;
+}): Transport {
+  const { storage, bootstrap, member, codec, log, gate, keys, names, addresses } = parts;
+  const boot = randomBytes(8).toString("hex");
+  return new Transport({
+    hello: () => ({
+      cluster: bootstrap.cluster,
+      memberId: storage.identity.id,
+      memberName: storage.identity.name,
+      boot,
+      version: codec.newest,
+      // Locks out older releases as soon as the state may be raised to a version that they do not support.
+      oldestVersion: Math.max(codec.oldest, storage.stateVersion),
+      lastRecord: storage.stats().records,
+    }),
+    peers: member.peers,
+    resolve: (peer) => addresses.find(peer),
+    random: () => systemClock.random(),
+    keys,
+    believesRecords: keys !== null,
+    names,
+    listener: {
+      onMessage: (from, message) => {
+        if (keys !== null || member.knows(from)) member.receive(from, message);
+      },
+      onLinkUp: (peer, hello) => {
+        log.info({ peer: hello.memberName }, "link up");
+        member.linkUp(peer, Math.min(hello.version, codec.newest));
+      },
+      onLinkDown: (peer, reason) => {
+        log.info({ peer, reason }, "link down");
+        member.linkDown(peer);
+      },
+      onRefused: (refusal) => {
+        // Anybody can cause these refusals, so they go to the audit log, which limits its lines.
+        if (refusal.by === "us" && refusal.dialled === null && refusal.hello === null)
+          return gate.refusedLink(refusal.address, refusal.message);
+        log.warn({ refusal }, "link refused");
+        if (keys !== null && refusal.by === "peer" && refusal.code === CLOSE.copied)
+          member.fence({ kind: "copied", reason: refusal.message });
+      },
+    },
+  });
+}

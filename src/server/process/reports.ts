@@ -1,0 +1,63 @@
+import type { Logger } from "pino";
+import type { StorageListener } from "../../storage/interface.ts";
+import type { Member } from "../../member/member.ts";
+import type { MemberObserver } from "../../member/member-parts.ts";
+import type { MemberService } from "../service/member-service.ts";
+import { separateResults } from "../../member/writes/joined-renewals.ts";
+
+/** Reports the member's events to the log, the metrics and the event stream. */
+export function memberObserver(service: MemberService, log: Logger): Omit<MemberObserver, "fenced"> {
+  const metrics = service.memberMetrics;
+  return {
+    event: (event) => {
+      log.info({ event }, event.type);
+      service.observe(event);
+    },
+    proposalsEnded: (outcome, commands) => metrics.proposalsEnded(outcome, commands),
+    committed: (seconds) => metrics.committed(seconds),
+    applied: (results) => metrics.commandsApplied(separateResults(results)),
+    turnEnded: (seconds) => metrics.turnEnded(seconds),
+    dropped: (reason) => metrics.messagesDropped(reason),
+    brokeRules: (peer, fault) => {
+      metrics.messagesDropped("fault");
+      log.warn({ peer, fault }, "a peer violated the protocol; the link to it is closed");
+    },
+    logRead: (bytes) => metrics.logRead(bytes),
+    watchEnded: (code) => metrics.watchEnded(code),
+    diskSpace: (full) => {
+      if (full)
+        log.warn("SYNOD_ERR_NO_SPACE: the disk is full; writes that grow the state are refused until space is free");
+      else log.info("the disk has free space again");
+      service.noteDiskSpace(full);
+    },
+    diskStalled: (stalled) => {
+      if (stalled)
+        log.error("SYNOD_ERR_DISK_STALLED: the disk does not respond; this member serves no clients until it does");
+      else log.info("the disk responds again");
+    },
+    memorySpace: (full) => {
+      if (full)
+        log.warn("SYNOD_ERR_NO_SPACE: the state has reached a member's memory quota; writes that grow it are refused");
+      else log.info("the state is below its memory quota again");
+    },
+    warning: (message, error) => log.warn({ err: error }, message),
+  };
+}
+
+/** Reports the storage's events to the member, the log and the metrics. */
+export function storageListener(member: Member, service: MemberService, log: Logger): StorageListener {
+  return {
+    onDurable: (record) => member.durable(record),
+    onSyncFailed: (error) => {
+      log.error({ err: error }, "the disk failed");
+      service.memberMetrics.syncFailed();
+      member.syncFailed(error);
+    },
+    onSyncRetry: (error) => {
+      log.warn({ err: error }, "a sync of the log failed; writing the same records to a new segment");
+      service.memberMetrics.syncFailed();
+    },
+    onDiskFull: (full) => member.diskSpace(full),
+    onSync: (sample) => service.memberMetrics.synced(sample),
+  };
+}

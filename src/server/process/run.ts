@@ -1,0 +1,113 @@
+import { write } from "node:fs";
+import { SynodError } from "../../base/errors/synod-error.ts";
+
+/** Time for the last line to be written. That write may hang, so nothing waits for it. */
+const KILL_DELAY_MS = 100;
+
+/** A node that runs in this process. */
+export interface RunningNode {
+  readonly url: string;
+  /** Resolves when the process must exit and be started again. Absent if that never happens. */
+  readonly reset?: Promise<void>;
+  stop(): Promise<void>;
+  /** How long a graceful stop may take before the process is killed, in milliseconds. */
+  stopTimeoutMs(): number;
+}
+
+/** Asks the process manager for a restart: EX_TEMPFAIL of sysexits.h. */
+const RESTART_EXIT_CODE = 75;
+
+export interface NodeProcessOptions {
+  readonly name: string;
+  /**
+   * Also stop when standard input closes. The process manager holds the other end, which closes no matter how the
+   * manager dies.
+   */
+  readonly stopWithParent: boolean;
+}
+
+/**
+ * Runs one node in this process: starts it, prints the line with its URL that the process manager waits for, and stops
+ * it on SIGTERM, SIGINT or SIGHUP. Those signals also abort the signal given to `start`.
+ *
+ * Exit codes: 0 stopped, 1 could not start, 75 must be started again. A node that does not stop in time is killed.
+ */
+export async function runNodeProcess(
+  start: (signal: AbortSignal) => Promise<RunningNode>,
+  options: NodeProcessOptions,
+): Promise<void> {
+  const stopping = new AbortController();
+  const started = start(stopping.signal);
+  const stopWith = (exitCode: number): void => {
+    if (stopping.signal.aborted) return;
+    stopping.abort();
+    // A failed start is reported below.
+    void started.then(
+      (node) => exitAfter(node, exitCode),
+      () => {},
+    );
+  };
+  const stop = (): void => stopWith(0);
+  for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"] as const) process.on(signal, stop);
+  ignoreBrokenOutput();
+  if (options.stopWithParent) {
+    process.stdin.on("end", stop).on("error", stop).resume();
+  }
+  try {
+    const node = await started;
+    // Do not use process.stdout: it blocks while nothing reads from it.
+    write(1, listeningLine(options.name, node.url), () => {});
+    void node.reset?.then(() => stopWith(RESTART_EXIT_CODE));
+  } catch (error) {
+    // Nothing else keeps the process alive: it exits by itself, after the caller has handled the error.
+    if (options.stopWithParent) process.stdin.pause();
+    if (stopping.signal.aborted && error instanceof SynodError && error.code === "SYNOD_ERR_STOPPING") return;
+    throw error;
+  }
+}
+
+async function exitAfter(node: RunningNode, exitCode: number): Promise<void> {
+  const timeoutMs = node.stopTimeoutMs();
+  const timer = setTimeout(
+    () => killProcess(`The node did not stop within ${timeoutMs} ms. Killing its process.`),
+    timeoutMs,
+  );
+  try {
+    await node.stop();
+    clearTimeout(timer);
+    process.exit(exitCode);
+  } catch (error) {
+    killProcess(error instanceof SynodError ? `${error.code}: ${error.message}` : String(error));
+  }
+}
+
+/**
+ * Kills the process without waiting for its threads: one may hang in a write or a sync, and a normal exit would wait
+ * for it. The reason is written by another thread, because that write may hang too.
+ */
+function killProcess(why: string): void {
+  write(2, `${why}\n`, () => {});
+  setTimeout(() => process.kill(process.pid, "SIGKILL"), KILL_DELAY_MS);
+}
+
+/** A closed stdout or stderr must not kill the process, especially not before it has shut down gracefully. */
+function ignoreBrokenOutput(): void {
+  process.stdout.on("error", () => {});
+  process.stderr.on("error", () => {});
+}
+
+/** The line that a node process prints when it listens. It is JSON, like the log. */
+export function listeningLine(name: string, url: string): string {
+  return `${JSON.stringify({ synod: "listening", memberName: name, url })}\n`;
+}
+
+/** The URL in a line made by `listeningLine`; null for any other line. */
+export function parseListeningLine(line: string): string | null {
+  if (!line.startsWith('{"synod":"listening"')) return null;
+  try {
+    const value = JSON.parse(line) as { url?: unknown };
+    return typeof value.url === "string" ? value.url : null;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,120 @@
+import { join } from "node:path";
+import { TLS_FILE } from "../../security/access/access-file.ts";
+import { SecurityFiles } from "../../security/access/security-files.ts";
+import { keyPaths, readKeyFolder, warningsAboutKeys } from "../../security/cluster-key/key-folder.ts";
+import { KeyRing } from "../../security/cluster-key/key-ring.ts";
+import { type HostPort, parseListen } from "../../base/system/host-port.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { readTlsFiles } from "../etcd/port/tls-files.ts";
+import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
+import { DEFAULT_KEEP_HISTORY_MS } from "../../member/memory/history-keeper.ts";
+import type { MemoryPlan } from "../../member/memory/memory-plan.ts";
+import { MAX_MEMORY_MIB, planProcessMemory } from "./process-memory.ts";
+import type { EtcdOptions } from "./etcd-endpoint.ts";
+
+/** The options that need validation, checked and parsed. */
+export interface Settings {
+  /** The address to listen on. */
+  readonly address: HostPort;
+  readonly timings: Timings;
+  /** Null when the cluster has no keys. */
+  readonly keys: KeyRing | null;
+  readonly security: SecurityFiles;
+  /** One sentence for each key file that other users can read. */
+  readonly warnings: readonly string[];
+  readonly memory: MemoryPlan;
+  /** How long history is kept, in milliseconds. */
+  readonly keepHistoryMs: number;
+}
+
+/** Throws `SYNOD_ERR_BAD_REQUEST`. */
+export async function readSettings(
+  options: EtcdOptions & {
+    readonly listen: string;
+    readonly timings?: Partial<Timings>;
+    readonly keyFolder?: string;
+    readonly secure?: boolean;
+    readonly memoryMib?: number;
+    readonly historyMinutes?: number;
+  },
+): Promise<Settings> {
+  const address = parseListen(options.listen);
+  checkEtcdOptions(options);
+  const timings = checkTimings(options.timings ?? {});
+  const keys = options.keyFolder === undefined ? null : new KeyRing(await readKeyFolder(options.keyFolder));
+  if (options.secure === true && keys === null)
+    throw invalid("A secure member needs a key folder: --key-folder FOLDER.");
+  const security = await SecurityFiles.read(options.keyFolder, options.secure);
+  const { keyFolder, etcdCertFile, etcdKeyFile, etcdTrustedCaFile } = options;
+  if (etcdCertFile !== undefined && etcdKeyFile !== undefined)
+    await readTlsFiles({ cert: etcdCertFile, key: etcdKeyFile, ca: etcdTrustedCaFile }, null);
+  const inFolder = keyFolder === undefined ? [] : [...keyPaths(keyFolder), join(keyFolder, TLS_FILE)];
+  const warnings = await warningsAboutKeys([...inFolder, etcdKeyFile]);
+  const memory = planProcessMemory(options.memoryMib === undefined ? undefined : checkMemory(options.memoryMib));
+  const { historyMinutes } = options;
+  const keepHistoryMs = historyMinutes === undefined ? DEFAULT_KEEP_HISTORY_MS : checkHistory(historyMinutes);
+  return { address, timings, keys, security, warnings, memory, keepHistoryMs };
+}
+
+/** The bounds of a flag. They only catch a wrong unit. */
+const MIN_PROGRESS_MS = 100;
+const MAX_PROGRESS_MS = 3_600_000;
+
+function checkEtcdOptions(options: EtcdOptions): void {
+  const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca, etcdProgressMs: progressMs } = options;
+  if (options.etcdListen === undefined && (cert ?? key ?? ca ?? progressMs ?? options.etcdAdvertise) !== undefined)
+    throw invalid("The options for the etcd port need --etcd-listen.");
+  if ((cert ?? key ?? ca) !== undefined && (cert === undefined || key === undefined))
+    throw invalid("TLS needs both --etcd-cert-file and --etcd-key-file.");
+  if (progressMs !== undefined && (progressMs < MIN_PROGRESS_MS || progressMs > MAX_PROGRESS_MS))
+    throw invalid("--etcd-progress-ms must be from 100 ms to one hour.");
+}
+
+const MIN_MEMORY_MIB = 192;
+const MAX_HISTORY_MINUTES = 7 * 24 * 60;
+
+/** Returns the memory in bytes. */
+function checkMemory(mib: number): number {
+  if (mib > MAX_MEMORY_MIB) throw invalid(`A member can use at most ${MAX_MEMORY_MIB} MiB of memory, not ${mib}.`);
+  if (Number.isSafeInteger(mib) && mib >= MIN_MEMORY_MIB) return mib * 1024 * 1024;
+  throw invalid(`A member needs at least ${MIN_MEMORY_MIB} MiB of memory, not ${mib}.`);
+}
+
+/** Returns the time in milliseconds. */
+function checkHistory(minutes: number): number {
+  if (Number.isSafeInteger(minutes) && minutes >= 1 && minutes <= MAX_HISTORY_MINUTES) return minutes * 60_000;
+  throw invalid(`History can be kept for 1 to ${MAX_HISTORY_MINUTES} minutes (a week), not ${minutes}.`);
+}
+
+/** The bound of a flag. It only catches a wrong unit. */
+const MAX_ELECTION_TIMEOUT_MS = 60_000;
+/**
+ * An election timeout spans at least this many heartbeats, so that one lost or late heartbeat does not depose the
+ * leader.
+ */
+const MIN_RATIO = 3;
+
+/**
+ * Fills in the defaults. Throws `SYNOD_ERR_BAD_REQUEST` for timings that no cluster could work with: heartbeats more
+ * frequent than the member's tick, or fewer than three in an election timeout.
+ */
+export function checkTimings(given: Partial<Timings>): Timings {
+  const timings = { ...DEFAULT_TIMINGS, ...given };
+  const { heartbeatMs, electionTimeoutMs, tickMs } = timings;
+  if (![heartbeatMs, electionTimeoutMs].every(Number.isSafeInteger))
+    throw invalid("The heartbeat interval and the election timeout must be whole numbers of milliseconds.");
+  if (heartbeatMs < tickMs)
+    throw invalid(`A heartbeat interval of ${heartbeatMs} ms is too short: the minimum is ${tickMs} ms.`);
+  if (electionTimeoutMs > MAX_ELECTION_TIMEOUT_MS)
+    throw invalid(
+      `An election timeout of ${electionTimeoutMs} ms is too long: the maximum is ${MAX_ELECTION_TIMEOUT_MS} ms.`,
+    );
+  if (electionTimeoutMs >= MIN_RATIO * heartbeatMs) return timings;
+  throw invalid(
+    `An election timeout of ${electionTimeoutMs} ms is too short for a heartbeat every ${heartbeatMs} ms: it must be at least ${MIN_RATIO} times as long.`,
+  );
+}
+
+function invalid(message: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
+}

@@ -1,0 +1,434 @@
+import { hostname } from "node:os";
+import { pino, type Logger } from "pino";
+import { Gate } from "../gate/gate.ts";
+import { readKeyFolder } from "../../security/cluster-key/key-folder.ts";
+import { HostNames } from "../http/host-names.ts";
+import { selfSigned } from "../../security/certificates/self-signed.ts";
+import { type Api, createApi } from "../http/server.ts";
+import { listenError } from "../../base/system/host-port.ts";
+import { MemberClient } from "../../api/calls/member-client.ts";
+import { readSearchDomains } from "../../base/system/search-domains.ts";
+import { assert } from "../../base/codec/assert.ts";
+import { allMembers } from "../../paxos/configuration.ts";
+import type { Limits, Timings } from "../../paxos/interface.ts";
+import { type Fence, fenceOf, saveFence } from "../../storage/folder/fence-file.ts";
+import { NodeFileSystem } from "../../storage/disk/file-system.ts";
+import { commitReset } from "../../storage/folder/folder-swap.ts";
+import type { BootstrapRecord, FileSystem } from "../../storage/interface.ts";
+import type { StorageOptions } from "../../storage/open.ts";
+import { PEER_PATH } from "../transport/address.ts";
+import type { LinkStatus } from "../transport/link-status.ts";
+import { NameLookup } from "../transport/name-lookup.ts";
+import type { Transport } from "../transport/transport.ts";
+import { restoreState } from "../../member/apply/restore-state.ts";
+import { Member } from "../../member/member.ts";
+import { collectUnderPressure } from "./collect-under-pressure.ts";
+import { collectGarbage } from "./process-memory.ts";
+import { fetchMembers } from "../membership/reset.ts";
+import { MemberService } from "../service/member-service.ts";
+import { PeerAddresses } from "./peer-addresses.ts";
+import { Relocation } from "./relocation.ts";
+import { codecUpTo, type PeerCodec } from "../../member/peers/peer-codec.ts";
+import { CpuThrottling, SAMPLE_MS } from "../health/cpu-throttling.ts";
+import { LimitReports } from "../health/limit-reports.ts";
+import type { EtcdEndpoint, EtcdOptions } from "./etcd-endpoint.ts";
+import { monitorFolder } from "./folder-monitor.ts";
+import { followAccess } from "./follow-access.ts";
+import { LogOutput } from "./log-output.ts";
+import { Ledger } from "../../base/ledger/ledger.ts";
+import { connectionLimit, openFilesLimit } from "../health/open-files.ts";
+import { DeferredListener, type Folder, openFolder } from "./open-folder.ts";
+import { createTransport, fetchByName } from "./peer-transport.ts";
+import { memberObserver, storageListener } from "./reports.ts";
+import { WAITS } from "../../member/waits.ts";
+import { readSettings, type Settings } from "./settings.ts";
+import { tryPorts } from "./try-ports.ts";
+import { VERSION } from "./version.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+import { drawNonceSeed } from "./nonce-seed.ts";
+import { reloadFiles } from "../../base/system/file-reloader.ts";
+import { Lane } from "../../base/scheduler/lane.ts";
+
+/** How long a stopping process waits until its last log lines are written. */
+const LOG_FLUSH_MS = 500;
+/** How long to wait for the status of a peer. The call takes four round trips and no sync. */
+const PEER_STATUS_MS = 3_000;
+const WATCHES_LANE = new Lane("watches");
+
+export interface NodeOptions extends EtcdOptions {
+  /** The member's name, unique in its cluster. */
+  readonly name: string;
+  /** The data folder, created if missing. */
+  readonly data: string;
+  /** host:port to listen on; port 0 picks a free one. */
+  readonly listen: string;
+  /** A JSON file that maps member names to host:port, read again on every dial. */
+  readonly peersFile?: string;
+  /** A folder with the cluster's keys, laid out like a mounted Secret. Without it, peers and callers need no key. */
+  readonly keyFolder?: string;
+  /** While the key folder has no valid `access.json`, admit only callers with the cluster key. */
+  readonly secure?: boolean;
+  /**
+   * Host names that clients may use to address this member, in addition to the built-in ones. `*` allows every name.
+   */
+  readonly allowHost?: readonly string[];
+  readonly logLevel?: string;
+  /** How long to wait for the data folder while another process holds it, in seconds. Default 0. */
+  readonly waitForFolder?: number;
+  /** Cancels a start that is waiting for the data folder. */
+  readonly signal?: AbortSignal;
+  readonly timings?: Partial<Timings>;
+  readonly limits?: Partial<Limits>;
+  /** Keeps the cluster's state at this version, so that its members can roll back to an earlier release. */
+  readonly holdStateVersion?: number;
+  /**
+   * The memory that the process may use, in MiB. Default: the container's limit, or else all of the machine's memory.
+   */
+  readonly memoryMib?: number;
+  /** How long the history of keys is kept, in minutes. Default: 10. */
+  readonly historyMinutes?: number;
+  readonly snapshotBytes?: number;
+  readonly storage?: StorageOptions;
+  /** Replaces the machine's disk in tests. */
+  readonly fileSystem?: FileSystem;
+}
+
+export interface RunningNode {
+  readonly url: string;
+  readonly service: MemberService;
+  /** Resolves once the member's data is marked for deletion. The process must then exit and start again. */
+  readonly reset: Promise<void>;
+  /** Hands leadership over, answers open requests, and closes all sockets and files. */
+  stop(): Promise<void>;
+  /** How long `stop` may take at the measured speed of disks and links, in milliseconds. */
+  stopTimeoutMs(): number;
+}
+
+/**
+ * Starts one member: opens its folder, listens, and joins its cluster if it was bootstrapped. Throws `SynodError`. A
+ * member with a fenced folder starts too: it refuses all requests, but its status gives the reason.
+ */
+export async function startNode(options: NodeOptions): Promise<RunningNode> {
+  const output = new LogOutput();
+  const log = pino({ name: "synod", level: options.logLevel ?? "info", base: { memberName: options.name } }, output);
+  const settings = await readSettings(options);
+  for (const warning of settings.warnings) log.warn(warning);
+  await tryPorts(options);
+  const disk = new DeferredListener();
+  const limits = new LimitReports(log, () => systemClock.nowMs());
+  const fileSystem = options.fileSystem ?? new NodeFileSystem(() => limits.report("files"));
+  const folder = await openFolder(options, fileSystem, disk, log);
+  try {
+    return await new Node({ options, settings, output, log, limits, fileSystem, folder, disk }).start();
+  } catch (error) {
+    await folder.close();
+    throw error;
+  }
+}
+
+interface NodeParts {
+  readonly options: NodeOptions;
+  readonly settings: Settings;
+  readonly output: LogOutput;
+  readonly log: Logger;
+  readonly limits: LimitReports;
+  readonly fileSystem: FileSystem;
+  readonly folder: Folder;
+  readonly disk: DeferredListener;
+}
+
+/** The parts of one member's process. `start` and `#stop` show the order in which they start and stop. */
+class Node {
+  readonly #parts: NodeParts;
+  readonly #log: Logger;
+  readonly #codec: PeerCodec;
+  readonly #names = new NameLookup();
+  readonly #searchDomains = readSearchDomains();
+  readonly #addresses: PeerAddresses;
+  readonly #cpu = new CpuThrottling();
+  readonly #reset = Promise.withResolvers<void>();
+  readonly #service: MemberService;
+  readonly #access: Gate;
+  readonly #ledger: Ledger;
+  readonly #api: Api;
+  /** Null until the member is bootstrapped. */
+  #transport: Transport | null = null;
+  #etcd: EtcdEndpoint | null = null;
+  #stopKeys: () => void = () => {};
+  #stopAccess: () => void = () => {};
+  #stopSampling: () => void = () => {};
+  #stopFolderMonitor: () => void = () => {};
+  #stopCollecting: () => void = () => {};
+  #stopping: Promise<void> | null = null;
+
+  constructor(parts: NodeParts) {
+    this.#parts = parts;
+    this.#log = parts.log;
+    this.#codec = codecUpTo(parts.options.holdStateVersion, parts.folder.stateVersion);
+    const relocation = new Relocation(this.#searchDomains);
+    this.#addresses = new PeerAddresses(parts.options.peersFile, (address) =>
+      relocation.correct(address, this.#ownAddress()),
+    );
+    this.#ledger = new Ledger(parts.settings.memory.clientsBytes, () => parts.limits.report("memory"));
+    this.#service = this.#createService();
+    parts.limits.attach(this.#service.memberMetrics);
+    this.#access = new Gate({
+      service: this.#service,
+      keys: parts.settings.keys,
+      files: parts.settings.security,
+      nowMs: Date.now,
+      log: this.#log,
+      metrics: this.#service.memberMetrics.access,
+    });
+    this.#api = this.#createApi();
+  }
+
+  async start(): Promise<RunningNode> {
+    const { folder, settings, fileSystem, options, disk } = this.#parts;
+    const { host, port } = await this.#api.listen(settings.address).catch((error: Error) => {
+      throw listenError(settings.address, error);
+    });
+    const url = `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
+    try {
+      await this.#serveEtcd();
+      await this.#beginUnlessFenced();
+    } catch (error) {
+      await this.#etcd?.close();
+      await this.#api.close();
+      throw error;
+    }
+    this.#log.info({ url, memberId: folder.identity.id, cluster: folder.bootstrap?.cluster ?? null }, "listening");
+    this.#stopKeys = this.#followKeys();
+    this.#stopAccess = followAccess(this.#access, this.#log, this.#service);
+    this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
+    this.#stopSampling = systemClock.every(SAMPLE_MS, () => void this.#cpu.sample());
+    this.#stopFolderMonitor = monitorFolder(fileSystem, options.data, systemClock, (error) => disk.onSyncFailed(error));
+    return {
+      url,
+      service: this.#service,
+      reset: this.#reset.promise,
+      stop: () => (this.#stopping ??= this.#stop()),
+      stopTimeoutMs: () => this.#service.member?.waitMs("stop") ?? WAITS.stop.leastMs,
+    };
+  }
+
+  /** This member's address in the configuration; null if it is not a member. */
+  #ownAddress(): string | null {
+    const { id } = this.#parts.folder.identity;
+    return allMembers(this.#service.configuration).find((member) => member.id === id)?.address ?? null;
+  }
+
+  async #stop(): Promise<void> {
+    const { folder, output } = this.#parts;
+    this.#log.info("stopping");
+    this.#stopKeys();
+    this.#stopAccess();
+    this.#stopSampling();
+    this.#stopFolderMonitor();
+    await this.#service.endBootstraps();
+    await this.#service.handOver();
+    // The API now refuses new requests and waits for open ones. Those may need the next leader, so the links stay up
+    // until they are answered.
+    const answered = Promise.withResolvers<void>();
+    const closed = this.#api.close(answered.promise);
+    this.#etcd?.drain();
+    await this.#service.member?.drained();
+    await this.#service.member?.stop();
+    await this.#etcd?.close();
+    this.#stopCollecting();
+    await this.#transport?.close();
+    answered.resolve();
+    await closed;
+    await folder.close();
+    this.#service.memberMetrics.close();
+    this.#log.info("stopped");
+    if (!(await output.flush(LOG_FLUSH_MS)))
+      throw new Error("The last log lines are lost: nothing reads the log output any more.");
+  }
+
+  #createService(): MemberService {
+    const { folder, settings } = this.#parts;
+    const fetch = fetchByName(this.#names, settings.keys);
+    return new MemberService({
+      storage: folder,
+      version: VERSION,
+      newestStateVersion: this.#codec.newest,
+      keys: settings.keys,
+      security: () => this.#access.status(),
+      accessRules: () => this.#access.files.access?.rules,
+      cpu: this.#cpu,
+      ledger: this.#ledger,
+      fetch,
+      etcdUrl: () => this.#etcd?.url ?? null,
+      begin: (bootstrap) => this.#beginMember(bootstrap),
+      askMembers: async (peer) => fetchMembers(fetch, await this.#addresses.find(peer)),
+      movePeer: (peer, address) => this.#addresses.move(peer, address),
+      reset: () => this.#deleteData(),
+    });
+  }
+
+  #hostNames(): HostNames {
+    return new HostNames({
+      allowed: [hostname(), ...(this.#parts.options.allowHost ?? [])],
+      searchDomains: this.#searchDomains,
+      members: () => allMembers(this.#service.configuration),
+    });
+  }
+
+  /** The two ports share the process's file descriptors. */
+  #maxConnections(): number {
+    const files = openFilesLimit();
+    return connectionLimit(this.#parts.options.etcdListen === undefined ? files : Math.floor(files / 2));
+  }
+
+  async #serveEtcd(): Promise<void> {
+    const { options, settings, limits } = this.#parts;
+    if (options.etcdListen === undefined) return;
+    const { EtcdEndpoint } = await import("./etcd-endpoint.ts");
+    const fetch = fetchByName(this.#names, settings.keys);
+    this.#etcd = new EtcdEndpoint(options, {
+      service: this.#service,
+      gate: this.#access,
+      memory: settings.memory,
+      ledger: this.#ledger,
+      electionTimeoutMs: settings.timings.electionTimeoutMs,
+      log: this.#log,
+      ownAddress: () => this.#ownAddress(),
+      askStatus: async (peer) => {
+        const address = await this.#addresses.find(peer);
+        if (address === null) return null;
+        return new MemberClient(`http://${address}`, { timeoutMs: PEER_STATUS_MS, fetch }).status().catch(() => null);
+      },
+      maxConnections: this.#maxConnections(),
+      onLimit: () => limits.report("connections"),
+    });
+    await this.#etcd.listen(options.etcdListen);
+  }
+
+  #createApi(): Api {
+    const names = this.#hostNames();
+    return createApi(this.#service, {
+      credentials: selfSigned(),
+      peers: {
+        path: PEER_PATH,
+        accept: (request, socket, head, linked) => {
+          if (this.#transport === null) socket.destroy();
+          else this.#transport.handleUpgrade(request, socket, head, linked);
+        },
+      },
+      gate: this.#access,
+      // Without a cluster there is no data to protect, and the member does not know its host names yet.
+      allowsHost: (header) => this.#service.identity().cluster === null || names.allows(header),
+      ledger: this.#ledger,
+      maxConnections: this.#maxConnections(),
+      onLimit: () => this.#parts.limits.report("connections"),
+      onFault: (error, request) => this.#log.error({ err: error, ...request }, "a request failed unexpectedly"),
+    });
+  }
+
+  /**
+   * Damage to a snapshot may only be found when the snapshot is restored. That fences the member, just like damage
+   * found when the folder is opened.
+   */
+  async #beginUnlessFenced(): Promise<void> {
+    const { folder } = this.#parts;
+    if ("fence" in folder) return this.#reportFence(folder.fence);
+    try {
+      await this.#service.beginIfBootstrapped();
+    } catch (error) {
+      const fence = fenceOf(error);
+      if (fence === null) throw error;
+      this.#reportFence(fence);
+    }
+  }
+
+  /** Restores the state, creates the member, and connects it to its disk and its peers. */
+  async #beginMember(bootstrap: BootstrapRecord): Promise<{ member: Member; links(): LinkStatus[] }> {
+    const { folder: storage, disk, settings, options } = this.#parts;
+    assert(!("fence" in storage), "a member never runs on a fenced folder");
+    const member = new Member({
+      storage,
+      bootstrap,
+      state: await restoreState(storage),
+      links: {
+        send: (to, message, lane) => this.#transport?.send(to, message, lane) ?? false,
+        flush: () => this.#transport?.flush(),
+        queuedBytes: (peer) => this.#transport?.queuedBytes(peer) ?? 0,
+        setPeers: (peers) => this.#transport?.setPeers(peers),
+        drop: (peer, reason) => this.#transport?.drop(peer, reason),
+        probe: (peer) => this.#transport?.probe(peer),
+        noteRecords: (from, records) => this.#transport?.noteRecords(from, records),
+      },
+      clock: systemClock,
+      deferWatches: (task) => WATCHES_LANE.defer(task),
+      nonceSeed: drawNonceSeed(),
+      codec: this.#codec,
+      observer: {
+        ...memberObserver(this.#service, this.#log),
+        fenced: (fence) => {
+          this.#reportFence(fence);
+          if (fence.kind !== "disk") void this.#transport?.close();
+        },
+      },
+      timings: settings.timings,
+      ...(options.limits === undefined ? {} : { limits: options.limits }),
+      thrifty: true,
+      memory: settings.memory,
+      collectGarbage,
+      keepHistoryMs: settings.keepHistoryMs,
+      ...(options.snapshotBytes === undefined ? {} : { snapshotBytes: options.snapshotBytes }),
+    });
+    disk.attach(storageListener(member, this.#service, this.#log));
+    const transport = createTransport({
+      storage,
+      bootstrap,
+      member,
+      codec: this.#codec,
+      log: this.#log,
+      gate: this.#access,
+      keys: settings.keys,
+      names: this.#names,
+      addresses: this.#addresses,
+    });
+    this.#transport = transport;
+    transport.start();
+    return { member, links: () => transport.links() };
+  }
+
+  /** Reports that the member no longer votes, and saves a permanent fence in the data folder. */
+  #reportFence(fence: Fence): void {
+    const { fileSystem, options } = this.#parts;
+    this.#log.error({ fence: fence.kind }, `SYNOD_ERR_FENCED: this member no longer votes: ${fence.reason}`);
+    this.#service.noteFence(fence);
+    if (fence.kind === "disk") return;
+    saveFence(fileSystem, options.data, fence).catch((error: unknown) =>
+      this.#log.error({ err: error }, "the fence could not be saved in the data folder"),
+    );
+  }
+
+  async #deleteData(): Promise<void> {
+    const { fileSystem, folder, options } = this.#parts;
+    await commitReset(fileSystem, options.data);
+    this.#log.warn(
+      { memberId: folder.identity.id },
+      "reset: at the next start the data is deleted and the member gets a new id",
+    );
+    this.#reset.resolve();
+  }
+
+  /** Picks up new keys from the key folder. Returns a function that stops the polling. */
+  #followKeys(): () => void {
+    const { settings, options } = this.#parts;
+    const { keys } = settings;
+    const { keyFolder } = options;
+    if (keys === null || keyFolder === undefined) return () => {};
+    this.#log.info({ keys: keys.fingerprints }, "cluster keys loaded");
+    return reloadFiles(
+      async () => {
+        if (keys.update(await readKeyFolder(keyFolder)))
+          this.#log.info({ keys: keys.fingerprints }, "cluster keys changed");
+      },
+      (error) => this.#log.warn({ err: error }, "cannot read the key folder; the keys already loaded stay valid"),
+    );
+  }
+}

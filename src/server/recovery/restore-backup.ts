@@ -1,0 +1,91 @@
+import type { ReadBackup } from "../../storage/backup/backup-reader.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { ZERO_BALLOT } from "../../paxos/ballot.ts";
+import { slot } from "../../paxos/ids.ts";
+import { join, LOCK_FILE, RECOVERED_FOLDER, SWAP_FILE, TEMPORARY_SUFFIX } from "../../storage/folder/folder-layout.ts";
+import { commitNewContents } from "../../storage/folder/folder-swap.ts";
+import type { FileSystem } from "../../storage/interface.ts";
+import type { StorageOptions } from "../../storage/open.ts";
+import { openIdle, writeSoleMember } from "./sole-member.ts";
+
+export interface RestoreOptions {
+  readonly fileSystem: FileSystem;
+  readonly backup: Pick<ReadBackup, "state">;
+  /** Used for imports: preserves revisions and leases unchanged. */
+  readonly keepRevisions?: boolean;
+  /** The data folder. It must not have any data. */
+  readonly folder: string;
+  readonly name: string;
+  /** The address of the member, as host:port. */
+  readonly address: string;
+  /** Returns a random cluster id. */
+  readonly drawClusterId: () => string;
+  readonly storage?: StorageOptions | undefined;
+}
+
+/**
+ * A folder still counts as empty if it contains these: leftovers from an interrupted restore, and the folder that every
+ * new file system starts with.
+ */
+const IGNORED: ReadonlySet<string> = new Set([
+  LOCK_FILE,
+  `${LOCK_FILE}-journal`,
+  RECOVERED_FOLDER,
+  SWAP_FILE + TEMPORARY_SUFFIX,
+  "lost+found",
+]);
+
+/**
+ * Creates a single-member cluster from a backup. Its revisions start far above any that the old cluster could have
+ * handed out since, so clients cannot mistake old data for new. All leases and sessions end, and leased keys are
+ * deleted.
+ *
+ * No matter when the restore is interrupted, the folder has either no data or all of it. Throws
+ * `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the folder has data, and any error from opening it.
+ */
+export async function restoreBackup(
+  options: RestoreOptions,
+): Promise<{ readonly cluster: string; readonly memberId: string }> {
+  const { fileSystem, folder, name } = options;
+  await fileSystem.makeFolder(folder);
+  const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
+  let made;
+  try {
+    made = await write(options);
+  } finally {
+    await unlock();
+  }
+  // Opening the folder moves the new contents into place and verifies them.
+  await (await openIdle(options, name)).close();
+  return made;
+}
+
+/** Throws `SYNOD_ERR_ALREADY_BOOTSTRAPPED` if the folder has data. */
+export async function requireEmptyFolder(fileSystem: FileSystem, folder: string): Promise<void> {
+  const names = await fileSystem.list(folder);
+  if (names.some((file) => !IGNORED.has(file)))
+    throw new SynodError(
+      "SYNOD_ERR_ALREADY_BOOTSTRAPPED",
+      `There are files in ${folder}. Nothing was changed. Choose an empty folder.`,
+    );
+}
+
+async function write(options: RestoreOptions): Promise<{ readonly cluster: string; readonly memberId: string }> {
+  const { fileSystem, backup, folder, name, address, drawClusterId, storage, keepRevisions } = options;
+  await requireEmptyFolder(fileSystem, folder);
+  const { state } = backup;
+  const made = await writeSoleMember({
+    fileSystem,
+    folder: join(folder, RECOVERED_FOLDER),
+    name,
+    address,
+    state,
+    keepRevisions,
+    start: { slot: slot(state.slot), leaderBallot: ZERO_BALLOT },
+    round: 0,
+    drawClusterId,
+    storage,
+  });
+  await commitNewContents(fileSystem, folder);
+  return made;
+}

@@ -1,0 +1,118 @@
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { Configuration } from "../../paxos/configuration.ts";
+import type { Slot } from "../../paxos/ids.ts";
+import type { SnapshotHandle } from "../../paxos/records.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import type { FileSystem, Storage, StorageListener } from "../../storage/interface.ts";
+import { isMemberFile, join, LOCK_FILE, LOG_FOLDER, SNAPSHOT_FOLDER } from "../../storage/folder/folder-layout.ts";
+import { emptySubfolder } from "../../storage/folder/folder-swap.ts";
+import { openStorage, type StorageOptions } from "../../storage/open.ts";
+
+/** The configuration slot of a configuration that came from the bootstrap, not from a log entry. */
+const BOOTSTRAPPED = 0 as Slot;
+
+export interface SoleMember {
+  readonly fileSystem: FileSystem;
+  /** The folder to write. Leftovers from an earlier attempt are deleted. */
+  readonly folder: string;
+  readonly name: string;
+  /** The member's address as host:port. */
+  readonly address: string;
+  /** The state of an earlier cluster, which this function changes. */
+  readonly state: StateMachine;
+  /** Continues with the revisions and leases of `state`. Only safe if the earlier cluster has no later writes. */
+  readonly keepRevisions?: boolean | undefined;
+  /** The slot at which the new log begins, and the ballot of the last barrier before it. */
+  readonly start: Pick<SnapshotHandle, "slot" | "leaderBallot">;
+  /** The member's ballots start above this round. */
+  readonly round: number;
+  /** Returns a random cluster id. */
+  readonly drawClusterId: () => string;
+  readonly storage?: StorageOptions | undefined;
+}
+
+/**
+ * Opens the data folder of a member that is not running. That completes a switch to new contents, if one was committed,
+ * and verifies the contents.
+ */
+export function openIdle(
+  { fileSystem, folder, storage }: Pick<SoleMember, "fileSystem" | "folder" | "storage">,
+  memberName: string,
+  listener: StorageListener = new FirstRecord(),
+): Promise<Storage> {
+  return openStorage({
+    fileSystem,
+    folder,
+    memberName,
+    listener,
+    ...(storage === undefined ? {} : { options: storage }),
+  });
+}
+
+/** Writes the complete data folder of a new cluster that has one member and continues from an earlier state. */
+export async function writeSoleMember(
+  options: SoleMember,
+): Promise<{ readonly cluster: string; readonly memberId: string }> {
+  const { fileSystem, folder, name, address, state, start, round } = options;
+  await removeRemains(fileSystem, folder);
+  const firstRecord = new FirstRecord();
+  const storage = await openIdle(options, name, firstRecord);
+  try {
+    const { id: memberId } = storage.identity;
+    const configuration: Configuration = { voters: [{ id: memberId, name, address }], learners: [], removed: [] };
+    const cluster = options.drawClusterId();
+    await storage.allowVersion(state.version);
+    await storage.saveBootstrap({ cluster, configuration, configurationSlot: BOOTSTRAPPED });
+    const promised = { round, memberId };
+    storage.append([{ type: "promised", ballot: promised }], 1);
+    await firstRecord.durable;
+    if (options.keepRevisions !== true) state.beginNewCluster(Date.now());
+    const { leaderBallot } = start;
+    // Even a state that has applied no commands needs a snapshot, which records the numbers that must not be reused.
+    const slot = Math.max(start.slot, 1) as Slot;
+    const handle = { slot, leaderBallot, promised, cluster, configuration, configurationSlot: BOOTSTRAPPED };
+    await storage.writeSnapshot({ ...handle, checksum: state.checksum }, asyncChunks(state));
+    return { cluster, memberId };
+  } finally {
+    await storage.close();
+  }
+}
+
+/** Throws `SYNOD_ERR_FOLDER_LOCKED` while another process writes the folder. */
+async function removeRemains(fileSystem: FileSystem, folder: string): Promise<void> {
+  await fileSystem.makeFolder(folder);
+  const unlock = await fileSystem.lock(join(folder, LOCK_FILE));
+  try {
+    for (const name of [LOG_FOLDER, SNAPSHOT_FOLDER]) await emptySubfolder(fileSystem, folder, name);
+    const names = (await fileSystem.list(folder)).filter((name) => isMemberFile(name) && !name.startsWith(LOCK_FILE));
+    for (const name of names) await fileSystem.remove(join(folder, name));
+  } finally {
+    await unlock();
+  }
+}
+
+async function* asyncChunks(state: StateMachine): AsyncGenerator<Uint8Array> {
+  yield* state.snapshot().chunks();
+}
+
+/** Waits until the first record is durable. */
+class FirstRecord implements StorageListener {
+  readonly #first = Promise.withResolvers<void>();
+
+  constructor() {
+    // Some callers never wait for this promise, so its rejection must not count as unhandled.
+    this.#first.promise.catch(() => {});
+  }
+
+  get durable(): Promise<void> {
+    return this.#first.promise;
+  }
+
+  onDurable(): void {
+    this.#first.resolve();
+  }
+
+  onSyncFailed(error: Error): void {
+    this.#first.reject(new SynodError("SYNOD_ERR_DISK", error.message));
+  }
+}

@@ -1,0 +1,125 @@
+import type { ReadBackup } from "../../storage/backup/backup-reader.ts";
+import { drawClusterId } from "../../api/cluster-id.ts";
+import { retry } from "../../api/calls/retry.ts";
+import { assert } from "../../base/codec/assert.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { encodeCommand } from "../../state/commands.ts";
+import type { Result } from "../../state/results.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import type { FileSystem } from "../../storage/interface.ts";
+import { restoreState } from "../../member/apply/restore-state.ts";
+import { Member } from "../../member/member.ts";
+import type { MemberObserver, PeerLinks } from "../../member/member-parts.ts";
+import { collectGarbage } from "../process/process-memory.ts";
+import { DeferredListener } from "../process/open-folder.ts";
+import { restoreBackup } from "./restore-backup.ts";
+import { openIdle } from "./sole-member.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+import { drawNonceSeed } from "../process/nonce-seed.ts";
+
+const NAME = "scratch";
+/** The member writes only a few entries, so it need not reserve much space for its log. */
+const STORAGE = { segmentBytes: 256 * 1024 };
+/** How long the member may take to elect itself and commit a write. */
+const WRITE_MS = 60_000;
+
+const ignore = (): void => {};
+const NO_LINKS: PeerLinks = { send: () => false, flush: ignore, setPeers: ignore };
+const NO_OBSERVER: MemberObserver = {
+  event: ignore,
+  proposalsEnded: ignore,
+  committed: ignore,
+  turnEnded: ignore,
+  dropped: ignore,
+  brokeRules: ignore,
+  diskSpace: ignore,
+  fenced: ignore,
+  warning: ignore,
+};
+
+export interface VerifyOptions {
+  readonly fileSystem: FileSystem;
+  /** An empty data folder for the scratch member. The caller deletes it. */
+  readonly folder: string;
+  /** Reads the backup. The caller must not keep the state: two states may not fit in memory. */
+  readonly read: () => Promise<ReadBackup>;
+}
+
+export type CheckedBackup = Omit<ReadBackup, "state">;
+
+/**
+ * Proves that a backup can be restored. Restores it to a folder, starts a member on that folder, compares the state and
+ * commits a write. The member has no port, so nobody else can read the data.
+ *
+ * Throws `SYNOD_ERR_BAD_BACKUP`, and any error from `read` or the disk.
+ */
+export async function verifyBackup(options: VerifyOptions): Promise<CheckedBackup> {
+  const { expected, ...checked } = await restore(options);
+  collectGarbage();
+  await withMember(options, async (member) => {
+    const found = summarize(member.state);
+    if (found !== expected) throw failed(`has ${found}, but should have ${expected}`);
+    const result = await retry({ forMs: WRITE_MS }, () => write(member));
+    if (result.type !== "sessionOpened") throw failed("refuses a write");
+  });
+  return checked;
+}
+
+async function restore({ fileSystem, folder, read }: VerifyOptions): Promise<CheckedBackup & { expected: string }> {
+  const backup = await read();
+  await restoreBackup({
+    fileSystem,
+    backup,
+    folder,
+    name: NAME,
+    address: `${NAME}:1`,
+    drawClusterId,
+    storage: STORAGE,
+  });
+  return { facts: backup.facts, digest: backup.digest, expected: summarize(backup.state) };
+}
+
+async function withMember(
+  { fileSystem, folder }: VerifyOptions,
+  use: (member: Member) => Promise<void>,
+): Promise<void> {
+  const disk = new DeferredListener();
+  const storage = await openIdle({ fileSystem, folder, storage: STORAGE }, NAME, disk);
+  try {
+    const { bootstrap } = storage;
+    assert(bootstrap !== null, "a restored folder belongs to a cluster");
+    const member = new Member({
+      storage,
+      bootstrap,
+      state: await restoreState(storage),
+      links: NO_LINKS,
+      clock: systemClock,
+      nonceSeed: drawNonceSeed(),
+      observer: NO_OBSERVER,
+    });
+    disk.attach({
+      onDurable: (record) => member.durable(record),
+      onSyncFailed: (error) => member.syncFailed(error),
+      onDiskFull: (full) => member.diskSpace(full),
+    });
+    await use(member).finally(() => member.stop());
+  } finally {
+    await storage.close();
+  }
+}
+
+/** Opens a session. That goes through the log like any write, and needs neither an unused key nor a permission. */
+function write(member: Member): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    const command = encodeCommand({ type: "openSession" });
+    member.write(command, (outcome) => (outcome instanceof SynodError ? reject(outcome) : resolve(outcome)));
+  });
+}
+
+function summarize({ counts, revision, checksum }: StateMachine): string {
+  return `${counts.keys} keys at revision ${revision} with checksum ${checksum}`;
+}
+
+function failed(what: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_BACKUP", `A member that starts from this backup ${what}.`);
+}

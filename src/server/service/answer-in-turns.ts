@@ -1,0 +1,36 @@
+import { answerBytes } from "../http/query-bounds.ts";
+import type { SynodError } from "../../base/errors/synod-error.ts";
+import type { Job } from "../../base/scheduler/job.ts";
+import { scheduler } from "../../base/scheduler/scheduler.ts";
+import type { Query, QueryResult } from "../../state/queries.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import type { Steps } from "../../state/steps.ts";
+
+/** Roughly what it takes to encode and send a response, in milliseconds. That often happens after the read's turn. */
+const MS_PER_ANSWER = 0.004;
+const MS_PER_ITEM = 0.001;
+const MS_PER_BYTE = 2e-6;
+/** A list of this size counts as one step, so that a few large values make a read expensive, as many small ones do. */
+const BYTES_PER_STEP = 256 * 1024;
+/** An answer of this size is heavy work, even if it is a single value. */
+const HEAVY_BYTES = 64 * 1024;
+
+/** Answers a query in the turns of its job. `state` is called when the read begins, which may be much later. */
+export function answerInTurns(
+  job: Job,
+  state: () => StateMachine,
+  query: Query,
+  done: (outcome: QueryResult | SynodError) => void,
+): void {
+  job.read(() => weighed(job, state().answerInSteps(query)), done);
+}
+
+function* weighed(job: Job, steps: Steps<QueryResult>): Steps<QueryResult> {
+  const result = yield* steps;
+  const bytes = answerBytes(result);
+  const items = (result.type === "range" ? result.items : result.type === "lease" ? result.keys : result.leases).length;
+  if (items > 1 || result.more) for (let left = bytes; left > BYTES_PER_STEP; left -= BYTES_PER_STEP) yield;
+  if (bytes > HEAVY_BYTES) scheduler.markAsHeavy(job.lane);
+  scheduler.anticipate(MS_PER_ANSWER + items * MS_PER_ITEM + bytes * MS_PER_BYTE);
+  return result;
+}

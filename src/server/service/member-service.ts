@@ -1,0 +1,400 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
+import { EventHistory } from "../http/event-history.ts";
+import type {
+  Backup,
+  Consistency,
+  MemberIdentity,
+  LeaderInfo,
+  Members,
+  PeerAddress,
+  Query,
+  QueryResult,
+  Service,
+  ServiceEvent,
+  Status,
+  UnreachablePeer,
+  Watch,
+  WatchReader,
+  WatchRequest,
+  WriteOutcome,
+} from "../../api/service.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { Fetch } from "../../api/calls/http-call.ts";
+import type { Health } from "../../api/types.ts";
+import { MemberMetrics, type MemberSample } from "../metrics/metrics.ts";
+import { shareScrapes } from "../metrics/shared-scrapes.ts";
+import { ZERO_BALLOT } from "../../paxos/ballot.ts";
+import { allMembers, type Configuration, type MemberInfo } from "../../paxos/configuration.ts";
+import type { MemberId } from "../../paxos/ids.ts";
+import type { PaxosEvent } from "../../paxos/interface.ts";
+import { Job } from "../../base/scheduler/job.ts";
+import { Lane } from "../../base/scheduler/lane.ts";
+import { throttle } from "../../base/scheduler/throttle.ts";
+import { type Fence, fenceError } from "../../storage/folder/fence-file.ts";
+import type { BootstrapRecord, MemberFolder } from "../../storage/interface.ts";
+import { isNoSpace } from "../../storage/errors.ts";
+import type { LinkStatus } from "../transport/link-status.ts";
+import { leaderNews, memberName, nameBallot, nameEvent } from "./event-names.ts";
+import { checkNamed } from "../../member/membership/bootstrap-check.ts";
+import { answerInTurns } from "./answer-in-turns.ts";
+import type { ReadAnswer } from "../../member/reads/read-router.ts";
+import { takeBackup } from "./take-backup.ts";
+import { findUnreachable } from "../membership/probe-peers.ts";
+import { MembershipService } from "../membership/membership-service.ts";
+import type { Member } from "../../member/member.ts";
+import { explainLostVoters } from "../health/lost-voters.ts";
+import type { Ledger } from "../../base/ledger/ledger.ts";
+import type { CpuThrottling } from "../health/cpu-throttling.ts";
+import { PeerClocks } from "../health/peer-clocks.ts";
+import { sampleMember } from "../health/member-sample.ts";
+import { healthOf, type Problem } from "../../member/health/verdict.ts";
+import { checkReset } from "../membership/reset.ts";
+import type { SecurityStatus } from "../../security/access/status.ts";
+
+const NO_MEMBERS: Configuration = { voters: [], learners: [], removed: [] };
+
+export interface MemberServiceOptions {
+  readonly storage: MemberFolder;
+  readonly version: string;
+  /** The newest state version that this member understands. */
+  readonly newestStateVersion: number;
+  /** The cluster's keys; null when it has none. */
+  readonly keys: KeyRing | null;
+  security(): SecurityStatus;
+  /** The access rules in force, which go into backups. Undefined if the member has none. */
+  accessRules(): readonly unknown[] | undefined;
+  readonly cpu: Pick<CpuThrottling, "share">;
+  readonly ledger: Ledger;
+  /** Sends an HTTP request to another member. */
+  readonly fetch: Fetch;
+  /** The URL at which this member serves etcd's API, or null. */
+  etcdUrl?(): string | null;
+  /** Asks another member for the list of members; null when it does not respond. */
+  askMembers(member: MemberInfo): Promise<Members | null>;
+  /** Dials `member` at a different address from the one in the configuration. */
+  movePeer(member: MemberInfo, address: string): void;
+  /** Marks the folder's data for deletion and requests a process restart. */
+  reset(): Promise<void>;
+  /** Creates the member, once it has its bootstrap record. */
+  begin(bootstrap: BootstrapRecord): Promise<{ member: Member; links(): LinkStatus[] }>;
+}
+
+/**
+ * Implements the API's `Service` for one process. Before the member is bootstrapped, or if its folder is fenced, most
+ * requests are refused.
+ */
+export class MemberService implements Service {
+  readonly eventHistory: EventHistory;
+  readonly memberMetrics: MemberMetrics;
+  readonly #scrape = shareScrapes(() => this.memberMetrics.scrape());
+  readonly membership: MembershipService;
+  readonly peerClocks: PeerClocks;
+  readonly #options: MemberServiceOptions;
+  readonly #storage: MemberFolder;
+  readonly #ownLane = new Lane("member");
+  #member: Member | null = null;
+  #fence: Fence | null = null;
+  #links: () => LinkStatus[] = () => [];
+  #bootstrap: Promise<void> = Promise.resolve();
+  #takesBootstraps = true;
+
+  constructor(options: MemberServiceOptions) {
+    this.#options = options;
+    this.#storage = options.storage;
+    this.eventHistory = new EventHistory(options.storage.identity.name, () => Date.now());
+    this.memberMetrics = new MemberMetrics(() => this.#sample());
+    throttle.revision = () => this.#member?.state.revision ?? 0;
+    this.peerClocks = new PeerClocks(options.fetch);
+    this.membership = new MembershipService({
+      member: () => this.#runningMember(),
+      cluster: () => this.#cluster ?? "",
+      stateVersion: () => this.#storage.stateVersion,
+      fetch: options.fetch,
+      pause: (ms) => pause(ms),
+    });
+  }
+
+  get member(): Member | null {
+    return this.#member;
+  }
+
+  /** The member, if it can answer membership requests. Throws a coded error if there is none or it is fenced. */
+  #runningMember(): Member {
+    const member = this.#member;
+    if (member === null) throw this.#noMember();
+    if (member.fenceNow !== null) throw fenceError(member.fenceNow);
+    return member;
+  }
+
+  /** The reason why there is no member yet. */
+  #noMember(): SynodError {
+    if (this.#fence !== null) return fenceError(this.#fence);
+    return new SynodError(this.#storage.bootstrap === null ? "SYNOD_ERR_NOT_BOOTSTRAPPED" : "SYNOD_ERR_STARTING");
+  }
+
+  /** Why this member no longer votes; null if it is not fenced. */
+  get fence(): Fence | null {
+    return this.#member?.fenceNow ?? this.#fence;
+  }
+
+  /** Records and publishes that this member is fenced. */
+  noteFence(fence: Fence): void {
+    this.#fence ??= fence;
+    this.eventHistory.publish("fenced", { ...fence });
+  }
+
+  noteDiskSpace(full: boolean): void {
+    this.eventHistory.publish(full ? "diskFull" : "diskFree", {});
+  }
+
+  /** Starts the member if an earlier boot saved a bootstrap record. */
+  async beginIfBootstrapped(): Promise<void> {
+    if (this.#storage.bootstrap !== null) await this.#begin(this.#storage.bootstrap);
+  }
+
+  async #begin(bootstrap: BootstrapRecord): Promise<void> {
+    const { member, links } = await this.#options.begin(bootstrap);
+    this.#member = member;
+    this.#links = links;
+  }
+
+  /** Counts and publishes a core event. */
+  observe(event: PaxosEvent): void {
+    this.memberMetrics.paxosEvent(event);
+    const configuration = this.configuration;
+    const news =
+      event.type === "leaderChanged" ? leaderNews(this.#cluster, configuration, event.leader, event.ballot) : {};
+    this.eventHistory.publish(event.type, { ...nameEvent(configuration, event), ...news });
+  }
+
+  get #cluster(): string | null {
+    return this.#storage.bootstrap?.cluster ?? null;
+  }
+
+  leaderNews(): LeaderInfo {
+    const core = this.#member?.status();
+    const leader = this.fence === null ? (core?.leader ?? null) : null;
+    return leaderNews(this.#cluster, this.configuration, leader, core?.ballot ?? ZERO_BALLOT);
+  }
+
+  write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
+    if (this.#member === null) return done(this.#noMember());
+    this.#member.write(command, (outcome) => done(outcome instanceof SynodError ? this.#explain(outcome) : outcome));
+  }
+
+  /** If the error is that there is no leader, adds the missing voters to its message. */
+  #explain(error: SynodError): SynodError {
+    const lost = error.code === "SYNOD_ERR_NO_LEADER" ? explainLostVoters(this.status()) : null;
+    return lost === null ? error : new SynodError(error.code, `${error.message} ${lost}`, error.details);
+  }
+
+  read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void, job?: Job): void {
+    const member = this.#member;
+    if (member === null) return done(this.#noMember());
+    const finish = (error: SynodError | null): void => {
+      this.memberMetrics.readsEnded(consistency, error === null ? "ok" : "failed");
+      if (error !== null) done(this.#explain(error));
+      else answerInTurns(job ?? new Job(this.#ownLane), () => member.state, query, done);
+    };
+    if (consistency !== "local") return member.read(finish);
+    member.readLocally((error) => {
+      // A lagging member may not have reached this revision yet.
+      if (error === null && query.type === "range" && query.revision > member.state.revision) member.read(finish);
+      else finish(error);
+    });
+  }
+
+  async backup(_only?: "keyspace", consistency: Consistency = "linearizable"): Promise<Backup> {
+    const member = this.#runningMember();
+    if (consistency !== "local" || member.replaying) {
+      await new Promise<void>((resolve, reject) => {
+        const answer: ReadAnswer = (error) => (error === null ? resolve() : reject(this.#explain(error)));
+        if (consistency === "local") member.readLocally(answer);
+        else member.read(answer);
+      });
+    }
+    const { name } = this.#storage.identity;
+    const rules = this.#options.accessRules();
+    return takeBackup(member, { cluster: this.#cluster ?? "", member: name, release: this.#options.version, rules });
+  }
+
+  watch(request: WatchRequest, reader: WatchReader): Watch {
+    if (this.#member === null) throw this.#noMember();
+    return this.#member.watch(request, reader);
+  }
+
+  status(): Status {
+    const { name, id } = this.#storage.identity;
+    const core = this.#member?.status();
+    const configuration = this.configuration;
+    const etcd = this.#options.etcdUrl?.() ?? null;
+    return {
+      name,
+      id,
+      cluster: this.#cluster,
+      role: this.fence !== null ? "fenced" : (core?.role ?? "learner"),
+      leader: core === undefined || core.leader === null ? null : memberName(configuration, core.leader),
+      ballot: nameBallot(configuration, core?.ballot ?? ZERO_BALLOT),
+      chosen: core?.chosenThrough ?? 0,
+      applied: this.#member?.appliedSlot ?? 0,
+      revision: this.replaying ? null : (this.#member?.state.revision ?? 0),
+      health: this.health(),
+      configuration,
+      peers: this.#peers(configuration),
+      fenced: this.fence?.reason ?? null,
+      fence: this.fence,
+      keys: this.#options.keys?.fingerprints ?? [],
+      security: this.#options.security(),
+      diskFull: this.#member?.diskFull ?? false,
+      cpuThrottled: this.#options.cpu.share,
+      ...(this.#member === null ? {} : { timings: this.#member.timings }),
+      ...(etcd === null ? {} : { etcd }),
+      version: this.#options.version,
+      stateVersion: this.#member?.state.version ?? this.#storage.stateVersion,
+      newestStateVersion: this.#options.newestStateVersion,
+    };
+  }
+
+  /** This member's view of the cluster's membership. */
+  get configuration(): Configuration {
+    return this.#member?.status().configuration ?? this.#storage.bootstrap?.configuration ?? NO_MEMBERS;
+  }
+
+  #peers(configuration: Configuration): Status["peers"] {
+    const links = new Map(this.#links().map((link) => [link.peer, link]));
+    return allMembers(configuration)
+      .filter((peer) => peer.id !== this.#storage.identity.id)
+      .map((peer) => {
+        const link = links.get(peer.id);
+        const { name, id } = peer;
+        return {
+          name,
+          id,
+          address: link?.address ?? peer.address,
+          link: link?.state ?? "down",
+          refused: link?.refused ?? null,
+          ...this.#member?.timeouts.latencyOf(id),
+          ...this.peerClocks.statusOf(id),
+        };
+      });
+  }
+
+  identity(): MemberIdentity {
+    const { name, id } = this.#storage.identity;
+    return { name, id, cluster: this.#cluster, newestStateVersion: this.#options.newestStateVersion };
+  }
+
+  /** Runs one bootstrap at a time. The storage refuses a second, different record. */
+  bootstrap(bootstrap: BootstrapRecord, memberId: MemberId): Promise<void> {
+    if (!this.#takesBootstraps) return Promise.reject(new SynodError("SYNOD_ERR_STOPPING"));
+    const done = this.#bootstrap.then(() => this.#takeBootstrap(bootstrap, memberId));
+    this.#bootstrap = done.catch(() => {});
+    return done;
+  }
+
+  /** Refuses further bootstraps, and waits for open ones. No member starts afterward. */
+  endBootstraps(): Promise<void> {
+    this.#takesBootstraps = false;
+    return this.#bootstrap;
+  }
+
+  async #takeBootstrap(bootstrap: BootstrapRecord, memberId: MemberId): Promise<void> {
+    const own = this.#storage.identity.id;
+    if (this.#fence !== null) throw fenceError(this.#fence);
+    if (memberId !== own) throw new SynodError("SYNOD_ERR_WRONG_MEMBER_ID");
+    checkNamed(bootstrap, this.#storage.identity);
+    await this.#storage.saveBootstrap(bootstrap).catch((error: unknown) => {
+      throw isNoSpace(error)
+        ? new SynodError(
+            "SYNOD_ERR_NO_SPACE",
+            "This member's disk is full, so it cannot save the bootstrap record. Free some space, then retry.",
+          )
+        : error;
+    });
+    if (this.#member === null) await this.#begin(bootstrap);
+  }
+
+  async probePeers(peers: readonly PeerAddress[]): Promise<readonly UnreachablePeer[]> {
+    const others = peers.filter(({ id }) => id !== this.#storage.identity.id);
+    const unreachable = await findUnreachable(this.#options.fetch, others);
+    const missed = new Set(unreachable.map(({ id }) => id));
+    for (const { id, address } of others) {
+      const known = allMembers(this.configuration).find((member) => member.id === id);
+      if (known !== undefined && !missed.has(id)) this.#options.movePeer(known, address);
+    }
+    return unreachable;
+  }
+
+  async reset(memberId: MemberId): Promise<void> {
+    await checkReset(memberId, {
+      self: this.#storage.identity.id,
+      fence: this.fence,
+      bootstrapped: this.#storage.bootstrap !== null,
+      left: this.#member?.left === true ? this.#member.status() : null,
+      askMembers: (member) => this.#options.askMembers(member),
+    });
+    await this.#options.reset();
+  }
+
+  health(): Health {
+    const health = healthOf(this.#problem);
+    return this.fence === null ? health : { ...health, reason: this.fence.reason };
+  }
+
+  get #problem(): Problem | null {
+    if (this.fence !== null) return "fenced";
+    if (this.#member !== null) return this.#member.problem;
+    return this.#storage.bootstrap === null ? "notBootstrapped" : "loading";
+  }
+
+  /** Whether this member has yet to restore its snapshot or replay its log (rule 11a, no read before the replay). */
+  get replaying(): boolean {
+    return this.fence === null && (this.#member?.replaying ?? this.#storage.bootstrap !== null);
+  }
+
+  events(listener: (event: ServiceEvent) => void, afterId?: number): () => void {
+    return this.eventHistory.follow(listener, afterId);
+  }
+
+  /**
+   * Hands leadership to the most up-to-date voter. Resolves when another member leads, the transfer fails, or time is
+   * up.
+   */
+  handOver(): Promise<void> {
+    const member = this.#member;
+    if (member === null || member.status().role !== "leader") return Promise.resolve();
+    return new Promise((resolve) => {
+      const self = this.#storage.identity.name;
+      const finish = (): void => {
+        clearTimeout(timer);
+        unfollow();
+        resolve();
+      };
+      const timer = setTimeout(finish, member.waitMs("handOver"));
+      const unfollow = this.eventHistory.follow((event) => {
+        const another = event.type === "leaderChanged" && event["leader"] !== null && event["leader"] !== self;
+        if (another || event.type === "transferFailed") finish();
+      });
+      if (!member.transferLeadership(null, { stopping: true })) finish();
+    });
+  }
+
+  metrics(): Promise<{ readonly contentType: string; readonly text: string }> {
+    return this.#scrape();
+  }
+
+  #sample(): MemberSample {
+    return sampleMember({
+      storage: this.#storage,
+      member: this.#member,
+      links: this.#links(),
+      configuration: this.configuration,
+      fence: this.fence,
+      problem: this.#problem,
+      version: this.#options.version,
+      cpuThrottled: this.#options.cpu.share,
+      ledger: this.#options.ledger,
+    });
+  }
+}

@@ -1,0 +1,48 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type { Backup } from "../../api/service.ts";
+import { type BackupFacts, backupBytes } from "../../storage/backup/backup-format.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { Member } from "../../member/member.ts";
+
+/** A backup waits for a command that is only partly applied. These are the poll interval and the timeout. */
+const APPLYING_PAUSE_MS = 10;
+const APPLYING_WAIT_MS = 10_000;
+
+/** The parts of the member that a backup uses. */
+export type BackedUp = Pick<Member, "state" | "refusal" | "memoryFull">;
+
+/** Takes a backup of the member's state. Throws if the member cannot be read now. */
+export async function takeBackup(
+  member: BackedUp,
+  about: Pick<BackupFacts, "cluster" | "member" | "release" | "rules">,
+): Promise<Backup> {
+  for (let waitedMs = 0; member.state.isBusy; waitedMs += APPLYING_PAUSE_MS) {
+    if (waitedMs >= APPLYING_WAIT_MS) throw new SynodError("SYNOD_ERR_BUSY");
+    await pause(APPLYING_PAUSE_MS);
+  }
+  // The state is in memory, so it can still be rescued from a member whose disk hangs.
+  if (member.refusal !== null && member.refusal.code !== "SYNOD_ERR_DISK_STALLED") throw member.refusal;
+  const { state, memoryFull: wasFull } = member;
+  const snapshot = state.snapshot();
+  const { revision, counts } = state;
+  const facts = { ...about, revision, keys: counts.keys, takenAt: new Date().toISOString() };
+  const keyspace = state.freezeKeyspace();
+  // A backup keeps its state in memory. It fails if that fills the memory of the members, or if a snapshot replaces the
+  // state, because two states may not fit in memory.
+  const checkMemory = (): void => {
+    if (member.state !== state || (member.memoryFull && !wasFull))
+      throw new SynodError("SYNOD_ERR_BUSY", "The member aborted the backup to free memory.");
+  };
+  const release = (): void => {
+    snapshot.release();
+    keyspace.store.release();
+  };
+  return { bytes: checking(backupBytes(facts, snapshot.chunks(true)), checkMemory), keyspace, checkMemory, release };
+}
+
+function* checking(bytes: Iterable<Uint8Array>, check: () => void): Generator<Uint8Array, void, undefined> {
+  for (const part of bytes) {
+    check();
+    yield part;
+  }
+}

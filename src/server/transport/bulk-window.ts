@@ -1,0 +1,106 @@
+import type { Timers } from "../../base/time/clock.ts";
+
+/** A mark follows this many bytes. It is also the smallest frame of bulk data: 26 ms at 20 Mbit/s. */
+const MARK_BYTES = 64 * 1024;
+/** Two marks, so that a full window always waits for a confirmation. */
+const MIN_BYTES = 2 * MARK_BYTES;
+const MAX_BYTES = 32 * 1024 * 1024;
+/** The window holds what the link delivers in two idle round trips plus this time, but at most in `MAX_HORIZON_MS`. */
+const SLACK_MS = 50;
+const MAX_HORIZON_MS = 700;
+/** The window is at most this many times what was in flight, because a little data says nothing about more. */
+const MAX_GROWTH = 4;
+/** How long a measurement of the window counts, and one of the idle round trip. */
+const WINDOW_LIFE_MS = 1_000;
+const IDLE_ROUND_TRIP_LIFE_MS = 5_000;
+/** A peer that reads but confirms nothing gets no more marks than this. They cover the largest window. */
+const MAX_MARKS = 2 * (MAX_BYTES / MARK_BYTES);
+
+interface Mark {
+  /** The payload of the ping. */
+  readonly text: string;
+  /** All bytes sent before the mark, and those of them that were unconfirmed then. */
+  readonly sentBytes: number;
+  readonly inFlightBytes: number;
+  readonly windowBytes: number;
+  readonly atMs: number;
+}
+
+/**
+ * Limits the bulk data that is in the kernel's buffers and in the network, where no urgent message can overtake it. The
+ * kernel would take megabytes, which are seconds on a slow link. A ping marks a place in the stream, and its pong
+ * confirms that everything before it has arrived. The window follows the rate that these confirmations show.
+ */
+export class BulkWindow {
+  readonly #clock: Pick<Timers, "nowMs">;
+  readonly #marks: Mark[] = [];
+  #sentBytes = 0;
+  #markedBytes = 0;
+  #confirmedBytes = 0;
+  #bytes = MIN_BYTES;
+  #measuredAtMs = -Infinity;
+  #idleRoundTripMs = Infinity;
+  #idleMeasuredAtMs = -Infinity;
+
+  constructor(clock: Pick<Timers, "nowMs">) {
+    this.#clock = clock;
+  }
+
+  /** How many bytes of bulk data the next frame may carry: 0, or at least 64 KiB. */
+  get roomBytes(): number {
+    const isStale = this.#bytes > MIN_BYTES && this.#marks.length === 0 && this.#isOld(this.#clock.nowMs());
+    if (isStale) this.#bytes = MIN_BYTES;
+    const room = this.#bytes - (this.#sentBytes - this.#confirmedBytes);
+    return room > 0 ? Math.max(room, MARK_BYTES) : 0;
+  }
+
+  #isOld(nowMs: number): boolean {
+    return nowMs - this.#measuredAtMs > WINDOW_LIFE_MS;
+  }
+
+  /** A frame was sent. Returns the payload of a ping that must follow it; null if none is due. */
+  sent(bytes: number): string | null {
+    this.#sentBytes += bytes;
+    const sentBytes = this.#sentBytes;
+    if (sentBytes - this.#markedBytes < MARK_BYTES || this.#marks.length >= MAX_MARKS) return null;
+    this.#markedBytes = sentBytes;
+    const text = `@${sentBytes}`;
+    this.#marks.push({
+      text,
+      sentBytes,
+      inFlightBytes: sentBytes - this.#confirmedBytes,
+      windowBytes: this.#bytes,
+      atMs: this.#clock.nowMs(),
+    });
+    return text;
+  }
+
+  /** A pong arrived. It also confirms earlier marks. Returns false if `text` is not a mark. */
+  confirm(text: string): boolean {
+    const index = this.#marks.findIndex((mark) => mark.text === text);
+    const mark = this.#marks.splice(0, index + 1).at(-1);
+    if (mark === undefined) return false;
+    this.#confirmedBytes = mark.sentBytes;
+    this.#measure(mark);
+    return true;
+  }
+
+  #measure({ inFlightBytes, windowBytes, atMs }: Mark): void {
+    const nowMs = this.#clock.nowMs();
+    const roundTripMs = Math.max(nowMs - atMs, 1);
+    // If the round trip grows, the window shrinks until the link is nearly idle. That measures the new round trip.
+    const renews = inFlightBytes <= MIN_BYTES + MARK_BYTES && nowMs - this.#idleMeasuredAtMs > IDLE_ROUND_TRIP_LIFE_MS;
+    if (renews || roundTripMs < this.#idleRoundTripMs) {
+      this.#idleRoundTripMs = roundTripMs;
+      this.#idleMeasuredAtMs = nowMs;
+    }
+    const horizonMs = Math.min(2 * this.#idleRoundTripMs + SLACK_MS, MAX_HORIZON_MS);
+    const growth = Math.min(MAX_GROWTH, horizonMs / roundTripMs);
+    // The last frame may exceed the window. That must not keep the window from shrinking.
+    const bytes = Math.floor(growth * (growth < 1 ? Math.min(inFlightBytes, windowBytes) : inFlightBytes));
+    // A quick confirmation of a few bytes is no reason to shrink.
+    if (bytes < this.#bytes && roundTripMs <= horizonMs && !this.#isOld(nowMs)) return;
+    this.#bytes = Math.min(MAX_BYTES, Math.max(MIN_BYTES, bytes));
+    this.#measuredAtMs = nowMs;
+  }
+}

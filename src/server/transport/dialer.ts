@@ -1,0 +1,132 @@
+import type { Socket } from "node:net";
+import type { WebSocket } from "ws";
+import { peerUrl } from "./address.ts";
+import type { Cancel, Timers } from "../../base/time/clock.ts";
+import type { TransportLimits } from "./limits.ts";
+import { backOffMs } from "../../base/time/back-off.ts";
+
+/** The socket errors that mean that the other side does not speak TLS. The second one occurs during a write. */
+const NOT_TLS: ReadonlySet<string | undefined> = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "EPROTO"]);
+
+const MAX_TIMEOUT_DOUBLINGS = 2;
+
+export interface DialerOptions {
+  /** Whether the connection must use TLS. */
+  readonly encrypts: boolean;
+  readonly limits: TransportLimits;
+  readonly clock: Timers;
+  random(): number;
+  /** Returns the peer's current address as host:port. */
+  resolve(): string | null | Promise<string | null>;
+  /** Opens a WebSocket. The caller must track when it closes. */
+  connect(url: URL): WebSocket;
+  /** The other side does not speak TLS. The dialer tries again later. */
+  refusedTls?(): void;
+  /** The WebSocket is open. The dialer does nothing until it is told to dial again. */
+  opened(ws: WebSocket, socket: Socket): void;
+}
+
+/** Dials one peer until a WebSocket is open or the dialer is stopped. Retries with exponential backoff and jitter. */
+export class Dialer {
+  readonly #options: DialerOptions;
+  #cancelTimer: Cancel | null = null;
+  /** The number of the current attempt. Events from earlier attempts are ignored. */
+  #attempt = 0;
+  #failures = 0;
+  /** How many attempts ran out of time since a dial last succeeded. */
+  #timeouts = 0;
+  #connecting: WebSocket | null = null;
+  #dialling = false;
+  #address: string | null = null;
+
+  constructor(options: DialerOptions) {
+    this.#options = options;
+  }
+
+  /** Whether an attempt is in progress. */
+  get dialling(): boolean {
+    return this.#dialling;
+  }
+
+  /** The last address dialed. */
+  get address(): string | null {
+    return this.#address;
+  }
+
+  /** The peer has a new address, so the last one is stale. */
+  forgetAddress(): void {
+    this.#address = null;
+  }
+
+  /** Dials immediately. */
+  dialNow(): void {
+    this.stop();
+    this.#dialling = true;
+    const attempt = this.#attempt;
+    const { clock, limits } = this.#options;
+    this.#cancelTimer = clock.schedule(limits.dialTimeoutMs * 2 ** this.#timeouts, () => {
+      this.#timeouts = Math.min(this.#timeouts + 1, MAX_TIMEOUT_DOUBLINGS);
+      this.dialLater();
+    });
+    this.#resolve().then(
+      (address) => this.#connect(attempt, address),
+      () => this.#failed(attempt),
+    );
+  }
+
+  /** Dials after a delay that doubles with every call. */
+  dialLater(): void {
+    this.stop();
+    const { limits, clock } = this.#options;
+    const bounds = { firstMs: limits.backoffMinMs, mostMs: limits.backoffMaxMs };
+    this.#failures += 1;
+    this.#cancelTimer = clock.schedule(backOffMs(bounds, this.#failures, this.#options.random()), () => this.dialNow());
+  }
+
+  /** Cancels the current attempt or delay. */
+  stop(): void {
+    this.#attempt += 1;
+    this.#dialling = false;
+    this.#cancelTimer?.();
+    this.#cancelTimer = null;
+    this.#connecting?.terminate();
+    this.#connecting = null;
+  }
+
+  /** Resets the backoff to the minimum delay. */
+  resetBackoff(): void {
+    this.#failures = 0;
+  }
+
+  async #resolve(): Promise<string | null> {
+    return this.#options.resolve();
+  }
+
+  #connect(attempt: number, address: string | null): void {
+    if (attempt !== this.#attempt) return;
+    this.#address = address ?? this.#address;
+    const url = address === null ? null : peerUrl(address, this.#options.encrypts);
+    if (url === null) return this.#failed(attempt);
+    const ws = this.#options.connect(url);
+    this.#connecting = ws;
+    let socket: Socket | null = null;
+    ws.once("upgrade", (response) => (socket = response.socket));
+    ws.once("error", ({ code }: NodeJS.ErrnoException) => {
+      if (attempt === this.#attempt && NOT_TLS.has(code)) this.#options.refusedTls?.();
+    });
+    ws.once("close", () => this.#failed(attempt));
+    ws.once("open", () => this.#opened(attempt, ws, socket));
+  }
+
+  #opened(attempt: number, ws: WebSocket, socket: Socket | null): void {
+    if (attempt !== this.#attempt || socket === null) return ws.terminate();
+    this.#connecting = null;
+    this.#timeouts = 0;
+    this.stop();
+    this.#options.opened(ws, socket);
+  }
+
+  #failed(attempt: number): void {
+    if (attempt === this.#attempt) this.dialLater();
+  }
+}

@@ -1,0 +1,84 @@
+import { isMainThread, parentPort } from "node:worker_threads";
+import type { PlanOverrides } from "../plan.ts";
+import { drainPromises } from "../drain-promises.ts";
+import { simulate, type SimulationReport } from "../simulation.ts";
+import { NotLinearizable } from "../violations.ts";
+import { type TimeByPart, TimeProfile } from "./time-profile.ts";
+
+export interface Task {
+  readonly seed: number;
+  readonly overrides: PlanOverrides;
+  /** Whether to send the trace of the run. */
+  readonly traced: boolean;
+}
+
+export interface SearchFailure {
+  readonly type: "failed";
+  readonly seed: number;
+  readonly name: string;
+  readonly message: string;
+  /** The clients' view of the failure, if they noticed it. Also part of the message. */
+  readonly clients?: readonly string[];
+}
+
+/** The result of a seed. */
+export type SeedAnswer =
+  | { readonly type: "passed"; readonly seed: number; readonly report: SimulationReport }
+  | SearchFailure;
+
+/** Where the thread spent its time, and its total processor time in milliseconds. */
+export interface ThreadTime {
+  readonly type: "time";
+  readonly time: TimeByPart;
+  readonly cpuMs: number;
+}
+
+/** Messages from the thread. "begins" is sent before each seed, and each line belongs to that seed's trace. */
+export type ThreadMessage =
+  | SeedAnswer
+  | ThreadTime
+  | { readonly type: "begins" }
+  | { readonly type: "line"; readonly line: string };
+
+async function runSeed({ seed, overrides }: Task, log: ((line: string) => void) | undefined): Promise<SeedAnswer> {
+  try {
+    const report = await simulate({ seed, drainPromises, overrides, ...(log === undefined ? {} : { log }) });
+    return { type: "passed", seed, report };
+  } catch (error) {
+    const { name, message } = error instanceof Error ? error : new Error(String(error));
+    return {
+      type: "failed",
+      seed,
+      name,
+      message,
+      ...(error instanceof NotLinearizable ? { clients: error.clients } : {}),
+    };
+  }
+}
+
+/** Processor time of this thread so far, in milliseconds. */
+function cpuMs(): number {
+  const { user, system } = process.threadCpuUsage();
+  return (user + system) / 1_000;
+}
+
+// The main program of a search thread: runs one task after another, then reports where the time went.
+if (!isMainThread && parentPort !== null) {
+  const deps = parentPort;
+  // Members constantly create errors as ordinary responses, and nobody reads their stack traces.
+  Error.stackTraceLimit = 0;
+  const profile = new TimeProfile();
+  const beginMs = cpuMs();
+  const send = (message: ThreadMessage): void => deps.postMessage(message);
+  const log = (line: string): void => send({ type: "line", line });
+  deps.on("message", (task: Task | null) => {
+    if (task === null) return send({ type: "time", time: profile.end(), cpuMs: cpuMs() - beginMs });
+    send({ type: "begins" });
+    profile.next();
+    void runSeed(task, task.traced ? log : undefined).then((answer) => {
+      // Node reports an unhandled rejection at the end of the event loop's turn. Sending the result after that ensures
+      // that the rejection is attributed to this seed.
+      setImmediate(send, answer);
+    });
+  });
+}

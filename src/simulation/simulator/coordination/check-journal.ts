@@ -1,0 +1,223 @@
+import { ByteWriter } from "../../../base/codec/byte-writer.ts";
+import { Violation } from "../../scenario/violation.ts";
+import { decodeValue } from "../../../paxos/value.ts";
+import { COMMANDS, traitsOf } from "../../../state/command-table.ts";
+import { type Command, decodeCommand, encodeCommand, leasesOf } from "../../../state/commands.ts";
+import { includesKey } from "../../../state/key-range.ts";
+import { keyFromText } from "../../../state/key.ts";
+import type { LeaseStatus, QueryResult } from "../../../state/queries.ts";
+import { writeRangeResult, writeRecord } from "../../../state/record-codec.ts";
+import type { Change, LeaseId, RangeResult } from "../../../state/records.ts";
+import { encodeResult, type Result } from "../../../state/results.ts";
+import type { StateMachine } from "../../../state/state-machine.ts";
+import { withoutRecords } from "../../../state/transactions/result-codec.ts";
+import { GUARDED_KEY } from "./coordinator.ts";
+import type { Journal } from "./journal.ts";
+import type { Watched } from "./watcher.ts";
+
+/** The log as the run decided it. */
+export interface DecidedLog {
+  readonly through: number;
+  decided(slot: number): Uint8Array | undefined;
+  /** When a member first applied the slot, in simulated milliseconds. */
+  appliedAtMs(slot: number): number;
+  /** How long the cluster had no serving leader between the two times. */
+  silentMs(fromMs: number, toMs: number): number;
+}
+
+/** The clock errors of a run. */
+export interface ClockFaults {
+  /** The difference between the fastest and the slowest clock, as a fraction of their rate. */
+  readonly drift: number;
+  /** How much log time is due to clock jumps rather than elapsed time. Real clocks do not jump. */
+  readonly jumpMs: number;
+}
+
+/**
+ * Replays the decided log on a single state machine, and compares every response in the run with it. Each response
+ * carries a revision, so together with the check in `Journal.heard` this shows that the run was strictly serializable.
+ * `state` is the state before the first slot.
+ */
+export function checkJournal(journal: Journal, log: DecidedLog, state: StateMachine, clocks: ClockFaults): void {
+  const replay = new Replay(state, log);
+  for (const { command, result } of journal.acknowledged) replay.expectResult(command, result);
+  for (const { query, result } of journal.answered) {
+    if (query.type !== "range" || result.type !== "range") continue;
+    // The history of that revision may be compacted.
+    if (result.revision < replay.state.compactRevision) continue;
+    expectEqual(replay.state.answer({ ...query, revision: result.revision }), result);
+  }
+  for (const watched of journal.watched) expectAllChanges(replay.state, watched);
+  expectTokensGrow(replay.state);
+  for (const { id, ttlMs, sentMs } of journal.renewals) {
+    const endedMs = replay.endOf(id, sentMs);
+    // Nobody can renew a lease while no leader is serving, so that time must not count (rule 25, leases).
+    const livedMs = endedMs - sentMs - log.silentMs(sentMs, endedMs);
+    if (livedMs < ttlMs * (1 - clocks.drift) - clocks.jumpMs)
+      throw new Violation(`a lease of ${ttlMs} ms ended after ${livedMs.toFixed(1)} ms, without the time of outages`);
+  }
+}
+
+interface LeaseEnd {
+  readonly atMs: number;
+  readonly revoked: boolean;
+}
+
+class Replay {
+  readonly state: StateMachine;
+  readonly #log: DecidedLog;
+  /** The results of each command, by its bytes. */
+  readonly #results = new Map<string, Result[]>();
+  readonly #leases = new Set<LeaseId>();
+  /** When each lease ended. A grant that is repeated after its lease has ended recreates the lease. */
+  readonly #ended = new Map<LeaseId, LeaseEnd[]>();
+
+  constructor(state: StateMachine, log: DecidedLog) {
+    this.#log = log;
+    this.state = state;
+    for (let slot = 1; slot <= log.through; slot++) this.#apply(slot);
+  }
+
+  #apply(slot: number): void {
+    const bytes = this.#log.decided(slot);
+    const value = bytes === undefined ? null : decodeValue(bytes);
+    if (value?.kind !== "commands") return;
+    for (const command of value.commands) {
+      // The replay keeps all history, to compare reads with it.
+      if (command[0] === COMMANDS.compact.code) continue;
+      const isRevoke = command[0] === COMMANDS.revokeLease.code;
+      const result = isRevoke ? this.#revoke(slot, command) : this.state.apply(slot, command);
+      if (result.type === "leasesRenewed") this.#addRenewals(leasesOf(command), result.results);
+      else this.#addResult(command, result);
+      if (result.type === "leaseGranted") this.#leases.add(result.id);
+    }
+    for (const id of this.#leases) {
+      if (this.#leaseOf(id) !== null) continue;
+      this.#noteEnd(id, { atMs: this.#log.appliedAtMs(slot), revoked: false });
+    }
+  }
+
+  #noteEnd(id: LeaseId, end: LeaseEnd): void {
+    this.#leases.delete(id);
+    this.#ended.set(id, [...(this.#ended.get(id) ?? []), end]);
+  }
+
+  /** Only the first copy of a revoke may end a lease. Its holder asked for that, so the lease did not end early. */
+  #revoke(slot: number, command: Uint8Array): Result {
+    const { id } = decodeCommand(command) as Command & { readonly type: "revokeLease" };
+    const existed = this.#leaseOf(id) !== null;
+    const result = this.state.apply(slot, command);
+    if (!existed || this.#leaseOf(id) !== null) return result;
+    if (this.#results.has(nameOf(command))) throw new Violation("a repeated revoke ended the next lease with its id");
+    this.#noteEnd(id, { atMs: this.#log.appliedAtMs(slot), revoked: true });
+    return result;
+  }
+
+  /** Clients sent one renewal for each lease, and each got its own response. */
+  #addRenewals(ids: readonly LeaseId[], results: readonly Result[]): void {
+    ids.forEach((id, index) => {
+      const result = results[index] as Result;
+      const exists = this.#leaseOf(id) !== null;
+      if (exists !== (result.type === "leaseRenewed"))
+        throw new Violation(`the renewal of a lease that ${exists ? "exists" : "has ended"} gave ${result.type}`);
+      this.#addResult(encodeCommand({ type: "renewLease", id }), result);
+    });
+  }
+
+  #addResult(command: Uint8Array, result: Result): void {
+    const name = nameOf(command);
+    // Tenants send each change once, and no member may repeat it (rule 22, exactly once).
+    if (traitsOf(command) === COMMANDS.changeUsers && this.#results.has(name))
+      throw new Violation("a change of users is in the log twice");
+    this.#results.set(name, [...(this.#results.get(name) ?? []), result]);
+  }
+
+  #leaseOf(id: LeaseId): LeaseStatus | null {
+    const answer = this.state.answer({ type: "lease", id, keys: false });
+    return answer.type === "lease" ? answer.lease : null;
+  }
+
+  /** When the lease first ended after this time; Infinity if it did not, or if its holder revoked it. */
+  endOf(id: LeaseId, afterMs: number): number {
+    const end = this.#ended.get(id)?.find(({ atMs }) => atMs > afterMs);
+    return end === undefined || end.revoked ? Infinity : end.atMs;
+  }
+
+  expectResult(command: Uint8Array, result: Result): void {
+    const results = this.#results.get(nameOf(command)) ?? [];
+    const known = results.some((expected) => isEqual(expected, result) || isRepetitionOf(expected, result));
+    if (!known) throw new Violation(`an acknowledged ${result.type} is not in the log with this result`);
+  }
+}
+
+/**
+ * A watch delivers each change between its start and end positions exactly once, in order, with the right records (rule
+ * 24, watches without gaps).
+ */
+function expectAllChanges(state: StateMachine, { start, end, from, next, changes }: Watched): void {
+  if (from === null || next === null) return;
+  let index = 0;
+  let skipped = 0;
+  for (const expected of state.changes(Math.max(from.revision, state.compactRevision))) {
+    skipped = expected.revision === next.revision ? skipped + 1 : 0;
+    if (expected.revision > next.revision || skipped > next.skip) break;
+    if (!includesKey({ start, end }, expected.key)) continue;
+    const actual = changes[index];
+    if (actual === undefined || !isSameChange(expected, actual))
+      throw new Violation(`a watch missed, repeated or changed an event of revision ${expected.revision}`);
+    index += 1;
+  }
+  if (index !== changes.length)
+    throw new Violation(`a watch delivered ${changes.length - index} events that are not in the log`);
+}
+
+function isSameChange(expected: Change, actual: Change): boolean {
+  // The member may have compacted the previous record, whereas the replay never compacts.
+  const previous = actual.previous === null ? null : expected.previous;
+  return changeText({ ...expected, previous }) === changeText(actual);
+}
+
+function changeText({ key, revision, record, previous }: Change): string {
+  const writer = new ByteWriter().bytes(key).u53(revision);
+  for (const each of [record, previous])
+    if (each !== null) writeRecord(writer.u8(1), each);
+    else writer.u8(0);
+  return nameOf(writer.view());
+}
+
+/** The fencing tokens in the guarded key must never decrease. */
+function expectTokensGrow(state: StateMachine): void {
+  const guarded = Buffer.from(keyFromText(GUARDED_KEY)).toString();
+  let last = 0;
+  for (const { key, record } of state.changes(state.compactRevision)) {
+    if (record === null || Buffer.from(key).toString() !== guarded) continue;
+    const token = Number(Buffer.from(record.value).toString());
+    if (token < last) throw new Violation(`the holder with token ${token} wrote after the one with token ${last}`);
+    last = token;
+  }
+}
+
+function isRepetitionOf(first: Result, result: Result): boolean {
+  if (first.type !== "transaction" || result.type !== "transaction" || !result.repeated) return false;
+  return isEqual({ ...first, ...withoutRecords(first), repeated: true }, result);
+}
+
+function expectEqual(expected: QueryResult, actual: RangeResult): void {
+  // Ignore the store's revision, which has advanced since the read.
+  if (expected.type === "range" && textOf({ ...expected, revision: actual.revision }) === textOf(actual)) return;
+  throw new Violation(`a read at revision ${actual.revision} returned something else than the log says`);
+}
+
+function isEqual(left: Result, right: Result): boolean {
+  return nameOf(encodeResult(left)) === nameOf(encodeResult(right));
+}
+
+function textOf(result: RangeResult): string {
+  const writer = new ByteWriter();
+  writeRangeResult(writer, result);
+  return nameOf(writer.view());
+}
+
+function nameOf(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
+}

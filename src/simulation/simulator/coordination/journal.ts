@@ -1,0 +1,50 @@
+import type { Query, QueryResult } from "../../../state/queries.ts";
+import type { LeaseId } from "../../../state/records.ts";
+import type { Result } from "../../../state/results.ts";
+import type { Watched } from "./watcher.ts";
+import { Violation } from "../../scenario/violation.ts";
+
+/** A command that was acknowledged. */
+export interface Acknowledged {
+  readonly command: Uint8Array;
+  readonly result: Result;
+  readonly sentMs: number;
+}
+
+export interface Answered {
+  readonly query: Query;
+  readonly result: QueryResult;
+}
+
+/** An acknowledged grant or renewal. */
+export interface Renewal {
+  readonly id: LeaseId;
+  readonly ttlMs: number;
+  /** When the client first sent it. */
+  readonly sentMs: number;
+}
+
+/**
+ * The requests of a run's coordinators and tenants, with their responses. `check-journal.ts` compares them with the
+ * log.
+ */
+export class Journal {
+  readonly acknowledged: Acknowledged[] = [];
+  readonly answered: Answered[] = [];
+  readonly renewals: Renewal[] = [];
+  readonly watched: Watched[] = [];
+  /** The highest revision in any response so far. */
+  #newest = 0;
+
+  /** The lowest revision that a request sent from now on may see. */
+  get newest(): number {
+    return this.#newest;
+  }
+
+  /** Records a response at `revision`. `floor` is the value that `newest` had when the request was sent. */
+  heard(revision: number, floor: number, what: string): void {
+    if (revision < floor)
+      throw new Violation(`${what} saw revision ${revision}, but revision ${floor} was known before it was sent`);
+    this.#newest = Math.max(this.#newest, revision);
+  }
+}

@@ -1,0 +1,104 @@
+import { utf8 } from "../../../base/codec/utf8.ts";
+import { SynodError } from "../../../base/errors/synod-error.ts";
+import type { SeededRandom } from "../../scenario/seeded-random.ts";
+import { Violation } from "../../scenario/violation.ts";
+import { encodeCommand, NO_RETRY, type RetryToken } from "../../../state/commands.ts";
+import { encodeOwner } from "../../../state/owners/owner.ts";
+import type { Result } from "../../../state/results.ts";
+import { withCaller } from "../../../state/users/caller.ts";
+import type { UserChange } from "../../../state/users/user-change.ts";
+import { ROOT } from "../../../state/users/user-table.ts";
+import type { Journal } from "./journal.ts";
+
+export interface TenantDeps {
+  readonly random: SeededRandom;
+  readonly journal: Journal;
+  nowMs(): number;
+  stopped(): boolean;
+  after(ms: number, task: () => void): void;
+  /** Sends a command to some member, once. The outcome is null if no response came. */
+  send(command: Uint8Array, done: (outcome: Result | SynodError | null) => void): void;
+  fail(violation: Violation): void;
+}
+
+const MEAN_PAUSE_MS = 60;
+const RETRIES = 5;
+const PREFIX = "tenant/";
+const KEYS = 3;
+/** Less than all keys need, so that some puts exceed it. */
+const QUOTA_BYTES = 200;
+/** All tenants add and delete the same few users and roles. */
+const USERS = [ROOT, ROOT, "anna"];
+const ROLES = [ROOT, "writer"];
+
+/**
+ * A client with an identity and a quota. It changes etcd's users, writes as one of them, and writes with the same
+ * idempotency keys as all other tenants. It records every result.
+ */
+export class Tenant {
+  readonly #deps: TenantDeps;
+  readonly #number: number;
+  readonly #owner: Uint8Array;
+  #count = 0;
+
+  constructor(deps: TenantDeps, number: number) {
+    this.#deps = deps;
+    this.#number = number;
+    const quotas = [{ prefix: utf8(PREFIX), maxBytes: QUOTA_BYTES }];
+    this.#owner = encodeOwner({ name: `tenant ${number}`, confined: true, maxLeases: null, quotas });
+    this.#pause();
+  }
+
+  /** No two commands of a run have the same number, and so the same bytes. */
+  get #unique(): number {
+    return this.#count * 100 + this.#number;
+  }
+
+  #pause(): void {
+    const { after, random, stopped } = this.#deps;
+    after(random.exponential(MEAN_PAUSE_MS), () => stopped() || this.#act());
+  }
+
+  #act(): void {
+    const { random } = this.#deps;
+    this.#count += 1;
+    const draw = random.next();
+    if (draw < 0.3) return this.#send(this.#drawPut({ kind: "key", key: String(this.#count) }), RETRIES);
+    const command =
+      draw < 0.5 ? this.#drawPut(NO_RETRY) : encodeCommand({ type: "changeUsers", change: this.#drawChange() });
+    this.#send(withCaller({ user: random.pick(USERS), revision: this.#unique }, command), 0);
+  }
+
+  #send(command: Uint8Array, retries: number): void {
+    const { send, journal, nowMs, stopped, fail } = this.#deps;
+    const owned = Buffer.concat([this.#owner, command]);
+    const sentMs = nowMs();
+    send(owned, (outcome) => {
+      if (outcome === null || outcome instanceof SynodError)
+        return retries > 0 && !stopped() ? this.#send(command, retries - 1) : this.#pause();
+      if (outcome.type === "refused" && outcome.code === "SYNOD_ERR_IDEMPOTENCY_MISMATCH")
+        return fail(new Violation("a write was taken for that of another identity with the same idempotency key"));
+      journal.acknowledged.push({ command: owned, result: outcome, sentMs });
+      this.#pause();
+    });
+  }
+
+  #drawPut(retry: RetryToken): Uint8Array {
+    const key = utf8(`${PREFIX}${this.#deps.random.below(KEYS)}`);
+    return encodeCommand({ type: "put", key, value: utf8(String(this.#unique)), prevRevision: null, retry });
+  }
+
+  #drawChange(): UserChange {
+    const { random } = this.#deps;
+    const [user, role, hash] = [random.pick(USERS), random.pick(ROLES), `hash ${this.#unique}`];
+    const permission = { access: "readWrite", start: `${PREFIX}${random.below(KEYS)}`, end: "" } as const;
+    return random.pick<UserChange>([
+      { kind: random.pick(["enable", "enable", "disable"] as const) },
+      { kind: random.pick(["addUser", "addUser", "changePassword"] as const), user, passwordHash: hash },
+      { kind: random.pick(["grantRole", "grantRole", "revokeRole"] as const), user, role },
+      { kind: random.pick(["addRole", "addRole", "deleteRole"] as const), role },
+      { kind: random.pick(["grantPermission", "revokePermission"] as const), role, permission },
+      random.chance(0.3) ? { kind: "deleteUser", user } : { kind: "logIn", tokenHash: hash, expiresAtMs: this.#unique },
+    ]);
+  }
+}

@@ -1,0 +1,447 @@
+import type { Configuration } from "../../paxos/configuration.ts";
+import { memberNumber } from "../scenario/names.ts";
+import type { SeededRandom } from "../scenario/seeded-random.ts";
+import type { Administrator } from "./administrator.ts";
+import { periodAt, syncMsOf } from "./climate.ts";
+import type { Machine } from "./machine.ts";
+import type { Network, NetworkFaults } from "./network.ts";
+import { hasQuorumConnected, type Shape, SHAPES, type Path, cutPaths, reaches } from "./partitions.ts";
+import { type Fault, FAULTS, LATER_FAULTS, NO_NETWORK_FAULTS, type Plan } from "./plan.ts";
+import { LeaderIsolation } from "./leader-isolation.ts";
+import type { SafetyChecker } from "./safety-checker.ts";
+import type { World } from "./world.ts";
+
+export interface FaultParts {
+  readonly world: World;
+  readonly machines: readonly Machine[];
+  readonly network: () => Network;
+  readonly plan: Plan;
+  readonly burst: (machine: Machine) => void;
+  readonly lull: (ms: number) => void;
+  readonly administrator: Administrator;
+  readonly checker: SafetyChecker;
+  /** The random stream for the faults in `LATER_FAULTS`. */
+  readonly laterRandom: SeededRandom;
+  readonly log: (line: string) => void;
+}
+
+const MAX_CLOCK_STEP_MS = 30_000;
+/** Time between two checks for fenced members, which are then restarted. */
+const FENCED_LOOK_MS = 400;
+/** The maximum number of crashes in a crash loop. */
+const MAX_CRASHES = 8;
+/** Mean time from start to crash in a crash loop. */
+const CRASHING_LIFE_MS = 150;
+/** Mean time between disconnects of a flapping link. */
+const FLAP_MS = 60;
+/** The maximum number of disconnects of a flapping link. */
+const MAX_FLAPS = 40;
+/** Mean age of the copy from which a volume is restored. */
+const RESTORE_AGE_MS = 3_000;
+/** On a disk that stays full, another process takes freed space after this time. */
+const TAKE_ROOM_MS = 20;
+/** Mean duration of a pause of all clients. */
+const LULL_MS = 1_500;
+/** The longest pause of all clients. It may extend into the healed phase, where writes must succeed in time. */
+const MAX_LULL_MS = 5_000;
+const HEALTHY_SYNC_MS = 0.5;
+const SLOW = 300;
+
+/** Injects the planned faults, and heals them. */
+export class Faults {
+  /** How often each fault was injected. */
+  readonly counts: Record<Fault, number> = Object.fromEntries(FAULTS.map((fault) => [fault, 0])) as Record<
+    Fault,
+    number
+  >;
+  readonly #parts: FaultParts;
+  readonly #world: World;
+  readonly #machines: readonly Machine[];
+  /** One random stream per fault, so that leaving one out hardly changes the others. */
+  readonly #randoms: Readonly<Record<Fault, SeededRandom>>;
+  readonly #laterRandom: SeededRandom;
+  readonly #random: SeededRandom;
+  readonly #slow = new Set<Machine>();
+  /** The machines whose disks hang, and since when. */
+  readonly #hung = new Map<Machine, number>();
+  #healed = false;
+  #unhealedPaths: readonly Path[] = [];
+  /** The machine whose disk stays broken while only a quorum is healed. */
+  #brokenDisk: Machine | null = null;
+  /** Cached result of `quorumStays` for the configuration it was computed for. */
+  #quorumCheck: { readonly configuration: Configuration; readonly stays: boolean } | null = null;
+
+  constructor(parts: FaultParts) {
+    this.#parts = parts;
+    this.#world = parts.world;
+    this.#machines = parts.machines;
+    this.#random = parts.world.random.fork();
+    this.#laterRandom = parts.laterRandom;
+    this.#randoms = Object.fromEntries(
+      FAULTS.map((fault) => [fault, (LATER_FAULTS.has(fault) ? parts.laterRandom : parts.world.random).fork()]),
+    ) as Record<Fault, SeededRandom>;
+  }
+
+  get network(): NetworkFaults {
+    return this.#healed ? NO_NETWORK_FAULTS : this.#parts.plan.network;
+  }
+
+  /** How long a sync takes on this machine now. Infinity while the disk hangs. */
+  syncMs(number: number): number {
+    const machine = this.#machines[number - 1] as Machine;
+    if (this.#hung.has(machine)) return Infinity;
+    const { climate, syncMs } = this.#parts.plan;
+    const lastingMs = syncMsOf(periodAt(climate, this.#world.nowMs), number);
+    if (this.#healed) return lastingMs + HEALTHY_SYNC_MS;
+    return lastingMs + syncMs * (0.5 + this.#random.next()) * (this.#slow.has(machine) ? SLOW : 1);
+  }
+
+  /** How long any other disk call takes. Usually 0, which keeps runs short. */
+  callMs(): number {
+    return this.#healed || !this.#random.chance(0.05) ? 0 : this.#parts.plan.syncMs * 2 * this.#random.next();
+  }
+
+  /** No sync of this machine returns until its disk is healed. */
+  hang(machine: Machine): void {
+    this.#parts.log(`the disk of ${machine.number} hangs`);
+    if (!this.#hung.has(machine)) this.#hung.set(machine, this.#world.nowMs);
+  }
+
+  /** The time since the machine's disk began to hang; null if it answers. */
+  hungMs(machine: Machine): number | null {
+    const sinceMs = this.#hung.get(machine);
+    return sinceMs === undefined ? null : this.#world.nowMs - sinceMs;
+  }
+
+  start(): void {
+    for (const fault of FAULTS) if (this.#parts.plan.faults[fault] > 0) this.#scheduleNext(fault);
+    this.#restartFenced();
+  }
+
+  /**
+   * Heals everything except the given partition and at most one disk. Does so only if a majority of voters with working
+   * disks stays connected. Returns whether it did; otherwise nothing is healed.
+   */
+  healQuorum(unhealedPartition: Shape): boolean {
+    const { checker, plan } = this.#parts;
+    const active = this.#active().map(({ number }) => number);
+    const voters = checker.configuration.voters.map(({ id }) => memberNumber(id));
+    const paths = cutPaths(unhealedPartition, active, this.#pickTarget(this.#random).number, this.#random);
+    const damaged = voters.filter((number) => (this.#machines[number - 1] as Machine).damaged);
+    const isolated = damaged.flatMap((number) => cutPaths("alone", voters, number, this.#random));
+    if (!checker.membershipSettled || !hasQuorumConnected([...paths, ...isolated], voters)) return false;
+    this.#unhealedPaths = [...paths, ...isolated];
+    this.#brokenDisk = plan.unhealedDisk === "works" ? null : this.#drawBrokenDisk(voters);
+    const disk = this.#brokenDisk === null ? "" : `, and ${this.#brokenDisk.number}'s disk is ${plan.unhealedDisk}`;
+    this.#parts.log(
+      `a quorum heals; still partitioned: ${unhealedPartition} (${paths.map((path) => path.join(">")).join(" ")})${disk}`,
+    );
+    this.#repair();
+    if (this.#brokenDisk !== null && plan.unhealedDisk === "full") this.#keepFull(this.#brokenDisk);
+    else if (this.#brokenDisk !== null) this.hang(this.#brokenDisk);
+    this.#parts.network().cut(paths);
+    this.#quorumCheck = null;
+    return true;
+  }
+
+  /**
+   * Whether the current voters still include a connected quorum. A membership change requested earlier can complete
+   * after the healing and break that: say a cluster of three loses its third member while its second is cut off.
+   */
+  get quorumStays(): boolean {
+    const { checker } = this.#parts;
+    const { configuration } = checker;
+    // This is called before every event, but the configuration rarely changes.
+    if (configuration !== this.#quorumCheck?.configuration) {
+      const stays = this.#reachQuorum(
+        configuration.voters.map(({ id }) => memberNumber(id)),
+        this.#brokenDisk,
+      );
+      this.#quorumCheck = { configuration, stays };
+    }
+    return checker.membershipSettled && this.#quorumCheck.stays;
+  }
+
+  /** Picks a machine that the others can do without. Prefers the leader. */
+  #drawBrokenDisk(voters: readonly number[]): Machine | null {
+    const among = this.#active().filter((machine) => this.#reachQuorum(voters, machine));
+    const leaders = among.filter(({ member }) => member?.leads === true);
+    return this.#laterRandom.pickIfAny(leaders.length > 0 && this.#laterRandom.chance(0.7) ? leaders : among) ?? null;
+  }
+
+  /** Another process keeps taking the space that the member frees. */
+  #keepFull(machine: Machine): void {
+    if (this.#brokenDisk !== machine) return;
+    machine.full = true;
+    this.#world.after(TAKE_ROOM_MS, () => this.#keepFull(machine));
+  }
+
+  /** Whether the disk that stays full is this machine's own, or one that it needs to reach a majority of the voters. */
+  lacksSpace(number: number): boolean {
+    const full = this.#parts.plan.unhealedDisk === "full" ? this.#brokenDisk?.number : undefined;
+    if (full === undefined) return false;
+    const voters = this.#parts.checker.configuration.voters.map(({ id }) => memberNumber(id));
+    const withSpace = reaches(this.#unhealedPaths, voters, number).filter((voter) => voter !== full);
+    return number === full || withSpace.length <= voters.length / 2;
+  }
+
+  /** The machine whose disk hangs while only a quorum is healed. */
+  get stalled(): Machine | null {
+    return this.#parts.plan.unhealedDisk === "hung" ? this.#brokenDisk : null;
+  }
+
+  /** Whether one voter reaches a majority of the voters without the machine with the broken disk. */
+  #reachQuorum(voters: readonly number[], broken: Machine | null): boolean {
+    if (voters.length === 1) return voters[0] !== broken?.number;
+    const isolated = broken === null ? [] : cutPaths("alone", voters, broken.number, this.#laterRandom);
+    return hasQuorumConnected([...this.#unhealedPaths, ...isolated], voters);
+  }
+
+  /** Makes one link flap for `forMs`. Returns whether the link connects to the leader. */
+  flapSomething(forMs: number): boolean {
+    const random = this.#laterRandom;
+    const followers = this.#active().filter(({ member }) => member?.leads !== true);
+    const [a, b] = random.chance(0.5)
+      ? [this.#pickTarget(random), random.pick(this.#active())]
+      : [random.pickIfAny(followers), random.pickIfAny(followers)];
+    if (a === undefined || b === undefined) return false;
+    this.#flap(a.number, b.number, random, this.#world.nowMs + forMs);
+    return a.member?.leads === true || b.member?.leads === true;
+  }
+
+  #flap(a: number, b: number, random: SeededRandom, untilMs: number): void {
+    if (a === b || this.#world.nowMs >= untilMs) return;
+    this.#parts.network().breakLink(a, b);
+    this.#world.after(FLAP_MS * (0.5 + random.next()), () => this.#flap(a, b, random, untilMs));
+  }
+
+  /** Heals everything. */
+  heal(): void {
+    this.#parts.log("everything is healed");
+    this.#brokenDisk = null;
+    this.#repair();
+  }
+
+  #repair(): void {
+    this.#healed = true;
+    this.#slow.clear();
+    this.#hung.clear();
+    this.#parts.network().heal();
+    for (const machine of this.#machines) {
+      machine.full = false;
+      machine.recoverDisk();
+      machine.resume();
+      if (machine.member !== null && machine.member.fenceNow !== null) machine.kill();
+      if (!machine.running && machine.joined && !machine.retired) machine.start();
+    }
+  }
+
+  /** Machines that belong to the cluster, or are joining it. */
+  #active(): Machine[] {
+    return this.#machines.filter((machine) => machine.joined && !machine.retired);
+  }
+
+  #restartFenced(): void {
+    this.#world.after(FENCED_LOOK_MS, () => {
+      for (const machine of this.#machines) {
+        if (machine.paused || machine.member === null || machine.member.fenceNow === null) continue;
+        this.#parts.log(`${machine.number} is fenced and restarts`);
+        machine.kill();
+        machine.start();
+      }
+      this.#restartFenced();
+    });
+  }
+
+  #scheduleNext(fault: Fault): void {
+    const random = this.#randoms[fault];
+    this.#world.after(random.exponential(1_000) / this.#parts.plan.faults[fault], () => {
+      if (this.#healed) return;
+      this.#inject(fault, this.#pickTarget(random), random);
+      this.#scheduleNext(fault);
+    });
+  }
+
+  /** Often picks a leader, or a member that believes it leads: faults do the most damage there. */
+  #pickTarget(random: SeededRandom): Machine {
+    const active = this.#active();
+    const leaders = active.filter(({ member }) => member?.leads === true);
+    const among = random.chance(0.5) && leaders.length > 0 ? leaders : active;
+    return random.pick(among);
+  }
+
+  /** Ends a fault after a random time, unless everything has been healed by then. */
+  #endLater(random: SeededRandom, end: () => void): void {
+    this.#world.after(random.exponential(this.#parts.plan.meanFaultMs), () => {
+      if (!this.#healed) end();
+    });
+  }
+
+  #inject(fault: Fault, machine: Machine, random: SeededRandom): void {
+    if (machine.retired) return;
+    const { number } = machine;
+    this.counts[fault] += 1;
+    this.#parts.log(`fault: ${fault}, machine ${number}`);
+    switch (fault) {
+      case "kill":
+      case "powerLoss":
+        if (fault === "kill") machine.kill();
+        else machine.losePower();
+        return this.#startLater(machine, random);
+      case "crashLoop":
+        return this.#crashLoop(machine, random, random.integer(2, MAX_CRASHES));
+      case "pause":
+        machine.pause();
+        return this.#endLater(random, () => machine.resume());
+      case "clockStep":
+        return machine.stepClock(MAX_CLOCK_STEP_MS * random.next() ** 3);
+      case "cutOneWay":
+      case "cutBothWays": {
+        const other = random.pick(this.#active()).number;
+        return other === number
+          ? undefined
+          : this.#cut(
+              fault === "cutOneWay"
+                ? [[number, other]]
+                : [
+                    [number, other],
+                    [other, number],
+                  ],
+              random,
+            );
+      }
+      case "partition":
+        return this.#partition(machine, random);
+      case "breakLink": {
+        const other = random.pick(this.#active()).number;
+        return other === number ? undefined : this.#parts.network().breakLink(number, other);
+      }
+      case "isolateLeaders":
+        return void new LeaderIsolation({
+          ...this.#parts,
+          machines: () => this.#active(),
+          random,
+          over: () => this.#healed,
+        });
+      case "burst":
+        return this.#parts.burst(machine);
+      case "lull":
+        return this.#parts.lull(Math.min(MAX_LULL_MS, random.exponential(LULL_MS)));
+      case "change":
+        return this.#parts.administrator.change();
+      case "changeTwice":
+        return this.#parts.administrator.changeTwice();
+      case "replace":
+        return this.#parts.administrator.replace();
+      case "flap":
+        return this.#flap(
+          number,
+          random.pick(this.#active()).number,
+          random,
+          this.#world.nowMs + FLAP_MS * random.integer(1, MAX_FLAPS),
+        );
+      case "transfer": {
+        const stopping = random.next() < 0.5;
+        return machine.whenAwake(machine.boot, () => machine.member?.transferLeadership(null, { stopping }));
+      }
+      default:
+        return this.#injectOnDisk(fault, machine, random);
+    }
+  }
+
+  #injectOnDisk(
+    fault: Extract<
+      Fault,
+      "slowDisk" | "hungDisk" | "fullDisk" | "failedSync" | "bitFlip" | "lostDisk" | "restoredDisk"
+    >,
+    machine: Machine,
+    random: SeededRandom,
+  ): void {
+    switch (fault) {
+      case "slowDisk":
+        this.#slow.add(machine);
+        return this.#endLater(random, () => this.#slow.delete(machine));
+      case "hungDisk":
+        this.hang(machine);
+        return this.#endLater(random, () => this.#hung.delete(machine));
+      case "fullDisk":
+        machine.full = true;
+        return this.#endLater(random, () => (machine.full = false));
+      case "failedSync":
+        return machine.failSync();
+      case "restoredDisk":
+        return this.#restoreVolumeLater(machine, random);
+      case "bitFlip":
+      case "lostDisk":
+        if (!this.#mayLose(machine)) return;
+        if (fault === "lostDisk") machine.loseDisk();
+        else {
+          machine.losePower();
+          machine.damageDisk();
+        }
+        return this.#startLater(machine, random);
+    }
+  }
+
+  /**
+   * Takes a copy of the volume now and restores the volume from it later, as an operator might when trying to repair a
+   * member.
+   */
+  #restoreVolumeLater(machine: Machine, random: SeededRandom): void {
+    const copy = machine.copyDisk();
+    this.#world.after(RESTORE_AGE_MS * (0.5 + random.next()), () => {
+      if (this.#healed || machine.retired || !this.#mayLose(machine)) return;
+      this.#parts.log(`the volume of ${machine.number} is restored from an old copy`);
+      machine.restoreVolume(copy);
+      machine.start();
+    });
+  }
+
+  #startLater(machine: Machine, random: SeededRandom): void {
+    this.#endLater(random, () => machine.running || machine.retired || machine.start());
+  }
+
+  /** The process crashes soon after each start, so that messages for earlier boots arrive in later ones. */
+  #crashLoop(machine: Machine, random: SeededRandom, crashes: number): void {
+    if (this.#healed || machine.retired || crashes === 0) return;
+    machine.kill();
+    machine.start();
+    this.#world.after(random.exponential(CRASHING_LIFE_MS), () => this.#crashLoop(machine, random, crashes - 1));
+  }
+
+  /**
+   * Damage is permanent, so it must leave a quorum that holds all chosen entries. While the membership changes, no disk
+   * may be damaged.
+   */
+  #mayLose(machine: Machine): boolean {
+    const { checker, administrator } = this.#parts;
+    if (administrator.busy || !checker.membershipSettled) return false;
+    const voters = checker.configuration.voters.map(({ id }) => this.#machines[memberNumber(id) - 1] as Machine);
+    const damaged = voters.filter((voter) => voter.damaged || voter === machine).length;
+    return damaged <= Math.floor((voters.length - 1) / 2);
+  }
+
+  /**
+   * Partitions the network around a machine. Often gives it a burst of writes at the same time, so that too few members
+   * accept those slots.
+   */
+  #partition(machine: Machine, random: SeededRandom): void {
+    const shape = random.pick(SHAPES);
+    this.#parts.log(`partition around ${machine.number}: ${shape}`);
+    this.#cut(
+      cutPaths(
+        shape,
+        this.#active().map(({ number }) => number),
+        machine.number,
+        random,
+      ),
+      random,
+    );
+    if (random.chance(0.5)) this.#parts.burst(machine);
+  }
+
+  #cut(paths: readonly Path[], random: SeededRandom): void {
+    this.#parts.network().cut(paths);
+    this.#endLater(random, () => this.#parts.network().restore(paths));
+  }
+}

@@ -1,0 +1,596 @@
+import { InvariantError } from "../../base/codec/assert.ts";
+import { assert } from "../../base/codec/assert.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { checkNamed } from "../../member/membership/bootstrap-check.ts";
+import { Member } from "../../member/member.ts";
+import type { MemberObserver } from "../../member/member-parts.ts";
+import { LARGE_MEMORY, type MemoryPlan } from "../../member/memory/memory-plan.ts";
+import { PEER_CODEC, type PeerCodec } from "../../member/peers/peer-codec.ts";
+import {
+  CHECKSUM,
+  DISK,
+  FORWARD,
+  FORWARDED,
+  HEALTH,
+  PAXOS,
+  type PeerMessage,
+} from "../../member/peers/peer-messages.ts";
+import { restoreState } from "../../member/apply/restore-state.ts";
+import { SNAPSHOT_PART_BYTES } from "../../member/snapshots/snapshot-server.ts";
+import { type MemberId, memberId, NO_MEMBER_ID } from "../../paxos/ids.ts";
+import type { Limits } from "../../paxos/interface.ts";
+import type { Message } from "../../paxos/messages.ts";
+import type { RecoveredState } from "../../paxos/records.ts";
+import { MAX_SCENARIO_MEMBERS, memberIdOf, memberNumber } from "../scenario/names.ts";
+import type { SeededRandom } from "../scenario/seeded-random.ts";
+import { Violation } from "../scenario/violation.ts";
+import type { StateLimits } from "../../state/limits.ts";
+import type { BootstrapRecord, Identity, Storage } from "../../storage/interface.ts";
+import { openStorage } from "../../storage/open.ts";
+import type { Lane } from "../../server/transport/send-queue.ts";
+import { MachineClock } from "./machine-clock.ts";
+import { MachineDisk } from "./machine-disk.ts";
+import type { Network } from "./network.ts";
+import { Pause } from "./pause.ts";
+import { PeerRecords } from "./peer-records.ts";
+import { ProcessClock } from "./process-clock.ts";
+import type { SimulatedDisk } from "./simulated-disk.ts";
+import type { SafetyChecker } from "./safety-checker.ts";
+import type { World } from "./world.ts";
+
+/** Settings shared by all machines of a run. */
+export interface MachineOptions {
+  readonly world: World;
+  readonly network: () => Network;
+  readonly checker: SafetyChecker;
+  readonly limits: Partial<Limits>;
+  readonly thrifty?: boolean;
+  /** Default: the production limits. */
+  readonly stateLimits?: StateLimits;
+  readonly segmentBytes: number;
+  readonly snapshotBytes: number;
+  readonly snapshotPartBytes?: number;
+  readonly memory?: MemoryPlan;
+  /** How long a sync takes now, in milliseconds. Infinity while the disk hangs. */
+  readonly syncMs: (machine: number) => number;
+  /** How long any other disk call takes. Usually 0. */
+  readonly callMs: (machine: number) => number;
+  /** The message codec of a process that starts on this machine now. */
+  readonly codec: (machine: number) => PeerCodec;
+  /** Whether every peer that the machine can connect to remembers it as having more than this many durable records. */
+  readonly isRemembered: (machine: number, records: number) => boolean;
+  /** See `SimulationOptions`. Default: true. */
+  readonly skipIdleTicks?: boolean;
+}
+
+const FOLDER = "data";
+/** Time until the next attempt after a start that failed with a transient error. */
+const RESTART_MS = 300;
+/** A member on a restored volume is removed if no peer detects it within this time. */
+const UNMET_MS = 100;
+/** The maximum time until clients notice that a process has ended. */
+const NOTICE_MS = 50;
+/** Errors that an undamaged disk can cause at startup. */
+const TRANSIENT_ERRORS: ReadonlySet<unknown> = new Set(["SYNOD_ERR_DISK", "SYNOD_ERR_NO_SPACE", "EIO", "ENOSPC"]);
+/** First bytes of messages that never settle a promise. Other messages, such as snapshot parts, can settle one. */
+const NEVER_WAITED_FOR: ReadonlySet<number | undefined> = new Set([PAXOS, FORWARD, FORWARDED, CHECKSUM, DISK, HEALTH]);
+/** Messages that rely on the sender remembering its promises. */
+const VOTING_MESSAGES: ReadonlySet<Message["type"]> = new Set([
+  "prepare",
+  "promise",
+  "promiseNeedsSnapshot",
+  "accepted",
+  "heartbeatReply",
+]);
+/** Member ids by machine number. Computed once, because every message needs one. */
+const MEMBER_IDS = Array.from({ length: MAX_SCENARIO_MEMBERS + 1 }, (_, number) =>
+  number === 0 ? NO_MEMBER_ID : memberIdOf(number),
+);
+
+/**
+ * A machine with a disk, a clock and usually one running process. The process is the real member on the real storage.
+ * Killing the process keeps the page cache; losing power does not.
+ */
+export class Machine {
+  readonly number: number;
+  readonly #options: MachineOptions;
+  readonly #random: SeededRandom;
+  readonly #clock: MachineClock;
+  readonly #pause: Pause;
+  readonly #disk: MachineDisk;
+  #boot = 0;
+  #retired = false;
+  /** The record that makes this machine's member part of a cluster. Null if it was never asked to join. */
+  #bootstrap: BootstrapRecord | null;
+  /** The state that the member read from its disk at the start of this boot. Needed for restored volumes. */
+  #recovered: RecoveredState | null = null;
+  #storage: Storage | null = null;
+  readonly #peerRecords = new PeerRecords();
+  readonly #whenEnded = new Set<() => void>();
+  /** The message codec of the current boot. */
+  #codec: PeerCodec = PEER_CODEC;
+  #member: Member | null = null;
+  /** The applied slot at which the checker last saw this member's state. */
+  #checkedSlot = -1;
+  /** The clock of the current boot. */
+  #processClock: ProcessClock | null = null;
+  #starting = false;
+  #refusesFolder = false;
+
+  constructor(number: number, rate: number, bootstrap: BootstrapRecord | null, options: MachineOptions) {
+    this.number = number;
+    this.#bootstrap = bootstrap;
+    this.#options = options;
+    const { world } = options;
+    this.#random = world.forkNoise();
+    this.#clock = new MachineClock(world, rate, this.#random.below(1_000_000));
+    this.#pause = new Pause(world);
+    this.#disk = new MachineDisk(
+      {
+        world,
+        pause: this.#pause,
+        syncMs: () => options.syncMs(number),
+        callMs: () => options.callMs(number),
+      },
+      this.#random,
+    );
+  }
+
+  get member(): Member | null {
+    return this.#member;
+  }
+
+  get paused(): boolean {
+    return this.#pause.paused;
+  }
+
+  get running(): boolean {
+    return this.#member !== null || this.#starting;
+  }
+
+  /** Whether a process is running on this machine. It may be slow to respond. */
+  get reachable(): boolean {
+    return this.#member !== null;
+  }
+
+  /** Whether this machine was ever asked to join the cluster. */
+  get joined(): boolean {
+    return this.#bootstrap !== null;
+  }
+
+  /** First boot, with the bootstrap record that a new member receives. */
+  join(bootstrap: BootstrapRecord): void {
+    if (this.joined) return;
+    this.#bootstrap = bootstrap;
+    this.start();
+  }
+
+  /** The member was removed: the machine and its data are deleted. */
+  retire(): void {
+    this.loseDisk();
+    this.#retired = true;
+  }
+
+  /** Whether the member is gone for good: removed, or excluded because its disk was lost or is known to be damaged. */
+  get retired(): boolean {
+    return this.#retired;
+  }
+
+  /**
+   * Whether the disk was lost, damaged or restored from an old copy. That may cost the cluster this member, but nothing
+   * more.
+   */
+  get damaged(): boolean {
+    return this.#disk.damaged;
+  }
+
+  get boot(): number {
+    return this.#boot;
+  }
+
+  /** Starts the process. An unexpected error ends the run. */
+  start(): void {
+    assert(!this.running, "one process runs on a machine");
+    const boot = ++this.#boot;
+    this.#starting = true;
+    this.#refusesFolder = false;
+    this.#codec = this.#options.codec(this.number);
+    this.#options.world.expectPromises();
+    this.#begin(boot).catch((error: unknown) => {
+      if (boot === this.#boot) this.#startFailed(error);
+    });
+  }
+
+  /** Disk errors can be transient. A corruption error is legitimate only if the disk was really damaged. */
+  #startFailed(error: unknown): void {
+    const { world, checker } = this.#options;
+    const code = error instanceof Error && "code" in error ? error.code : null;
+    const noticed = code === "SYNOD_ERR_CORRUPT" || code === "SYNOD_ERR_FENCED";
+    if (!TRANSIENT_ERRORS.has(code) && !(noticed && this.damaged)) return world.fail(error);
+    checker.warning(this.number, "failed to start", error);
+    this.kill();
+    if (noticed) this.#retired = true;
+    else world.after(RESTART_MS, () => this.running || this.start());
+  }
+
+  async #begin(boot: number): Promise<void> {
+    const {
+      world,
+      checker,
+      segmentBytes,
+      limits,
+      stateLimits,
+      snapshotBytes,
+      snapshotPartBytes = SNAPSHOT_PART_BYTES,
+    } = this.#options;
+    const bootstrap = this.#bootstrap;
+    assert(bootstrap !== null, "only a machine that was asked to join runs a process");
+    const clock = (this.#processClock = this.#clockOf(boot));
+    const storage = await openStorage({
+      fileSystem: this.#disk.fileSystem(),
+      folder: FOLDER,
+      memberName: String(this.number),
+      listener: {
+        onDurable: (record) =>
+          this.whenAwake(boot, () => {
+            if (!this.#disk.wasRestored) checker.durable(this.number, record);
+            this.#member?.durable(record);
+          }),
+        onSyncFailed: (error) => this.whenAwake(boot, () => this.#member?.syncFailed(error)),
+        onDiskFull: (full) => this.whenAwake(boot, () => this.#member?.diskSpace(full)),
+      },
+      options: {
+        segmentBytes,
+        drawMemberId: () => diskMemberId(this.number, this.#disk.replacements),
+        timers: { nowMs: () => clock.nowMs(), schedule: (ms, task) => clock.after(ms, task) },
+      },
+    });
+    if (storage.stateVersion > this.#codec.newest) return this.#refuseFolder(storage);
+    if (storage.bootstrap === null) {
+      // After losing its disk, this is a new member, and nobody asked it to join (rule 13, lost disk, new member).
+      if (boot === this.#boot && !isNamed(bootstrap, storage.identity)) return this.#retireNow();
+      await storage.saveBootstrap(bootstrap);
+    }
+    const state = await restoreState(storage, stateLimits);
+    if (boot !== this.#boot) return;
+    if (this.#disk.wasRestored) {
+      if (!this.#options.isRemembered(this.number, storage.stats().records)) return this.#retireNow();
+      world.after(UNMET_MS, () => boot === this.#boot && this.#retireNow());
+    }
+    this.#recovered = storage.recovered;
+    if (!this.#disk.wasRestored) checker.recovered(this.number, storage.recovered);
+    this.#storage = storage;
+    this.#starting = false;
+    this.#member = new Member({
+      storage: this.#checkedStorage(storage),
+      bootstrap,
+      state,
+      limits,
+      thrifty: this.#options.thrifty ?? false,
+      snapshotBytes,
+      snapshotPartBytes,
+      memory: this.#options.memory ?? LARGE_MEMORY,
+      links: {
+        send: (to, bytes, lane, sent) => this.#send(memberNumber(to), bytes, lane, sent),
+        queuedBytes: (to) => this.#options.network().queuedBytes(this.number, memberNumber(to)),
+        flush: () => {},
+        setPeers: () => {},
+        noteRecords: (from, records) => this.#peerRecords.heard(memberNumber(from), records),
+      },
+      clock,
+      codec: this.#codec,
+      nonceSeed: this.#random.below(2 ** 40),
+      observer: this.#observer(),
+    });
+    this.#expectReplayed(this.#member, storage.recovered.chosenThrough);
+    this.#options.network().open(this.number);
+    world.expectPromises();
+  }
+
+  /** A client reads as soon as the process runs. It must see all that the log marks as chosen. */
+  #expectReplayed(member: Member, chosenThrough: number): void {
+    member.readLocally((error) => {
+      if (error !== null || member.appliedSlot >= chosenThrough) return;
+      this.#options.world.fail(new Violation(`member ${this.number} answered a read before it had replayed its log`));
+    });
+  }
+
+  /**
+   * The process runs an earlier release that does not support this version of the folder. A real process would exit
+   * with `SYNOD_ERR_VERSION` on every start (rule 25a, rolling updates).
+   */
+  async #refuseFolder(storage: Storage): Promise<void> {
+    this.#options.checker.countEffect("refusedFolder");
+    this.#refusesFolder = true;
+    this.#starting = false;
+    await storage.close();
+  }
+
+  /** Whether the process ended because its release is too old for the folder. */
+  get refusesFolder(): boolean {
+    return this.#refusesFolder;
+  }
+
+  #retireNow(): void {
+    this.kill();
+    this.#retired = true;
+  }
+
+  /** The real storage, with the checker informed of every write. */
+  #checkedStorage(storage: Storage): Storage {
+    const { checker, world } = this.#options;
+    return {
+      identity: storage.identity,
+      bootstrap: storage.bootstrap,
+      recovered: storage.recovered,
+      forgetEntries: () => storage.forgetEntries(),
+      stats: () => storage.stats(),
+      close: () => storage.close(),
+      saveBootstrap: (bootstrap) => storage.saveBootstrap(bootstrap),
+      get stateVersion() {
+        return storage.stateVersion;
+      },
+      allowVersion: (version) => {
+        world.expectPromises();
+        return storage.allowVersion(version);
+      },
+      append: (records, firstRecord) => {
+        world.expectPromises();
+        // Records on a restored volume count only once a peer hears from this member.
+        if (!this.#disk.wasRestored) checker.recorded(this.number, records);
+        if (this.#member?.leads === true) checker.logMayRunAhead(this.#member.waitMs("logAhead"));
+        storage.append(records, firstRecord);
+      },
+      readValues: (fromSlot, throughSlot, maxBytes) => {
+        world.expectPromises();
+        checker.countEffect("logRead");
+        return storage.readValues(fromSlot, throughSlot, maxBytes);
+      },
+      keepLog: (above) => {
+        world.expectPromises();
+        storage.keepLog(above);
+      },
+      writeSnapshot: async (handle, chunks) => {
+        world.expectPromises();
+        await storage.writeSnapshot(handle, chunks);
+        this.#processClock?.makeUp();
+        if (!this.#disk.wasRestored) checker.snapshot(this.number, handle);
+      },
+      openSnapshot: () => {
+        world.expectPromises();
+        return storage.openSnapshot();
+      },
+    };
+  }
+
+  #observer(): MemberObserver {
+    const { checker, world } = this.#options;
+    return {
+      event: (event) => checker.event(this.number, this.#boot, event),
+      proposalsEnded: () => {},
+      committed: () => {},
+      turnEnded: () => {},
+      dropped: () => {},
+      brokeRules: (peer, fault) => {
+        throw new Error(`member ${this.number} refuses a message of ${peer}: ${fault}`);
+      },
+      fenced: () => {},
+      diskSpace: () => {},
+      warning: (message, error) => {
+        checker.warning(this.number, message, error);
+        // Work in the background reports every error as a warning, which would hide a failed assertion.
+        if (error instanceof InvariantError) world.fail(error);
+      },
+    };
+  }
+
+  #send(to: number, bytes: Uint8Array, lane: Lane, sent: PeerMessage): boolean {
+    const { checker, network } = this.#options;
+    if (this.#disk.wasRestored && !this.#mayTakePart(to, sent)) return false;
+    if (sent.type === "paxos") checker.leaves(this.number, sent.message);
+    else checker.sent(sent.type);
+    return network().send(this.number, to, bytes, sent.type === "paxos", lane);
+  }
+
+  /**
+   * A member on a restored volume has forgotten promises. That is harmless as long as no peer hears from it (rule 13,
+   * lost disk, new member). If one does, the checker must know what the member believes.
+   */
+  #mayTakePart(to: number, sent: PeerMessage): boolean {
+    const { checker, network } = this.#options;
+    if (!network().isUp(this.number, to)) return false;
+    if (sent.type === "paxos" && VOTING_MESSAGES.has(sent.message.type))
+      checker.recovered(this.number, this.#recovered as RecoveredState);
+    return true;
+  }
+
+  /** Kills the process immediately. The page cache survives. */
+  kill(): void {
+    if (this.#disk.wasRestored && this.#member !== null) this.#retired = true;
+    this.#boot += 1;
+    this.#storage = null;
+    this.#peerRecords.clear();
+    this.#processClock?.end();
+    this.#processClock = null;
+    this.#member = null;
+    this.#starting = false;
+    this.#disk.kill();
+    this.resume();
+    this.#options.network().close(this.number);
+    const tasks = [...this.#whenEnded];
+    this.#whenEnded.clear();
+    for (const task of tasks) this.#options.world.after(NOTICE_MS * this.#random.next(), task);
+  }
+
+  /** Runs `task` shortly after the current boot ends. Returns a function that cancels this. */
+  whenEnded(task: () => void): () => void {
+    this.#whenEnded.add(task);
+    return () => this.#whenEnded.delete(task);
+  }
+
+  /** Replaces the disk with an empty one. */
+  loseDisk(): void {
+    this.kill();
+    this.#disk.lose();
+  }
+
+  /** A copy of the disk as it is now. */
+  copyDisk(): SimulatedDisk {
+    return this.#disk.copy();
+  }
+
+  /** Replaces the disk with an earlier copy of it, as a restored backup would. */
+  restoreVolume(copy: SimulatedDisk): void {
+    this.kill();
+    this.#disk.restoreVolume(copy);
+  }
+
+  /** The next sync fails, once. */
+  failSync(): void {
+    this.#disk.failSync();
+  }
+
+  /** The disk is neither slow nor hung anymore. */
+  recoverDisk(): void {
+    this.#disk.recover();
+  }
+
+  /** While the disk is full, no file can grow. */
+  set full(full: boolean) {
+    this.#disk.full = full;
+  }
+
+  /** Corrupts something on the disk. */
+  damageDisk(): void {
+    this.#disk.damage();
+  }
+
+  /** The machine was suspended: its clock jumps ahead. */
+  stepClock(ms: number): void {
+    this.#processClock?.planNext();
+    this.#clock.step(ms);
+  }
+
+  /** The process dies, and an arbitrary part of the unsynced data is lost. */
+  losePower(): void {
+    this.kill();
+    this.#disk.losePower();
+  }
+
+  pause(): void {
+    this.#pause.begin();
+    this.#processClock?.planNext();
+  }
+
+  /** Everything that was delayed by the pause happens now, in order. */
+  resume(): void {
+    this.#pause.end();
+  }
+
+  receive(from: number, bytes: Uint8Array): void {
+    if (!NEVER_WAITED_FOR.has(bytes[0])) this.#options.world.expectPromises();
+    this.whenAwake(this.#boot, () => this.#member?.receive(MEMBER_IDS[from] as MemberId, bytes));
+  }
+
+  get version(): number {
+    return this.#codec.newest;
+  }
+
+  get oldestVersion(): number {
+    return Math.max(this.#codec.oldest, this.#storage?.stateVersion ?? 1);
+  }
+
+  get records(): number {
+    return this.#storage?.stats().records ?? 0;
+  }
+
+  /** How many durable records this process knows a peer to have. 0 if no process runs. */
+  knownRecords(peer: number): number {
+    return this.#peerRecords.known(peer);
+  }
+
+  admits(peer: number, records: number): boolean {
+    return this.#peerRecords.admits(peer, records);
+  }
+
+  /**
+   * A peer rejected this volume as an old copy. The member fences itself for good, as the real process does (rule 13,
+   * lost disk, new member).
+   */
+  refused(peer: number): void {
+    const { checker, world } = this.#options;
+    checker.warning(this.number, "is rejected as a copied or restored volume", `by ${peer}`);
+    checker.countEffect("refusedAsCopy");
+    if (this.#disk.wasRestored) this.#retireNow();
+    else world.fail(new Violation(`a peer rejected member ${this.number} as an old copy, which it is not`));
+  }
+
+  linkUp(peer: number, version: number): void {
+    this.#notifyLink(peer, (member, memberId) => member.linkUp(memberId, version));
+  }
+
+  linkDown(peer: number): void {
+    this.#notifyLink(peer, (member, memberId) => member.linkDown(memberId));
+  }
+
+  #notifyLink(peer: number, notify: (member: Member, memberId: MemberId) => void): void {
+    this.whenAwake(this.#boot, () => this.#member === null || notify(this.#member, MEMBER_IDS[peer] as MemberId));
+  }
+
+  /**
+   * Runs a task in a given boot of the process. The task is deferred while the process is paused, and dropped if that
+   * boot has ended.
+   */
+  whenAwake(boot: number, task: () => void): void {
+    if (boot !== this.#boot) return;
+    if (this.#pause.paused) return this.#pause.waitFor(() => this.#whenResumed(boot, task));
+    this.#processClock?.makeUp();
+    try {
+      task();
+    } catch (error) {
+      this.#options.world.fail(
+        error instanceof SynodError ? new Error(`${error.code}: ${error.message}`, { cause: error }) : error,
+      );
+    }
+    const member = this.#member;
+    if (member === null || member.appliedSlot === this.#checkedSlot) return;
+    if (member.state.version > this.#codec.newest)
+      this.#options.world.fail(new Violation(`the release of member ${this.number} does not know its state`));
+    this.#checkedSlot = member.appliedSlot;
+    const { checker, world } = this.#options;
+    checker.state(this.number, member.appliedSlot, member.state.checksum, world.nowMs);
+  }
+
+  /** Nobody tracked whether the delayed task can settle a promise, so assume that it does. */
+  #whenResumed(boot: number, task: () => void): void {
+    this.#options.world.expectPromises();
+    this.whenAwake(boot, task);
+  }
+
+  #clockOf(boot: number): ProcessClock {
+    const { world, skipIdleTicks } = this.#options;
+    return new ProcessClock({
+      world,
+      clock: this.#clock,
+      pause: this.#pause,
+      random: this.#random,
+      skipIdleTicks: skipIdleTicks !== false,
+      ended: () => boot !== this.#boot,
+      run: (task) => this.whenAwake(boot, task),
+      member: () => this.#member,
+    });
+  }
+}
+
+function isNamed(bootstrap: BootstrapRecord, identity: Identity): boolean {
+  try {
+    checkNamed(bootstrap, identity);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function diskMemberId(machine: number, disk: number): MemberId {
+  return disk === 0 ? memberIdOf(machine) : memberId(`${machine}${disk.toString(16).padStart(31, "0")}`);
+}

@@ -1,0 +1,377 @@
+import { SNAPSHOT_PART_BYTES } from "../../member/snapshots/snapshot-server.ts";
+import { DEFAULT_LIMITS, type Limits } from "../../paxos/interface.ts";
+import { MAX_SCENARIO_MEMBERS } from "../scenario/names.ts";
+import { SeededRandom } from "../scenario/seeded-random.ts";
+import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../state/limits.ts";
+import { type Climate, drawClimate, slowestStepMs } from "./climate.ts";
+import type { NetworkFaults } from "./network.ts";
+import { SHAPES, type Shape } from "./partitions.ts";
+import { familyOf } from "./world.ts";
+
+/** Faults of machines, disks and links, and disruptive actions of clients and operators. Each has its own rate. */
+export const FAULTS = [
+  "kill",
+  "powerLoss",
+  "pause",
+  "clockStep",
+  "cutOneWay",
+  "cutBothWays",
+  "partition",
+  "isolateLeaders",
+  "breakLink",
+  "slowDisk",
+  "hungDisk",
+  "fullDisk",
+  "failedSync",
+  "bitFlip",
+  "lostDisk",
+  "transfer",
+  "burst",
+  "change",
+  "crashLoop",
+  "flap",
+  "changeTwice",
+  "replace",
+  "restoredDisk",
+  "lull",
+] as const;
+/** Faults added later. They draw from their own random streams, so that runs without them stay the same. */
+export const LATER_FAULTS: ReadonlySet<Fault> = new Set(["flap", "changeTwice", "replace", "restoredDisk", "lull"]);
+export type Fault = (typeof FAULTS)[number];
+
+/**
+ * Faults that last long enough to judge progress and health. `backlog`: a follower misses `BACKLOG_BYTES` of writes,
+ * and then catches up.
+ */
+export const SPELLS = ["none", "partition", "hungDisk", "noQuorum", "backlog"] as const;
+export type Spell = (typeof SPELLS)[number];
+export const BACKLOG_BYTES = 32 * 1024 * 1024;
+
+/** Seeds have 32 bits. Higher numbers would repeat the runs of lower ones. */
+export const LAST_SEED = 0xffff_ffff;
+
+/** Everything that the seed decides before the run starts: the cluster, its load and its faults. */
+export interface Plan {
+  /** Voters at bootstrap, and machines that can join later. */
+  readonly size: number;
+  readonly spares: number;
+  /** How long faults are injected, in simulated milliseconds. */
+  readonly faultPhaseMs: number;
+  readonly clients: number;
+  /** Additional clients that write under sessions. */
+  readonly sessions: number;
+  /** Additional clients that use transactions, leases and a lock. */
+  readonly coordinators: number;
+  /** Additional clients that have an identity, and change etcd's users. */
+  readonly tenants: number;
+  readonly keys: number;
+  /** Most values are a few bytes long. One in ten is this long, so that slots differ in size. */
+  readonly longValueBytes: number;
+  /** Mean pause of a client between two operations. */
+  readonly pauseMs: number;
+  /** The mean pause for clients with sessions. */
+  readonly sessionPauseMs: number;
+  /** How long a client waits for a response. */
+  readonly timeoutMs: number;
+  /** How often each fault starts, per simulated second. */
+  readonly faults: Readonly<Record<Fault, number>>;
+  /** Mean duration of a fault. */
+  readonly meanFaultMs: number;
+  /** The partition that remains while only a quorum is healed. */
+  readonly unhealedPartition: Shape;
+  /** The state of one member's disk while only a quorum is healed. */
+  readonly unhealedDisk: "works" | "full" | "hung";
+  /** Whether clients stop writing around the time that the quorum heals. */
+  readonly quiet: boolean;
+  /** The lasting fault at the end of the run. */
+  readonly spell: Spell;
+  readonly network: NetworkFaults;
+  /** The mean time that a sync takes beyond its time in the climate, until the faults heal. */
+  readonly syncMs: number;
+  readonly climate: Climate;
+  /** One round trip with a long value and one sync, at the slowest that the climate gets. */
+  readonly stepMs: number;
+  /** The rate of each machine's clock, relative to simulated time. */
+  readonly clockRates: readonly number[];
+  readonly limits: Pick<
+    Limits,
+    "retainedLogBytes" | "maxMessageBytes" | "maxUnchosenBytes" | "maxChosenBytes" | "maxAheadBytes"
+  >;
+  readonly thrifty: boolean;
+  /**
+   * Limits on sessions and their results. Idempotency keys keep the production limits, because an expired key may
+   * legitimately execute again.
+   */
+  readonly stateLimits: StateLimits;
+  readonly segmentBytes: number;
+  readonly snapshotBytes: number;
+  /** Size of the parts in which a snapshot is sent. */
+  readonly snapshotPartBytes: number;
+}
+
+/** Overrides values that would otherwise be drawn from the seed. */
+export interface PlanOverrides extends Partial<
+  Pick<
+    Plan,
+    | "size"
+    | "spares"
+    | "faultPhaseMs"
+    | "clients"
+    | "sessions"
+    | "coordinators"
+    | "tenants"
+    | "keys"
+    | "longValueBytes"
+    | "unhealedPartition"
+    | "spell"
+  >
+> {
+  /** Operations per simulated second, all clients together, sessions included. Approximate, and bursts are extra. */
+  readonly perSecond?: number;
+  /** `fast`, `slow` for one that the seed draws, or periods such as `rtt=110,sync=250`. See `parseClimate`. */
+  readonly climate?: string;
+  /** Faults to leave out. */
+  readonly without?: readonly (Fault | "network")[];
+}
+
+export const NO_NETWORK_FAULTS: NetworkFaults = {
+  latencyMs: 0.2,
+  jitterMs: 1,
+  loss: 0,
+  repetition: 0,
+  reordering: 0,
+  lateness: 0,
+};
+
+/**
+ * Draws the plan of a seed. Each kind of fault is absent in some runs, rare in some and frequent in others. So a bug
+ * that needs only one kind is not masked by the rest.
+ */
+export function drawPlan(wholeSeed: number, { climate: wanted, ...overrides }: PlanOverrides = {}): Plan {
+  const seed = familyOf(wholeSeed);
+  const climate = drawClimate(seed, wanted);
+  const { longValueBytes = 300, spell = drawSpell(seed) } = overrides;
+  const stepMs = slowestStepMs(climate, longValueBytes);
+  const fast = { ...drawFastPlan(seed), climate, longValueBytes, stepMs, spell };
+  const plan = stepMs === 0 ? fast : slowedDown(fast);
+  return override(stepMs === 0 && spell !== "backlog" ? plan : withRealSizes(plan), overrides);
+}
+
+/** A spell takes as long as the rest of a run, and a backlog several times as long. So most runs have none. */
+function drawSpell(seed: number): Spell {
+  const random = new SeededRandom(seed ^ 0x45282238);
+  if (random.chance(0.8)) return "none";
+  return random.chance(0.1) ? "backlog" : random.pick(["partition", "hungDisk", "noQuorum"]);
+}
+
+type FastPlan = Omit<Plan, "climate" | "longValueBytes" | "stepMs" | "spell">;
+
+function drawFastPlan(seed: number): FastPlan {
+  const random = new SeededRandom(seed ^ 0x5bd1e995);
+  const part = (most: number): number => random.pick([0, 0, most * random.next()]);
+  const perSecond = random.pick([20, 20, 50, 200]);
+  const drift = random.pick([0, 0, 0.001, 0.05]);
+  const drawn: Omit<FastPlan, "pauseMs"> = {
+    size: random.pick([1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 5, 6, 7, 9]),
+    spares: random.pick([0, 0, 1, 2, 4]),
+    faultPhaseMs: 20_000,
+    clients: random.pick([2, 4, 8, 16]),
+    sessions: 0,
+    coordinators: 0,
+    tenants: new SeededRandom(seed ^ 0x428a2f98).pick([0, 0, 2]),
+    keys: random.integer(1, 4),
+    sessionPauseMs: 60,
+    timeoutMs: random.pick([300, 2_000, 10_000]),
+    faults: drawFaults(random),
+    meanFaultMs: random.pick([300, 1_000, 1_000, 3_000]),
+    unhealedPartition: random.pick([...SHAPES, "hub", "bridge"]),
+    unhealedDisk: "works",
+    quiet: false,
+    network: {
+      latencyMs: random.pick([0.05, 0.5, 5]),
+      jitterMs: random.pick([0.5, 5, 50]),
+      loss: part(0.1),
+      repetition: part(0.1),
+      reordering: part(0.3),
+      lateness: random.pick([0, 0, 0.003, 0.03]),
+    },
+    syncMs: random.pick([0.2, 2, 20]),
+    clockRates: Array.from({ length: 9 }, () => 1 + drift * (2 * random.next() - 1)),
+    limits: {
+      retainedLogBytes: random.pick([0, 0, 2_000, 1_000_000]),
+      maxMessageBytes: random.pick([500, 100_000]),
+      maxUnchosenBytes: random.pick([4_000, 16_000_000]),
+      maxChosenBytes: new SeededRandom(seed ^ 0x9b05688c).pick([0, 0, 2_000, DEFAULT_LIMITS.maxChosenBytes]),
+      maxAheadBytes: seed % 2 === 0 ? 2_000 : DEFAULT_LIMITS.maxAheadBytes,
+    },
+    thrifty: new SeededRandom(seed ^ 0x32440304).pick([false, true]),
+    stateLimits: drawStateLimits(seed),
+    snapshotPartBytes: new SeededRandom(seed ^ 0x510e527f).pick([SNAPSHOT_PART_BYTES, SNAPSHOT_PART_BYTES, 2_000, 300]),
+    segmentBytes: random.pick([8_192, 65_536]),
+    snapshotBytes: perSecond * random.pick([25, 100, 1_000, 50_000]),
+  };
+  const most = random.pick([0.3, 0.7, 1.5]) * Math.ceil(drawn.size / 3);
+  const crashLoop = random.pick([0, 0, 0, 0.1, 0.3]);
+  const sessions = random.pick([0, 0, 1, 3]);
+  const pauseMs = (drawn.clients / perSecond) * 1_000;
+  return {
+    ...drawn,
+    ...drawUnhealedDisk(seed),
+    coordinators: drawCoordinators(seed),
+    pauseMs,
+    sessions,
+    faults: { ...bounded(drawn, most), crashLoop, ...drawLaterFaults(seed) },
+  };
+}
+
+/** In a slow climate faults are rarer and clients wait longer. Otherwise nothing would ever succeed. */
+function slowedDown(plan: Plan): Plan {
+  const { stepMs, faults } = plan;
+  const rates = FAULTS.map((fault) => [fault, faults[fault] / (1 + stepMs / 100)]);
+  return {
+    ...plan,
+    faultPhaseMs: plan.faultPhaseMs + 10 * stepMs,
+    timeoutMs: plan.timeoutMs + 5 * stepMs,
+    faults: Object.fromEntries(rates) as Plan["faults"],
+  };
+}
+
+/** Tiny limits allow only a few writes for each round trip or sync. So runs that depend on speed get larger ones. */
+function withRealSizes(plan: Plan): Plan {
+  const { maxMessageBytes, maxUnchosenBytes } = DEFAULT_LIMITS;
+  const isLarge = plan.spell === "backlog" || plan.longValueBytes > plan.segmentBytes / 8;
+  return {
+    ...plan,
+    limits: { ...plan.limits, maxMessageBytes, maxUnchosenBytes },
+    snapshotPartBytes: SNAPSHOT_PART_BYTES,
+    segmentBytes: isLarge ? 4 * 1024 * 1024 : 65_536,
+    snapshotBytes: plan.snapshotBytes * (isLarge ? 1_000 : 1),
+  };
+}
+
+/** Faults that were added later get a rate of 0 here. Their rates come from a separate random stream. */
+function drawFaults(random: SeededRandom): Plan["faults"] {
+  const rate = (usual: number): number => usual * random.pick([0, 0, 1, 3, 10]);
+  return {
+    kill: rate(0.1),
+    powerLoss: rate(0.1),
+    pause: rate(0.1),
+    clockStep: rate(0.03),
+    cutOneWay: rate(0.1),
+    cutBothWays: rate(0.1),
+    partition: rate(0.2),
+    isolateLeaders: rate(0.1),
+    breakLink: rate(0.3),
+    slowDisk: rate(0.1),
+    hungDisk: rate(0.03),
+    fullDisk: rate(0.02),
+    failedSync: rate(0.1),
+    bitFlip: random.pick([0, 0, 0, 0.1]),
+    lostDisk: random.pick([0, 0, 0, 0.1]),
+    transfer: rate(0.2),
+    burst: rate(0.3),
+    change: rate(0.2),
+    crashLoop: 0,
+    flap: 0,
+    changeTwice: 0,
+    replace: 0,
+    restoredDisk: 0,
+    lull: 0,
+  };
+}
+
+function drawCoordinators(seed: number): number {
+  return new SeededRandom(seed ^ 0x1f83d9ab).pick([0, 0, 2, 5]);
+}
+
+/** Drawn from a separate stream, so that the rest of the plan does not shift. */
+function drawLaterFaults(
+  seed: number,
+): Pick<Plan["faults"], "flap" | "changeTwice" | "replace" | "restoredDisk" | "lull"> {
+  const random = new SeededRandom(seed ^ 0x3c6ef372);
+  return {
+    flap: random.pick([0, 0, 0.1, 0.5]),
+    changeTwice: random.pick([0, 0, 0, 0.1, 0.3]),
+    replace: random.pick([0, 1]),
+    restoredDisk: random.pick([0, 0, 0.2]),
+    lull: random.pick([0, 0, 0, 0.1]),
+  };
+}
+
+/** Half of the runs use the production limits, which no run reaches. */
+function drawStateLimits(seed: number): StateLimits {
+  const random = new SeededRandom(seed ^ 0x6a09e667);
+  if (random.chance(0.5)) return DEFAULT_STATE_LIMITS;
+  const sessionWindow = random.pick([2, 4, 1_024]);
+  return {
+    ...DEFAULT_STATE_LIMITS,
+    sessionWindow,
+    maxSessions: random.pick([1, 2, 100]),
+    sessionIdleMs: random.pick([500, 2_000, 3_600_000]),
+    maxSessionResults: random.pick([sessionWindow, 10_000]),
+  };
+}
+
+/** With one broken disk, most partitions leave no quorum. So the broken disk is often the only fault that remains. */
+function drawUnhealedDisk(seed: number): Partial<Plan> {
+  const random = new SeededRandom(seed ^ 0x78dde6e4);
+  const unhealedDisk = random.pick(["works", "works", "full", "hung"] as const);
+  return {
+    unhealedDisk,
+    quiet: random.chance(0.3),
+    ...(unhealedDisk !== "works" && random.chance(0.6) ? { unhealedPartition: "whole" as const } : {}),
+  };
+}
+
+/** Faults that disable a machine or its links for a while. */
+const LONG_FAULTS: readonly Fault[] = [
+  "kill",
+  "powerLoss",
+  "pause",
+  "cutOneWay",
+  "cutBothWays",
+  "partition",
+  "slowDisk",
+  "hungDisk",
+  "fullDisk",
+];
+
+/**
+ * Scales the rates down so that on average at most `most` machines are disabled at once. A cluster that never works
+ * reveals little.
+ */
+function bounded({ faults, meanFaultMs }: Pick<Plan, "faults" | "meanFaultMs">, most: number): Plan["faults"] {
+  const atOnce = LONG_FAULTS.reduce((sum, fault) => sum + faults[fault], 0) * (meanFaultMs / 1_000);
+  if (atOnce <= most) return faults;
+  const scaled = LONG_FAULTS.map((fault) => [fault, faults[fault] * (most / atOnce)]);
+  return { ...faults, ...(Object.fromEntries(scaled) as Partial<Plan["faults"]>) };
+}
+
+function override(drawn: Plan, { without = [], perSecond, ...overrides }: Omit<PlanOverrides, "climate">): Plan {
+  const faults = { ...drawn.faults };
+  for (const fault of without) if (fault !== "network") faults[fault] = 0;
+  const { latencyMs, jitterMs } = drawn.network;
+  const network = without.includes("network") ? { ...NO_NETWORK_FAULTS, latencyMs, jitterMs } : drawn.network;
+  const defined = Object.fromEntries(Object.entries(overrides).filter(([, value]) => value !== undefined));
+  const unhealedDisk = without.includes(`${drawn.unhealedDisk}Disk` as Fault) ? "works" : drawn.unhealedDisk;
+  const plan = { ...drawn, faults, network, unhealedDisk, ...defined };
+  return {
+    ...plan,
+    ...(perSecond === undefined ? {} : evenPauses(plan, perSecond)),
+    spares: Math.min(plan.spares, MAX_SCENARIO_MEMBERS - plan.size),
+  };
+}
+
+/** Operations that all clients start per simulated second, on average. */
+export function operationsPerSecond({ clients, sessions, pauseMs, sessionPauseMs }: Plan): number {
+  return 1_000 * (clients / pauseMs + sessions / sessionPauseMs);
+}
+
+/** Gives all clients the same pause, so that together they start `perSecond` operations per second. */
+function evenPauses(
+  { clients, sessions }: Pick<Plan, "clients" | "sessions">,
+  perSecond: number,
+): Pick<Plan, "pauseMs" | "sessionPauseMs"> {
+  const pauseMs = ((clients + sessions) / perSecond) * 1_000;
+  return { pauseMs, sessionPauseMs: pauseMs };
+}

@@ -1,0 +1,116 @@
+import type { Member } from "../../../member/member.ts";
+import type { Bounds } from "../bounds.ts";
+import type { Faults } from "../faults.ts";
+import type { Machine } from "../machine.ts";
+import type { Network } from "../network.ts";
+import { NoProgress } from "../violations.ts";
+import type { World } from "../world.ts";
+import { HealthChecker, HONEST_WITHIN_MS } from "./health-checker.ts";
+import { Probes } from "./probes.ts";
+import { mustServe, ProgressChecker } from "./progress-checker.ts";
+
+export interface ObserverParts {
+  readonly world: World;
+  readonly voters: readonly Machine[];
+  readonly bounds: Bounds;
+  readonly faults: Pick<Faults, "hungMs">;
+  readonly network: Pick<Network, "connects">;
+  readonly log: (line: string) => void;
+}
+
+const LOOK_MS = 500;
+
+/** Lets time pass, probes every voter twice a second, and passes what it sees to the checkers. */
+export class Observer {
+  readonly #parts: ObserverParts;
+  readonly #probes: Probes;
+  readonly #progress: ProgressChecker;
+  readonly #health: HealthChecker;
+  /** The members that have served every request since each time. */
+  readonly #servingSinceMs = new Map<Machine, number>();
+  readonly #problems = new Map<Machine, string | null>();
+
+  constructor(parts: ObserverParts) {
+    this.#parts = parts;
+    this.#probes = new Probes(parts.world);
+    this.#progress = new ProgressChecker(parts.bounds.requestMs);
+    this.#health = new HealthChecker(parts.bounds.requestMs);
+  }
+
+  get mustServe(): Machine[] {
+    const { voters, faults, network } = this.#parts;
+    return mustServe({
+      voters,
+      works: (machine) => machine.running && faults.hungMs(machine) === null,
+      connects: (a, b) => network.connects(a.number, b.number),
+    });
+  }
+
+  /** Waits until the cluster has adapted to a change: every member that must serve does so, and one of them leads. */
+  async settle(withinMs: number): Promise<void> {
+    const { world, bounds, voters, faults } = this.#parts;
+    let fromMs = world.nowMs + bounds.noticeMs;
+    const isSettled = (): boolean => {
+      if (voters.some((machine) => faults.hungMs(machine) !== null && machine.member?.leads === true))
+        fromMs = Math.max(fromMs, world.nowMs);
+      return this.mustServe.every((machine) => this.#probes.hasServed(machine, fromMs));
+    };
+    await this.until(isSettled, bounds.noticeMs + withinMs, "not every member of a working quorum served");
+  }
+
+  /** Every request at a member that must serve now has to succeed, until the end of the next `hold`. */
+  expectServing(): void {
+    for (const machine of this.mustServe) this.#servingSinceMs.set(machine, this.#parts.world.nowMs);
+  }
+
+  /** Expects the members to serve for as long as it takes to judge their health. */
+  async hold(): Promise<void> {
+    const { world, bounds, voters } = this.#parts;
+    const doubtMs = this.mustServe.length < voters.length ? bounds.requestMs : 0;
+    const untilMs = world.nowMs + HONEST_WITHIN_MS + doubtMs + 2 * LOOK_MS;
+    this.expectServing();
+    while (world.nowMs < untilMs) await this.#look();
+    this.#servingSinceMs.clear();
+    while (!this.#progress.isDone) await this.#look();
+  }
+
+  /** Throws `NoProgress` with `failure` unless `isDone` holds within the time. */
+  async until(isDone: () => boolean, withinMs: number, failure: string): Promise<void> {
+    const { world } = this.#parts;
+    const untilMs = world.nowMs + withinMs;
+    while (!isDone()) {
+      if (world.nowMs > untilMs) throw new NoProgress(`${failure} within ${withinMs} ms`);
+      await this.#look();
+    }
+  }
+
+  fail(failure: string): void {
+    this.#parts.world.fail(new NoProgress(failure));
+  }
+
+  async #look(): Promise<void> {
+    const { world, voters } = this.#parts;
+    for (const machine of voters.filter(({ reachable }) => reachable)) {
+      machine.whenAwake(machine.boot, () => this.#checkHealth(machine));
+      const probes = this.#probes.send(machine);
+      if (this.#servingSinceMs.has(machine)) this.#progress.expect(probes);
+    }
+    await world.run(world.nowMs + LOOK_MS);
+    this.#progress.check(world.nowMs);
+  }
+
+  #checkHealth(machine: Machine): void {
+    const { world, faults, log } = this.#parts;
+    const { ready, reason } = (machine.member as Member).health();
+    const problem = ready ? null : reason;
+    if (problem !== (this.#problems.get(machine) ?? null))
+      log(`${machine.number} is ${problem === null ? "ready" : `not ready: ${problem}`}`);
+    this.#problems.set(machine, problem);
+    this.#health.check(machine.number, world.nowMs, {
+      problem,
+      hungMs: faults.hungMs(machine) ?? 0,
+      unservedMs: this.#probes.unservedMs(machine),
+      servingMs: world.nowMs - (this.#servingSinceMs.get(machine) ?? world.nowMs),
+    });
+  }
+}

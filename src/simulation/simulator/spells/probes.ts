@@ -1,0 +1,75 @@
+import { SynodError } from "../../../base/errors/synod-error.ts";
+import { encodeCommand, NO_RETRY } from "../../../state/commands.ts";
+import { keyFromText } from "../../../state/key.ts";
+import type { Machine } from "../machine.ts";
+import type { World } from "../world.ts";
+
+/** One write or one linearizable read at one member. It is never repeated. */
+export interface Probe {
+  readonly machine: Machine;
+  readonly kind: "read" | "write";
+  readonly begunMs: number;
+  /** `ok`, an error code, or null while there is no answer. */
+  outcome: string | null;
+}
+
+/** No other client uses this key. */
+const KEY = keyFromText("probe");
+
+/** Sends a put of `bytes` bytes to a running member. */
+export function put(machine: Machine, bytes: number, done: (outcome: string) => void): void {
+  const value = new Uint8Array(bytes);
+  const command = encodeCommand({ type: "put", key: KEY, value, prevRevision: null, retry: NO_RETRY });
+  machine.whenAwake(machine.boot, () =>
+    machine.member?.write(command, (result) =>
+      done(result instanceof SynodError || result.type === "refused" ? result.code : "ok"),
+    ),
+  );
+}
+
+/** Finds out by trying which members serve their clients. */
+export class Probes {
+  readonly #world: World;
+  /** For each machine, the newest probe of each kind that succeeded, and when it did. */
+  readonly #served = new Map<Machine, Record<Probe["kind"], { begunMs: number; endedMs: number }>>();
+  readonly #never: { readonly begunMs: number; readonly endedMs: number };
+
+  constructor(world: World) {
+    this.#world = world;
+    this.#never = { begunMs: -Infinity, endedMs: world.nowMs };
+  }
+
+  /** Sends a read and a write to a running member. */
+  send(machine: Machine): Probe[] {
+    const begunMs = this.#world.nowMs;
+    const read: Probe = { machine, kind: "read", begunMs, outcome: null };
+    const write: Probe = { machine, kind: "write", begunMs, outcome: null };
+    machine.whenAwake(machine.boot, () => machine.member?.read((error) => this.#end(read, error?.code ?? "ok")));
+    put(machine, 1, (outcome) => this.#end(write, outcome));
+    return [read, write];
+  }
+
+  #end(probe: Probe, outcome: string): void {
+    probe.outcome = outcome;
+    if (outcome !== "ok") return;
+    const served = this.#of(probe.machine);
+    const begunMs = Math.max(probe.begunMs, served[probe.kind].begunMs);
+    this.#served.set(probe.machine, { ...served, [probe.kind]: { begunMs, endedMs: this.#world.nowMs } });
+  }
+
+  /** Whether the member has served a read and a write that began at `fromMs` or later. */
+  hasServed(machine: Machine, fromMs: number): boolean {
+    const { read, write } = this.#of(machine);
+    return Math.min(read.begunMs, write.begunMs) >= fromMs;
+  }
+
+  /** The time during which the member has served no read, or no write. It counts from the first probe. */
+  unservedMs(machine: Machine): number {
+    const { read, write } = this.#of(machine);
+    return this.#world.nowMs - Math.min(read.endedMs, write.endedMs);
+  }
+
+  #of(machine: Machine): Record<Probe["kind"], { begunMs: number; endedMs: number }> {
+    return this.#served.get(machine) ?? { read: this.#never, write: this.#never };
+  }
+}

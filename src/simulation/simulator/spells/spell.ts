@@ -1,0 +1,128 @@
+import { SynodError } from "../../../base/errors/synod-error.ts";
+import type { MemberAnswer } from "../../../member/membership/member-requests.ts";
+import { allMembers } from "../../../paxos/configuration.ts";
+import { memberIdOf } from "../../scenario/names.ts";
+import type { SeededRandom } from "../../scenario/seeded-random.ts";
+import type { Faults } from "../faults.ts";
+import type { Machine } from "../machine.ts";
+import type { Network } from "../network.ts";
+import { cutPaths, SHAPES } from "../partitions.ts";
+import { BACKLOG_BYTES, type Plan } from "../plan.ts";
+import type { SafetyChecker } from "../safety-checker.ts";
+import { DishonestHealth, OutOfBounds } from "../violations.ts";
+import { Observer, type ObserverParts } from "./observer.ts";
+import { put } from "./probes.ts";
+
+export interface SpellParts extends ObserverParts {
+  readonly plan: Plan;
+  readonly faults: Faults;
+  readonly network: Network;
+  readonly checker: SafetyChecker;
+  readonly random: SeededRandom;
+}
+
+const BACKLOG_VALUE_BYTES = 256 * 1024;
+const BACKLOG_WRITERS = 8;
+
+/**
+ * Ends a run with a spell: one fault that lasts long enough to judge progress and health. The faults before it come and
+ * go too quickly for that. The cluster must be healed and idle.
+ */
+export async function runSpell(parts: SpellParts): Promise<void> {
+  const { plan, faults, bounds, log } = parts;
+  if (plan.spell === "none") return;
+  const observer = new Observer(parts);
+  await observer.settle(bounds.recoveryMs);
+  log(`a spell begins: ${plan.spell}`);
+  if (plan.spell === "backlog") await buildBacklog(parts, observer);
+  else {
+    BEGIN[plan.spell](parts);
+    await observer.settle(bounds.recoveryMs);
+    await observer.hold();
+    await expectRemovalRefused(parts, observer);
+  }
+  faults.heal();
+  await observer.settle(plan.spell === "backlog" ? bounds.catchUpMs : bounds.recoveryMs);
+  await observer.hold();
+}
+
+const BEGIN = {
+  partition({ voters, network, random, log }: SpellParts): void {
+    const numbers = voters.map(({ number }) => number);
+    const paths = cutPaths(random.pick(SHAPES), numbers, random.pick(numbers), random);
+    log(`cut: ${paths.map((path) => path.join(">")).join(" ")}`);
+    network.cut(paths);
+  },
+  hungDisk({ voters, faults, random }: SpellParts): void {
+    faults.hang(random.pick(voters));
+  },
+  /** Followers hang or die until no quorum is left. Those that hang still answer heartbeats. */
+  noQuorum({ voters, faults, random, log }: SpellParts): void {
+    const followers = voters.filter(({ member }) => member?.leads !== true);
+    followers.slice(0, Math.ceil(voters.length / 2)).forEach((machine, index) => {
+      if (index === 0 || random.chance(0.5)) return faults.hang(machine);
+      log(`${machine.number} is killed`);
+      machine.kill();
+    });
+  },
+};
+
+/** A follower is down while the others take many large values. No link loses anything, so no value is sent twice. */
+async function buildBacklog({ voters, bounds, checker, log }: SpellParts, observer: Observer): Promise<void> {
+  const follower = voters.find(({ member }) => member?.leads === false);
+  const leader = voters.find(({ member }) => member?.leads === true);
+  if (leader === undefined || follower === undefined) return;
+  log(`${follower.number} is killed`);
+  follower.kill();
+  if (observer.mustServe.length === 0) return;
+  const before = checker.acceptBytes;
+  await writeBacklog(leader, observer, bounds.backlogMs);
+  const copies = (checker.acceptBytes - before) / BACKLOG_BYTES;
+  const receivers = allMembers(checker.configuration).length - 2;
+  // The half covers headers, probes and the accepts for the follower that is down.
+  if (copies > receivers + 0.5)
+    throw new OutOfBounds(`the leader sent each value ${copies.toFixed(1)} times to ${receivers} peers`);
+  // The others go on serving while the follower catches up.
+  await observer.settle(bounds.recoveryMs);
+  observer.expectServing();
+}
+
+/** All of these writes must succeed. */
+async function writeBacklog(leader: Machine, observer: Observer, withinMs: number): Promise<void> {
+  let left = BACKLOG_BYTES / BACKLOG_VALUE_BYTES;
+  let open = 0;
+  const write = (): void => {
+    if (left === 0) return;
+    left -= 1;
+    open += 1;
+    put(leader, BACKLOG_VALUE_BYTES, (outcome) => {
+      if (outcome !== "ok") return observer.fail(`a large write at member ${leader.number} failed with ${outcome}`);
+      open -= 1;
+      write();
+    });
+  };
+  for (let writer = 0; writer < BACKLOG_WRITERS; writer++) write();
+  await observer.until(() => open === 0, withinMs, "the large writes did not end");
+}
+
+/** The removal of a working voter must be refused if the rest would need a hung disk for their quorum. */
+async function expectRemovalRefused({ voters, faults, bounds }: SpellParts, observer: Observer): Promise<void> {
+  const serving = observer.mustServe;
+  const hung = voters.filter((machine) => faults.hungMs(machine) !== null);
+  const leader = serving.find(({ member }) => member?.leads === true);
+  const leaver = serving.find((machine) => machine !== leader);
+  const isNeeded = voters.length - hung.length - 1 <= (voters.length - 1) / 2;
+  if (hung.length === 0 || !isNeeded || leader === undefined || leaver === undefined) return;
+  const answers: MemberAnswer[] = [];
+  askToRemove(leader, leaver, (answer) => answers.push(answer));
+  await observer.until(() => answers.length > 0, bounds.recoveryMs, "a removal was not answered");
+  if (!(answers[0] instanceof SynodError) || answers[0].code !== "SYNOD_ERR_NO_LIVE_QUORUM")
+    throw new DishonestHealth(`the removal of member ${leaver.number} was not refused although a disk hangs`);
+}
+
+function askToRemove(leader: Machine, leaver: Machine, done: (answer: MemberAnswer) => void): void {
+  const change = { type: "remove", memberId: memberIdOf(leaver.number) } as const;
+  leader.whenAwake(leader.boot, () =>
+    leader.member?.requestMembers({ type: "change", change, plannedFrom: null, force: false }, done),
+  );
+}

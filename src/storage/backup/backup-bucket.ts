@@ -1,0 +1,148 @@
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { S3 } from "@aws-sdk/client-s3";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { nameTaken } from "./backup-folder.ts";
+import type { BackupStore, StoredFile } from "./backup-store.ts";
+import { type Attempt, BUCKET_LIMITS, type BucketLimits, statusOf, withRetries } from "./bucket-retries.ts";
+import { reading } from "./local-files.ts";
+
+/** S3's limit for one request. A multipart upload would leave parts behind when its job is killed. */
+const MAX_UPLOAD_BYTES = 5 * 1024 ** 3;
+/** A page has up to 1,000 objects. */
+const MAX_PAGES = 100;
+const PRECONDITION_FAILED = 412;
+
+/** Backups in a folder of an S3 bucket. Endpoint, region and credentials come from the usual AWS settings. */
+export class BackupBucket implements BackupStore {
+  readonly #s3 = connect();
+  readonly #bucket: string;
+  readonly #prefix: string;
+  readonly #limits: BucketLimits;
+
+  /** `prefix` is empty or ends with a slash. */
+  constructor(bucket: string, prefix: string, limits: BucketLimits = BUCKET_LIMITS) {
+    this.#bucket = bucket;
+    this.#prefix = prefix;
+    this.#limits = limits;
+  }
+
+  locate(name: string): string {
+    return `s3://${this.#bucket}/${this.#prefix}${name}`;
+  }
+
+  async list(): Promise<StoredFile[]> {
+    const files: StoredFile[] = [];
+    let next: string | undefined;
+    for (let pages = 0; pages < MAX_PAGES; pages++) {
+      const query = { Bucket: this.#bucket, Prefix: this.#prefix, Delimiter: "/", ContinuationToken: next };
+      const page = await this.#request("list", "", ({ abortSignal }) => this.#s3.listObjectsV2(query, { abortSignal }));
+      for (const { Key: key = "", Size: bytes = 0 } of page.Contents ?? [])
+        if (key.endsWith(".backup")) files.push({ name: key.slice(this.#prefix.length), bytes });
+      if (page.IsTruncated !== true) return files.sort((a, b) => (a.name < b.name ? -1 : 1));
+      next = page.NextContinuationToken;
+    }
+    throw new SynodError("SYNOD_ERR_BUCKET", `${this.locate("")} has too many objects. Give backups their own folder.`);
+  }
+
+  read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
+    return this.#request("read", name, async ({ abortSignal, track }) => {
+      const { Body: body } = await this.#s3.getObject(this.#object(name), { abortSignal });
+      return consume(track(body as Readable));
+    });
+  }
+
+  stage(scratch: string): Promise<string> {
+    return Promise.resolve(join(scratch, "upload"));
+  }
+
+  /** Uploads the file, reads it back and compares the two. Deletes the upload if it is corrupt. */
+  async add(name: string, staged: string): Promise<void> {
+    const sent = await reading(staged, () => measure(createReadStream(staged), MAX_UPLOAD_BYTES));
+    if (sent.bytes > MAX_UPLOAD_BYTES)
+      throw new SynodError("SYNOD_ERR_BUCKET", "The backup is over 5 GiB, the limit of an upload. Save it to a file.");
+    const created = await this.#upload(name, staged, sent);
+    // If a response was lost, the retry finds our own upload. Only its bytes distinguish it from somebody else's.
+    const kept = await this.read(name, (parts) => measure(parts, sent.bytes));
+    if (kept.sha256 === sent.sha256) return;
+    if (!created) throw nameTaken(this.locate(name));
+    const outcome = await this.remove(name).then(
+      () => "The object was deleted.",
+      () => "Delete the object by hand.",
+    );
+    throw new SynodError(
+      "SYNOD_ERR_BUCKET",
+      `${this.locate(name)} differs from the upload: sent ${sent.bytes} bytes, read back ${kept.bytes}. ${outcome}`,
+    );
+  }
+
+  async remove(name: string): Promise<void> {
+    await this.#request("delete", name, ({ abortSignal }) =>
+      this.#s3.deleteObject(this.#object(name), { abortSignal }),
+    );
+  }
+
+  /** Returns false if the object already exists. */
+  #upload(name: string, staged: string, { bytes, md5 }: Measured): Promise<boolean> {
+    const headers = { ...this.#object(name), ContentLength: bytes, ContentMD5: md5, IfNoneMatch: "*" };
+    return this.#request("upload", name, async ({ abortSignal, track }) => {
+      const file = createReadStream(staged);
+      const unreadable = Promise.withResolvers<never>();
+      const body = Readable.from(track(file), { objectMode: false }).on("error", unreadable.reject);
+      try {
+        await Promise.race([this.#s3.putObject({ ...headers, Body: body }, { abortSignal }), unreadable.promise]);
+        return true;
+      } catch (error) {
+        if (statusOf(error) === PRECONDITION_FAILED) return false;
+        throw error;
+      } finally {
+        file.destroy();
+      }
+    });
+  }
+
+  #object(name: string): { readonly Bucket: string; readonly Key: string } {
+    return { Bucket: this.#bucket, Key: this.#prefix + name };
+  }
+
+  #request<T>(verb: string, name: string, request: (attempt: Attempt) => Promise<T>): Promise<T> {
+    return withRetries(`${verb} ${this.locate(name)}`, this.#limits, request);
+  }
+}
+
+function connect(): S3 {
+  const { env } = process;
+  const ignore = (): void => {};
+  return new S3({
+    region: env["AWS_REGION"] || env["AWS_DEFAULT_REGION"] || "us-east-1",
+    // Non-AWS servers rarely have a host name for each bucket, and many reject the SDK's default checksums.
+    forcePathStyle: Boolean(env["AWS_ENDPOINT_URL_S3"] || env["AWS_ENDPOINT_URL"]),
+    requestChecksumCalculation: "WHEN_REQUIRED",
+    responseChecksumValidation: "WHEN_REQUIRED",
+    maxAttempts: 1,
+    // The SDK would print that it cannot retry an upload, just before we retry it.
+    logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
+  });
+}
+
+interface Measured {
+  readonly bytes: number;
+  readonly sha256: string;
+  /** Lets the server reject a damaged upload. Buckets with Object Lock require it. */
+  readonly md5: string;
+}
+
+/** Stops reading once it has seen more than `maxBytes`. */
+async function measure(parts: AsyncIterable<Uint8Array>, maxBytes: number): Promise<Measured> {
+  const [sha256, md5] = [createHash("sha256"), createHash("md5")];
+  let bytes = 0;
+  for await (const part of parts) {
+    sha256.update(part);
+    md5.update(part);
+    bytes += part.length;
+    if (bytes > maxBytes) break;
+  }
+  return { bytes, sha256: sha256.digest("base64"), md5: md5.digest("base64") };
+}

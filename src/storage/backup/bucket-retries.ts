@@ -1,0 +1,88 @@
+import { setTimeout as pause } from "node:timers/promises";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { backOffMs } from "../../base/time/back-off.ts";
+
+export interface BucketLimits {
+  /** The maximum number of attempts for a request, including the first. */
+  readonly attempts: number;
+  /** The pause before the first retry, in milliseconds. It doubles with each retry. */
+  readonly backOffMs: number;
+  /** An attempt fails if no bytes are transferred for this long, in milliseconds. */
+  readonly idleMs: number;
+}
+
+export const BUCKET_LIMITS: BucketLimits = { attempts: 4, backOffMs: 500, idleMs: 30_000 };
+
+/** Request timeout, a concurrent conditional write, and too many requests. */
+const TRANSIENT_STATUSES: ReadonlySet<number> = new Set([408, 409, 429]);
+const MAX_REASON_CHARS = 300;
+
+/** One attempt at a request. */
+export interface Attempt {
+  /** Aborts when the attempt is over. */
+  readonly abortSignal: AbortSignal;
+  /** Streams a body through, and resets the idle timeout on each chunk. */
+  track(parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
+}
+
+/**
+ * Retries a request to S3 after network errors, timeouts and server errors. The SDK cannot do this for streamed bodies.
+ * Throws `SYNOD_ERR_BUCKET`, with `what` naming the failed action. A `SynodError` thrown by the request is not
+ * retried.
+ */
+export async function withRetries<T>(
+  what: string,
+  { attempts, backOffMs: firstMs, idleMs }: BucketLimits,
+  request: (attempt: Attempt) => Promise<T>,
+): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await tryOnce(idleMs, request);
+    } catch (error) {
+      if (error instanceof SynodError || !(error instanceof Error)) throw error;
+      if (tries >= attempts || !isTransient(error)) {
+        const effort = tries === 1 ? "" : ` after ${tries} attempts`;
+        throw new SynodError("SYNOD_ERR_BUCKET", `Cannot ${what}${effort}: ${reasonOf(error)}`);
+      }
+      await pause(backOffMs({ firstMs, mostMs: Infinity }, tries, 0));
+    }
+  }
+}
+
+async function tryOnce<T>(idleMs: number, request: (attempt: Attempt) => Promise<T>): Promise<T> {
+  const abort = new AbortController();
+  const idle = Promise.withResolvers<never>();
+  const timer = setTimeout(() => idle.reject(new Error(`no response for ${idleMs} ms`)), idleMs);
+  async function* track(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const part of parts) {
+      timer.refresh();
+      yield part;
+    }
+  }
+  try {
+    return await Promise.race([request({ abortSignal: abort.signal, track }), idle.promise]);
+  } finally {
+    clearTimeout(timer);
+    abort.abort();
+  }
+}
+
+/** The HTTP status in an SDK error, or undefined if there was no response. */
+export function statusOf(error: unknown): number | undefined {
+  return (error as { $metadata?: { httpStatusCode?: number } } | null)?.$metadata?.httpStatusCode;
+}
+
+function isTransient(error: Error): boolean {
+  if (error.name === "CredentialsProviderError") return false;
+  const status = statusOf(error);
+  // An error with a status below 300 means that the body was truncated.
+  return status === undefined || status < 300 || status >= 500 || TRANSIENT_STATUSES.has(status);
+}
+
+function reasonOf(error: NodeJS.ErrnoException): string {
+  if (error.name === "CredentialsProviderError")
+    return "found no credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.";
+  const status = statusOf(error);
+  const kind = status === undefined ? error.code : `HTTP ${status} ${error.name}`;
+  return `${error.message.slice(0, MAX_REASON_CHARS)}${kind === undefined ? "" : ` (${kind})`}`;
+}

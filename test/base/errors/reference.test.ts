@@ -1,0 +1,57 @@
+import { readFileSync } from "node:fs";
+import { describe, expect, it, vi } from "vitest";
+import { SynodError } from "../../../src/base/errors/synod-error.ts";
+import { type ErrorCode, ERRORS } from "../../../src/base/errors/table.ts";
+
+const CODES = Object.keys(ERRORS) as ErrorCode[];
+const ENTRY = /^- `(SYNOD_ERR_[A-Z_]+)` \((\d{3})(, retryable)?(, outcome unknown)?\): (.+)$/;
+
+/** The entries of the lists in docs/errors.md, each on one line. */
+function documentedErrors(): [code: string, kind: unknown][] {
+  const page = readFileSync(new URL("../../../docs/errors.md", import.meta.url), "utf8").replaceAll(/\n {2}/g, " ");
+  const entries = page.split("\n").filter((line) => line.startsWith("- `SYNOD_ERR_"));
+  return entries.map((entry) => {
+    const [, code = entry, status, retryable, outcomeUnknown, meaning] = ENTRY.exec(entry) ?? [];
+    const flags = { retryable: retryable !== undefined, outcomeUnknown: outcomeUnknown !== undefined };
+    return [code, { status: Number(status), ...flags, meaning }];
+  });
+}
+
+describe("docs/errors.md", () => {
+  it("lists every error of the table, in its order", () => {
+    expect(documentedErrors()).toEqual(Object.entries(ERRORS));
+  });
+});
+
+describe("the error table", () => {
+  it.each(CODES)("%s has a valid status and a full sentence", (code) => {
+    const { status, retryable, outcomeUnknown, meaning } = ERRORS[code];
+    expect(status).toBeGreaterThanOrEqual(400);
+    expect(status).toBeLessThan(600);
+    // Generic retry code looks at `retryable` only, so a retryable error must mean that nothing was executed.
+    expect(retryable && outcomeUnknown).toBe(code === "SYNOD_ERR_CHANGE_UNKNOWN");
+    expect(meaning).toMatch(/^[A-Z].*\.$/);
+  });
+
+  it("recognizes errors of another copy of the package, as CommonJS and ES modules have", async () => {
+    vi.resetModules();
+    const copy = await import("../../../src/base/errors/synod-error.ts");
+    expect(copy.SynodError).not.toBe(SynodError);
+    expect(new copy.SynodError("SYNOD_ERR_BUSY")).toBeInstanceOf(SynodError);
+    expect(new Error("other")).not.toBeInstanceOf(SynodError);
+  });
+
+  it("provides the default message and the body of an error", () => {
+    const plain = new SynodError("SYNOD_ERR_BUSY");
+    expect(plain.toBody()).toEqual({
+      code: "SYNOD_ERR_BUSY",
+      message: ERRORS.SYNOD_ERR_BUSY.meaning,
+      retryable: true,
+      outcomeUnknown: false,
+    });
+    expect(new SynodError("SYNOD_ERR_PRECONDITION", "text", { revision: 1 }).toBody()).toMatchObject({
+      message: "text",
+      details: { revision: 1 },
+    });
+  });
+});

@@ -1,0 +1,52 @@
+import { once } from "node:events";
+import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { type AddressInfo, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, it, onTestFinished } from "vitest";
+import { buildProgram } from "../../../src/cli/program.ts";
+import { startNode } from "../../../src/server/process/start.ts";
+
+const other = createServer().listen(0, "127.0.0.1");
+await once(other, "listening");
+afterAll(() => void other.close());
+
+const TAKEN = `127.0.0.1:${(other.address() as AddressInfo).port}`;
+const FREE = "127.0.0.1:0";
+const MISSING = join(import.meta.dirname, "missing");
+/** A file that is no certificate, snapshot or backup. */
+const WRONG = import.meta.filename;
+
+/** The names that a failing command leaves beside, or as, its new data folder. */
+async function leftBy(command: (data: string) => Promise<unknown>): Promise<string[]> {
+  const parent = await mkdtemp(join(tmpdir(), "synod-start-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  await expect(command(join(parent, "data"))).rejects.toMatchObject({ code: expect.stringMatching(/^SYNOD_ERR_/) });
+  return readdir(parent);
+}
+
+it.each([
+  ["a missing certificate", { etcdListen: FREE, etcdCertFile: MISSING, etcdKeyFile: MISSING }],
+  ["a wrong certificate", { etcdListen: FREE, etcdCertFile: WRONG, etcdKeyFile: WRONG }],
+  ["a missing key folder", { keyFolder: MISSING }],
+  ["a port that is taken", { listen: TAKEN }],
+  ["an etcd port that is taken", { etcdListen: TAKEN }],
+  ["the address of another machine", { listen: "192.0.2.77:7400" }],
+])("a member that fails to start with %s leaves no data folder", async (_what, options) => {
+  const start = (data: string): Promise<unknown> =>
+    startNode({ name: "a", data, listen: FREE, logLevel: "silent", ...options });
+  expect(await leftBy(start)).toEqual([]);
+});
+
+it.each([
+  ["a missing snapshot", ["import", "--from-etcd", MISSING]],
+  ["a wrong snapshot", ["import", "--from-etcd", WRONG]],
+  ["a missing backup", ["backup", "restore", MISSING]],
+  ["a wrong backup", ["backup", "restore", WRONG]],
+  ["a recovery without data", ["recover", "--yes"]],
+])("%s leaves no data folder", async (_what, line) => {
+  const member = line[0] === "recover" ? [] : ["--name", "a", "--address", TAKEN];
+  const run = (data: string): Promise<unknown> =>
+    buildProgram().parseAsync([...line, ...member, "--data", data], { from: "user" });
+  expect(await leftBy(run)).toEqual([]);
+});

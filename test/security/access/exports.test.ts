@@ -1,0 +1,29 @@
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { Gate } from "../../../src/server/gate/gate.ts";
+import { SecurityFiles } from "../../../src/security/access/security-files.ts";
+import { FakeService } from "../../server/http/fake-service.ts";
+
+const ignore = (): void => {};
+
+it.each(["read", "backup"])("an export with the right %s is logged, and ends with that right", async (may) => {
+  const folder = await mkdtemp(join(tmpdir(), "synod-access-"));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const setRules = (rules: object[]): Promise<void> =>
+    writeFile(join(folder, "access.json"), JSON.stringify({ clients: "Require", rules }));
+  await setRules([{ commonName: "archiver", may }]);
+  const files = await SecurityFiles.read(folder);
+  const logged: object[] = [];
+  const log = { info: (fields: object) => void logged.push(fields), warn: ignore };
+  const metrics = { refused: ignore, servedPlain: ignore };
+  const gate = new Gate({ service: new FakeService(), keys: null, files, nowMs: Date.now, log, metrics });
+
+  const { checkMemory } = await gate.forCommonName("archiver").service.backup("keyspace");
+  expect(logged).toMatchObject([{ audit: "allowed", who: "commonName:archiver" }]);
+  checkMemory();
+  await setRules([{ commonName: "archiver", prefix: "own/", may: "read" }]);
+  await files.refresh();
+  expect(checkMemory).toThrow("may not export all keys");
+});

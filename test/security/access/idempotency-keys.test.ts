@@ -1,0 +1,54 @@
+import { describe, expect, it } from "vitest";
+import type { Service, WriteOutcome } from "../../../src/api/service.ts";
+import { type Authority, AuthorizedService } from "../../../src/server/gate/authorized-service.ts";
+import { Rights } from "../../../src/security/access/rights.ts";
+import { type Command, encodeCommand, type RetryToken } from "../../../src/state/commands.ts";
+import { Machine, put, withKey } from "../../state/helpers.ts";
+
+const ONE_PREFIX = new Rights([{ prefix: "a", may: "write" }]);
+const KEY = Buffer.from("a");
+
+function writerOf(machine: Machine, scope: string | null, rights: Rights): (command: Uint8Array) => unknown {
+  const member: Pick<Service, "write"> = { write: (command, done) => done(machine.apply(command)) };
+  const caller = { scope, rights, counters: { writes: 0, writtenBytes: 0 } } as Authority;
+  const service = new AuthorizedService(member as Service, caller);
+  return (command) => {
+    let outcome: WriteOutcome | undefined;
+    service.write(command, (answer) => (outcome = answer));
+    return outcome;
+  };
+}
+
+describe.each([
+  ["one prefix", ONE_PREFIX],
+  ["all keys", Rights.ALL_KEYS],
+])("the idempotency key of a client that may write %s", (_, rights) => {
+  it.each([
+    ["a client with a prefix", "token:ben", ONE_PREFIX],
+    ["a writer of all keys", "token:ben", Rights.ALL_KEYS],
+    ["a client without an identity", null, Rights.ALL_KEYS],
+  ])("survives the flood of %s", (_, scope, theirs) => {
+    const machine = new Machine({ maxIdempotencyKeys: 4 });
+    const [anna, ben] = [writerOf(machine, "token:anna", rights), writerOf(machine, scope, theirs)];
+    const first = anna(put("a", "", withKey("0")));
+    for (let key = 0; key < 10; key++)
+      expect(ben(put("a", "b", withKey(String(key))))).toMatchObject({ type: "written" });
+    expect(anna(put("a", "", withKey("0")))).toEqual(first);
+  });
+});
+
+const retry: RetryToken = { kind: "key", key: "k" };
+
+it.each<Command>([
+  { type: "put", key: KEY, value: KEY, prevRevision: null, retry },
+  { type: "delete", key: KEY, prevRevision: null, retry },
+  { type: "transaction", transaction: { compares: [], success: [], failure: [] }, retry },
+  { type: "grantLease", id: 1n, ttlMs: 1_000, nonce: 1, retry },
+  { type: "revokeLease", id: 1n, retry },
+  { type: "compact", revision: 1, retry },
+])("the idempotency key of a $type belongs to its identity", (command) => {
+  const machine = new Machine();
+  for (const scope of ["token:anna", "token:ben", null, "token:anna"])
+    writerOf(machine, scope, Rights.ALL_KEYS)(encodeCommand(command));
+  expect(machine.state.counts.idempotencyKeys).toBe(3);
+});

@@ -1,0 +1,29 @@
+import { expect, test } from "vitest";
+import { PIECE_BYTES, toJson, toJsonPieces } from "../../../src/server/etcd/port/json-pieces.ts";
+import { encode, messageType } from "../../../src/server/etcd/proto/schema.ts";
+
+const header = { revision: 7 };
+const record = (index: number, bytes = 5): object => ({
+  key: Buffer.from(`k${index}`),
+  value: Buffer.alloc(bytes, "v"),
+  version: index % 2,
+});
+const many = Array.from({ length: 10_000 }, (_, index) => record(index));
+const large = record(1, 3 * PIECE_BYTES);
+const nested = { response_txn: { responses: [{ response_range: { header, kvs: many } }, { response_put: {} }] } };
+
+/** Each response is the concatenation of these messages, as the methods send it. */
+test.each<[string, object[]]>([
+  ["RangeResponse", [{}]],
+  ["RangeResponse", [{ header, more: false, count: 3 }, { kvs: many }, { kvs: [large, large, record(2)] }]],
+  ["TxnResponse", [{ header, succeeded: true, responses: [nested, { response_put: { prev_kv: large } }] }]],
+  ["LeaseTimeToLiveResponse", [{ keys: many.map(() => Buffer.from("key")) }, { header, keys: [Buffer.from("z")] }]],
+  ["WatchResponse", [{ header }, { watch_id: 0 }, { events: many.map((kv) => ({ type: 1, kv })) }]],
+  ["SnapshotResponse", [{ remaining_bytes: 1, blob: Buffer.alloc(2 * PIECE_BYTES, 255), version: "3" }]],
+])("the pieces of a %s are short, and together they are its JSON", (name, messages) => {
+  const type = messageType(name);
+  const bytes = Buffer.concat(messages.map((message) => encode(type, message)));
+  const pieces = [...toJsonPieces(type, bytes)];
+  expect(pieces.join("") === toJson(type, bytes)).toBe(true);
+  expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(5 * PIECE_BYTES);
+});

@@ -1,0 +1,17 @@
+import { expect } from "vitest";
+import { findPorts } from "../../../src/cli/dev/ports.ts";
+import type { SeparateMembers } from "../../process/separate-members.ts";
+
+/** Starts the member `a` with an etcd port, and returns the URL of that port. */
+export async function startWithEtcdPort(members: SeparateMembers, env: Record<string, string> = {}): Promise<string> {
+  const [port, etcdPort] = (await findPorts("127.0.0.1", [null, null])) as [number, number];
+  await members.start(["a"], { ports: [port], flags: ["--etcd-listen", `127.0.0.1:${etcdPort}`], env });
+  return `http://127.0.0.1:${etcdPort}`;
+}
+
+/** Resolves when the member at this etcd URL has a leader. */
+export async function untilHealthy(url: string): Promise<void> {
+  await expect
+    .poll(async () => (await fetch(`${url}/health`)).json(), { timeout: 120_000 })
+    .toMatchObject({ health: "true" });
+}

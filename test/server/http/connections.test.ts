@@ -1,0 +1,100 @@
+import { once } from "node:events";
+import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import { describe, expect, it, onTestFinished } from "vitest";
+import WebSocket from "ws";
+import { Ledger } from "../../../src/base/ledger/ledger.ts";
+import { errorOf, eventually, rawExchange, rawSocket, startApi } from "./fixture.ts";
+
+/** Half of these connections are for clients with a request or a WebSocket. */
+const LIMIT = 8;
+
+async function openWebSocket(endpoint: string): Promise<WebSocket> {
+  const socket = new WebSocket(`ws://${endpoint}/v1/client`);
+  socket.on("error", () => {});
+  onTestFinished(() => socket.terminate());
+  await once(socket, "open");
+  return socket;
+}
+
+describe("a member's port at its limit of connections", () => {
+  it("closes the connections that were silent for longest, so that everybody else is served", async () => {
+    let limits = 0;
+    const { port, url } = await startApi({ maxConnections: LIMIT, onLimit: () => limits++ });
+    const silent: Socket[] = [];
+    for (let number = 0; number < 3 * LIMIT; number++) silent.push(await rawSocket(port));
+    expect((await fetch(`${url}/healthz`)).status).toBe(200);
+    expect((await fetch(`${url}/v1/kv/a`, { method: "PUT", body: "v" })).status).toBe(200);
+    await eventually(() => silent.filter(({ closed }) => closed).length > LIMIT, "the first ones are closed");
+    expect(silent.at(-1)?.closed).toBe(false);
+    expect(limits).toBeGreaterThan(LIMIT);
+  });
+
+  it("closes idle connections before it refuses anybody", async () => {
+    const { port, url } = await startApi({ maxConnections: LIMIT });
+    const idle = await Promise.all(Array.from({ length: LIMIT }, () => rawSocket(port)));
+    for (const socket of idle) {
+      socket.write("GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n");
+      await once(socket, "data");
+    }
+    expect((await fetch(`${url}/readyz`)).status).toBe(200);
+    await eventually(() => idle[0]?.closed === true, "the one that was idle for longest is closed");
+  });
+
+  it("reserves slots for probes and peers when clients use all of theirs, and tells the others why", async () => {
+    const peers: string[] = [];
+    const accept = (_request: unknown, socket: { end(text: string): void }): void => {
+      peers.push("accepted");
+      socket.end("HTTP/1.1 400 Bad Request\r\n\r\n");
+    };
+    const { port, url, endpoint } = await startApi({ maxConnections: LIMIT, peers: { path: "/peer", accept } });
+    for (let number = 0; number < LIMIT / 2; number++) await openWebSocket(endpoint);
+    expect((await errorOf(fetch(`${url}/v1/kv/a`))).body.code).toBe("SYNOD_ERR_BUSY");
+    await expect(openWebSocket(endpoint)).rejects.toThrow("503");
+    for (const probe of ["healthz", "readyz", "metrics"]) expect((await fetch(`${url}/${probe}`)).status).toBe(200);
+    await rawExchange(port, "GET /peer HTTP/1.1\r\nHost: x\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n");
+    expect(peers).toEqual(["accepted"]);
+  });
+
+  it("closes idle connections, and then refuses clients, when connections fill the ledger", async () => {
+    const { port, url, endpoint } = await startApi({ ledger: new Ledger(1024 * 1024) });
+    const idle = await rawSocket(port);
+    idle.write("GET /v1/status HTTP/1.1\r\nHost: x\r\n\r\n");
+    await once(idle, "data");
+    for (let number = 0; number < 48; number++) await openWebSocket(endpoint);
+    await eventually(() => idle.closed, "the idle one is closed");
+    await expect(openWebSocket(endpoint)).rejects.toThrow("503");
+    expect((await fetch(`${url}/readyz`)).status).toBe(200);
+  });
+
+  it("counts what a peer sends only until it is linked", async () => {
+    const ledger = new Ledger(64 * 1024 * 1024);
+    const linked = Promise.withResolvers<() => void>();
+    const accept = (_request: unknown, socket: Duplex, _head: Buffer, link: () => void): void => {
+      socket.resume();
+      linked.resolve(link);
+    };
+    const { port } = await startApi({ ledger, peers: { path: "/peer", accept } });
+    const peer = await rawSocket(port);
+    peer.write(
+      `GET /peer HTTP/1.1\r\nHost: x\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n${"x".repeat(200_000)}`,
+    );
+    await eventually(() => ledger.unauthenticated.used > 200_000, "its bytes count");
+    (await linked.promise)();
+    expect([ledger.used, peer.closed]).toEqual([0, false]);
+  });
+
+  it("closes a connection that does not finish its headers in time", async () => {
+    const { port } = await startApi({ headersTimeoutMs: 200 });
+    const startedMs = performance.now();
+    await rawExchange(port, "GET /healthz HTTP/1.1\r\nHost: x\r\n");
+    expect(performance.now() - startedMs).toBeLessThan(5_000);
+  });
+
+  it("closes a connection that pipelines requests without limit", async () => {
+    const { port, service } = await startApi();
+    service.holding = true;
+    await rawExchange(port, "GET /v1/kv/a HTTP/1.1\r\nHost: x\r\n\r\n".repeat(1_000));
+    expect(service.heldCount).toBeLessThan(100);
+  });
+});

@@ -1,0 +1,36 @@
+import { once } from "node:events";
+import { Socket } from "node:net";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { expect, it } from "vitest";
+import { parseInTurns } from "../../../src/server/http/parse-in-turns.ts";
+import { LIMITS } from "../../../src/base/errors/limits.ts";
+import { collectGarbage } from "../../../src/server/process/process-memory.ts";
+import { laneOf } from "../../../src/base/scheduler/lane.ts";
+import type { Steps } from "../../../src/state/steps.ts";
+
+function* endless(): Steps<never> {
+  for (;;) yield;
+}
+
+/** Starts to parse a body that never ends, for a client of its own. */
+function send(client: string): { socket: Socket; body: WeakRef<object>; outcome: Promise<unknown> } {
+  const [socket, body] = [new Socket(), {}];
+  const { promise: outcome, resolve } = Promise.withResolvers<unknown>();
+  laneOf(socket).identify(client);
+  parseInTurns(socket, body, endless, resolve);
+  return { socket, body: new WeakRef(body), outcome };
+}
+
+it("a body that waits for a seat is dropped as soon as its client has gone", async () => {
+  const seated = Array.from({ length: LIMITS.runningReads.value }, (_, index) => send(`client ${index}`));
+  for (const { socket } of seated) await laneOf(socket).call(() => {});
+  const late = send("late");
+  await laneOf(late.socket).call(() => {});
+  await once(late.socket.destroy(), "close");
+  await nextTurn();
+  collectGarbage();
+  const kept = late.body.deref();
+  for (const { socket } of seated) socket.destroy();
+  expect(kept).toBeUndefined();
+  for (const { outcome } of [...seated, late]) expect(await outcome).toMatchObject({ code: "SYNOD_ERR_BUSY" });
+});

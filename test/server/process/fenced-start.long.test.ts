@@ -1,0 +1,132 @@
+import { expect, it, onTestFinished, vi } from "vitest";
+import { slot } from "../../../src/paxos/ids.ts";
+import { startNode } from "../../../src/server/process/start.ts";
+import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
+import { FOLDER } from "../../storage/fixtures.ts";
+import { call, get, put } from "../../process/http.ts";
+
+async function start(disk: SimulatedDisk) {
+  const node = await startNode({
+    name: "one",
+    data: FOLDER,
+    listen: "127.0.0.1:0",
+    logLevel: "silent",
+    fileSystem: disk.fileSystem(),
+    storage: { segmentBytes: 16_384 },
+  });
+  onTestFinished(() => node.stop());
+  return node;
+}
+
+async function folderOfOne(): Promise<SimulatedDisk> {
+  const disk = new SimulatedDisk();
+  const node = await start(disk);
+  const { id: memberId } = node.service.identity();
+  const voters = [{ id: memberId, name: "one", address: new URL(node.url).host }];
+  await node.service.bootstrap(
+    { cluster: "c".repeat(32), configuration: { voters, learners: [], removed: [] }, configurationSlot: slot(0) },
+    memberId,
+  );
+  expect((await put(node.url, "k", "v")).status).toBe(200);
+  await node.stop();
+  return disk;
+}
+
+const statusOf = async (url: string) => JSON.parse((await call(`${url}/v1/status`)).body) as Record<string, unknown>;
+
+it("a member with a damaged log starts and reports why it does not serve, and stays fenced after the damage is gone", async () => {
+  const disk = await folderOfOne();
+  const log = `${FOLDER}/log/0000000001.log`;
+  const right = disk.contents(log);
+  disk.plant(log, right.with(600, (right[600] as number) ^ 4));
+  for (let boot = 0; boot < 2; boot++) {
+    const node = await start(disk);
+    expect(await statusOf(node.url)).toMatchObject({
+      name: "one",
+      cluster: "c".repeat(32),
+      role: "fenced",
+      fenced: expect.stringContaining(log),
+    });
+    expect(await put(node.url, "k", "w")).toMatchObject({ status: 503, code: "SYNOD_ERR_FENCED" });
+    expect(await get(node.url, "k")).toMatchObject({ code: "SYNOD_ERR_FENCED" });
+    expect(await call(`${node.url}/v1/kv/k?consistency=local`)).toMatchObject({ code: "SYNOD_ERR_FENCED" });
+    expect((await call(`${node.url}/readyz`)).status).toBe(503);
+    expect((await call(`${node.url}/healthz`)).status).toBe(200);
+    expect((await call(`${node.url}/metrics`)).body).toContain('synod_fenced{reason="corrupt"} 1');
+    await node.stop();
+    disk.plant(log, right);
+  }
+});
+
+it("a member with an unreadable identity starts fenced, without a member id", async () => {
+  const disk = await folderOfOne();
+  disk.plant(`${FOLDER}/identity.json`, new Uint8Array(20));
+  const node = await start(disk);
+  expect(await statusOf(node.url)).toMatchObject({ name: "one", id: "0".repeat(32), role: "fenced" });
+});
+
+it("a damaged fence file still fences the member", async () => {
+  const disk = await folderOfOne();
+  disk.plant(`${FOLDER}/fenced.json`, new Uint8Array(20));
+  const node = await start(disk);
+  expect(await statusOf(node.url)).toMatchObject({ role: "fenced", fenced: expect.stringContaining("fenced.json") });
+});
+
+it.each(["EIO", "EROFS"] as const)(
+  "a member whose disk fails while it runs (%s) is fenced until it restarts on a working disk",
+  async (code) => {
+    const disk = await folderOfOne();
+    const node = await start(disk);
+    await vi.waitFor(async () => expect((await put(node.url, "k", "before")).status).toBe(200), { timeout: 20_000 });
+    disk.failCode = code;
+    disk.fail = ({ kind }) => kind === "write" || kind === "datasync";
+    expect(await put(node.url, "k", "lost")).toMatchObject({ code: expect.stringMatching(/OUTCOME_UNKNOWN|FENCED/) });
+    expect(await statusOf(node.url)).toMatchObject({ role: "fenced", fenced: expect.stringContaining(code) });
+    expect((await call(`${node.url}/metrics`)).body).toContain('synod_fenced{reason="disk"} 1');
+    expect(disk.paths()).not.toContain(`${FOLDER}/fenced.json`);
+    await node.stop();
+    disk.fail = () => false;
+    const again = await start(disk);
+    await vi.waitFor(async () => expect((await put(again.url, "k", "after")).status).toBe(200), { timeout: 20_000 });
+  },
+);
+
+it("a permanently fenced member can be reset under its own id, and comes back as a new member", async () => {
+  const disk = await folderOfOne();
+  const log = `${FOLDER}/log/0000000001.log`;
+  const right = disk.contents(log);
+  disk.plant(log, right.with(600, (right[600] as number) ^ 4));
+  const node = await start(disk);
+  const { id: memberId, fence } = await statusOf(node.url);
+  expect(fence).toMatchObject({ kind: "corrupt", reason: expect.stringContaining(log) });
+  const reset = (named: unknown) =>
+    call(`${node.url}/v1/reset`, {
+      method: "POST",
+      body: JSON.stringify({ memberId: named }),
+      headers: { "content-type": "application/json" },
+    });
+  expect(await reset("a".repeat(32))).toMatchObject({ status: 409, code: "SYNOD_ERR_WRONG_MEMBER_ID" });
+  expect(await reset("this one")).toMatchObject({ status: 400 });
+  expect(JSON.parse((await reset(memberId)).body)).toEqual({ name: "one", reset: memberId });
+  await node.reset;
+  await node.stop();
+  const again = await start(disk);
+  const born = await statusOf(again.url);
+  expect(born).toMatchObject({ cluster: null, fenced: null, fence: null, role: "learner" });
+  expect(born["id"]).not.toBe(memberId);
+});
+
+it("a member that votes cannot be reset and keeps its data", async () => {
+  const disk = await folderOfOne();
+  const node = await start(disk);
+  const { id: memberId } = await statusOf(node.url);
+  const refused = await call(`${node.url}/v1/reset`, {
+    method: "POST",
+    body: JSON.stringify({ memberId }),
+    headers: { "content-type": "application/json" },
+  });
+  expect(refused).toMatchObject({ status: 409, code: "SYNOD_ERR_MEMBER_NEEDED" });
+  await node.stop();
+  const again = await start(disk);
+  expect(await statusOf(again.url)).toMatchObject({ id: memberId, cluster: "c".repeat(32) });
+});

@@ -1,0 +1,77 @@
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { afterEach, describe, expect, it } from "vitest";
+import { heapFlags } from "../../../src/server/process/size-heap.ts";
+import { findOldNode, Program, Scratch } from "../../cli/dev/harness.ts";
+import { LAUNCHER, MAIN } from "../../support/paths.ts";
+
+const MEMBER = ["node", "--name", "a", "--data", "data", "--listen", "127.0.0.1:0"];
+const MIB = 1024 * 1024;
+const GIB = 1024 * MIB;
+
+const scratch = new Scratch();
+afterEach(() => scratch.clean());
+
+async function start(command: readonly string[], env: Record<string, string> = {}) {
+  const program = new Program(command, env, scratch.folder());
+  scratch.onClean(async () => program.child.kill() && program.ended);
+  await program.says(/"synod":"listening".*\n/);
+  const [, url = ""] = /"synod":"listening".*"url":"(.*?)"/.exec(program.output) ?? [];
+  const bootstrap = [process.execPath, LAUNCHER, "bootstrap", "--without-key", "--record", "record.json", url];
+  expect(await new Program(bootstrap, {}, scratch.folder()).ended).toBe(0);
+  const metrics = await (await fetch(`${url}/metrics`)).text();
+  return { program, quotaBytes: Number(/^synod_state_quota_bytes\S* (\S+)$/m.exec(metrics)?.[1]) };
+}
+
+describe("a member sizes its own heap", () => {
+  it.each([
+    { how: "main.ts", entry: [process.execPath, MAIN] },
+    { how: "the launcher", entry: [findOldNode() ?? process.execPath, LAUNCHER] },
+  ])("with 16 GiB it has a quota of more than 8 GiB, if $how starts it", async ({ entry }) => {
+    const { program, quotaBytes } = await start([...entry, ...MEMBER, "--memory-mib=16384"]);
+    expect(quotaBytes).toBeGreaterThan(8 * GIB);
+    // The output closes only when the member has ended, too.
+    program.child.kill("SIGKILL");
+    expect(await program.ended).toBe("SIGKILL");
+  });
+
+  it.runIf(process.platform === "linux")("it keeps its pid and the options of Node.js", async () => {
+    const { program } = await start([process.execPath, "--no-deprecation", MAIN, ...MEMBER, "--memory-mib", "512"]);
+    expect(readFileSync(`/proc/${program.child.pid}/cmdline`, "utf8").split("\0")).toEqual(
+      expect.arrayContaining([...heapFlags(512 * MIB, ""), "--no-deprecation"]),
+    );
+    program.child.kill();
+    expect(await program.ended).toBe(0);
+  });
+
+  it.runIf(process.platform === "linux")(
+    "it makes malloc return large buffers, unless the user has set that",
+    async () => {
+      const { program } = await start([process.execPath, MAIN, ...MEMBER, "--memory-mib=512"], {
+        MALLOC_TRIM_THRESHOLD_: "7",
+      });
+      expect(readFileSync(`/proc/${program.child.pid}/environ`, "utf8").split("\0")).toEqual(
+        expect.arrayContaining(["MALLOC_MMAP_THRESHOLD_=786432", "MALLOC_TRIM_THRESHOLD_=7"]),
+      );
+    },
+  );
+
+  it("a limit in NODE_OPTIONS wins, and the quota follows it", async () => {
+    const env = { NODE_OPTIONS: "--max_old_space_size=300" };
+    const { quotaBytes } = await start([process.execPath, MAIN, ...MEMBER, "--memory-mib", "16384"], env);
+    expect(quotaBytes).toBeLessThan(400 * MIB);
+  });
+
+  it.runIf(process.platform === "linux")("it does not start again under a profiler", async () => {
+    const { program } = await start([process.execPath, "--cpu-prof", MAIN, ...MEMBER, "--memory-mib", "512"]);
+    expect(readFileSync(`/proc/${program.child.pid}/cmdline`, "utf8")).not.toContain("space-size");
+  });
+
+  it("it keeps the channel to a process manager", async () => {
+    const child = fork(MAIN, MEMBER, { cwd: scratch.folder(), execArgv: [], silent: true });
+    scratch.onClean(async () => child.kill() && once(child, "exit"));
+    await once(child.stdout ?? child, "data");
+    expect(child.connected).toBe(true);
+  });
+});

@@ -1,0 +1,107 @@
+import { expect, it } from "vitest";
+import { backupBytes } from "../../../src/storage/backup/backup-format.ts";
+import { BackupReader, type ReadBackup } from "../../../src/storage/backup/backup-reader.ts";
+import { restoreState } from "../../../src/member/apply/restore-state.ts";
+import { restoreBackup } from "../../../src/server/recovery/restore-backup.ts";
+import { encodeCommand } from "../../../src/state/commands.ts";
+import { withCaller } from "../../../src/state/users/caller.ts";
+import type { FileSystem, Storage } from "../../../src/storage/interface.ts";
+import { openStorage } from "../../../src/storage/open.ts";
+import { Machine, put } from "../../state/helpers.ts";
+import { Recorder } from "../../storage/fixtures.ts";
+import { FlippedFiles } from "../../support/flipped-files.ts";
+import { ending } from "./ending.ts";
+
+const FOLDER = "/data";
+const CLUSTER = "d".repeat(32);
+const SMALL = { segmentBytes: 8_192 };
+
+function backupOf({ state }: Machine): ReadBackup {
+  const { revision, counts } = state;
+  const facts = { cluster: "c", member: "m", revision, keys: counts.keys, takenAt: "2026-01-01", release: "0.1.0" };
+  const reader = new BackupReader();
+  for (const part of backupBytes(facts, state.snapshot().chunks())) reader.push(part);
+  return reader.finish();
+}
+
+function restore(fileSystem: FileSystem, machine: Machine): Promise<unknown> {
+  return restoreBackup({
+    fileSystem,
+    backup: backupOf(machine),
+    folder: FOLDER,
+    name: "a",
+    address: "a:1",
+    drawClusterId: () => CLUSTER,
+    storage: SMALL,
+  });
+}
+
+const open = (fileSystem: FileSystem): Promise<Storage> =>
+  openStorage({ fileSystem, folder: FOLDER, memberName: "a", listener: new Recorder(), options: SMALL });
+
+/** The member that starts on the folder: a new one without a cluster, or one with the key of the backup. */
+async function look(fileSystem: FileSystem): Promise<"empty" | "restored"> {
+  const storage = await open(fileSystem);
+  try {
+    if (storage.bootstrap === null) {
+      expect(await storage.openSnapshot()).toBeNull();
+      return "empty";
+    }
+    expect(storage.bootstrap.cluster).toBe(CLUSTER);
+    expect((await restoreState(storage)).counts.keys).toBe(1);
+    return "restored";
+  } finally {
+    await storage.close();
+  }
+}
+
+it("leaves either an empty folder or a complete one, wherever it is interrupted, and can be repeated", async () => {
+  const machine = new Machine();
+  machine.apply(put("k", "v"));
+  const found = { empty: 0, restored: 0 };
+  for (let last = 0, over = false; !over; last++) {
+    const files = new FlippedFiles(new Map());
+    const { fileSystem, made } = ending(files, last);
+    await restore(fileSystem, machine).catch((error: Error) => expect(error.message).toBe("the process has ended"));
+    over = made() <= last;
+    const state = await look(files.copy().fileSystem());
+    found[state] += 1;
+    if (over) expect(state).toBe("restored");
+    if (state === "empty") await restore(files.fileSystem(), machine);
+    else
+      await expect(restore(files.fileSystem(), machine)).rejects.toMatchObject({
+        code: "SYNOD_ERR_ALREADY_BOOTSTRAPPED",
+      });
+    expect(await look(files.fileSystem())).toBe("restored");
+  }
+  expect(found.empty).toBeGreaterThan(10);
+  expect(found.restored).toBeGreaterThan(5);
+});
+
+it("gives new revisions even to a cluster that was never written to", async () => {
+  const files = new FlippedFiles(new Map()).fileSystem();
+  await restore(files, new Machine());
+  const storage = await open(files);
+  expect((await restoreState(storage)).revision).toBeGreaterThan(10 ** 12);
+  await storage.close();
+});
+
+it("restores etcd's users, but not their tokens", async () => {
+  const machine = new Machine();
+  for (const change of [
+    { kind: "addUser", user: "root", passwordHash: "hash" },
+    { kind: "grantRole", user: "root", role: "root" },
+    { kind: "enable" },
+    { kind: "logIn", tokenHash: "token", expiresAtMs: 1 },
+  ] as const) {
+    const command = withCaller({ user: "root", revision: 3 }, encodeCommand({ type: "changeUsers", change }));
+    expect(machine.apply(command)).toEqual({ type: "usersChanged" });
+  }
+  const files = new FlippedFiles(new Map());
+  await restore(files.fileSystem(), machine);
+  const storage = await open(files.fileSystem());
+  const { users, tokens } = await restoreState(storage);
+  await storage.close();
+  expect([users.enabled, tokens.get("token")]).toEqual([true, undefined]);
+  expect(users.allUsers()).toEqual(machine.state.users.allUsers());
+});

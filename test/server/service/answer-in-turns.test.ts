@@ -1,0 +1,31 @@
+import { expect, it } from "vitest";
+import { answerInTurns } from "../../../src/server/service/answer-in-turns.ts";
+import { Job } from "../../../src/base/scheduler/job.ts";
+import { Lane } from "../../../src/base/scheduler/lane.ts";
+import { getQuery } from "../../../src/state/queries.ts";
+import { StateMachine } from "../../../src/state/state-machine.ts";
+
+it("many reads that arrive together yield the event loop, and are answered in order", async () => {
+  const lane = new Lane("client");
+  const state = new StateMachine();
+  const answered: number[] = [];
+  const done = Promise.withResolvers<void>();
+  for (let read = 0; read < 100; read++) {
+    answerInTurns(
+      new Job(lane),
+      () => state,
+      getQuery(Buffer.from("a")),
+      () => {
+        for (const untilMs = performance.now() + 1; performance.now() < untilMs;);
+        if (answered.push(read) === 100) done.resolve();
+      },
+    );
+  }
+  expect(answered.length).toBeLessThan(20);
+  let turns = 0;
+  const others = setInterval(() => (turns += 1), 0);
+  await done.promise;
+  clearInterval(others);
+  expect(turns).toBeGreaterThan(3);
+  expect(answered).toEqual(Array.from({ length: 100 }, (_, read) => read));
+});

@@ -1,0 +1,149 @@
+import type { Plant } from "./plant.ts";
+
+/** Rules 23 to 25: fencing tokens, watches and leases. */
+export const COORDINATION: readonly Plant[] = [
+  {
+    name: "guard-always-holds",
+    rule: "23",
+    mistake: "A condition on the create revision holds for any revision, so a lock that was lost guards nothing.",
+    patches: [
+      {
+        file: "state/transactions/compare.ts",
+        replace: "return relates(order(record?.[target] ?? 0, operand), relation);",
+        by: 'return target === "createRevision" || relates(order(record?.[target] ?? 0, operand), relation);',
+      },
+    ],
+  },
+  {
+    name: "slow-reader-misses-changes",
+    rule: "24",
+    mistake: "A watch whose reader was slow continues after the changes that the reader could not take.",
+    patches: [
+      {
+        file: "member/watches/scan.ts",
+        replace: "else this.remove(watcher);",
+        by: "else {\n          this.remove(watcher);\n          watcher.position = batch.next;\n        }",
+      },
+    ],
+  },
+  {
+    name: "watch-does-not-wait",
+    rule: "24",
+    mistake: "A watch that resumes on a member that is behind gets changes again that its reader has seen.",
+    patches: [
+      {
+        file: "member/watches/scan.ts",
+        replace: "if (waiting !== undefined && !isBefore(this.position, waiting.position)) {",
+        by: "if (waiting !== undefined && waiting.position.revision > 0) {",
+      },
+    ],
+  },
+  {
+    name: "cut-off-member-serves-watches",
+    rule: "24",
+    mistake: "A member that has not heard from a leader for long keeps its watches, and looks like one that is quiet.",
+    patches: [
+      {
+        file: "member/member.ts",
+        replace:
+          'else if (this.#awake.awakeMs - this.#contactMs > this.electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");',
+        by: "",
+      },
+    ],
+    test: "member/watches/member-watches.test.ts",
+  },
+  {
+    name: "lease-is-judged-by-old-time",
+    rule: "25",
+    mistake: "An entry that renews a lease does not set log time first, so the lease counts from an earlier time.",
+    patches: [
+      {
+        file: "state/command-table.ts",
+        replace: "return code === COMMANDS.grantLease.code || code === COMMANDS.renewLease.code;",
+        by: "return code === undefined;",
+      },
+    ],
+  },
+  {
+    name: "log-time-needs-writes",
+    rule: "25",
+    mistake: "Log time moves only with writes, so without any the lease of a dead client never ends.",
+    patches: [
+      {
+        file: "member/writes/write-router.ts",
+        replace: "if (!this.keepsTime || this.#batches.has(this.#timeBatch)) return;",
+        by: "if (!this.keepsTime || this.#batches.has(this.#timeBatch) || this.#held === 0) return;",
+      },
+    ],
+  },
+  {
+    name: "outage-ends-leases",
+    rule: "25",
+    mistake: "A leader that is elected again counts the time since it last led, in which nobody could renew a lease.",
+    patches: [
+      {
+        file: "member/writes/log-clock.ts",
+        replace: "this.#offsetMs = applied.logTimeMs - this.#awakeMs;",
+        by: "if (this.#offsetMs === 0) this.#offsetMs = applied.logTimeMs - this.#awakeMs;",
+      },
+    ],
+  },
+  {
+    name: "time-of-a-deposed-leader-counts",
+    rule: "25",
+    mistake: "An entry that a deposed leader left behind sets log time after entries of its successor.",
+    patches: [{ file: "state/state-machine.ts", replace: "if (order < 0) return TIME_ADVANCED;", by: "" }],
+    test: "state/leases.test.ts",
+  },
+  {
+    name: "lost-lease-refuses-other-renewals",
+    rule: "25",
+    mistake: "Renewals that share a command are all refused if one of their leases has ended.",
+    patches: [
+      {
+        file: "state/state-machine.ts",
+        replace: "leasesOf(command).map((id) => this.#renewLease(id))",
+        by: 'leasesOf(command).map((id, _, ids) => ids.every((each) => this.#tables.leases.has(each)) ? this.#renewLease(id) : refused("SYNOD_ERR_NO_SUCH_LEASE"))',
+      },
+    ],
+  },
+  {
+    name: "renewals-swap-their-answers",
+    rule: "25",
+    mistake: "Renewals that share a command get each other's answers.",
+    patches: [
+      {
+        file: "member/writes/joined-renewals.ts",
+        replace: "writes: [...others, ...renewals]",
+        by: "writes: [...others, ...renewals.toReversed()]",
+      },
+    ],
+  },
+  {
+    name: "restart-stops-log-time",
+    rule: "25",
+    mistake:
+      "A leader that has just restarted counts from its old state, and log time stands still until it has caught up.",
+    test: "member/writes/log-clock.test.ts",
+    patches: [
+      {
+        file: "member/writes/log-clock.ts",
+        replace: "if (aheadMs < 0) this.#offsetMs -= aheadMs;",
+        by: "",
+      },
+    ],
+  },
+  {
+    name: "state-is-raised-too-early",
+    rule: "25a",
+    mistake: "The leader raises the state version although members that it has no link to may not understand it.",
+    patches: [
+      {
+        file: "member/membership/version-upgrade.ts",
+        replace: "this.#deps.peers().map(({ id }) => this.#deps.understoodBy(id) ?? 0);",
+        by: "this.#deps.peers().map(({ id }) => this.#deps.understoodBy(id) ?? this.#newest);",
+      },
+    ],
+    test: "member/membership/version-upgrade.test.ts",
+  },
+];

@@ -1,0 +1,286 @@
+import { LED_COMMAND } from "./led-patches.ts";
+import type { Patch, Plant } from "./plant.ts";
+
+const STAYS_WITHOUT_QUORUM: Patch = {
+  file: "paxos/core.ts",
+  replace: '    if (!leader.inContactWithQuorum()) return this.#stepDown("quorumLost", "later");\n',
+  by: "",
+};
+
+const NO_CHOSEN_STALL: Patch = {
+  file: "paxos/chosen-stall.ts",
+  replace: "return waitedMs >= timings",
+  by: "return waitedMs < 0 && waitedMs >= timings",
+};
+
+/** Rules 7 to 12: who leads, and what a leader may answer. */
+export const LEADERSHIP: readonly Plant[] = [
+  {
+    name: "pre-vote-is-always-granted",
+    rule: "7",
+    mistake: "A member grants every pre-vote, even while it is in contact with a leader.",
+    patches: [
+      {
+        file: "paxos/election.ts",
+        replace: "    if (rival) return false;\n",
+        by: "    if (candidate !== null) return true;\n    if (rival) return false;\n",
+      },
+    ],
+  },
+  {
+    name: "rejected-leader-does-nothing",
+    rule: "7",
+    mistake: "A leader ignores that its accept was rejected because of a higher promise.",
+    patches: [
+      {
+        file: "paxos/core.ts",
+        replace:
+          "    if (this.#leader === null || !ballotsEqual(ballot, this.#leader.ballot)) return;\n    // The higher",
+        by: "    if (ballot.round >= 0) return;\n    if (this.#leader === null || !ballotsEqual(ballot, this.#leader.ballot)) return;\n    // The higher",
+      },
+    ],
+  },
+  {
+    name: "leader-without-a-quorum-goes-on",
+    rule: "8",
+    mistake: "A leader without contact to a quorum does not step down.",
+    patches: [STAYS_WITHOUT_QUORUM],
+  },
+  {
+    name: "leader-without-a-quorum-goes-on-unnoticed",
+    rule: "8",
+    mistake:
+      "The same, and the others do not react to a leader that gets nothing chosen. Each of these mistakes alone only causes a delay.",
+    patches: [STAYS_WITHOUT_QUORUM, NO_CHOSEN_STALL],
+  },
+  {
+    name: "blocked-leader-goes-on",
+    rule: "8",
+    mistake:
+      "Members refuse pre-votes while they are in contact with a leader, even if a hanging disk keeps it from getting anything chosen.",
+    patches: [NO_CHOSEN_STALL],
+  },
+  {
+    name: "stalled-voter-answers-pre-votes",
+    rule: "8",
+    mistake: "A voter whose disk hangs grants pre-votes, although it could not promise.",
+    patches: [
+      {
+        file: "paxos/core.ts",
+        replace: "    if (this.#diskStall.isStalled()) return;\n    const chosenStalled",
+        by: "    const chosenStalled",
+      },
+    ],
+  },
+  {
+    name: "any-closed-link-voids-the-leader",
+    rule: "7",
+    mistake: "If any link closes, not only the one to the leader, a member grants and requests pre-votes.",
+    patches: [
+      { file: "paxos/election.ts", replace: "    if (peer !== this.#leader) return;\n", by: "" },
+      {
+        file: "paxos/core.ts",
+        replace: "if (!up) this.#election.linkClosed(peer);",
+        by: "if (!up && this.#leader === null) this.#election.linkClosed(peer);",
+      },
+    ],
+  },
+  {
+    name: "pre-vote-compares-logs",
+    rule: "8",
+    mistake:
+      "A candidate counts only pre-votes of members whose log is not longer than its own (constrained election).",
+    patches: [
+      {
+        file: "paxos/election.ts",
+        replace: "!this.#countsAsGranted(message, round)) return false;",
+        by: "!this.#countsAsGranted(message, round) || message.chosenThrough > this.#context.log.chosenThrough) return false;",
+      },
+      {
+        file: "paxos/core.ts",
+        replace:
+          "        this.#learner.noteChosen(from, message.chosenThrough);\n        if (this.#leader !== null || this.#phaseOne",
+        by: "        if (this.#leader !== null || this.#phaseOne",
+      },
+    ],
+  },
+  {
+    name: "no-pre-vote",
+    rule: "8",
+    mistake: "A member without a leader opens a ballot at once, without asking whether others have a leader (chained).",
+    patches: [
+      {
+        file: "paxos/core.ts",
+        replace: "    if (this.#election.startPreVote()) this.#campaign();",
+        by: "    this.#election.startPreVote();\n    this.#campaign();",
+      },
+    ],
+  },
+  {
+    name: "open-links-count-as-contact",
+    rule: "8",
+    mistake:
+      "A leader counts every member with an open link as reachable, although nothing may come back (one-way links).",
+    patches: [
+      {
+        file: "paxos/leader.ts",
+        replace: "this.#isMet(voter, (progress) => this.#isInContact(progress)));",
+        by: "this.#isMet(voter, (progress) => progress.linkUp || this.#isInContact(progress)));",
+      },
+    ],
+  },
+  {
+    name: "closed-link-is-an-election",
+    rule: "8",
+    mistake:
+      "A member campaigns as soon as its link to the leader closes, even if others are in contact with the leader (flapping links).",
+    patches: [
+      {
+        file: "paxos/core.ts",
+        replace: "    if (!up) this.#election.linkClosed(peer);",
+        by: "    const lost = !up && peer === this.#election.leader && this.#phaseOne === null && !this.#fenced && isVoter(this.#context.configuration, this.#context.self);\n    if (!up) this.#election.linkClosed(peer);\n    if (lost && this.#leader === null) this.#campaign();",
+      },
+    ],
+  },
+  {
+    name: "stalled-leader-goes-on",
+    rule: "9",
+    mistake: "A leader does not step down when its disk hangs.",
+    patches: [
+      {
+        file: "paxos/core.ts",
+        replace: '    if (this.#diskStall.isStalled()) return this.#stepDown("diskStalled", "later");\n',
+        by: "",
+      },
+      { file: "paxos/core.ts", replace: "if (leader.diskLags) this.#handOver(leader);", by: "" },
+    ],
+  },
+  {
+    name: "no-probe",
+    rule: "9",
+    mistake: "A leader with nothing to write does not check whether its disk still responds.",
+    patches: [
+      {
+        file: "paxos/disk-stall.ts",
+        replace: "    if (nowMs - this.#recordedAtMs >= timeouts.diskStallMs / 2) outbox",
+        by: "    if (nowMs < 0 && timeouts.diskStallMs > 0) outbox",
+      },
+    ],
+  },
+  {
+    name: "led-command-is-not-judged",
+    rule: "10",
+    mistake: "A command that depends on leadership takes effect even after its leader was replaced.",
+    patches: [
+      ...LED_COMMAND,
+      { file: "member/apply/applier.ts", replace: "isOutdated(command, this.#handle.leaderBallot);", by: "false;" },
+    ],
+  },
+  {
+    name: "led-command-is-judged-by-the-accepting-ballot",
+    rule: "10",
+    mistake: "A command that depends on leadership is compared with the ballot at which this member accepted its slot.",
+    patches: [
+      ...LED_COMMAND,
+      {
+        file: "paxos/learner.ts",
+        replace: "      outbox.apply({ slot, value: entry.value,",
+        by: "      outbox.apply({ ...{ acceptedAt: entry.ballot }, slot, value: entry.value,",
+      },
+      {
+        file: "member/apply/applier.ts",
+        replace: "isOutdated(command, this.#handle.leaderBallot);",
+        by: "isOutdated(command, (this.#queue[this.#done] as never as { acceptedAt: Ballot }).acceptedAt);",
+      },
+      {
+        file: "member/apply/applier.ts",
+        replace: "      if (!outdated) tookEffect(command, this.#handle.leaderBallot);\n",
+        by: "",
+      },
+    ],
+  },
+  {
+    name: "snapshot-forgets-the-leader-ballot",
+    rule: "10",
+    mistake: "After loading a snapshot, a member executes commands of leaders that were replaced before it.",
+    patches: [
+      ...LED_COMMAND,
+      {
+        file: "member/apply/applier.ts",
+        replace: "    this.#handle = start.snapshot ?? {",
+        by: "    this.#handle = start.snapshot !== null ? { ...start.snapshot, leaderBallot: ZERO_BALLOT } : {",
+      },
+      {
+        file: "member/apply/applier.ts",
+        replace: "    this.#handle = { slot, configuration, configurationSlot, leaderBallot, cluster };",
+        by: "    this.#handle = { slot, configuration, configurationSlot, leaderBallot: { ...leaderBallot, round: 0 }, cluster };",
+      },
+    ],
+  },
+  {
+    name: "read-without-a-round",
+    rule: "11",
+    mistake: "A leader answers reads without asking a quorum whether it still leads.",
+    patches: [
+      {
+        file: "paxos/leader.ts",
+        replace: "progress.answeredNonce >= nonce",
+        by: "progress.answeredNonce >= Math.min(nonce, 0)",
+      },
+    ],
+  },
+  {
+    name: "read-round-of-before",
+    rule: "11",
+    mistake: "Heartbeat replies from a round that started before the read confirm the read.",
+    patches: [
+      {
+        file: "paxos/read-rounds.ts",
+        replace: "this.#rounds.push({ nonce: this.#leader.nonce,",
+        by: "this.#rounds.push({ nonce: this.#leader.nonce - 1,",
+      },
+    ],
+  },
+  {
+    name: "read-of-a-later-boot-is-answered",
+    rule: "11",
+    mistake: "Each boot numbers its read index requests from 1, and an answer to an older request counts.",
+    patches: [
+      {
+        file: "paxos/forwarded-reads.ts",
+        replace: "this.#asked.findIndex((request) => request.nonce === nonce) + 1",
+        by: "nonce < 0 ? 0 : this.#asked.length",
+      },
+    ],
+  },
+  {
+    name: "read-before-its-slot-is-applied",
+    rule: "11",
+    mistake: "A confirmed read is answered before this member has applied the slots chosen by then.",
+    patches: [
+      {
+        file: "member/reads/read-router.ts",
+        replace: ".slot <= applied) done += 1;",
+        by: ".slot <= applied + 1_000_000) done += 1;",
+      },
+    ],
+  },
+  {
+    name: "transfer-does-not-wait",
+    rule: "12",
+    mistake: "Leadership is handed to a member that does not have all proposals yet.",
+    patches: [
+      {
+        file: "paxos/transfer.ts",
+        replace: "    if (this.#leader.isCaughtUp(this.target)) {",
+        by: "    if (!this.#sent) {",
+      },
+    ],
+  },
+  {
+    name: "failed-transfer-blocks-proposals",
+    rule: "12",
+    mistake: "Proposals that waited for a transfer keep waiting after it has failed.",
+    patches: [{ file: "paxos/transfer.ts", replace: "      this.#leader.paused = false;\n", by: "" }],
+  },
+];

@@ -1,0 +1,175 @@
+import { describe, expect, it } from "vitest";
+import { SynodError } from "../../../src/base/errors/synod-error.ts";
+import type { Member } from "../../../src/member/member.ts";
+import { planMemory } from "../../../src/member/memory/memory-plan.ts";
+import { PEER_CODEC } from "../../../src/member/peers/peer-codec.ts";
+import { slot } from "../../../src/paxos/ids.ts";
+import { memberIdOf, scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
+import { encodeCommand, NO_RETRY } from "../../../src/state/commands.ts";
+import { parseClimate } from "../../../src/simulation/simulator/climate.ts";
+import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
+import { Machine, type MachineOptions } from "../../../src/simulation/simulator/machine.ts";
+import { Network } from "../../../src/simulation/simulator/network.ts";
+import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
+import { World } from "../../../src/simulation/simulator/world.ts";
+
+const KIB = 1024;
+const MIB = 1024 * KIB;
+const QUIET = { latencyMs: 0.2, jitterMs: 0, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
+const BOOTSTRAP = { cluster: "c".repeat(32), configuration: scenarioConfiguration(3), configurationSlot: slot(0) };
+
+/** Three real members on simulated links that lose nothing. Member 1 leads. All times are simulated. */
+class Cluster {
+  readonly world = new World(1, drainPromises);
+  readonly machines: Machine[];
+  /** The bytes that member 1 has sent to member 3, and those of the values that it has acknowledged to clients. */
+  sentBytes = 0;
+  writtenBytes = 0;
+  slowestWriteMs = 0;
+  #writes = 0;
+
+  constructor(climate: string, options: Partial<MachineOptions> = {}) {
+    const common = {
+      world: this.world,
+      network: () => network,
+      checker: new Proxy({}, { get: () => () => {} }) as SafetyChecker,
+      limits: {},
+      thrifty: true,
+      segmentBytes: 2 * MIB,
+      snapshotBytes: 64 * MIB,
+      syncMs: () => 0.5,
+      callMs: () => 0,
+      codec: () => PEER_CODEC,
+      isRemembered: () => false,
+    };
+    this.machines = [1, 2, 3].map((number) => new Machine(number, 1, BOOTSTRAP, { ...common, ...options }));
+    const network: Network = new Network(this.world, () => QUIET, this.machines, parseClimate(climate));
+    const send = network.send.bind(network);
+    network.send = (from, to, bytes, ...rest) => {
+      const sent = send(from, to, bytes, ...rest);
+      if (sent && from === 1 && to === 3) this.sentBytes += bytes.length;
+      return sent;
+    };
+  }
+
+  machine(number: number): Machine {
+    return this.machines[number - 1] as Machine;
+  }
+
+  get leader(): Member {
+    return this.machine(1).member as Member;
+  }
+
+  get hasCaughtUp(): boolean {
+    return this.machine(3).member?.appliedSlot === this.leader.appliedSlot;
+  }
+
+  async start(): Promise<this> {
+    for (const machine of this.machines) machine.start();
+    await this.pass(3_000);
+    await this.#elect(1);
+    return this;
+  }
+
+  async #elect(number: number): Promise<void> {
+    for (const { member } of this.machines) member?.transferLeadership(memberIdOf(number));
+    await this.pass(2_000);
+    expect(this.machine(number).member?.leads).toBe(true);
+  }
+
+  /** Returns the time that has passed. */
+  async pass(ms: number, until?: () => boolean): Promise<number> {
+    const startMs = this.world.nowMs;
+    await this.world.run(startMs + ms, until);
+    return this.world.nowMs - startMs;
+  }
+
+  put(bytes: number, keys = 1): void {
+    const key = Buffer.from(String(this.#writes++ % keys));
+    const startMs = this.world.nowMs;
+    const command = encodeCommand({
+      type: "put",
+      key,
+      value: new Uint8Array(bytes),
+      prevRevision: null,
+      retry: NO_RETRY,
+    });
+    this.leader.write(command, (outcome) => {
+      if (outcome instanceof SynodError) return this.world.fail(outcome);
+      this.writtenBytes += bytes;
+      this.slowestWriteMs = Math.max(this.slowestWriteMs, this.world.nowMs - startMs);
+    });
+  }
+
+  /** Member 3 is down while this many values are written, and then starts again. */
+  async fallBehind(values: number, bytes: number): Promise<void> {
+    this.machine(3).kill();
+    for (let value = 0; value < values; value++) {
+      this.put(bytes, values);
+      await this.pass(10);
+    }
+    // In a new ballot the leader sends no accepts for these values, so the member must fetch them.
+    await this.#elect(2);
+    await this.#elect(1);
+    [this.sentBytes, this.slowestWriteMs] = [0, 0];
+    this.machine(3).start();
+  }
+}
+
+describe("a slow link that loses nothing", () => {
+  it.each(["mbit=100,rtt=200", "mbit=9999/9999/20"])("carries each large value once: %s", async (climate) => {
+    const cluster = await new Cluster(climate).start();
+    const { ballot } = cluster.leader.status();
+    for (let client = 0; client < 8; client++) cluster.put(MIB);
+    await cluster.pass(8_000);
+    expect([cluster.writtenBytes, cluster.hasCaughtUp]).toEqual([8 * MIB, true]);
+    expect(cluster.sentBytes).toBeLessThan(8.1 * MIB);
+    expect(cluster.leader.status().ballot).toEqual(ballot);
+  });
+});
+
+describe("a member that is 12 MiB behind, with a round trip of 60 ms", () => {
+  it.each<[string, Partial<MachineOptions>]>([
+    ["the leader's memory", { limits: { maxChosenBytes: 64 * MIB } }],
+    ["the leader's disk", { limits: { maxChosenBytes: 0 } }],
+    ["a snapshot", { snapshotBytes: 11 * MIB, limits: { retainedLogBytes: 0 } }],
+  ])("catches up from %s within 16 round trips", async (_, options) => {
+    const cluster = await new Cluster("rtt=0/0/60", options).start();
+    await cluster.fallBehind(192, 64 * KIB);
+    await cluster.pass(10_000, () => cluster.sentBytes > 0);
+    expect(await cluster.pass(10_000, () => cluster.hasCaughtUp)).toBeLessThan(16 * 60);
+    expect(cluster.sentBytes).toBeLessThan(12.2 * MIB);
+  });
+});
+
+it("a member catches up from a snapshot while the writes take 70% of its link, and delays none of them", async () => {
+  // The transfer of the snapshot takes as long as the log needs to fill up twice.
+  const memory = { ...planMemory(1_024 * MIB, Infinity), logBytes: 128 * KIB, aheadBytes: 32 * KIB };
+  const limits = { maxChosenBytes: 32 * KIB, retainedLogBytes: 32 * KIB, maxInflightBytes: 64 * KIB };
+  const sizes = { segmentBytes: 128 * KIB, snapshotPartBytes: 4 * KIB };
+  const cluster = await new Cluster("mbit=9999/9999/2.5,rtt=0/0/60", { memory, limits, ...sizes }).start();
+  await cluster.fallBehind(48, 8 * KIB);
+  const lag = (): number => cluster.leader.appliedSlot - (cluster.machine(3).member?.appliedSlot ?? 0);
+  for (let writes = 0; writes < 300 && lag() > 5; writes++) {
+    cluster.put(8 * KIB, 48);
+    await cluster.pass(37);
+  }
+  expect(cluster.slowestWriteMs).toBeLessThan(50);
+  expect(lag()).toBeLessThanOrEqual(5);
+});
+
+it("writes wait for a needed voter that lags, once it holds twice its budget of entries that it cannot apply", async () => {
+  const memory = { ...planMemory(1_024 * MIB, Infinity), aheadBytes: 32 * KIB };
+  const cluster = await new Cluster("mbit=9999/9999/20", { memory, limits: { maxInflightBytes: 64 * KIB } }).start();
+  await cluster.fallBehind(64, 64 * KIB);
+  await cluster.pass(10_000, () => cluster.sentBytes > MIB);
+  cluster.machine(2).kill();
+  cluster.writtenBytes = 0;
+  for (let writes = 0; writes < 40; writes++) {
+    cluster.put(8 * KIB);
+    await cluster.pass(20);
+  }
+  expect(cluster.writtenBytes).toBe(64 * KIB);
+  await cluster.pass(3_000);
+  expect([cluster.writtenBytes, cluster.hasCaughtUp]).toEqual([320 * KIB, true]);
+});

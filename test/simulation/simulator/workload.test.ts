@@ -1,0 +1,20 @@
+import { expect, it } from "vitest";
+import { COMMANDS } from "../../../src/state/command-table.ts";
+import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
+import { drawPlan } from "../../../src/simulation/simulator/plan.ts";
+import { simulate } from "../../../src/simulation/simulator/simulation.ts";
+
+/** It needs a second release, so only `upgrade.long.test.ts` has it. */
+const IN_UPGRADES = "upgradeStateVersion";
+
+it("a run with all kinds of clients chooses every command of the table", { timeout: 120_000 }, async () => {
+  const clients = { clients: 2, sessions: 1, coordinators: 8, tenants: 2 };
+  const overrides = { ...clients, size: 3, faultPhaseMs: 5_000, climate: "fast" };
+  const { reached } = await simulate({ seed: 4, drainPromises, overrides });
+  expect(Object.keys(COMMANDS).filter((type) => !reached.has(`command ${type}`))).toEqual([IN_UPGRADES]);
+});
+
+it("some seeds have all kinds of clients", () => {
+  const plans = Array.from({ length: 100 }, (_, index) => drawPlan(index));
+  expect(plans.some((plan) => Math.min(plan.sessions, plan.coordinators, plan.tenants) > 0)).toBe(true);
+});

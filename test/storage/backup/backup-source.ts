@@ -1,0 +1,35 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { onTestFinished } from "vitest";
+import { type BackupFacts, backupBytes } from "../../../src/storage/backup/backup-format.ts";
+import { Machine, put } from "../../state/helpers.ts";
+
+/** A backup of about 3 MB with four keys. One of them is `treasure`. */
+export function sampleBackup(more: Partial<BackupFacts> = {}): Buffer {
+  const machine = new Machine();
+  machine.apply(put("treasure", "gold"));
+  for (const key of ["a", "b", "c"]) machine.apply(put(key, key.repeat(1_000_000)));
+  const { state } = machine;
+  const facts = {
+    cluster: "c",
+    member: "m",
+    revision: state.revision,
+    keys: 4,
+    takenAt: "2026-01-01",
+    release: "0.1.0",
+  };
+  const parts = backupBytes({ ...facts, ...more }, state.snapshot().chunks());
+  return Buffer.concat(Array.from(parts, (part) => Buffer.from(part)));
+}
+
+/** Serves a backup like a member, and returns the flags to get it. With `stallAt`, sends only that many bytes. */
+export async function serveBackup(bytes: Buffer, stallAt?: number): Promise<string[]> {
+  const server = createServer((_, response) => {
+    if (stallAt === undefined) response.end(bytes);
+    else response.write(bytes.subarray(0, stallAt));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  return ["--endpoint", `http://127.0.0.1:${(server.address() as AddressInfo).port}`];
+}

@@ -1,0 +1,102 @@
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { S3 } from "@aws-sdk/client-s3";
+import { vi } from "vitest";
+import { findPorts } from "../../../src/cli/dev/ports.ts";
+import { Program } from "../../cli/dev/harness.ts";
+import { findTool } from "../../monitoring/tools.ts";
+
+export const MINIO = findTool("minio");
+export const BUCKET = "backups";
+export const CREDENTIALS = { accessKeyId: "tester", secretAccessKey: "needle-s3-secret" };
+
+/** A fault for one request. A number is the HTTP status of an error. */
+export type Fault = number | "reset" | "hang" | "keep half" | "lose response" | "cut response" | "stall response";
+
+/** A real S3 server, MinIO, behind a proxy that injects faults. */
+export class S3Server {
+  /** The faults for the next requests of each method. Each request takes one. */
+  faults: Record<string, Fault[]> = {};
+  readonly #proxy = createServer((incoming, response) => {
+    this.#serve(incoming, response).catch(() => response.destroy());
+  });
+  readonly #folder: string;
+  readonly #url: string;
+  readonly #minio: Program;
+  readonly #direct: S3;
+
+  private constructor(folder: string, address: string) {
+    this.#folder = folder;
+    this.#url = `http://${address}`;
+    this.#minio = new Program([MINIO ?? "minio", "server", join(folder, "data"), "--quiet", "--address", address], {
+      HOME: folder,
+      MINIO_ROOT_USER: CREDENTIALS.accessKeyId,
+      MINIO_ROOT_PASSWORD: CREDENTIALS.secretAccessKey,
+      MINIO_BROWSER: "off",
+      MINIO_UPDATE: "off",
+    });
+    this.#direct = new S3({ endpoint: this.#url, region: "us-east-1", credentials: CREDENTIALS, forcePathStyle: true });
+  }
+
+  /** `host` is the address at which clients reach the proxy. */
+  static async start(host = "127.0.0.1"): Promise<S3Server> {
+    const [port] = await findPorts("127.0.0.1", [null]);
+    const server = new S3Server(await mkdtemp(join(tmpdir(), "synod-s3-")), `127.0.0.1:${port}`);
+    try {
+      await vi.waitFor(() => server.#direct.listBuckets(), { timeout: 120_000, interval: 200 });
+      await server.#direct.createBucket({ Bucket: BUCKET });
+      await once(server.#proxy.listen(0, host), "listening");
+      return server;
+    } catch (error) {
+      await server.stop();
+      throw new Error(`MinIO did not start:\n${server.#minio.output}`, { cause: error });
+    }
+  }
+
+  get endpoint(): string {
+    const { address, port } = this.#proxy.address() as AddressInfo;
+    return `http://${address}:${port}`;
+  }
+
+  async stop(): Promise<void> {
+    this.#proxy.close().closeAllConnections();
+    this.#minio.child.kill("SIGKILL");
+    await this.#minio.ended;
+    await rm(this.#folder, { recursive: true, force: true });
+  }
+
+  async #serve(incoming: IncomingMessage, response: ServerResponse): Promise<unknown> {
+    const { method = "", headers } = incoming;
+    const url = new URL(incoming.url ?? "", this.#url);
+    const fault = this.faults[method]?.shift();
+    if (fault === "reset") return incoming.once("data", () => incoming.socket.resetAndDestroy());
+    const body = await buffer(incoming);
+    if (fault === "hang") return undefined;
+    if (typeof fault === "number")
+      return response.writeHead(fault).end("<Error><Code>Injected</Code><Message>The proxy says no.</Message></Error>");
+    if (fault === "keep half") {
+      await this.#direct.putObject({ Bucket: BUCKET, Key: url.pathname.slice(BUCKET.length + 2), Body: half(body) });
+      return response.end();
+    }
+    const upstream = await new Promise<IncomingMessage>((resolve, reject) => {
+      const sent = request(url, { method, headers, agent: false }, resolve).on("error", reject);
+      // MinIO can refuse an upload before its body, and close the connection.
+      if (headers.expect === undefined) sent.end(body);
+      else sent.once("continue", () => sent.end(body));
+    });
+    const result = await buffer(upstream);
+    if (fault === "lose response") return response.destroy();
+    response.writeHead(upstream.statusCode ?? 500, upstream.headers);
+    if (fault === undefined) return response.end(result);
+    return response.write(half(result), () => fault === "cut response" && response.destroy());
+  }
+}
+
+function half(bytes: Buffer): Buffer {
+  return bytes.subarray(0, bytes.length >> 1);
+}
