@@ -1,6 +1,11 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { crdFiles } from "./crd/files.ts";
 import { renderKustomizations } from "./render.ts";
+
+// The chart includes the CRD, so the CRD comes first.
+const crd = await crdFiles();
+for (const [path, content] of crd) writeFileSync(join(import.meta.dirname, "..", path), content);
 
 // Deletes both folders first, so that objects which the chart no longer has disappear.
 const files = renderKustomizations();
@@ -11,4 +16,4 @@ for (const [path, content] of files) {
   mkdirSync(dirname(file), { recursive: true });
   writeFileSync(file, content);
 }
-process.stdout.write(`${files.size} files\n`);
+process.stdout.write(`${crd.size + files.size} files\n`);

@@ -1,8 +1,6 @@
 import { Gauge, type Registry } from "prom-client";
 import type { PaxosCluster } from "./resource/paxos-cluster.ts";
-
-/** The default suits any backup schedule that runs at least once a day. */
-const DEFAULT_MAX_AGE_HOURS = 25;
+import { DEFAULTS } from "./resource/spec.ts";
 
 export type CountedCluster = Pick<PaxosCluster, "metadata" | "spec" | "status">;
 
@@ -61,5 +59,5 @@ export function registerClusterGauges(registry: Registry, clusters: () => Iterab
 function backupDeadline({ spec, status }: CountedCluster): number | null {
   const since = status?.lastBackupAt ?? status?.conditions?.find(({ type }) => type === "BackedUp")?.lastTransitionTime;
   if (spec.backup === undefined || since === undefined) return null;
-  return Date.parse(since) / 1_000 + (spec.backup.maxAgeHours ?? DEFAULT_MAX_AGE_HOURS) * 3_600;
+  return Date.parse(since) / 1_000 + (spec.backup.maxAgeHours ?? DEFAULTS.maxAgeHours) * 3_600;
 }

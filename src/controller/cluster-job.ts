@@ -109,7 +109,7 @@ export async function awaitReady(options: JobOptions, { metadata: { namespace, n
     const cluster = await options.client.get<PaxosCluster>({ kind: KIND, namespace, name });
     const condition = cluster?.status?.conditions?.find(({ type }) => type === "Ready");
     if (condition !== undefined) lastSeen = `${condition.reason}: ${condition.message}`;
-    return condition?.status === "True" && condition.observedGeneration >= (cluster?.metadata.generation ?? 0);
+    return condition?.status === "True" && (condition.observedGeneration ?? 0) >= (cluster?.metadata.generation ?? 0);
   });
   if (!ready)
     throw new SynodError(

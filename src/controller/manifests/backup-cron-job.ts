@@ -1,12 +1,12 @@
 import type { V1CronJob } from "@kubernetes/client-node";
 import { clientHost, MEMBER_PORT, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+import { DEFAULTS } from "../resource/spec.ts";
 import { locationIn } from "./backup-place.ts";
 import { backupPod } from "./backup-pod.ts";
 import { CREDENTIALS_ENV, CREDENTIALS_MOUNT, credentialsVolume } from "./credentials-volume.ts";
 import { ownedMetadata } from "./owner.ts";
 
-const DEFAULT_KEEP = 24;
 /** A member takes at most ten minutes to produce a backup, and the job may make two attempts. */
 const DEADLINE_SECONDS = 1_800;
 /** How late a backup may begin, such as after an outage of the Kubernetes controllers. */
@@ -18,7 +18,7 @@ const SCRATCH_MOUNT = { name: "scratch", mountPath: "/tmp" };
 export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1CronJob | null {
   const { metadata, spec } = cluster;
   if (spec.backup === undefined) return null;
-  const { schedule, keep = DEFAULT_KEEP } = spec.backup;
+  const { schedule, keep = DEFAULTS.keep } = spec.backup;
   const names = namesOf(metadata.name);
   const folder = locationIn(spec.backup, cluster);
   return {

@@ -1,18 +1,8 @@
 import type { AccessRule } from "../../security/access/access-file.ts";
 import { namesOf } from "./names.ts";
 import type { AccessRuleSpec, PaxosCluster } from "./paxos-cluster.ts";
+import { accessRule } from "./spec.ts";
 
-/** The fields that a rule may have. */
-export const RULE_FIELDS: Readonly<Record<keyof AccessRuleSpec, true>> = {
-  serviceAccount: true,
-  namespace: true,
-  commonName: true,
-  prefix: true,
-  may: true,
-  maxBytes: true,
-  maxLeases: true,
-  maxWatches: true,
-};
 const MAX_SHOWN_CHARS = 64;
 
 /**
@@ -22,7 +12,7 @@ const MAX_SHOWN_CHARS = 64;
 export function faultOf(rule: AccessRuleSpec): string | null {
   for (const [name, value] of Object.entries(rule)) {
     const shown = JSON.stringify(name.slice(0, MAX_SHOWN_CHARS));
-    if (!Object.hasOwn(RULE_FIELDS, name)) return `has the unknown field ${shown}`;
+    if (!Object.hasOwn(accessRule.properties ?? {}, name)) return `has the unknown field ${shown}`;
     if (value === null || value === "") return `has no value for ${shown}`;
   }
   return null;

@@ -2,7 +2,7 @@ import type { V1NetworkPolicyPeer } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
 import { backupLabels, controllerLabels, memberLabels, testLabels } from "../../../src/controller/manifests/labels.ts";
 import { networkPolicy, type NetworkPolicyObject } from "../../../src/controller/manifests/network-policy.ts";
-import type { NetworkPolicySpec } from "../../../src/controller/resource/paxos-cluster.ts";
+import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import { resource } from "../plan/resource.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -61,14 +61,14 @@ function isAllowed(rules: readonly Rule[], place: Place, protocol: string, port:
 
 const BACKUP = { schedule: "0 * * * *", claimName: "backups" };
 
-function policy(networkPolicySpec: NetworkPolicySpec = {}): NetworkPolicyObject["spec"] {
+function policy(networkPolicySpec: PaxosClusterSpec["networkPolicy"] = {}): NetworkPolicyObject["spec"] {
   const made = networkPolicy(resource({ networkPolicy: networkPolicySpec, backup: BACKUP }));
   if (made === null) throw new Error("There is a policy.");
   return made.spec;
 }
 
 const place = (name: string): Place => PLACES[name] ?? MEMBER;
-const reaches = (spec: NetworkPolicySpec, name: string, port = 7_400): boolean =>
+const reaches = (spec: PaxosClusterSpec["networkPolicy"], name: string, port = 7_400): boolean =>
   isAllowed(
     policy(spec).ingress.map(({ from, ports }) => ({ peers: from, ports })),
     place(name),

@@ -8,9 +8,9 @@ export const NEW_FIELD = "restartedAt";
 /** Copies the chart into `folder` without `NEW_FIELD`, so an upgrade must change the CRD before it can set it. */
 export async function writePreviousChart(folder: string): Promise<void> {
   await cp(CHART, folder, { recursive: true });
-  const file = join(folder, "templates/crd/_spec.tpl");
+  const file = join(folder, "files/crd-spec.yaml");
   const schema = await readFile(file, "utf8");
-  const field = new RegExp(`^ {2}${NEW_FIELD}:\\n( {4}.*\\n)+`, "m");
+  const field = new RegExp(`^( +)${NEW_FIELD}:\\n(\\1 .*\\n)+`, "m");
   if (!field.test(schema)) throw new Error(`the CRD has no field ${NEW_FIELD}`);
   await writeFile(file, schema.replace(field, ""));
 }

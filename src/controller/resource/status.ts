@@ -1,0 +1,68 @@
+// The fields of a PaxosCluster's status. After a change, run `npm run k8s` to renew the CRD and its reference page.
+import { boolean, int32, int64, list, object, oneOf, required, type Schema, string } from "./schema.ts";
+import { accessRule } from "./spec.ts";
+
+type ConditionType = "Ready" | "Quorate" | "Progressing" | "Degraded" | "Secure" | "BackedUp";
+
+export const member = object("", {
+  name: required(string("The member's pod.")),
+  id: required(
+    string(`The member id, which belongs to the data on its volume. With an empty volume, the pod becomes a
+      new member with a new id.`),
+  ),
+  role: required(
+    oneOf("A voter counts towards the quorum. A learner is still copying the data.", ["voter", "learner"]),
+  ),
+  caughtUp: required(boolean("Whether the member is up to date with the leader, except for the latest changes.")),
+});
+
+export const condition = object("", {
+  type: required(string("Ready, Quorate, Progressing, Degraded, Secure or BackedUp.") as Schema<ConditionType>),
+  status: required(oneOf("Whether the condition holds.", ["True", "False", "Unknown"])),
+  reason: required(string("The reason for the status, in CamelCase.")),
+  message: required(string("What is happening or wrong, and the next step.")),
+  observedGeneration: int64("The generation of the spec that the condition describes."),
+  lastTransitionTime: required(string("When the status last changed.", { format: "date-time" })),
+});
+
+/** The API server shows this at first. Without a controller, nobody else would say why nothing happens. */
+const NO_CONTROLLER = {
+  type: "Ready",
+  status: "Unknown",
+  reason: "NoController",
+  message:
+    "No controller has seen this PaxosCluster yet. If this does not change within seconds, " +
+    "none manages this namespace. Install the chart here, or with controller.clusterWide=true.",
+  lastTransitionTime: "1970-01-01T00:00:00Z",
+};
+
+export const status = object(
+  "The state of the cluster, as last seen by the controller.",
+  {
+    observedGeneration: int64("The generation of the spec that this status describes."),
+    replicas: int32("The number of pods."),
+    readyReplicas: int32("The number of ready voters, which have caught up and are connected to a quorum."),
+    ready: string("Ready and desired members, such as 2/3."),
+    selector: string("The label selector of the members' pods."),
+    clusterId:
+      string(`The id of the Paxos cluster, once it is bootstrapped. It stays the same for as long as any of its volumes
+      exists.`),
+    leader: string("The current leader. Can be out of date; the ConfigMap NAME-leader is updated sooner."),
+    ballot: string("The leader's ballot, such as 7.demo-2."),
+    restoredAccess: list(
+      "The access rules of the backup that the cluster started from. They apply while spec.security.access is not set.",
+      accessRule,
+      { maxItems: 1024 },
+    ),
+    lastBackupAt: string("When the last scheduled backup succeeded."),
+    keyRotatedAt: string("The last value of spec.security.keyRotatedAt for which the key was rotated."),
+    // While the controller replaces a member, two members have the same name.
+    members: list("The members in the current Paxos configuration.", member, { key: "id" }),
+    conditions: list(
+      "Ready, Quorate, Progressing, Degraded and Secure, and BackedUp if there is a schedule for backups.",
+      condition,
+      { key: "type" },
+    ),
+  },
+  { default: { conditions: [NO_CONTROLLER] } },
+);
