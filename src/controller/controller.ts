@@ -120,7 +120,7 @@ export class Controller {
       urlOf,
       keysOf: ({ key }) => fetchKeyRing(client, splitKey(key)),
       onChange: ({ key }) => this.#queue.add(key),
-      onLeader: (pod, news) => void this.#leaders.publish(pod, news),
+      onLeader: (pod, info) => void this.#leaders.publish(pod, info),
     });
     this.#leaders = new LeaderPublisher({
       client,
@@ -175,7 +175,7 @@ export class Controller {
     this.#log.info("acquired the Lease, managing clusters from now on");
     this.#queue.start();
     for (const { metadata } of this.#informers.clusters()) this.#queue.add(keyOf(metadata));
-    for (const { pod, news } of this.#streams.latestNews()) void this.#leaders.publish(pod, news);
+    for (const { pod, info } of this.#streams.latestLeaders()) void this.#leaders.publish(pod, info);
   }
 
   #end(): void {

@@ -5,7 +5,7 @@ import { pino } from "pino";
 import { expect, it, onTestFinished } from "vitest";
 import { Controller } from "../../src/controller/controller.ts";
 import { EventStreams } from "../../src/controller/member-api/event-streams.ts";
-import type { LeaderNews } from "../../src/controller/member-api/leader-news.ts";
+import type { LeaderInfo } from "../../src/controller/member-api/leader-info.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
 import { fetchKeyRing } from "../../src/controller/reconcile/key-secret.ts";
 import { type RunningNode, startNode } from "../../src/server/process/start.ts";
@@ -28,15 +28,15 @@ async function startMember({ server }: Fixture): Promise<RunningNode> {
 }
 
 /** Opens a member's event stream as the controller does. Resolves once it is open, with the first leader to come. */
-function follow({ client }: Fixture, url: string): Promise<{ readonly news: Promise<LeaderNews> }> {
-  const news = Promise.withResolvers<LeaderNews>();
+function follow({ client }: Fixture, url: string): Promise<{ readonly info: Promise<LeaderInfo> }> {
+  const info = Promise.withResolvers<LeaderInfo>();
   return new Promise((resolve) => {
     const streams = new EventStreams({
       clock: systemClock,
       urlOf: () => url,
       keysOf: () => fetchKeyRing(client, { namespace: "n", name: "x" }),
-      onChange: () => resolve({ news: news.promise }),
-      onLeader: (_, leader) => news.resolve(leader),
+      onChange: () => resolve({ info: info.promise }),
+      onLeader: (_, leader) => info.resolve(leader),
     });
     onTestFinished(() => streams.stop());
     streams.follow({ key: "n/x", name: "x-0", uid: "u", ip: "127.0.0.1" });
@@ -64,11 +64,11 @@ it("the controller understands the leader events of a real member, and reports t
   fixture.runPods();
   await controller.start();
 
-  const changed = await early.news;
+  const changed = await early.info;
   const { cluster, id, ballot, configuration } = node.service.status();
   const address = configuration.voters[0]?.address;
   expect(changed).toEqual({ cluster, leader: "x-0", memberId: id, address, round: ballot.round });
-  expect(await (await follow(fixture, node.url)).news).toEqual(changed);
+  expect(await (await follow(fixture, node.url)).info).toEqual(changed);
 
   const elections = (): readonly StoredObject[] =>
     [...server.objects.values()].filter((object) => object["reason"] === "LeaderElected");

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
 import { type Answer, clusterOf, HAS_HELM, type Manifest, only, render } from "../chart/helm.ts";
 import { HAS_CLUSTER, kubectl } from "../chart/kubectl.ts";
-import { partOf, WISHES } from "../chart/wishes.ts";
+import { partOf, CASES } from "../chart/cases.ts";
 import { resource } from "../controller/plan/resource.ts";
 
 const SUFFIX = randomBytes(4).toString("hex");
@@ -76,7 +76,7 @@ describe.skipIf(!HAS_HELM || !HAS_CLUSTER)("a real API server (needs helm and a 
     });
 
     it("everything that people want from it", () => {
-      const items = WISHES.flatMap(({ values = {}, release = "synod" }) => {
+      const items = CASES.flatMap(({ values = {}, release = "synod" }) => {
         const objects = render({ values, release, namespace: NAMESPACE });
         const { cluster: settings } = values as { cluster?: { enabled?: boolean } };
         const applied = settings?.enabled !== false ? [clusterOf(objects)] : [];
@@ -86,7 +86,7 @@ describe.skipIf(!HAS_HELM || !HAS_CLUSTER)("a real API server (needs helm and a 
           ...applied.map(({ metadata, spec }) => cluster(metadata.name, spec as object)),
         ];
       });
-      expect(items.length).toBeGreaterThan(WISHES.length);
+      expect(items.length).toBeGreaterThan(CASES.length);
       // One call for all of them, because kubectl takes longer to start than the API server to answer.
       expect(applyDry({ apiVersion: "v1", kind: "List", items })).toMatchObject({ ok: true, errors: "" });
     });

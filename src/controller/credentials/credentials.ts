@@ -2,7 +2,7 @@ import { ACCESS_FILE, type AccessFile, CA_FILE, fileFingerprint, TLS_FILE } from
 import type { KubeClient } from "../kube/client.ts";
 import { nameConflict } from "../plan/objects.ts";
 import type { ObservedCredentials } from "../plan/observed.ts";
-import type { Remark } from "../plan/step.ts";
+import type { Reason } from "../plan/step.ts";
 import { audienceOf } from "../resource/access.ts";
 import { clientHost, MEMBER_PORT } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
@@ -20,7 +20,7 @@ export interface Credentials {
   readonly writes: readonly Write[];
 }
 
-const NO_TOKEN_KEYS: Remark = {
+const NO_TOKEN_KEYS: Reason = {
   reason: "TokenKeysUnavailable",
   message:
     "The controller cannot read /openid/v1/jwks from the API server, so the members refuse all tokens. " +

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { CA_FILE, TLS_FILE } from "../../security/access/access-file.ts";
 import { issueClientCertificate, issueServerCertificate } from "../../security/certificates/issue.ts";
 import { type CertifiedKey, certificatesIn, joinPem, splitPem } from "../../security/certificates/pem.ts";
-import type { Remark } from "../plan/step.ts";
+import type { Reason } from "../plan/step.ts";
 import { clientHost, serverNames } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { type ClusterCa, isCurrent, isValidAt } from "./cluster-ca.ts";
@@ -19,7 +19,7 @@ export interface ServerCertificate {
   readonly pem: string;
   /** The CA that signed the certificate, as PEM. Empty if the cluster's own CA signed it. */
   readonly externalCa: string;
-  readonly problems: readonly Remark[];
+  readonly problems: readonly Reason[];
 }
 
 /** The members' certificate. If the Secret in `security.tlsSecret` is unusable, the last good certificate stays. */
@@ -31,7 +31,7 @@ export async function serverCertificate(
 ): Promise<ServerCertificate> {
   const { [TLS_FILE]: pem = "", [EXTERNAL_CA_FILE]: externalCa = "" } = key;
   const name = cluster.spec.security?.tlsSecret;
-  const problems: Remark[] = [];
+  const problems: Reason[] = [];
   if (name !== undefined) {
     const read = readExternal(external, clientHost(cluster), nowMs);
     if (typeof read !== "string") return read;

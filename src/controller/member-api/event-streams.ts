@@ -2,7 +2,7 @@ import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { followStream, type StreamEvent } from "../../client/admin/event-stream.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 import { type Clock, pause } from "../../base/time/clock.ts";
-import { type LeaderNews, parseLeaderNews } from "./leader-news.ts";
+import { type LeaderInfo, parseLeaderInfo } from "./leader-info.ts";
 import type { PodAddress } from "./member-calls.ts";
 
 /** A member pod to follow. A recreated pod has a new uid; a restarted container keeps it. */
@@ -19,14 +19,14 @@ export interface EventStreamsOptions {
   /** Called when a pod's stream opens, or delivers an event that may mean a change of leader or membership. */
   readonly onChange: (pod: FollowedPod) => void;
   /** Called when the pod's member reports the current leader. */
-  readonly onLeader: (pod: FollowedPod, news: LeaderNews) => void;
+  readonly onLeader: (pod: FollowedPod, info: LeaderInfo) => void;
 }
 
 interface Stream {
   readonly pod: FollowedPod;
   readonly over: AbortController;
   /** The latest report; null while the member knows no leader or is disconnected. */
-  news: LeaderNews | null;
+  info: LeaderInfo | null;
 }
 
 /** Events that may mean a change of leader or membership. */
@@ -43,7 +43,7 @@ const CHANGES = new Set([
 /**
  * Events that identify the leader. A member sends `leader` when a stream is opened, and `leaderChanged` from then on.
  */
-const LEADER_NEWS = new Set(["leader", "leaderChanged"]);
+const LEADER_EVENTS = new Set(["leader", "leaderChanged"]);
 const BACK_OFF = { firstMs: 100, mostMs: 2_000 };
 /** A connection that is idle for this long is considered broken. Members send a heartbeat every 15 s. */
 const IDLE_MS = 40_000;
@@ -66,8 +66,8 @@ export class EventStreams {
   }
 
   /** The latest report of every connected pod whose member knows a leader. */
-  latestNews(): readonly { readonly pod: FollowedPod; readonly news: LeaderNews }[] {
-    return [...this.#streams.values()].flatMap(({ pod, news }) => (news === null ? [] : [{ pod, news }]));
+  latestLeaders(): readonly { readonly pod: FollowedPod; readonly info: LeaderInfo }[] {
+    return [...this.#streams.values()].flatMap(({ pod, info }) => (info === null ? [] : [{ pod, info }]));
   }
 
   follow(pod: FollowedPod): void {
@@ -75,7 +75,7 @@ export class EventStreams {
     if (present?.pod.ip === pod.ip) return;
     present?.over.abort();
     if (present === undefined && this.#streams.size >= MAX_STREAMS) return;
-    const stream: Stream = { pod, over: new AbortController(), news: null };
+    const stream: Stream = { pod, over: new AbortController(), info: null };
     this.#streams.set(pod.uid, stream);
     void this.#keepFollowing(stream);
   }
@@ -117,15 +117,15 @@ export class EventStreams {
     });
     if (opened) this.#open -= 1;
     // Drop the last report: while the stream is disconnected, a leader change would go unnoticed.
-    stream.news = null;
+    stream.info = null;
     return opened;
   }
 
   #receive(stream: Stream, { type, data }: StreamEvent): void {
     const { onChange, onLeader } = this.#options;
     if (CHANGES.has(type)) onChange(stream.pod);
-    if (!LEADER_NEWS.has(type)) return;
-    stream.news = parseLeaderNews(data);
-    if (stream.news !== null) onLeader(stream.pod, stream.news);
+    if (!LEADER_EVENTS.has(type)) return;
+    stream.info = parseLeaderInfo(data);
+    if (stream.info !== null) onLeader(stream.pod, stream.info);
   }
 }

@@ -6,16 +6,16 @@ import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
 import type { ObservedMember } from "./observed.ts";
 import { secureOf } from "./security.ts";
 import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
-import type { Remark, Verdict } from "./step.ts";
+import type { Reason, Verdict } from "./step.ts";
 import { rfc3339 } from "./time.ts";
 
 /** The results of a plan that the conditions report. */
 export interface Findings {
   /** Why the controller has stopped making changes, or null if it has not. */
-  readonly halted: Remark | null;
+  readonly halted: Reason | null;
   /** The work in progress or being waited for, or null if there is none. */
-  readonly progress: Remark | null;
-  readonly problems: readonly Remark[];
+  readonly progress: Reason | null;
+  readonly problems: readonly Reason[];
 }
 
 /** The conditions, with `BackedUp` if there is a schedule. Each keeps its transition time until its status changes. */

@@ -5,7 +5,7 @@ import { MANAGER } from "../manifests/labels.ts";
 import { ownersOf } from "../manifests/managed-fields.ts";
 import { type Difference, differences } from "../manifests/subset.ts";
 import { DESIRED_ANNOTATION } from "../resource/names.ts";
-import type { Remark } from "./step.ts";
+import type { Reason } from "./step.ts";
 import { parseRfc3339 } from "./time.ts";
 
 /** A manager that changes a field this soon after the controller has set it is reacting to the controller. */
@@ -80,7 +80,7 @@ function isHarmful({ kind }: KubernetesObject, { steps: [first, second] }: Diffe
  */
 export function problemsOfDrift(
   drifts: readonly { readonly desired: KubernetesObject; readonly drift: Drift }[],
-): readonly Remark[] {
+): readonly Reason[] {
   const contested = drifts.flatMap(({ desired, drift }) =>
     drift.contested.map((difference) => ({
       reason: "FieldContested",

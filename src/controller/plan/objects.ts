@@ -11,7 +11,7 @@ import { retryPodCreation } from "./retry-pod-creation.ts";
 import { retryScheduling } from "./retry-scheduling.ts";
 import { statefulSetReplicas } from "./replicas.ts";
 import type { Situation } from "./situation.ts";
-import type { Remark } from "./step.ts";
+import type { Reason } from "./step.ts";
 import { isGrowing } from "./volumes.ts";
 
 export interface ObjectsPlan {
@@ -21,8 +21,8 @@ export interface ObjectsPlan {
   /** The StatefulSet is usable, and its pod template does not change in this pass. */
   readonly templateUnchanged: boolean;
   /** Null unless a backup is being restored. The StatefulSet is created after the restore. */
-  readonly restoring: Remark | null;
-  readonly problems: readonly Remark[];
+  readonly restoring: Reason | null;
+  readonly problems: readonly Reason[];
   /**
    * Kubernetes is still deleting objects of an earlier PaxosCluster with the same name. They are recreated afterward.
    */
@@ -75,7 +75,7 @@ export function planObjects(situation: Situation): ObjectsPlan {
   };
 }
 
-export function nameConflict(taken: readonly string[]): readonly Remark[] {
+export function nameConflict(taken: readonly string[]): readonly Reason[] {
   if (taken.length === 0) return [];
   return [
     {

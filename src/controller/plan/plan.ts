@@ -15,7 +15,7 @@ import { planScaleDown, planScaleUp } from "./scaling.ts";
 import { awaitCredentials, planCredentials } from "./security.ts";
 import { ordinalsBelow, type Situation, situationOf } from "./situation.ts";
 import { planStatus } from "./status.ts";
-import { AWAIT_MS, type Remark, type Step, wait } from "./step.ts";
+import { AWAIT_MS, type Reason, type Step, wait } from "./step.ts";
 import { planOwners, planVolumes } from "./volumes.ts";
 
 /**
@@ -23,11 +23,11 @@ import { planOwners, planVolumes } from "./volumes.ts";
  * found by polling.
  */
 const IDLE_MS = 10_000;
-const PAUSED: Remark = {
+const PAUSED: Reason = {
   reason: "Paused",
   message: "spec.pause is true, so the controller only reports the status and the leader. Set it to false to resume.",
 };
-const BLOCKED: Remark = {
+const BLOCKED: Reason = {
   reason: "Blocked",
   message:
     "The controller only reports the status and the leader, until the problem in the condition Degraded is gone.",
@@ -69,7 +69,7 @@ export function plan(observed: Observed): Plan {
   return startOver(situation) ?? planAll(situation);
 }
 
-function reportOnly(situation: Situation, halted: Remark): Plan {
+function reportOnly(situation: Situation, halted: Reason): Plan {
   const problems = problemsOf(situation);
   return {
     // Keep protection and ownership up to date, so that pausing cannot cause data to be deleted later.
@@ -120,7 +120,7 @@ function planAll(situation: Situation): Plan {
   const actions: readonly Action[] = [...upkeep, ...planLeaderLabel(situation), ...(step?.actions ?? []), ...volumes];
   const problems = [...objects.problems, ...steps.flatMap(({ problem }) => problem ?? []), ...problemsOf(situation)];
   const progress =
-    step?.progress ?? steps.find((waiting) => waiting.progress !== null)?.progress ?? upkeepRemark(objects, actions);
+    step?.progress ?? steps.find((waiting) => waiting.progress !== null)?.progress ?? upkeepReason(objects, actions);
   return {
     actions,
     notices: warnings([...problems, ...situation.observed.credentials.problems]),
@@ -180,7 +180,7 @@ function planLeaderLabel({ configuration, pods }: Situation): readonly Action[] 
     .map(({ name }) => ({ type: "labelLeader", pod: name, leads: name === leader.name }));
 }
 
-function upkeepRemark({ awaited, restoring }: ObjectsPlan, actions: readonly Action[]): Remark | null {
+function upkeepReason({ awaited, restoring }: ObjectsPlan, actions: readonly Action[]): Reason | null {
   if (restoring !== null) return restoring;
   if (awaited)
     return {
@@ -192,7 +192,7 @@ function upkeepRemark({ awaited, restoring }: ObjectsPlan, actions: readonly Act
     : null;
 }
 
-function warnings(problems: readonly Remark[]): readonly Notice[] {
+function warnings(problems: readonly Reason[]): readonly Notice[] {
   return problems.map(({ reason, message }) => ({ type: "Warning", reason, message }));
 }
 

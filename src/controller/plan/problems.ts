@@ -15,7 +15,7 @@ import {
   type Situation,
   unreadyMs,
 } from "./situation.ts";
-import type { Remark } from "./step.ts";
+import type { Reason } from "./step.ts";
 import { heldBackVolumes, isGrowing } from "./volumes.ts";
 
 /** How long a running pod may be unready before it is reported. */
@@ -39,7 +39,7 @@ const FAILED = new Set([
 ]);
 
 /** Problems that need human intervention, most serious first. */
-export function problemsOf(situation: Situation): readonly Remark[] {
+export function problemsOf(situation: Situation): readonly Reason[] {
   return [
     ...unusableObjects(situation),
     lostCluster(situation),
@@ -56,11 +56,11 @@ export function problemsOf(situation: Situation): readonly Remark[] {
 }
 
 /** Reports a bootstrap record or key Secret that somebody has overwritten with invalid content. */
-function unusableObjects({ observed }: Situation): readonly Remark[] {
+function unusableObjects({ observed }: Situation): readonly Reason[] {
   return observed.unusable.map((message) => ({ reason: "ObjectUnusable", message }));
 }
 
-function invalidRules({ observed }: Situation): Remark | null {
+function invalidRules({ observed }: Situation): Reason | null {
   const faults = (observed.cluster.spec.security?.access ?? []).map(faultOf);
   const index = faults.findIndex((fault) => fault !== null);
   if (index < 0) return null;
@@ -72,7 +72,7 @@ function invalidRules({ observed }: Situation): Remark | null {
  * Skipped while an object is unusable: without a readable bootstrap record, members that are still waiting for it would
  * appear to have lost their data.
  */
-function lostCluster(situation: Situation): Remark | null {
+function lostCluster(situation: Situation): Reason | null {
   if (situation.observed.unusable.length > 0) return null;
   return allVolumesLost(situation) ?? majorityLost(situation) ?? noLeader(situation);
 }
@@ -81,7 +81,7 @@ function lostCluster(situation: Situation): Remark | null {
  * The cluster was bootstrapped, but every member is empty. Bootstrapping again would silently discard all acknowledged
  * writes.
  */
-function allVolumesLost(situation: Situation): Remark | null {
+function allVolumesLost(situation: Situation): Reason | null {
   const {
     observed: { statefulSet },
     clusterId,
@@ -112,7 +112,7 @@ function allVolumesLost(situation: Situation): Remark | null {
  * The pods of a majority of the voters run on new, empty volumes, so the remaining voters can never form a quorum
  * again.
  */
-function majorityLost({ configuration, members, name }: Situation): Remark | null {
+function majorityLost({ configuration, members, name }: Situation): Reason | null {
   if (configuration === null || configuration.fromLeader) return null;
   const voters = votersOf(configuration);
   const lost = voters.filter((voter) => {
@@ -135,7 +135,7 @@ function majorityLost({ configuration, members, name }: Situation): Remark | nul
  * A majority of the voters are running and responding to the controller, but have not elected a leader. Either they
  * cannot reach each other or they are too slow.
  */
-function noLeader(situation: Situation): Remark | null {
+function noLeader(situation: Situation): Reason | null {
   const { configuration, members, observed } = situation;
   if (configuration === null || configuration.fromLeader || unreadyMs(observed) < LEADERLESS_MS) return null;
   const voters = votersOf(configuration);
@@ -152,7 +152,7 @@ function noLeader(situation: Situation): Remark | null {
   };
 }
 
-function foreignVolumes(situation: Situation): readonly Remark[] {
+function foreignVolumes(situation: Situation): readonly Reason[] {
   const { members, clusterId } = situation;
   const clusters = new Set([...members.values()].map(({ cluster }) => cluster).filter((id) => id !== null));
   if (clusterId === null) {
@@ -177,7 +177,7 @@ function foreignVolumes(situation: Situation): readonly Remark[] {
 }
 
 /** The message contains no measurements, because every change to it causes a status write. */
-function throttledMembers({ members }: Situation): Remark | null {
+function throttledMembers({ members }: Situation): Reason | null {
   const throttled = [...members.values()]
     .filter(({ cpuThrottled }) => cpuThrottled > THROTTLED)
     .map(({ name }) => name);
@@ -191,7 +191,7 @@ function throttledMembers({ members }: Situation): Remark | null {
   };
 }
 
-function fencedMembers({ members }: Situation): readonly Remark[] {
+function fencedMembers({ members }: Situation): readonly Reason[] {
   return [...members.values()].flatMap(({ name, fence }) =>
     fence === null
       ? []
@@ -209,7 +209,7 @@ function fencedMembers({ members }: Situation): readonly Remark[] {
 }
 
 /** The controller does not restart these members: a restart would not bring a disk back. */
-function sickMembers({ members }: Situation): readonly Remark[] {
+function sickMembers({ members }: Situation): readonly Reason[] {
   return [...members.values()]
     .filter(({ health, fence }) => !health.works && fence === null)
     .map(({ name, health }) => ({
@@ -221,7 +221,7 @@ function sickMembers({ members }: Situation): readonly Remark[] {
 }
 
 /** An object that the API server rejected, for example because a resource limit is below the request. */
-function rejectedObject(situation: Situation): Remark | null {
+function rejectedObject(situation: Situation): Reason | null {
   const { rejection } = situation.observed;
   if (rejection === null) return null;
   const remedy = isGrowing(situation)
@@ -237,7 +237,7 @@ function rejectedObject(situation: Situation): Remark | null {
  * Pods that could not be created. The cause is a quota, an admission webhook or a priority class; only the
  * StatefulSet's events say which.
  */
-function missingPods(situation: Situation): readonly Remark[] {
+function missingPods(situation: Situation): readonly Reason[] {
   const {
     observed: { statefulSet },
     desired,
@@ -259,7 +259,7 @@ function missingPods(situation: Situation): readonly Remark[] {
   ];
 }
 
-function failingPods(situation: Situation): readonly Remark[] {
+function failingPods(situation: Situation): readonly Reason[] {
   const {
     observed: { nowMs, statefulSet },
     desired,
@@ -281,11 +281,11 @@ function failingPods(situation: Situation): readonly Remark[] {
       failing.filter((each) => each.stopped === stopped),
       ({ text }) => text,
     );
-    return [...alike].map(([text, same]) => failureRemark(same.map(({ name }) => name).join(", "), text, stopped));
+    return [...alike].map(([text, same]) => failureReason(same.map(({ name }) => name).join(", "), text, stopped));
   });
 }
 
-function failureRemark(names: string, text: string, stopped: boolean): Remark {
+function failureReason(names: string, text: string, stopped: boolean): Reason {
   if (!stopped) return { reason: "PodFailing", message: `Failing: ${names} ${text}` };
   return {
     reason: "RolloutStopped",

@@ -7,9 +7,9 @@ import type { AccessRuleSpec } from "../resource/paxos-cluster.ts";
 import { equalJson } from "./equal-json.ts";
 import type { Observed } from "./observed.ts";
 import type { Situation } from "./situation.ts";
-import type { Remark } from "./step.ts";
+import type { Reason } from "./step.ts";
 
-const RULES_LOST: Remark = {
+const RULES_LOST: Reason = {
   reason: "RestoreFailed",
   message:
     "The backup is restored, but the controller cannot read its access rules from the job's pod. " +
@@ -21,8 +21,8 @@ export interface RestorePlan {
   readonly job: V1Job;
   /** The volume that the job restores the backup to. */
   readonly claim: V1PersistentVolumeClaim;
-  readonly progress: Remark;
-  readonly problems: readonly Remark[];
+  readonly progress: Reason;
+  readonly problems: readonly Reason[];
 }
 
 /**
@@ -67,7 +67,7 @@ function rulesLost({ backupRules, cluster }: Observed): boolean {
   return backupRules === "unreadable" && cluster.status?.restoredAccess === undefined;
 }
 
-function failure(namespace: string, name: string): Remark {
+function failure(namespace: string, name: string): Reason {
   return {
     reason: "RestoreFailed",
     message:

@@ -1,7 +1,7 @@
 import type { Action } from "./actions.ts";
 import type { ObservedMember } from "./observed.ts";
 import type { Situation } from "./situation.ts";
-import { type Remark, type Step, type Verdict, wait } from "./step.ts";
+import { type Reason, type Step, type Verdict, wait } from "./step.ts";
 
 const FILES = ["access", "tls", "ca"] as const;
 /** Time between passes until all members have loaded the new files. */
@@ -46,7 +46,7 @@ export function secureOf(situation: Situation): Verdict {
   };
 }
 
-function problemOf({ name, security }: ObservedMember, nowMs: number): Remark | null {
+function problemOf({ name, security }: ObservedMember, nowMs: number): Reason | null {
   if (security.problems.length > 0)
     return { reason: "FileRejected", message: `${name}: ${security.problems.join(" ")}` };
   if ((security.certificateExpiresMs ?? 0) > nowMs) return null;

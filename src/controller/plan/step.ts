@@ -2,7 +2,7 @@ import type { Condition } from "../resource/paxos-cluster.ts";
 import type { Action } from "./actions.ts";
 
 /** A reason and a message, as a condition or an Event shows them. */
-export interface Remark {
+export interface Reason {
   /** A machine-readable reason, in CamelCase. */
   readonly reason: string;
   /** A human-readable description of the activity or problem, and the next step. */
@@ -10,7 +10,7 @@ export interface Remark {
 }
 
 /** The status of a condition, with its reason and message. */
-export type Verdict = Remark & Pick<Condition, "status">;
+export type Verdict = Reason & Pick<Condition, "status">;
 
 /**
  * The result of one part of the plan. A step with actions ends the search; a step that only waits lets the later parts
@@ -19,9 +19,9 @@ export type Verdict = Remark & Pick<Condition, "status">;
 export interface Step {
   readonly actions: readonly Action[];
   /** The work in progress or being waited for, or null if there is none. */
-  readonly progress: Remark | null;
+  readonly progress: Reason | null;
   /** A problem that waiting does not solve. */
-  readonly problem: Remark | null;
+  readonly problem: Reason | null;
   readonly againMs: number | null;
 }
 

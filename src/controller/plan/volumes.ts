@@ -2,7 +2,7 @@ import { quantity, sameQuantity } from "../manifests/quantity.ts";
 import type { Action } from "./actions.ts";
 import type { ObservedClaim } from "./observed.ts";
 import { configuredAt, type Situation } from "./situation.ts";
-import type { Remark } from "./step.ts";
+import type { Reason } from "./step.ts";
 import { rfc3339 } from "./time.ts";
 
 /** How often to repeat a resize request that somebody keeps reverting. */
@@ -58,7 +58,7 @@ function mayAsk(situation: Situation, claim: ObservedClaim): boolean {
 }
 
 /** The volumes whose requested size somebody else overrides. */
-export function heldBackVolumes(situation: Situation): Remark | null {
+export function heldBackVolumes(situation: Situation): Reason | null {
   const { size } = situation.observed.cluster.spec.storage;
   const claims = tooSmall(situation).filter((claim) => isHeldBack(situation, claim));
   const [first] = claims;

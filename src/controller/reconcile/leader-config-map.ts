@@ -4,13 +4,13 @@ import { isMemberId } from "../../paxos/ids.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { isOutcome } from "../kube/kube-error.ts";
 import { belonging, ownedMetadata } from "../manifests/owner.ts";
-import type { LeaderNews } from "../member-api/leader-news.ts";
+import type { LeaderInfo } from "../member-api/leader-info.ts";
 import { namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { readBootstrap } from "./bootstrap-config-map.ts";
 
 /** A member's report, with the time when it was received, in milliseconds since 1970. */
-export interface Leadership extends LeaderNews {
+export interface Leadership extends LeaderInfo {
   readonly sinceMs: number;
 }
 
@@ -61,7 +61,7 @@ export class LeaderConfigMap {
     const content = readContent(present?.data);
     const isNew =
       content?.cluster === leadership.cluster
-        ? isNews(content, leadership)
+        ? isNewer(content, leadership)
         : await this.#isBootstrappedAs(owner, leadership.cluster);
     if (!isNew) return false;
     const since = content !== null && isSameBallot(content, leadership) ? { since: content.since } : {};
@@ -109,7 +109,7 @@ function readContent(data: Readonly<Record<string, string>> | undefined): Conten
   return isMemberId(content.memberId) && /^\d{1,16}\./.test(content.ballot) ? content : null;
 }
 
-function isNews(content: Content, leadership: Leadership): boolean {
+function isNewer(content: Content, leadership: Leadership): boolean {
   const order = compare(content, leadership);
   return (
     order < 0 ||

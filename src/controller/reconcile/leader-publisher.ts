@@ -1,6 +1,6 @@
 import type { KubeClient } from "../kube/client.ts";
 import type { FollowedPod } from "../member-api/event-streams.ts";
-import type { LeaderNews } from "../member-api/leader-news.ts";
+import type { LeaderInfo } from "../member-api/leader-info.ts";
 import { ROLE_LABEL } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { LeaderConfigMap } from "./leader-config-map.ts";
@@ -31,22 +31,22 @@ export interface LeaderPublisherOptions {
 export class LeaderPublisher {
   readonly #options: LeaderPublisherOptions;
   /** Pods whose leader report is being published, by uid, each with the latest report received in the meantime. */
-  readonly #publishing = new Map<string, { next: LeaderNews | null }>();
+  readonly #publishing = new Map<string, { next: LeaderInfo | null }>();
 
   constructor(options: LeaderPublisherOptions) {
     this.#options = options;
   }
 
   /** Publishes what the member in a pod reported, unless a newer ballot has already been published. Never rejects. */
-  async publish({ uid, key }: FollowedPod, news: LeaderNews): Promise<void> {
+  async publish({ uid, key }: FollowedPod, info: LeaderInfo): Promise<void> {
     const { mayWrite, onError } = this.#options;
     if (!mayWrite(key)) return;
     const underWay = this.#publishing.get(uid);
     if (underWay !== undefined) {
-      underWay.next = news;
+      underWay.next = info;
       return;
     }
-    const turn: { next: LeaderNews | null } = { next: news };
+    const turn: { next: LeaderInfo | null } = { next: info };
     this.#publishing.set(uid, turn);
     try {
       while (turn.next !== null && mayWrite(key)) {
@@ -61,13 +61,13 @@ export class LeaderPublisher {
     }
   }
 
-  async #publishOnce(key: string, news: LeaderNews): Promise<void> {
+  async #publishOnce(key: string, info: LeaderInfo): Promise<void> {
     const { configMap, wallMs, clusterOf, onChange } = this.#options;
     const cluster = clusterOf(key);
     if (cluster === undefined) return;
-    if (!(await configMap.publish(cluster, { ...news, sinceMs: wallMs() }))) return;
+    if (!(await configMap.publish(cluster, { ...info, sinceMs: wallMs() }))) return;
     onChange(key);
-    await this.#label(key, news.leader);
+    await this.#label(key, info.leader);
   }
 
   /**

@@ -10,18 +10,18 @@ describe("the event streams of member pods", () => {
   let clock: ManualClock;
   let streams: EventStreams;
   let changes: string[];
-  let news: string[];
+  let leaders: string[];
   let waiting: (() => void)[];
   beforeEach(async () => {
     member = await FakeMember.start("x-0", "1".repeat(32));
     member.keys = new KeyRing([key(1)]);
     clock = new ManualClock();
-    [changes, news, waiting] = [[], [], []];
+    [changes, leaders, waiting] = [[], [], []];
     streams = new EventStreams({
       clock,
       urlOf: () => member.url,
       keysOf: async () => member.keys,
-      onLeader: ({ uid }, { round }) => news.push(`${uid} ${round}`),
+      onLeader: ({ uid }, { round }) => leaders.push(`${uid} ${round}`),
       onChange: ({ uid }) => {
         changes.push(uid);
         for (const wake of waiting.splice(0)) wake();
@@ -54,18 +54,18 @@ describe("the event streams of member pods", () => {
     member.voters = [{ id: member.memberId, name: "x-0", address: "x-0:7400" }];
     streams.follow(pod("a"));
     await until(() => changes.length === 1);
-    expect(streams.latestNews()).toEqual([]);
+    expect(streams.latestLeaders()).toEqual([]);
     member.leader = { name: "x-0", round: 3, memberId: member.memberId };
     member.tell("leaderChanged");
     await until(() => changes.length === 2);
     member.endStreams();
     await clock.scheduled();
-    expect(streams.latestNews()).toEqual([]);
+    expect(streams.latestLeaders()).toEqual([]);
     member.leader = { name: "x-0", round: 4, memberId: member.memberId };
     clock.advance(100);
-    while (news.length < 2) await new Promise((resolve) => setImmediate(resolve));
-    expect(news).toEqual(["a 3", "a 4"]);
-    expect(streams.latestNews()).toMatchObject([{ pod: { uid: "a" }, news: { leader: "x-0", round: 4 } }]);
+    while (leaders.length < 2) await new Promise((resolve) => setImmediate(resolve));
+    expect(leaders).toEqual(["a 3", "a 4"]);
+    expect(streams.latestLeaders()).toMatchObject([{ pod: { uid: "a" }, info: { leader: "x-0", round: 4 } }]);
   });
 
   it("reconnect after a broken connection, and report a change because events may have been missed", async () => {

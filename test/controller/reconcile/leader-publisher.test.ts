@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { LeaderNews } from "../../../src/controller/member-api/leader-news.ts";
+import type { LeaderInfo } from "../../../src/controller/member-api/leader-info.ts";
 import { LeaderConfigMap } from "../../../src/controller/reconcile/leader-config-map.ts";
 import { LeaderPublisher, type WatchedPod } from "../../../src/controller/reconcile/leader-publisher.ts";
 import { CORE, Fixture, memberIdOf, pod } from "./fixture.ts";
@@ -44,7 +44,7 @@ describe("publishing a leader that a member reports", () => {
     ip: "10.0.0.1",
     leaderLabel: livePod(ordinal)?.metadata.labels?.["synod.dev/role"] === "leader",
   });
-  const leads = (ordinal: number, round: number): LeaderNews => ({
+  const leads = (ordinal: number, round: number): LeaderInfo => ({
     cluster: CLUSTER,
     leader: `x-${ordinal}`,
     memberId: memberIdOf(ordinal),

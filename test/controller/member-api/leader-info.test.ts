@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { LeaderNews } from "../../../src/api/service.ts";
-import { parseLeaderNews } from "../../../src/controller/member-api/leader-news.ts";
+import { parseLeaderInfo } from "../../../src/controller/member-api/leader-info.ts";
 
 const CLUSTER = "c".repeat(32);
 const ID = "1".repeat(32);
@@ -13,9 +13,9 @@ const EVENT: LeaderNews = {
   ballot: { round: 7, memberName: "x-0", memberId: ID },
 };
 
-describe("leader news from a member's event stream", () => {
+describe("leader info from a member's event stream", () => {
   it("contains everything that the leader ConfigMap shows", () => {
-    expect(parseLeaderNews(JSON.stringify(EVENT))).toEqual({
+    expect(parseLeaderInfo(JSON.stringify(EVENT))).toEqual({
       cluster: CLUSTER,
       leader: "x-0",
       memberId: ID,
@@ -39,10 +39,10 @@ describe("leader news from a member's event stream", () => {
     ["the name is too long", { leader: "x".repeat(65) }],
     ["the address is too long", { address: "x".repeat(263) }],
   ])("is ignored if %s", (_, changes) => {
-    expect(parseLeaderNews(JSON.stringify({ ...EVENT, ...changes }))).toBeNull();
+    expect(parseLeaderInfo(JSON.stringify({ ...EVENT, ...changes }))).toBeNull();
   });
 
   it.each(["", "{", "null", "7", "[]"])("is ignored if the data is not a JSON object: %s", (data) => {
-    expect(parseLeaderNews(data)).toBeNull();
+    expect(parseLeaderInfo(data)).toBeNull();
   });
 });

@@ -1,8 +1,8 @@
 import { byKind, clusterOf, type Manifest, type Rendering } from "./helm.ts";
 
 /** A feature that users want from the chart, the values that enable it, and the expected output. */
-export interface Wish extends Pick<Rendering, "values" | "release" | "namespace"> {
-  readonly wish: string;
+export interface Case extends Pick<Rendering, "values" | "release" | "namespace"> {
+  readonly name: string;
   /** For each part of the result, what all of its objects must contain. */
   readonly gives: Readonly<Partial<Record<Part, object>>>;
 }
@@ -30,14 +30,14 @@ const CA = {
 };
 const MONITORING = { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "monitoring" } } };
 
-export const WISHES: readonly Wish[] = [
+export const CASES: readonly Case[] = [
   {
-    wish: "a cluster that goes on after it was paused with kubectl",
+    name: "a cluster that goes on after it was paused with kubectl",
     values: { cluster: { pause: false } },
     gives: { cluster: { pause: false } },
   },
   {
-    wish: "all images from a mirror, for all charts of the release",
+    name: "all images from a mirror, for all charts of the release",
     values: { global: { imageRegistry: "mirror.example.com/hub" } },
     gives: {
       controller: image("mirror.example.com/hub/synod:0.1.0"),
@@ -46,22 +46,22 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "images from a registry of one's own",
+    name: "images from a registry of one's own",
     values: { image: { registry: "localhost:5000", tag: "dev" } },
     gives: { controller: image("localhost:5000/synod:dev"), cluster: { image: "localhost:5000/synod:dev" } },
   },
   {
-    wish: "the registry in the repository, as it is usual elsewhere, also with a mirror for the other charts",
+    name: "the registry in the repository, as it is usual elsewhere, also with a mirror for the other charts",
     values: { global: { imageRegistry: "mirror.example.com" }, image: { repository: "ghcr.io/shop/synod" } },
     gives: { controller: image("ghcr.io/shop/synod:0.1.0"), cluster: { image: "ghcr.io/shop/synod:0.1.0" } },
   },
   {
-    wish: "an image that cannot change, by its digest",
+    name: "an image that cannot change, by its digest",
     values: { image: { registry: "registry.example.com", digest: DIGEST } },
     gives: { jobs: image(`registry.example.com/synod@${DIGEST}`) },
   },
   {
-    wish: "Secrets for a private registry, as names or as objects",
+    name: "Secrets for a private registry, as names or as objects",
     values: {
       global: { imagePullSecrets: ["shared", { name: "own" }] },
       imagePullSecrets: [{ name: "own" }, { name: "{{ .Release.Name }}-pull" }],
@@ -73,17 +73,17 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "a backup to a bucket every day",
+    name: "a backup to a bucket every day",
     values: { cluster: { backup: { schedule: "0 3 * * *", s3: { bucket: "backups", credentialsSecret: "s3" } } } },
     gives: { cluster: { backup: { schedule: "0 3 * * *", s3: { bucket: "backups", credentialsSecret: "s3" } } } },
   },
   {
-    wish: "a backup every hour",
+    name: "a backup every hour",
     values: { cluster: { backup: { schedule: "0 * * * *", claimName: "backups" } } },
     gives: { cluster: { backup: { schedule: "0 * * * *", claimName: "backups" } } },
   },
   {
-    wish: "a label for the costs on everything, as a policy may demand",
+    name: "a label for the costs on everything, as a policy may demand",
     values: { commonLabels: { "example.com/cost-center": "4711", "app.kubernetes.io/part-of": "shop" } },
     gives: {
       Deployment: { metadata: { labels: { "example.com/cost-center": "4711", "app.kubernetes.io/part-of": "shop" } } },
@@ -94,7 +94,7 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "an annotation with the owner on everything",
+    name: "an annotation with the owner on everything",
     values: { commonAnnotations: { owner: "shop@example.com" } },
     gives: {
       ConfigMap: { metadata: { annotations: { owner: "shop@example.com" } } },
@@ -103,12 +103,12 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "a restart of the controller by Reloader",
+    name: "a restart of the controller by Reloader",
     values: { controller: { annotations: { "reloader.stakater.com/auto": "true" } } },
     gives: { Deployment: { metadata: { annotations: { "reloader.stakater.com/auto": "true" } } } },
   },
   {
-    wish: "a company's certificate authority for the controller, the jobs and the members",
+    name: "a company's certificate authority for the controller, the jobs and the members",
     values: { controller: CA, jobs: CA, cluster: CA },
     gives: {
       controller: {
@@ -121,12 +121,12 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "a proxy in the environment of the controller, without losing its own variables",
+    name: "a proxy in the environment of the controller, without losing its own variables",
     values: { controller: { extraEnv: [{ name: "HTTPS_PROXY", value: "http://proxy.example.com:3128" }] } },
     gives: { controller: env(POD_NAMESPACE, { name: "HTTPS_PROXY", value: "http://proxy.example.com:3128" }) },
   },
   {
-    wish: "environment variables from a Secret of the parent chart",
+    name: "environment variables from a Secret of the parent chart",
     values: {
       controller: { extraEnvFrom: [{ secretRef: { name: "{{ .Release.Name }}-env" } }] },
       cluster: { extraEnvFrom: [{ secretRef: { name: "{{ .Release.Name }}-env" }, prefix: "SHOP_" }] },
@@ -137,12 +137,12 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "options for Node.js in the members",
+    name: "options for Node.js in the members",
     values: { cluster: { extraEnv: [{ name: "NODE_OPTIONS", value: "--report-on-fatalerror" }] } },
     gives: { cluster: { extraEnv: [{ name: "NODE_OPTIONS", value: "--report-on-fatalerror" }] } },
   },
   {
-    wish: "a scratch folder in the members, for heap snapshots",
+    name: "a scratch folder in the members, for heap snapshots",
     values: {
       cluster: {
         extraVolumes: [{ name: "scratch", emptyDir: { sizeLimit: "1Gi" } }],
@@ -152,7 +152,7 @@ export const WISHES: readonly Wish[] = [
     gives: { cluster: { extraVolumes: [{ name: "scratch", emptyDir: { sizeLimit: "1Gi" } }] } },
   },
   {
-    wish: "members and controller with user ids of one's own",
+    name: "members and controller with user ids of one's own",
     values: {
       podSecurityContext: { runAsUser: 1000, runAsGroup: 1000 },
       cluster: { podSecurityContext: { runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 } },
@@ -164,12 +164,12 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "an AppArmor profile for the members",
+    name: "an AppArmor profile for the members",
     values: { cluster: { securityContext: { appArmorProfile: { type: "RuntimeDefault" } } } },
     gives: { cluster: { securityContext: { appArmorProfile: { type: "RuntimeDefault" } } } },
   },
   {
-    wish: "jobs that end in a namespace with a service mesh",
+    name: "jobs that end in a namespace with a service mesh",
     values: {},
     gives: {
       jobs: {
@@ -181,7 +181,7 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "a controller and members inside the mesh",
+    name: "a controller and members inside the mesh",
     values: {
       controller: { podLabels: { "sidecar.istio.io/inject": "true" } },
       cluster: { podLabels: { "sidecar.istio.io/inject": "true" }, networkPolicy: { enabled: false } },
@@ -193,7 +193,7 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "everything on nodes for infrastructure",
+    name: "everything on nodes for infrastructure",
     values: {
       controller: { nodeSelector: { role: "infra" }, tolerations: [{ key: "infra", operator: "Exists" }] },
       cluster: { nodeSelector: { role: "infra" }, tolerations: [{ key: "infra", operator: "Exists" }] },
@@ -205,7 +205,7 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "jobs on other nodes than the controller",
+    name: "jobs on other nodes than the controller",
     values: {
       controller: { nodeSelector: { role: "infra" } },
       jobs: {
@@ -226,7 +226,7 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "two controllers on different nodes, for all namespaces",
+    name: "two controllers on different nodes, for all namespaces",
     values: {
       controller: {
         replicas: 2,
@@ -248,7 +248,7 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "never two members on one node",
+    name: "never two members on one node",
     values: {
       cluster: {
         affinity: {
@@ -266,7 +266,7 @@ export const WISHES: readonly Wish[] = [
     gives: { cluster: { affinity: { podAntiAffinity: {} } } },
   },
   {
-    wish: "one member in each of five zones",
+    name: "one member in each of five zones",
     values: {
       cluster: {
         replicas: 5,
@@ -282,12 +282,12 @@ export const WISHES: readonly Wish[] = [
     gives: { cluster: { replicas: 5, topologySpreadConstraints: [{ topologyKey: "topology.kubernetes.io/zone" }] } },
   },
   {
-    wish: "members that are evicted last",
+    name: "members that are evicted last",
     values: { cluster: { priorityClassName: "system-cluster-critical" } },
     gives: { cluster: { priorityClassName: "system-cluster-critical" } },
   },
   {
-    wish: "members with guaranteed resources, as GKE Autopilot makes them",
+    name: "members with guaranteed resources, as GKE Autopilot makes them",
     values: {
       cluster: { resources: { requests: { cpu: "500m", memory: "1Gi" }, limits: { cpu: "500m", memory: "1Gi" } } },
     },
@@ -296,7 +296,7 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "a CPU limit for every pod, as a ResourceQuota can demand",
+    name: "a CPU limit for every pod, as a ResourceQuota can demand",
     values: {
       controller: { resources: { limits: { cpu: "1" } } },
       jobs: { resources: { limits: { cpu: "1" } } },
@@ -309,37 +309,37 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "no memory limit for the controller, by removing the default",
+    name: "no memory limit for the controller, by removing the default",
     values: { controller: { resources: { limits: null } } },
     gives: { controller: { spec: { containers: [{ resources: { requests: { cpu: "50m", memory: "128Mi" } } }] } } },
   },
   {
-    wish: "large volumes on fast disks that disappear with the cluster",
+    name: "large volumes on fast disks that disappear with the cluster",
     values: { cluster: { storage: { size: "20Gi", storageClassName: "fast", whenDeleted: "Delete" } } },
     gives: { cluster: { storage: { size: "20Gi", storageClassName: "fast", whenDeleted: "Delete" } } },
   },
   {
-    wish: "one member, for a test",
+    name: "one member, for a test",
     values: { cluster: { replicas: 1, storage: { size: "64Mi" } } },
     gives: { cluster: { replicas: 1, storage: { size: "64Mi" } } },
   },
   {
-    wish: "clients in another namespace",
+    name: "clients in another namespace",
     values: { cluster: { networkPolicy: { clients: [{ podSelector: {} }, MONITORING] } } },
     gives: { cluster: { networkPolicy: { clients: [{ podSelector: {} }, MONITORING] } } },
   },
   {
-    wish: "metrics for an agent that is not Prometheus",
+    name: "metrics for an agent that is not Prometheus",
     values: { cluster: { networkPolicy: { monitoring: [MONITORING] } } },
     gives: { cluster: { networkPolicy: { monitoring: [MONITORING] } } },
   },
   {
-    wish: "an Ingress in front of the members",
+    name: "an Ingress in front of the members",
     values: { cluster: { security: { allowedHosts: ["kv.example.com"] } } },
     gives: { cluster: { security: { allowedHosts: ["kv.example.com"] } } },
   },
   {
-    wish: "PodMonitors that the kube-prometheus-stack finds, together with a common label of the same name",
+    name: "PodMonitors that the kube-prometheus-stack finds, together with a common label of the same name",
     values: {
       commonLabels: { release: "shop" },
       metrics: { podMonitor: { enabled: true, labels: { release: "prometheus" } } },
@@ -347,7 +347,7 @@ export const WISHES: readonly Wish[] = [
     gives: { PodMonitor: { metadata: { labels: { release: "prometheus" } } } },
   },
   {
-    wish: "ServiceMonitors instead",
+    name: "ServiceMonitors instead",
     values: { metrics: { serviceMonitor: { enabled: true, interval: "30s" }, scrapeAnnotations: false } },
     gives: {
       ServiceMonitor: { spec: { endpoints: [{ interval: "30s" }] } },
@@ -355,27 +355,27 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "dashboards in a folder of Grafana",
+    name: "dashboards in a folder of Grafana",
     values: { cluster: { enabled: false }, dashboards: { annotations: { grafana_folder: "Databases" } } },
     gives: { ConfigMap: { metadata: { annotations: { grafana_folder: "Databases" } } } },
   },
   {
-    wish: "RBAC and the ServiceAccount from somebody who may create them",
+    name: "RBAC and the ServiceAccount from somebody who may create them",
     values: { rbac: { create: false }, serviceAccount: { create: false, name: "synod-operator" } },
     gives: { controller: { spec: { serviceAccountName: "synod-operator" } } },
   },
   {
-    wish: "a slow network between the members",
+    name: "a slow network between the members",
     values: { cluster: { timings: { heartbeatMs: 250, electionTimeoutMs: 1500 } } },
     gives: { cluster: { timings: { heartbeatMs: 250, electionTimeoutMs: 1500 } } },
   },
   {
-    wish: "detailed logs",
+    name: "detailed logs",
     values: { controller: { logLevel: "debug" }, cluster: { logLevel: "trace" } },
     gives: { cluster: { logLevel: "trace" } },
   },
   {
-    wish: "a release and a namespace whose names look like numbers",
+    name: "a release and a namespace whose names look like numbers",
     values: { cluster: { name: "kv" } },
     release: "2024",
     namespace: "1e3",
@@ -387,7 +387,7 @@ export const WISHES: readonly Wish[] = [
     },
   },
   {
-    wish: "an upgrade with --reuse-values from a release that lacked these values",
+    name: "an upgrade with --reuse-values from a release that lacked these values",
     values: {
       ...{ enabled: null, commonLabels: null, commonAnnotations: null, jobs: null },
       global: { imageRegistry: null, imagePullSecrets: null },

@@ -2,7 +2,7 @@ import { MAX_ADDRESS_LENGTH } from "../../base/system/host-port.ts";
 import { isClusterId, isMemberId, isMemberName } from "../../paxos/ids.ts";
 
 /** The leader of a Paxos cluster, as reported by one of its members. */
-export interface LeaderNews {
+export interface LeaderInfo {
   /** The id of the Paxos cluster. */
   readonly cluster: string;
   readonly leader: string;
@@ -16,7 +16,7 @@ export interface LeaderNews {
  * Parses the data of a `leader` or `leaderChanged` event. Returns null if the member knows of no leader, or the leader
  * is not in its configuration. It checks each field by the same rule as the members do, and ignores malformed data.
  */
-export function parseLeaderNews(data: string): LeaderNews | null {
+export function parseLeaderInfo(data: string): LeaderInfo | null {
   const { cluster, leader, leaderId, address, ballot } = parseFields(data);
   const { round, memberId } = fieldsOf(ballot);
   if (!isText(cluster, isClusterId) || !isText(leaderId, isMemberId) || leaderId !== memberId) return null;
