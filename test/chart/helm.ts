@@ -51,6 +51,9 @@ export interface Rendering {
   readonly installed?: boolean;
 }
 
+/** Many tests look at the same rendering, and each run of Helm takes a tenth of a second. */
+const answers = new Map<string, Answer>();
+
 /** Runs `helm template`. It reports an API resource to the chart, as a real installation would. */
 export function template({
   values = {},
@@ -63,8 +66,12 @@ export function template({
   const args = [
     ...["template", release, chart, "--namespace", namespace, "--kube-version", KUBE_VERSION, "--values", "-"],
     ...(installed ? ["--api-versions", "apps/v1/Deployment"] : []),
+    ...(hooks ? [] : ["--no-hooks"]),
   ];
-  return run("helm", hooks ? args : [...args, "--no-hooks"], JSON.stringify(values));
+  const key = JSON.stringify([args, values]);
+  const answer = answers.get(key) ?? run("helm", args, JSON.stringify(values));
+  answers.set(key, answer);
+  return answer;
 }
 
 /** All objects of a release, including hooks. Throws if rendering fails. */

@@ -4,6 +4,26 @@ import { describe, expect, it } from "vitest";
 import { FINAL_EXIT } from "../../src/cli/failure.ts";
 import { byKind, CHART, clusterOf, HAS_HELM, type Manifest, only, render, ROOT, run, template } from "./helm.ts";
 
+/** Values of the cluster that become fields of its spec unchanged. */
+const COPIED = {
+  replicas: 5,
+  storage: { size: "2Gi", storageClassName: "fast", whenScaled: "Delete" },
+  pause: true,
+  timings: { heartbeatMs: 50, electionTimeoutMs: 500 },
+  memory: { processMib: 1024, historyMinutes: 5 },
+  logLevel: "debug",
+  restartedAt: "now",
+  clusterDomain: "k8s.example",
+  networkPolicy: { enabled: false },
+  security: { keyRotatedAt: "now" },
+  podLabels: { team: "a" },
+  priorityClassName: "high",
+  nodeSelector: { disk: "ssd" },
+  tolerations: [{ operator: "Exists" }],
+  affinity: { podAntiAffinity: {} },
+  topologySpreadConstraints: [{ maxSkew: 1, topologyKey: "zone", whenUnsatisfiable: "DoNotSchedule" }],
+};
+
 /** The ways to install the chart that change which objects it renders. */
 const MODES: Readonly<Record<string, object>> = {
   "the defaults": {},
@@ -28,26 +48,7 @@ const MODES: Readonly<Record<string, object>> = {
   "every value of the cluster": {
     image: { digest: `sha256:${"a".repeat(64)}` },
     imagePullSecrets: [{ name: "registry" }],
-    cluster: {
-      name: "demo",
-      replicas: 5,
-      storage: { size: "2Gi", storageClassName: "fast", whenScaled: "Delete" },
-      pause: true,
-      timings: { heartbeatMs: 50, electionTimeoutMs: 500 },
-      memory: { processMib: 1024, historyMinutes: 5 },
-      logLevel: "debug",
-      restartedAt: "now",
-      clusterDomain: "k8s.example",
-      networkPolicy: { enabled: false },
-      security: { keyRotatedAt: "now" },
-      podLabels: { team: "a" },
-      podAnnotations: { note: "b" },
-      priorityClassName: "high",
-      nodeSelector: { disk: "ssd" },
-      tolerations: [{ operator: "Exists" }],
-      affinity: { podAntiAffinity: {} },
-      topologySpreadConstraints: [{ maxSkew: 1, topologyKey: "zone", whenUnsatisfiable: "DoNotSchedule" }],
-    },
+    cluster: { name: "demo", ...COPIED, podAnnotations: { note: "b" } },
   },
 };
 
@@ -130,32 +131,17 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
     const { spec, metadata } = clusterOf(render({ values: MODES["every value of the cluster"] ?? {} }));
     expect(metadata).toMatchObject({ name: "demo", namespace: "demo" });
     expect(spec).toEqual({
-      replicas: 5,
+      ...COPIED,
       image: `synod@sha256:${"a".repeat(64)}`,
       imagePullPolicy: "IfNotPresent",
       imagePullSecrets: [{ name: "registry" }],
-      storage: { size: "2Gi", storageClassName: "fast", whenScaled: "Delete" },
-      pause: true,
       resources: { requests: { cpu: "100m", memory: "256Mi" }, limits: { memory: "512Mi" } },
-      timings: { heartbeatMs: 50, electionTimeoutMs: 500 },
-      memory: { processMib: 1024, historyMinutes: 5 },
-      logLevel: "debug",
-      restartedAt: "now",
-      clusterDomain: "k8s.example",
-      networkPolicy: { enabled: false },
-      security: { keyRotatedAt: "now" },
-      podLabels: { team: "a" },
       podAnnotations: {
         note: "b",
         "prometheus.io/scrape": "true",
         "prometheus.io/path": "/metrics",
         "prometheus.io/port": "7400",
       },
-      priorityClassName: "high",
-      nodeSelector: { disk: "ssd" },
-      tolerations: [{ operator: "Exists" }],
-      affinity: { podAntiAffinity: {} },
-      topologySpreadConstraints: [{ maxSkew: 1, topologyKey: "zone", whenUnsatisfiable: "DoNotSchedule" }],
     });
   });
 

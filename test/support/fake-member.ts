@@ -43,8 +43,8 @@ export class FakeMember {
   readonly calls: MemberCall[] = [];
   /** The answer to a change. Null: success. `lost`: the connection breaks. */
   refuse: (call: MemberCall) => { readonly status: number; readonly code: string } | "lost" | null = () => null;
-  /** Paths of requests that never get an answer. */
-  silent: readonly string[] = [];
+  /** Whether a request never gets an answer. */
+  ignores: (path: string) => boolean = () => false;
   readonly #server: Server;
   readonly #streams = new Set<ServerResponse>();
   readonly #waiting = new Set<() => void>();
@@ -100,7 +100,7 @@ export class FakeMember {
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk as Buffer);
     const text = Buffer.concat(chunks).toString("utf8");
-    if (this.silent.includes(path)) return;
+    if (this.ignores(path)) return;
     if (path === "/v1/events") this.#stream(response);
     else if (method === "GET")
       answer(response, 200, path === "/v1/members" ? (this.members ?? this.#membersByStatus()) : this.#status());

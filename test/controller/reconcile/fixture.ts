@@ -4,14 +4,14 @@ import { KubeClient } from "../../../src/controller/kube/client.ts";
 import type { EventText } from "../../../src/controller/kube/event-recorder.ts";
 import { memberLabels } from "../../../src/controller/manifests/labels.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
-import type { Plan } from "../../../src/controller/plan/actions.ts";
+import type { Action, Plan } from "../../../src/controller/plan/actions.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { readKeys } from "../../../src/controller/reconcile/key-secret.ts";
 import { LeaderConfigMap } from "../../../src/controller/reconcile/leader-config-map.ts";
 import { Reconciler } from "../../../src/controller/reconcile/reconciler.ts";
 import { ringOf } from "../../../src/controller/member-api/cluster-keys.ts";
 import type { PaxosCluster } from "../../../src/controller/resource/paxos-cluster.ts";
-import { FakeApiServer, type StoredObject } from "../../support/fake-api-server.ts";
+import { FakeApiServer } from "../../support/fake-api-server.ts";
 import { FakeMember } from "../../support/fake-member.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
@@ -95,6 +95,13 @@ export class Fixture {
       } as KubernetesObject);
   }
 
+  /** Stores the bootstrap record of a Paxos cluster whose only voter is x-0. */
+  recordBootstrap(cluster: string): void {
+    const data = { cluster, voters: JSON.stringify([{ id: memberIdOf(0), name: "x-0", address: "x-0:7400" }]) };
+    const record = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "x-bootstrap" }, data };
+    this.server.put(`${CORE}/configmaps`, record);
+  }
+
   /** Makes the given member the leader. */
   elect(ordinal: number, round: number): void {
     for (const member of this.members) {
@@ -115,7 +122,7 @@ export class Fixture {
     await reconciler.pass("n/x");
     this.runPods();
     this.mountKeys();
-    for (let pass = 0; pass < 5; pass++) {
+    for (let pass = 0; pass < 4; pass++) {
       await reconciler.pass("n/x");
       if (this.members.every(({ cluster }) => cluster !== null)) this.elect(0, 1);
     }
@@ -145,6 +152,6 @@ export function claim(name: string): KubernetesObject {
   } as KubernetesObject;
 }
 
-export function statusOf(cluster: StoredObject | PaxosCluster | undefined): Record<string, unknown> {
-  return (cluster as { status?: Record<string, unknown> } | undefined)?.status ?? {};
+export function planOf(...actions: Action[]): () => Plan {
+  return () => ({ actions, notices: [], status: null, againMs: null });
 }

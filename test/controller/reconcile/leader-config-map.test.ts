@@ -13,13 +13,7 @@ describe("the leader ConfigMap", () => {
     elections = [];
     fixture = await Fixture.start(1);
     configMap = new LeaderConfigMap(fixture.client, fixture.assertHeld, (_, { ballot }) => elections.push(ballot));
-    const voters = JSON.stringify([{ id: memberIdOf(0), name: "x-0", address: "x-0:7400" }]);
-    fixture.server.put(`${CORE}/configmaps`, {
-      apiVersion: "v1",
-      kind: "ConfigMap",
-      metadata: { name: "x-bootstrap" },
-      data: { cluster: CLUSTER, voters },
-    } as never);
+    fixture.recordBootstrap(CLUSTER);
   });
   afterEach(() => fixture.close());
 

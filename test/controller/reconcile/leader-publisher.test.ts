@@ -15,13 +15,7 @@ describe("publishing a leader that a member reports", () => {
   beforeEach(async () => {
     fixture = await Fixture.start(3);
     [changes, errors] = [[], []];
-    const voters = JSON.stringify([{ id: memberIdOf(0), name: "x-0", address: "x-0:7400" }]);
-    fixture.server.put(`${CORE}/configmaps`, {
-      apiVersion: "v1",
-      kind: "ConfigMap",
-      metadata: { name: "x-bootstrap" },
-      data: { cluster: CLUSTER, voters },
-    } as never);
+    fixture.recordBootstrap(CLUSTER);
     for (const { name } of fixture.members) fixture.server.put(`${CORE}/pods`, pod(name));
     publisher = new LeaderPublisher({
       client: fixture.client,

@@ -3,11 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { fingerprintOf } from "../../../src/controller/member-api/cluster-keys.ts";
 import type { Action, Plan } from "../../../src/controller/plan/actions.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
-import { APPS, claim, CLUSTERS, CORE, memberIdOf, pod, Fixture, statusOf } from "./fixture.ts";
-
-const planOf =
-  (...actions: Action[]): (() => Plan) =>
-  () => ({ actions, notices: [], status: null, againMs: null });
+import { APPS, claim, CLUSTERS, CORE, memberIdOf, planOf, pod, Fixture } from "./fixture.ts";
 
 describe("the reconciler", () => {
   let fixture: Fixture;
@@ -35,7 +31,7 @@ describe("the reconciler", () => {
       cluster,
     });
     expect(fixture.server.get(`${CORE}/pods`, "x-0")?.metadata.labels).toMatchObject({ "synod.dev/role": "leader" });
-    expect(statusOf(fixture.cluster)).toMatchObject({ ready: "3/3", leader: "x-0", clusterId: cluster });
+    expect(fixture.cluster.status).toMatchObject({ ready: "3/3", leader: "x-0", clusterId: cluster });
     expect(fixture.events.map(({ reason }) => reason)).toContain("Bootstrapped");
   });
 
@@ -191,7 +187,7 @@ describe("the reconciler", () => {
     fixture.server.remove(`${CORE}/services`, "x");
     await expect(reconciler.pass("n/x")).rejects.toMatchObject({ outcome: "webhookFailed" });
     await expect(reconciler.pass("n/x")).rejects.toMatchObject({ outcome: "webhookFailed" });
-    expect(statusOf(fixture.cluster)["conditions"]).toContainEqual(
+    expect(fixture.cluster.status?.conditions).toContainEqual(
       expect.objectContaining({
         type: "Degraded",
         reason: "ObjectRejected",
@@ -205,8 +201,7 @@ describe("the reconciler", () => {
     ["the bootstrap record", `${CORE}/configmaps`, "x-bootstrap", { cluster: "mine" }, "valid bootstrap record"],
   ])("says that %s is malformed, and changes nothing until it is deleted", async (_, collection, name, data, why) => {
     const reconciler = await fixture.settle();
-    const degraded = (): unknown =>
-      (statusOf(fixture.cluster)["conditions"] as { type: string }[]).find(({ type }) => type === "Degraded");
+    const degraded = (): unknown => fixture.cluster.status?.conditions?.find(({ type }) => type === "Degraded");
     fixture.server.put(collection, { ...fixture.server.get(collection, name), data } as KubernetesObject);
     fixture.server.remove(`${CORE}/services`, "x");
     const writes = fixture.server.writes.length;
