@@ -98,7 +98,7 @@ const profile = (description: string): Schema =>
     localhostProfile: string("The profile on the node for the type Localhost."),
   });
 
-/** What the security contexts of pods and of containers have in common. */
+/** The security contexts of pods and of containers share these fields. */
 const SECURITY = {
   runAsUser: int64("The user id.", { minimum: 0 }),
   runAsGroup: int64("The group id.", { minimum: 0 }),

@@ -1021,7 +1021,7 @@ spec:
                         type: string
                         maxLength: 63
                 extraVolumeMounts:
-                  description: Where to mount the additional volumes, as in a container.
+                  description: The mounts of the additional volumes, as in a container.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - mountPath
@@ -1300,7 +1300,7 @@ spec:
                   type: string
                   maxLength: 256
                 networkPolicy:
-                  description: Who may connect to the members, besides the members themselves, the controller and the chart's test. Needs a network plugin that enforces NetworkPolicies.
+                  description: Limits who may connect to the members, besides the members themselves, the controller and the chart's test. Needs a network plugin that enforces NetworkPolicies.
                   type: object
                   default:
                     enabled: true
@@ -1500,11 +1500,11 @@ spec:
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 security:
-                  description: Who may read and write, and the cluster's certificates and key.
+                  description: The rights of clients, and the cluster's certificates and key.
                   type: object
                   properties:
                     access:
-                      description: Who may do what. Rules add up, and everything else is refused. By default, all ServiceAccounts of this namespace and all etcd.clients may read and write all keys. A rule with an unknown field or a null value grants nothing, and the condition Degraded names it.
+                      description: The access rules. They add up, and everything else is refused. By default, all ServiceAccounts of this namespace and all etcd.clients may read and write all keys. A rule with an unknown field or a null value grants nothing, and the condition Degraded names it.
                       x-kubernetes-list-type: atomic
                       type: array
                       maxItems: 256

@@ -123,8 +123,8 @@ const memory = object("How the members use their memory.", {
 });
 
 const networkPolicy = object(
-  `Who may connect to the members, besides the members themselves, the controller and the chart's test. Needs a network
-  plugin that enforces NetworkPolicies.`,
+  `Limits who may connect to the members, besides the members themselves, the controller and the chart's test. Needs a
+  network plugin that enforces NetworkPolicies.`,
   {
     enabled: boolean("Whether to create a NetworkPolicy.", { default: true }),
     clients: list(
@@ -202,9 +202,9 @@ export const accessRule = object(
   },
 );
 
-const security = object("Who may read and write, and the cluster's certificates and key.", {
+const security = object("The rights of clients, and the cluster's certificates and key.", {
   access: list(
-    `Who may do what. Rules add up, and everything else is refused. By default, all ServiceAccounts of this namespace
+    `The access rules. They add up, and everything else is refused. By default, all ServiceAccounts of this namespace
     and all etcd.clients may read and write all keys. A rule with an unknown field or a null value grants nothing, and
     the condition Degraded names it.`,
     accessRule,
@@ -403,7 +403,7 @@ export const spec = object(
       },
     ),
     extraVolumeMounts: list(
-      "Where to mount the additional volumes, as in a container.",
+      "The mounts of the additional volumes, as in a container.",
       kubernetes<k8s.V1VolumeMount>("VolumeMount"),
       {
         maxItems: 32,
