@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import type { LeaderNews } from "../../../src/api/service.ts";
+import type { LeaderInfo } from "../../../src/api/service.ts";
 import { parseLeaderInfo } from "../../../src/controller/member-api/leader-info.ts";
 
 const CLUSTER = "c".repeat(32);
 const ID = "1".repeat(32);
 /** An event as members send it. Its type keeps this test in step with the API. */
-const EVENT: LeaderNews = {
+const EVENT: LeaderInfo = {
   cluster: CLUSTER,
   leader: "x-0",
   leaderId: ID,
