@@ -85,12 +85,12 @@ export function readQueryResult(reader: ByteReader): QueryResult {
       const revision = reader.u53();
       const lease = reader.boolean() ? readLeaseStatus(reader) : null;
       const more = reader.boolean();
-      return { type: "lease", revision, lease, more, keys: readList(reader, 4, () => reader.bytes()) };
+      return { type: "lease", revision, lease, more, keys: reader.list(4, () => reader.bytes()) };
     }
     case LEASES: {
       const revision = reader.u53();
       const more = reader.boolean();
-      return { type: "leases", revision, more, leases: readList(reader, STATUS_BYTES, () => readLeaseStatus(reader)) };
+      return { type: "leases", revision, more, leases: reader.list(STATUS_BYTES, () => readLeaseStatus(reader)) };
     }
     default:
       throw new DecodeError(`unknown result of a query: ${kind}`);
@@ -103,10 +103,4 @@ function writeLeaseStatus(writer: ByteWriter, { id, ttlMs, remainingMs }: LeaseS
 
 function readLeaseStatus(reader: ByteReader): LeaseStatus {
   return { id: reader.i64(), ttlMs: reader.u53(), remainingMs: reader.u53() };
-}
-
-function readList<T>(reader: ByteReader, minimumBytes: number, readOne: () => T): T[] {
-  const items: T[] = [];
-  for (let left = reader.count(minimumBytes); left > 0; left--) items.push(readOne());
-  return items;
 }

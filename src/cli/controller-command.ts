@@ -2,19 +2,10 @@ import { Command, Option } from "commander";
 import { type RunningNode, runNodeProcess } from "../server/process/run.ts";
 import { logLevelOption } from "./options.ts";
 import { parseAddress, parseKubernetesName } from "./values.ts";
+import type { StartOptions } from "../controller/start.ts";
 
 /** Longer than any step that may be in progress. */
 const STOP_MS = 20_000;
-
-interface ControllerFlags {
-  readonly namespace?: string;
-  readonly allNamespaces?: true;
-  readonly listen: string;
-  readonly leaseName: string;
-  readonly leaseNamespace?: string;
-  readonly identity?: string;
-  readonly logLevel: string;
-}
 
 export function controllerCommand(): Command {
   return new Command("controller")
@@ -38,7 +29,7 @@ export function controllerCommand(): Command {
     .action(run);
 }
 
-async function run(flags: ControllerFlags): Promise<void> {
+async function run(flags: StartOptions): Promise<void> {
   const { startController } = await import("../controller/start.ts");
   const start = async (): Promise<RunningNode> => {
     const controller = await startController(flags);

@@ -1,25 +1,13 @@
 import { Command, Option } from "commander";
-import type { EtcdOptions } from "../server/process/etcd-endpoint.ts";
 import { runNodeProcess } from "../server/process/run.ts";
 import { logLevelOption } from "./options.ts";
 import { requireDurableFolders } from "./platform.ts";
 import { parseAddress, parseCount, parseHostNames, parseMemberName, parsePageUrl, parsePositive } from "./values.ts";
+import type { NodeOptions } from "../server/process/start.ts";
 
-interface NodeFlags extends EtcdOptions {
-  readonly name: string;
-  readonly data: string;
-  readonly listen: string;
-  readonly peersFile?: string;
-  readonly keyFolder?: string;
-  readonly secure?: boolean;
-  readonly allowHost?: readonly string[];
-  readonly waitForFolder: number;
+interface NodeFlags extends NodeOptions {
   readonly heartbeatMs?: number;
   readonly electionTimeoutMs?: number;
-  readonly holdStateVersion?: number;
-  readonly memoryMib?: number;
-  readonly historyMinutes?: number;
-  readonly logLevel: string;
   readonly stopWithParent?: true;
 }
 

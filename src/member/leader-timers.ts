@@ -1,34 +1,19 @@
-import type { PaxosCore } from "../paxos/core.ts";
-import type { StateMachine } from "../state/state-machine.ts";
-import type { MemberClock } from "./member-parts.ts";
+import type { Context } from "./context.ts";
 
 /** How long a thrifty leader holds entries and writes back. A follower that hangs delays one write by this much. */
 const RELEASE_MS = 5;
 /** Node may fire a timer up to a millisecond early. With less, it would often beat the next write of a busy client. */
 const ANNOUNCE_MS = 2;
 
-/** The parts of the member that `LeaderTimers` uses. */
-export interface LeaderTimersDeps {
-  state(): Pick<StateMachine, "revision" | "hasLeases">;
-  /** Passes a tick to the core, and runs a turn. */
-  tick(): void;
-  /** Tells the core to release what it holds back, and runs a turn. */
-  release(): void;
-}
-
 /** The two timers of a leader that are shorter than a tick. Without them, the next tick does their work. */
 export class LeaderTimers {
-  readonly #core: PaxosCore;
-  readonly #clock: MemberClock;
-  readonly #deps: LeaderTimersDeps;
+  readonly #context: Context;
   #releasing = false;
   #announcing = false;
   #announcedRevision = 0;
 
-  constructor(core: PaxosCore, clock: MemberClock, deps: LeaderTimersDeps) {
-    this.#core = core;
-    this.#clock = clock;
-    this.#deps = deps;
+  constructor(context: Context) {
+    this.#context = context;
   }
 
   /** Starts the timers that are needed now. Call it after each turn. */
@@ -39,16 +24,17 @@ export class LeaderTimers {
 
   /** Call this before each tick. */
   tick(): void {
-    if (this.#clock.schedule === undefined && this.#core.holdsBack) this.#deps.release();
+    if (this.#context.clock.schedule === undefined && this.#context.core.holdsBack)
+      this.#context.stepNow({ type: "release" });
   }
 
   #releaseSoon(): void {
-    const { schedule } = this.#clock;
-    if (this.#releasing || !this.#core.holdsBack || schedule === undefined) return;
+    const { schedule } = this.#context.clock;
+    if (this.#releasing || !this.#context.core.holdsBack || schedule === undefined) return;
     this.#releasing = true;
     schedule(RELEASE_MS, () => {
       this.#releasing = false;
-      this.#deps.release();
+      this.#context.stepNow({ type: "release" });
     });
   }
 
@@ -58,17 +44,17 @@ export class LeaderTimers {
    * leases, somebody is probably waiting for a lock, so an idle leader does not wait for the next accept.
    */
   #announceSoon(): void {
-    const { unannounced, unchosenBytes } = this.#core;
-    const { revision, hasLeases } = this.#deps.state();
-    const { schedule, defer } = this.#clock;
+    const { unannounced, unchosenBytes } = this.#context.core;
+    const { revision, hasLeases } = this.#context.state;
+    const { schedule, defer } = this.#context.clock;
     if (unannounced === null || revision === this.#announcedRevision || this.#announcing || schedule === undefined)
       return;
     this.#announcing = true;
     const announce = (): void => {
       this.#announcing = false;
-      if (this.#core.unannounced !== unannounced) return this.#announceSoon();
+      if (this.#context.core.unannounced !== unannounced) return this.#announceSoon();
       this.#announcedRevision = revision;
-      this.#deps.tick();
+      this.#context.stepNow(this.#context.tickAt(this.#context.clock.nowMs()));
     };
     if (hasLeases && unchosenBytes === 0) defer(announce);
     else schedule(ANNOUNCE_MS, announce);

@@ -8,8 +8,8 @@ import type { BootstrapRecord, Storage } from "../storage/interface.ts";
 import type { MemoryPlan } from "./memory/memory-plan.ts";
 import type { PeerCodec } from "./peers/peer-codec.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
-import type { WriteEnd } from "./writes/write-router.ts";
 import type { Clock, EventLoop } from "../base/time/clock.ts";
+import type { WriteEnd } from "./writes/write.ts";
 
 /** A member's time and randomness. Without `schedule`, work that is due before the next tick waits for that tick. */
 export type MemberClock = EventLoop & Pick<Clock, "nowMs" | "random"> & Partial<Pick<Clock, "schedule">>;

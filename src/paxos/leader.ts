@@ -756,7 +756,7 @@ export class Leader {
   }
 
   /** Whether `peer` has acknowledged everything that was proposed. */
-  isCaughtUp(peer: MemberId): boolean {
+  hasAcknowledgedAll(peer: MemberId): boolean {
     return this.#peers.get(peer)?.through === this.#nextSlot - 1;
   }
 }

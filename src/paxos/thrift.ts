@@ -42,7 +42,7 @@ export class Thrift {
     return this.#ranking.filter(({ peer, linkUp }) => linkUp && isVoter(configuration, peer)).slice(0, count);
   }
 
-  /** Call this after each acknowledgement. The sort is stable, so a member that only draws level stays behind. */
+  /** Call this after each acknowledgement. The sort is stable, so members with equal progress keep their order. */
   rank(): void {
     this.#ranking.sort((a, b) => b.through - a.through);
   }

@@ -59,7 +59,7 @@ export class Transfer {
     // Writes must not wait while the target catches up.
     if (this.#sent || this.#leader.isBehind(this.target)) return true;
     this.#leader.paused = true;
-    if (this.#leader.isCaughtUp(this.target)) {
+    if (this.#leader.hasAcknowledgedAll(this.target)) {
       this.#sent = true;
       // The target then knows what is chosen, and asks for no report of it.
       if (this.expectedPrepare !== null) this.#leader.heartbeat();

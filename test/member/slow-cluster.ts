@@ -2,18 +2,15 @@ import { expect } from "vitest";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import type { Member } from "../../src/member/member.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "../../src/member/memory/memory-plan.ts";
-import { PEER_CODEC } from "../../src/member/peers/peer-codec.ts";
-import { slot } from "../../src/paxos/ids.ts";
-import { scenarioConfiguration } from "../../src/simulation/scenario/names.ts";
 import { parseClimate, periodAt, syncMsOf } from "../../src/simulation/simulator/climate.ts";
 import { drainPromises } from "../../src/simulation/simulator/drain-promises.ts";
 import { Machine } from "../../src/simulation/simulator/machine.ts";
 import { Network } from "../../src/simulation/simulator/network.ts";
-import type { SafetyChecker } from "../../src/simulation/simulator/safety-checker.ts";
 import { World } from "../../src/simulation/simulator/world.ts";
 import { put } from "../state/helpers.ts";
+import { createMachines, LOSSLESS } from "./machines.ts";
 
-const QUIET = { latencyMs: 0.1, jitterMs: 0, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
+const QUIET = { latencyMs: 0.1, ...LOSSLESS };
 
 /** How a request ended: the type of its result, or the code of its error. `ms` is simulated time. */
 export interface Ending {
@@ -45,26 +42,8 @@ export class SlowCluster {
   private constructor(text: string, { seed = 1, size = 3, memory = LARGE_MEMORY }: Options) {
     const world = (this.world = new World(seed, drainPromises));
     const climate = parseClimate(text);
-    const options = {
-      world,
-      network: () => network,
-      checker: new Proxy({}, { get: () => () => {} }) as SafetyChecker,
-      limits: {},
-      memory,
-      thrifty: true,
-      segmentBytes: 256 * 1024,
-      snapshotBytes: 64 * 1024 * 1024,
-      syncMs: (machine: number) => 0.1 + syncMsOf(periodAt(climate, world.nowMs), machine),
-      callMs: () => 0,
-      codec: () => PEER_CODEC,
-      isRemembered: () => false,
-    };
-    const bootstrap = {
-      cluster: "c".repeat(32),
-      configuration: scenarioConfiguration(size),
-      configurationSlot: slot(0),
-    };
-    this.#machines = Array.from({ length: size }, (_, index) => new Machine(index + 1, 1, bootstrap, options));
+    const syncMs = (machine: number): number => 0.1 + syncMsOf(periodAt(climate, world.nowMs), machine);
+    this.#machines = createMachines(size, { world, network: () => network, memory, segmentBytes: 256 * 1024, syncMs });
     const network: Network = new Network(world, () => QUIET, this.#machines, climate);
     for (const machine of this.#machines) machine.start();
   }

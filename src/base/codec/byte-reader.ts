@@ -124,6 +124,13 @@ export class ByteReader {
     return count;
   }
 
+  /** Reads a count, as `count` does, and then that many items. */
+  list<T>(minimumBytes: number, readOne: () => T): T[] {
+    const items: T[] = [];
+    for (let left = this.count(minimumBytes); left > 0; left--) items.push(readOne());
+    return items;
+  }
+
   /** Throws unless everything was read. */
   end(): void {
     if (this.remaining !== 0) throw new DecodeError(`${this.remaining} bytes left over`);

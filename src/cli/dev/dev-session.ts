@@ -14,6 +14,7 @@ import {
 import { LocalCluster, type LocalClusterOptions } from "./local-cluster.ts";
 import { serveManager } from "./manager-api.ts";
 import { Screen, type Terminal } from "./screen.ts";
+import { untilAborted } from "../../client/coordination/until-success.ts";
 
 export interface DevSessionOptions extends Omit<LocalClusterOptions, "report"> {
   readonly terminal: Terminal;
@@ -67,13 +68,6 @@ function linkTo(page: string, managerLink: string): string {
   const link = new URL(managerLink);
   link.pathname = page;
   return link.href;
-}
-
-function untilAborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) resolve();
-    signal.addEventListener("abort", () => resolve(), { once: true });
-  });
 }
 
 /** Without a live screen, how long to collect status changes before printing them, in milliseconds. */

@@ -35,15 +35,6 @@ export class Screen {
     this.#terminal.write(this.#erase() + this.#draw());
   }
 
-  /**
-   * Call this when the terminal's width changes. The old block may wrap over more lines now, so it is left alone and
-   * redrawn below.
-   */
-  resized(): void {
-    this.#drawn = 0;
-    this.setBlock([...this.#block]);
-  }
-
   #erase(): string {
     return this.#drawn === 0 ? "" : `\u001b[${this.#drawn}A\r\u001b[J`;
   }

@@ -29,17 +29,9 @@ export interface Difference {
 }
 
 /**
- * Whether the live object contains everything that is desired. Additional fields belong to the API server or to another
- * manager. Lists are compared by position, except those that server-side apply merges by a key. An empty object or list
- * equals a missing one, because the API server drops some of them.
- */
-export function isSubset(desired: unknown, live: unknown): boolean {
-  return differences(desired, live).next().done === true;
-}
-
-/**
- * The desired fields that are missing or different in the live object, in the order of the desired object. Empty if and
- * only if `isSubset` holds.
+ * The desired fields that are missing or different in the live object, in their order. Additional fields belong to the
+ * API server or to another manager. Lists are compared by position, except those that server-side apply merges by a
+ * key. An empty object or list equals a missing one, because the API server drops some of them.
  */
 export function differences(desired: unknown, live: unknown): Generator<Difference, void> {
   return compare(desired, live, "", []);

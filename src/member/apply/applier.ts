@@ -9,15 +9,14 @@ import type { Result } from "../../state/results.ts";
 import type { StateMachine } from "../../state/state-machine.ts";
 import { commandStart } from "../../state/users/caller.ts";
 import type { BootstrapRecord } from "../../storage/interface.ts";
+import type { Timers } from "../../base/time/clock.ts";
 
-export interface ApplierDeps {
-  nowMs(): number;
-  /** This member's proposal `proposalId` was applied with these results. */
-  applied(proposalId: number, results: readonly Result[]): void;
+/** Hears what one call of `Applier.run` does. */
+export interface ApplyListener {
+  /** The state now includes `entry`. There is one result for each of its commands. */
+  applied?(entry: ChosenEntry, results: readonly Result[]): void;
   /** The next command compacts history, perhaps all of it. */
   compacting?(): void;
-  /** `slot` was applied, and the state now has this checksum. */
-  checkpoint(slot: Slot, checksum: number): void;
 }
 
 /**
@@ -42,7 +41,7 @@ type AppliedPrefix = Omit<SnapshotHandle, "checksum" | "promised">;
  * same slot, same state).
  */
 export class Applier {
-  readonly #deps: ApplierDeps;
+  readonly #clock: Pick<Timers, "nowMs">;
   #state: StateMachine;
   #handle: AppliedPrefix;
   #queue: ChosenEntry[] = [];
@@ -56,10 +55,10 @@ export class Applier {
   #freeing = false;
 
   constructor(
-    deps: ApplierDeps,
+    clock: Pick<Timers, "nowMs">,
     start: { state: StateMachine; snapshot: SnapshotHandle | null; bootstrap: BootstrapRecord },
   ) {
-    this.#deps = deps;
+    this.#clock = clock;
     this.#state = start.state;
     this.#handle = start.snapshot ?? {
       slot: 0 as Slot,
@@ -117,8 +116,8 @@ export class Applier {
   }
 
   /** Applies entries for a few milliseconds, then frees memory. Returns true if more is left to do. */
-  run(): boolean {
-    const more = this.#applyQueue();
+  run(listener: ApplyListener = {}): boolean {
+    const more = this.#applyQueue(listener);
     this.#freeing = this.#state.reclaim(RECLAIM_STEPS);
     return this.#freeing || more;
   }
@@ -128,14 +127,14 @@ export class Applier {
     return this.#freeing;
   }
 
-  #applyQueue(): boolean {
+  #applyQueue(listener: ApplyListener): boolean {
     if (this.#queue.length === 0 || this.#replacing) return false;
-    const untilMs = this.#deps.nowMs() + BUDGET_MS;
+    const untilMs = this.#clock.nowMs() + BUDGET_MS;
     while (!this.#paused && this.#done < this.#queue.length) {
-      if (!this.#applyHead(untilMs)) return true;
+      if (!this.#applyHead(untilMs, listener)) return true;
       this.#waitingBytes -= (this.#queue[this.#done] as ChosenEntry).value.length;
       this.#done += 1;
-      if (this.#deps.nowMs() >= untilMs) break;
+      if (this.#clock.nowMs() >= untilMs) break;
     }
     if (this.#done === this.#queue.length) {
       this.#queue = [];
@@ -145,8 +144,9 @@ export class Applier {
   }
 
   /** Returns false if time ran out in the middle of the entry. */
-  #applyHead(untilMs: number): boolean {
-    const { slot, value, proposalId } = this.#queue[this.#done] as ChosenEntry;
+  #applyHead(untilMs: number, listener: ApplyListener): boolean {
+    const entry = this.#queue[this.#done] as ChosenEntry;
+    const { slot, value } = entry;
     assert(slot === this.#handle.slot + 1, "entries are applied in slot order");
     const decoded = this.#partial === null ? decodeValue(value) : null;
     if (decoded?.kind === "barrier") {
@@ -157,33 +157,32 @@ export class Applier {
       this.#partial = { commands: decoded.commands, results: [] };
     }
     const results = this.#partial?.results;
-    if (!this.#applyCommands(slot, untilMs)) return false;
+    if (!this.#applyCommands(slot, untilMs, listener)) return false;
     this.#partial = null;
     this.#handle = { ...this.#handle, slot };
-    if (proposalId !== null) this.#deps.applied(proposalId, results ?? []);
-    this.#deps.checkpoint(slot, this.#state.checksum);
+    listener.applied?.(entry, results ?? []);
     return true;
   }
 
-  #applyCommands(slot: Slot, untilMs: number): boolean {
+  #applyCommands(slot: Slot, untilMs: number, listener: ApplyListener): boolean {
     if (this.#partial === null) return true;
     const { commands, results } = this.#partial;
     while (results.length < commands.length) {
       const command = commands[results.length] as Uint8Array;
+      if (command[commandStart(command)] === COMMANDS.compact.code) listener.compacting?.();
       const result = this.#applyCommand(slot, command, untilMs);
       if (result === null) return false;
       results.push(result);
       const isDue = results.length % COMMANDS_PER_TIME_CHECK === 0 || command.length > SMALL_COMMAND_BYTES;
-      if (isDue && results.length < commands.length && this.#deps.nowMs() >= untilMs) return false;
+      if (isDue && results.length < commands.length && this.#clock.nowMs() >= untilMs) return false;
     }
     return true;
   }
 
   /** Returns null if time ran out in the middle of the command. */
   #applyCommand(slot: Slot, command: Uint8Array, untilMs: number): Result | null {
-    if (command[commandStart(command)] === COMMANDS.compact.code) this.#deps.compacting?.();
     let result = this.#state.isBusy ? this.#state.resume() : this.#state.begin(slot, command);
-    while (result === null && this.#deps.nowMs() < untilMs) result = this.#state.resume();
+    while (result === null && this.#clock.nowMs() < untilMs) result = this.#state.resume();
     return result;
   }
 

@@ -1,24 +1,9 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { allMembers, type Configuration } from "../../paxos/configuration.ts";
+import { allMembers } from "../../paxos/configuration.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 import { StateComparison } from "./state-comparison.ts";
-import type { PeerMessage } from "../peers/peer-messages.ts";
-
-export interface CorruptionCheckDeps {
-  configuration(): Configuration;
-  isLinked(member: MemberId): boolean;
-  send(to: MemberId, message: PeerMessage): void;
-  /** Whether this member's state is known to be wrong and waits for a replacement. */
-  paused(): boolean;
-  /** This member's state differs from other members' states, so it must not be read. */
-  differs(error: SynodError): void;
-  /** This member's state is the wrong one: stop applying entries, and stop leading. */
-  pause(): void;
-  /** Uniform in [0, 1). */
-  random(): number;
-  /** Replaces the state with a snapshot from `source`, which has the right state. */
-  replaceBy(source: MemberId): void;
-}
+import type { Context } from "../context.ts";
+import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
 
 /**
  * Makes sure that all members have the same state (rule 6, same slot, same state). Members exchange checksums of their
@@ -26,22 +11,18 @@ export interface CorruptionCheckDeps {
  * on a state, nobody knows which one is right, and the members stop serving.
  */
 export class CorruptionCheck {
-  readonly #self: MemberId;
-  readonly #deps: CorruptionCheckDeps;
+  readonly #context: Context;
+  readonly #snapshots: MemberSnapshots;
+  readonly #endReads: (error: SynodError) => void;
   readonly #checksums: StateComparison;
-  #undecided = false;
   /** The members with the right state, while this member's is wrong. */
   #majority: readonly MemberId[] = [];
 
-  constructor(self: MemberId, deps: CorruptionCheckDeps) {
-    this.#self = self;
-    this.#deps = deps;
-    this.#checksums = new StateComparison(self);
-  }
-
-  /** Whether voters have different states, and it is not known which one is right. */
-  get undecided(): boolean {
-    return this.#undecided;
+  constructor(context: Context, snapshots: MemberSnapshots, endReads: (error: SynodError) => void) {
+    this.#context = context;
+    this.#snapshots = snapshots;
+    this.#endReads = endReads;
+    this.#checksums = new StateComparison(context.self);
   }
 
   /** This member applied `slot`. Cheap unless the slot is a checkpoint. */
@@ -56,24 +37,26 @@ export class CorruptionCheck {
 
   /** Sends this member's checksums to the others. Called about once a second. */
   report(): void {
-    if (this.#deps.paused()) return;
-    for (const { id: memberId } of allMembers(this.#deps.configuration())) {
-      if (memberId === this.#self || !this.#deps.isLinked(memberId)) continue;
-      for (const checkpoint of this.#checksums.newest) this.#deps.send(memberId, { type: "checksum", ...checkpoint });
+    if (this.#context.applier.paused) return;
+    for (const { id: memberId } of allMembers(this.#context.core.configuration)) {
+      if (memberId === this.#context.self || !this.#context.peers.has(memberId)) continue;
+      for (const checkpoint of this.#checksums.newest)
+        this.#context.peers.send(memberId, { type: "checksum", ...checkpoint });
     }
   }
 
   #compare(): void {
-    if (this.#deps.paused()) return;
-    const verdict = this.#checksums.compare(this.#deps.configuration());
-    const wasUndecided = this.#undecided;
-    this.#undecided = verdict.kind === "none";
-    if (verdict.kind === "fine" || (wasUndecided && this.#undecided)) return;
-    this.#deps.differs(
-      new SynodError("SYNOD_ERR_DIVERGED", `The states of the members differ at slot ${verdict.slot}.`),
-    );
+    if (this.#context.applier.paused) return;
+    const verdict = this.#checksums.compare(this.#context.core.configuration);
+    const wasDisputed = this.#context.disputed;
+    this.#context.disputed = verdict.kind === "none";
+    if (verdict.kind === "fine" || (wasDisputed && this.#context.disputed)) return;
+    const error = new SynodError("SYNOD_ERR_DIVERGED", `The states of the members differ at slot ${verdict.slot}.`);
+    this.#context.parts.observer.warning(error.message, error);
+    this.#endReads(error);
     if (verdict.kind === "none") return;
-    this.#deps.pause();
+    this.#context.applier.pause();
+    this.#context.core.step({ type: "transferLeadership", target: null });
     this.#majority = verdict.majority;
     this.replaceState();
   }
@@ -83,9 +66,12 @@ export class CorruptionCheck {
    * new enough.
    */
   replaceState(): void {
-    const sources = this.#majority.filter((member) => this.#deps.isLinked(member));
-    const source = sources[Math.floor(this.#deps.random() * sources.length)];
-    if (source !== undefined) this.#deps.replaceBy(source);
+    const sources = this.#majority.filter((member) => this.#context.peers.has(member));
+    const source = sources[Math.floor(this.#context.clock.random() * sources.length)];
+    if (source === undefined) return;
+    const { applier, core } = this.#context;
+    // This member's own snapshot may hold the wrong state too. Only a newer snapshot can replace it.
+    this.#snapshots.fetch(source, Math.max(applier.slot, core.status().snapshotSlot + 1) as Slot);
   }
 
   /** The state was replaced, so its checksums start over. */

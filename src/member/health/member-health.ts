@@ -1,11 +1,13 @@
 import { ballotsEqual } from "../../paxos/ballot.ts";
 import { isQuorum, isVoter } from "../../paxos/configuration.ts";
-import type { CoreStatus, PaxosCore } from "../../paxos/core.ts";
-import type { MemberId, Slot } from "../../paxos/ids.ts";
-import type { StorageStats } from "../../storage/interface.ts";
+import type { CoreStatus } from "../../paxos/core.ts";
+import type { MemberId } from "../../paxos/ids.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 import { Lag } from "./lag.ts";
 import { type HealthReport, type Problem, works } from "./verdict.ts";
+import type { Context } from "../context.ts";
+import type { ReadRouter } from "../reads/read-router.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
 
 /**
  * How long a member waits for progress before it counts as down and not as slow. With slow disks it waits as long as
@@ -16,18 +18,6 @@ const MIN_PATIENCE_MS = 5_000;
 const MISSED_REPORTS = 6;
 /** A member takes no more entries while this many bytes wait for its disk (rule 26, bounded work). */
 export const MAX_UNSYNCED_BYTES = 32 * 1024 * 1024;
-
-export interface HealthDeps {
-  /** The member's awake time, so that a pause of the process is not blamed on the disk. */
-  nowMs(): number;
-  /** A problem that makes the member refuse clients and that is found elsewhere, such as a fence. */
-  ownProblem(): Problem | null;
-  appliedSlot(): Slot;
-  stats(): Pick<StorageStats, "full" | "waitingBytes">;
-  send(to: MemberId, message: PeerMessage): void;
-  /** The disk stopped responding, or responds again. */
-  diskStalled(stalled: boolean): void;
-}
 
 interface Peer {
   /** Null until the first report arrives. */
@@ -40,35 +30,29 @@ interface Peer {
  * peers. Every probe, status and metric shows this verdict. No quorum depends on it.
  */
 export class MemberHealth {
-  readonly #self: MemberId;
-  readonly #core: PaxosCore;
-  readonly #deps: HealthDeps;
+  readonly #context: Context;
+  readonly #reads: ReadRouter;
+  /** It counts awake time, so that a pause of the process is not taken for lag. */
   readonly #lag = new Lag();
   /** The peers that this member has a link to. */
   readonly #peers = new Map<MemberId, Peer>();
-  #diskStalled = false;
   #told: Omit<HealthReport, "hears"> | null = null;
 
-  constructor(self: MemberId, core: PaxosCore, deps: HealthDeps) {
-    this.#self = self;
-    this.#core = core;
-    this.#deps = deps;
-  }
-
-  get diskStalled(): boolean {
-    return this.#diskStalled;
+  constructor(context: Context, reads: ReadRouter) {
+    this.#context = context;
+    this.#reads = reads;
   }
 
   /** The gravest problem of this member now; null if it is ready. */
   problem(): Problem | null {
-    const own = this.#deps.ownProblem();
-    if (this.#diskStalled && works(own)) return "diskStalled";
-    const status = this.#core.status();
+    const own = ownProblem(this.#context);
+    if (this.#context.diskStalled && works(own)) return "diskStalled";
+    const status = this.#context.core.status();
     return own ?? this.#contactProblem(status) ?? this.#progressProblem(status);
   }
 
   #contactProblem({ configuration, role, leader, inContact }: CoreStatus): Problem | null {
-    if (!isVoter(configuration, this.#self)) return "learner";
+    if (!isVoter(configuration, this.#context.self)) return "learner";
     if (leader === null) return "noLeader";
     if (role === "leader") return inContact ? null : "noQuorum";
     if (!inContact || !this.#peers.has(leader)) return "noContact";
@@ -86,23 +70,23 @@ export class MemberHealth {
   #leaderCommits({ configuration, role, leader, chosenWaitMs }: CoreStatus): boolean {
     if (chosenWaitMs >= this.#patienceMs) return false;
     if (role !== "leader") return leader === null || this.#reportOf(leader)?.problem !== "cannotCommit";
-    return isQuorum(configuration, (voter) => this.#core.inContactWith(voter) && this.peerWorks(voter));
+    return isQuorum(configuration, (voter) => this.#context.core.inContactWith(voter) && this.peerWorks(voter));
   }
 
   get #isBehind(): boolean {
-    return this.#lag.ms(this.#deps.nowMs()) >= this.#patienceMs;
+    return this.#lag.ms(this.#context.awake.awakeMs) >= this.#patienceMs;
   }
 
   get #patienceMs(): number {
-    return Math.max(MIN_PATIENCE_MS, this.#core.timeouts.chosenStallMs);
+    return Math.max(MIN_PATIENCE_MS, this.#context.core.timeouts.chosenStallMs);
   }
 
   /** On the leader: the problem of each member that it is in contact with, itself included. Empty on other members. */
   problems(): Map<MemberId, Problem | null> {
     const problems = new Map<MemberId, Problem | null>();
-    if (this.#core.leads) problems.set(this.#self, this.problem());
+    if (this.#context.core.leads) problems.set(this.#context.self, this.problem());
     for (const [peer, { report }] of this.#peers)
-      if (report !== null && this.#core.inContactWith(peer)) problems.set(peer, report.problem);
+      if (report !== null && this.#context.core.inContactWith(peer)) problems.set(peer, report.problem);
     return problems;
   }
 
@@ -121,15 +105,15 @@ export class MemberHealth {
     if (message.type !== "paxos") return true;
     const { type } = message.message;
     if (type !== "accept" && type !== "chosenEntries") return true;
-    return !this.#diskStalled && this.#deps.stats().waitingBytes < MAX_UNSYNCED_BYTES;
+    return !this.#context.diskStalled && this.#context.parts.storage.stats().waitingBytes < MAX_UNSYNCED_BYTES;
   }
 
   linkUp(peer: MemberId): void {
     this.#peers.set(peer, { report: null, missedReports: 0 });
     // The peer may have missed a lot. Its first report will tell.
-    this.#core.step({ type: "health", member: peer, works: true, behind: true });
+    this.#context.core.step({ type: "health", member: peer, works: true, behind: true });
     this.#report("ifChanged");
-    if (this.#told !== null) this.#deps.send(peer, { type: "health", ...this.#told, hears: true });
+    if (this.#told !== null) this.#context.peers.send(peer, { type: "health", ...this.#told, hears: true });
   }
 
   linkDown(peer: MemberId): void {
@@ -139,7 +123,7 @@ export class MemberHealth {
   peerReported(peer: MemberId, report: HealthReport): void {
     if (!this.#peers.has(peer)) return;
     this.#peers.set(peer, { report, missedReports: 0 });
-    this.#core.step({ type: "health", member: peer, works: works(report.problem), behind: report.behind });
+    this.#context.core.step({ type: "health", member: peer, works: works(report.problem), behind: report.behind });
   }
 
   leaderChanged(): void {
@@ -149,30 +133,31 @@ export class MemberHealth {
   /** Call this after each turn. `eventful`: the core emitted events, so the role or the leader may have changed. */
   turnEnded(eventful: boolean): void {
     const wasKnown = this.#lag.isKnown;
-    if (this.#core.leader !== null)
-      this.#lag.update(this.#deps.appliedSlot(), this.#core.knownChosenThrough, this.#deps.nowMs());
+    if (this.#context.core.leader !== null)
+      this.#lag.update(this.#context.applier.slot, this.#context.core.knownChosenThrough, this.#context.awake.awakeMs);
     if (eventful || wasKnown !== this.#lag.isKnown) this.#report("ifChanged");
   }
 
   /** A record became durable. */
   diskResponded(): void {
-    if (this.#diskStalled) this.#setDiskStalled(false);
+    if (this.#context.diskStalled) this.#setDiskStalled(false);
   }
 
   /** Call this about once a second. */
   tick(): void {
-    const { role, inContact, diskWaitMs } = this.#core.status();
-    if (!this.#diskStalled && role !== "fenced" && diskWaitMs >= this.#patienceMs) this.#setDiskStalled(true);
+    const { role, inContact, diskWaitMs } = this.#context.core.status();
+    if (!this.#context.diskStalled && role !== "fenced" && diskWaitMs >= this.#patienceMs) this.#setDiskStalled(true);
     // A full disk keeps its reserve for promises and deletes. A member without a leader may be on a restored volume.
     // Probes would raise the number of records by which its peers notice that (rule 13, lost disk, new member).
-    if (inContact && !this.#deps.stats().full) this.#core.step({ type: "probeDisk" });
+    if (inContact && !this.#context.parts.storage.stats().full) this.#context.core.step({ type: "probeDisk" });
     for (const peer of this.#peers.values()) peer.missedReports += 1;
     this.#report("always");
   }
 
   #setDiskStalled(stalled: boolean): void {
-    this.#diskStalled = stalled;
-    this.#deps.diskStalled(stalled);
+    this.#context.diskStalled = stalled;
+    this.#context.parts.observer.diskStalled?.(stalled);
+    if (stalled) this.#reads.stop(new SynodError("SYNOD_ERR_DISK_STALLED"));
     this.#report("ifChanged");
   }
 
@@ -181,8 +166,18 @@ export class MemberHealth {
     const behind = this.#isBehind;
     if (when === "ifChanged" && this.#told?.problem === problem && this.#told.behind === behind) return;
     this.#told = { problem, behind };
-    this.#core.step({ type: "health", member: this.#self, works: works(problem), behind });
+    this.#context.core.step({ type: "health", member: this.#context.self, works: works(problem), behind });
     for (const [peer, { missedReports }] of this.#peers)
-      this.#deps.send(peer, { type: "health", problem, behind, hears: missedReports <= MISSED_REPORTS });
+      this.#context.peers.send(peer, { type: "health", problem, behind, hears: missedReports <= MISSED_REPORTS });
   }
+}
+
+/** A problem that other components have found. */
+function ownProblem({ stopped, fence, applier, left, replaying, disputed }: Context): Problem | null {
+  if (stopped) return "stopping";
+  if (fence !== null) return "fenced";
+  if (applier.paused) return "diverged";
+  if (left) return "removed";
+  if (applier.replacing || replaying) return "loading";
+  return disputed ? "disputed" : null;
 }

@@ -1,12 +1,11 @@
 import type { Configuration } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
-import type { Input } from "../../paxos/interface.ts";
 import type { Message } from "../../paxos/messages.ts";
 import { TransferBackOff } from "../../paxos/transfer-back-off.ts";
-import type { StorageStats } from "../../storage/interface.ts";
 import { bringsGrowth, DiskSpace } from "./disk-space.ts";
-import type { PeerMessage } from "../peers/peer-messages.ts";
 import { WAITS } from "../waits.ts";
+import type { Context } from "../context.ts";
+import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
 
 /** How often a member with a full disk takes a snapshot, if it has applied anything since the last one. */
 const FREE_SPACE_MS = 10_000;
@@ -15,20 +14,6 @@ const FREE_SPACE_MS = 10_000;
  * bytes to make a snapshot due, and without one no segment is deleted.
  */
 const FREE_PROBES_MS = 6 * 3_600_000;
-
-export interface SpaceGuardDeps {
-  nowMs(): number;
-  /** How long a leader with a full disk waits for a voter to take over before it asks another. */
-  handOverMs(): number;
-  configuration(): Configuration;
-  leads(): boolean;
-  stats(): Pick<StorageStats, "records" | "full" | "scarce">;
-  /** The members that this one has a link to. */
-  peers(): Iterable<MemberId>;
-  send(to: MemberId, message: PeerMessage): void;
-  step(input: Input): void;
-  requestSnapshot(): void;
-}
 
 /**
  * Handles full disks, this member's own and those of others (rule 15, full disk):
@@ -39,7 +24,8 @@ export interface SpaceGuardDeps {
  * - takes snapshots, because they free log space
  */
 export class SpaceGuard {
-  readonly #deps: SpaceGuardDeps;
+  readonly #context: Context;
+  readonly #snapshots: MemberSnapshots;
   readonly #space: DiskSpace;
   readonly #backOff = new TransferBackOff(WAITS.handOver.leastMs);
   #handedOverAtMs = -Infinity;
@@ -47,10 +33,11 @@ export class SpaceGuard {
   /** The last decision passed to the core. */
   #refusesGrowth = false;
 
-  constructor(self: MemberId, deps: SpaceGuardDeps) {
-    this.#deps = deps;
-    this.#space = new DiskSpace(self);
-    this.#freedSpaceAtMs = deps.nowMs() - FREE_SPACE_MS;
+  constructor(context: Context, snapshots: MemberSnapshots) {
+    this.#context = context;
+    this.#snapshots = snapshots;
+    this.#space = new DiskSpace(context.self);
+    this.#freedSpaceAtMs = context.clock.nowMs() - FREE_SPACE_MS;
   }
 
   /** Whether this member's own disk is full. */
@@ -66,13 +53,13 @@ export class SpaceGuard {
   /** This member's disk became full except for its reserve, or has free space again. */
   ownDiskChanged(full: boolean): void {
     this.#space.setOwn(full);
-    this.report(this.#deps.peers());
+    this.report(this.#context.peers.all());
     this.#update();
   }
 
   peerReported(peer: MemberId, full: boolean): void {
     this.#space.set(peer, full);
-    this.#deps.step({ type: "peerDisk", peer, full });
+    this.#context.core.step({ type: "peerDisk", peer, full });
     this.#update();
   }
 
@@ -83,47 +70,47 @@ export class SpaceGuard {
   }
 
   report(peers: Iterable<MemberId>): void {
-    const { records, full } = this.#deps.stats();
-    for (const peer of peers) this.#deps.send(peer, { type: "disk", records, full });
+    const { records, full } = this.#context.parts.storage.stats();
+    for (const peer of peers) this.#context.peers.send(peer, { type: "disk", records, full });
   }
 
   /** Whether to process a message. A rejected message is dropped as if it had been lost. */
   mayTake(message: Message): boolean {
-    if (message.type === "transferLeadership") return this.#space.mayLead(this.#deps.configuration());
-    return !this.#space.full || !this.#deps.stats().scarce || !bringsGrowth(message);
+    if (message.type === "transferLeadership") return this.#space.mayLead(this.#context.core.configuration);
+    return !this.#space.full || !this.#context.parts.storage.stats().scarce || !bringsGrowth(message);
   }
 
   #update(): void {
-    const configuration = this.#deps.configuration();
+    const configuration = this.#context.core.configuration;
     const refuses = this.#space.refusesGrowth(configuration);
-    if (refuses !== this.#refusesGrowth) this.#deps.step({ type: refuses ? "diskFull" : "diskFree" });
+    if (refuses !== this.#refusesGrowth) this.#context.core.step({ type: refuses ? "diskFull" : "diskFree" });
     this.#refusesGrowth = refuses;
-    if (refuses && this.#deps.leads()) this.#handOver(configuration);
+    if (refuses && this.#context.core.leads) this.#handOver(configuration);
   }
 
   /** Offers leadership to the next suitable voter. A voter is skipped for longer after each failed offer. */
   #handOver(configuration: Configuration): void {
-    const nowMs = this.#deps.nowMs();
-    if (nowMs - this.#handedOverAtMs < this.#deps.handOverMs()) return;
+    const nowMs = this.#context.clock.nowMs();
+    if (nowMs - this.#handedOverAtMs < this.#context.waitMs("handOver")) return;
     const successor = this.#space.successor(configuration, (voter) => this.#backOff.canAsk(voter, nowMs));
     if (successor === null) return;
     this.#handedOverAtMs = nowMs;
     this.#backOff.recordAttempt(successor, nowMs);
-    this.#deps.step({ type: "transferLeadership", target: successor });
+    this.#context.core.step({ type: "transferLeadership", target: successor });
   }
 
   /** Called about once a second. */
   tick(): void {
-    this.report(this.#deps.peers());
+    this.report(this.#context.peers.all());
     this.#update();
     this.#freeSpace();
   }
 
   /** Takes a snapshot, so that old log segments can be deleted. That may free enough space. */
   #freeSpace(): void {
-    const nowMs = this.#deps.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     if (nowMs - this.#freedSpaceAtMs < (this.#space.full ? FREE_SPACE_MS : FREE_PROBES_MS)) return;
     this.#freedSpaceAtMs = nowMs;
-    this.#deps.requestSnapshot();
+    this.#snapshots.request();
   }
 }

@@ -2,12 +2,35 @@ import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { readConfiguration, readMemberId, readSlot, writeConfiguration, writeMemberId } from "../../paxos/encoding.ts";
-import type { MemberId } from "../../paxos/ids.ts";
+import type { MemberId, Slot } from "../../paxos/ids.ts";
 import type { MemberProgress } from "../../paxos/leader.ts";
 import type { ConfigurationChange } from "../../paxos/configuration-change.ts";
 import { type Problem, readProblem, writeProblem } from "../health/verdict.ts";
 import { readError, writeError } from "../peers/error-codec.ts";
-import type { MemberAnswer, MemberRequest, MembersView } from "./member-requests.ts";
+import type { Configuration } from "../../paxos/configuration.ts";
+import type { ChangeRequest } from "../../paxos/interface.ts";
+
+/** Requests that only the leader can answer. */
+export type MemberRequest =
+  /** Changes the configuration. Answered when the change is done (rule 16a, change done). */
+  | ({ readonly type: "change" } & Omit<ChangeRequest, "changeId">)
+  /** Hands leadership to `target`. Answered when the transfer has begun. */
+  | { readonly type: "transfer"; readonly target: MemberId }
+  /** Lists the members and how far behind each one is. */
+  | { readonly type: "members" };
+
+export interface MembersView {
+  readonly configuration: Configuration;
+  readonly configurationSlot: Slot;
+  /** Whether the last configuration change is done; null if the response does not come from the leader. */
+  readonly done: boolean | null;
+  readonly chosenThrough: Slot;
+  readonly progress: readonly MemberProgress[];
+  /** The gravest problem of each member that the leader is in contact with; null for one that is ready. */
+  readonly problems: ReadonlyMap<MemberId, Problem | null>;
+}
+
+export type MemberAnswer = MembersView | SynodError;
 
 const MEMBERS = 0;
 const TRANSFER = 1;

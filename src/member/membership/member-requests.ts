@@ -1,48 +1,11 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
-import type { Configuration } from "../../paxos/configuration.ts";
-import type { MemberId, Slot } from "../../paxos/ids.ts";
-import type { ChangeFailure, ChangeOutcome, ChangeRequest } from "../../paxos/interface.ts";
-import type { MemberProgress } from "../../paxos/leader.ts";
-import type { Problem } from "../health/verdict.ts";
-
-/** Requests that only the leader can answer. */
-export type MemberRequest =
-  /** Changes the configuration. Answered when the change is done (rule 16a, change done). */
-  | ({ readonly type: "change" } & Omit<ChangeRequest, "changeId">)
-  /** Hands leadership to `target`. Answered when the transfer has begun. */
-  | { readonly type: "transfer"; readonly target: MemberId }
-  /** Lists the members and how far behind each one is. */
-  | { readonly type: "members" };
-
-export interface MembersView {
-  readonly configuration: Configuration;
-  readonly configurationSlot: Slot;
-  /** Whether the last configuration change is done; null if the response does not come from the leader. */
-  readonly done: boolean | null;
-  readonly chosenThrough: Slot;
-  readonly progress: readonly MemberProgress[];
-  /** The gravest problem of each member that the leader is in contact with; null for one that is ready. */
-  readonly problems: ReadonlyMap<MemberId, Problem | null>;
-}
-
-export type MemberAnswer = MembersView | SynodError;
-
-/** The parts of the member that `MemberRequests` uses. */
-export interface MemberRequestDeps {
-  nowMs(): number;
-  waitMs(wait: "change" | "askAgain"): number;
-  leads(): boolean;
-  /** Whether this member was removed. The leader no longer talks to it, and it will not learn of a new leader. */
-  left(): boolean;
-  /** The leader, if it is known and linked. */
-  linkedLeader(): MemberId | null;
-  /** Returns false if the request was not sent. */
-  ask(leader: MemberId, id: number, request: MemberRequest): boolean;
-  change(request: ChangeRequest): void;
-  transfer(target: MemberId): SynodError | null;
-  view(): MembersView;
-}
+import { isVoter } from "../../paxos/configuration.ts";
+import type { MemberId } from "../../paxos/ids.ts";
+import type { ChangeFailure, ChangeOutcome } from "../../paxos/interface.ts";
+import type { Context } from "../context.ts";
+import type { MemberHealth } from "../health/member-health.ts";
+import type { MemberRequest, MembersView, MemberAnswer } from "./member-request-codec.ts";
 
 /** The maximum number of open requests, counted separately for clients and for peers. */
 const MAX_REQUESTS = 64;
@@ -72,7 +35,8 @@ interface Open {
  * changes until their deadline.
  */
 export class MemberRequests {
-  readonly #deps: MemberRequestDeps;
+  readonly #context: Context;
+  readonly #health: MemberHealth;
   readonly #open = new Map<number, Open>();
   /** The callbacks of changes that this member passed to its core, by change id. */
   readonly #changes = new Map<number, (answer: MemberAnswer) => void>();
@@ -80,9 +44,10 @@ export class MemberRequests {
   readonly #fromPeers = new Set<string>();
   #nextId: number;
 
-  constructor(deps: MemberRequestDeps, firstId: number) {
-    this.#deps = deps;
-    this.#nextId = firstId;
+  constructor(context: Context, health: MemberHealth) {
+    this.#context = context;
+    this.#health = health;
+    this.#nextId = context.parts.nonceSeed;
   }
 
   get held(): number {
@@ -91,7 +56,7 @@ export class MemberRequests {
 
   submit(request: MemberRequest, done: (answer: MemberAnswer) => void): void {
     if (this.#open.size >= MAX_REQUESTS) return done(new SynodError("SYNOD_ERR_BUSY"));
-    const nowMs = this.#deps.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     this.#open.set(this.#nextId++, {
       request,
       done,
@@ -106,9 +71,9 @@ export class MemberRequests {
 
   /** Starts attempts that are due, and fails requests whose deadline has passed. */
   tick(): void {
-    const nowMs = this.#deps.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     for (const [id, open] of this.#open) {
-      const timeoutMs = open.request.type === "members" ? VIEW_TIMEOUT_MS : this.#deps.waitMs("change");
+      const timeoutMs = open.request.type === "members" ? VIEW_TIMEOUT_MS : this.#context.waitMs("change");
       if (nowMs - open.acceptedAtMs >= timeoutMs) this.#finish(id, unanswered(open, "SYNOD_ERR_NO_LEADER", TIMED_OUT));
       else if (nowMs >= open.attemptAtMs && !this.#awaitsAnswer(open, nowMs)) this.#attempt(id, open, nowMs);
     }
@@ -116,21 +81,22 @@ export class MemberRequests {
 
   /** Whether the leader that was asked may just be slow, and no other one is known. */
   #awaitsAnswer({ asked, askedAtMs }: Open, nowMs: number): boolean {
-    if (asked === null || this.#deps.leads() || (this.#deps.linkedLeader() ?? asked) !== asked) return false;
-    return nowMs - askedAtMs < this.#deps.waitMs("askAgain");
+    if (asked === null || this.#context.core.leads || (this.#context.linkedLeader ?? asked) !== asked) return false;
+    return nowMs - askedAtMs < this.#context.waitMs("askAgain");
   }
 
   #attempt(id: number, open: Open, nowMs: number): void {
     open.attemptAtMs = nowMs + RETRY_MS;
     open.asked = null;
-    if (this.#deps.leads()) {
+    if (this.#context.core.leads) {
       open.attemptAtMs = Infinity;
       open.attempted = true;
       return this.#serve(open.request, (answer) => this.#answered(id, answer));
     }
-    const leader = this.#deps.linkedLeader();
-    if (leader === null && this.#deps.left()) return this.#finish(id, unanswered(open, "SYNOD_ERR_LEFT", CUT_OFF));
-    if (leader === null || !this.#deps.ask(leader, id, open.request)) return;
+    const leader = this.#context.linkedLeader;
+    if (leader === null && this.#context.left) return this.#finish(id, unanswered(open, "SYNOD_ERR_LEFT", CUT_OFF));
+    if (leader === null || !this.#context.peers.send(leader, { type: "memberRequest", id, request: open.request }))
+      return;
     open.attempted = true;
     open.asked = leader;
     open.askedAtMs = nowMs;
@@ -150,20 +116,40 @@ export class MemberRequests {
   }
 
   #serve(request: MemberRequest, done: (answer: MemberAnswer) => void): void {
-    if (!this.#deps.leads()) return done(new SynodError("SYNOD_ERR_NO_LEADER"));
-    if (request.type === "members") return done(this.#deps.view());
-    if (request.type === "transfer") return done(this.#deps.transfer(request.target) ?? this.#deps.view());
+    if (!this.#context.core.leads) return done(new SynodError("SYNOD_ERR_NO_LEADER"));
+    if (request.type === "members") return done(this.view());
+    if (request.type === "transfer") return done(this.#transfer(request.target) ?? this.view());
     const changeId = this.#nextId++;
     this.#changes.set(changeId, done);
     const { change, plannedFrom, force } = request;
-    this.#deps.change({ changeId, change, plannedFrom, force });
+    this.#context.step({ type: "changeConfiguration", request: { changeId, change, plannedFrom, force } });
+  }
+
+  /** This member's view of the membership. Only the leader knows how far behind each one is. */
+  view(): MembersView {
+    const { core } = this.#context;
+    const { configuration, configurationSlot, configurationDone: done, chosenThrough } = core.status();
+    const progress = core.memberProgress();
+    return { configuration, configurationSlot, done, chosenThrough, progress, problems: this.#health.problems() };
+  }
+
+  /** Proposals wait during a transfer, so a target that cannot take over is refused at once. */
+  #transfer(target: MemberId): SynodError | null {
+    const { self, core } = this.#context;
+    if (!isVoter(core.configuration, target))
+      return new SynodError("SYNOD_ERR_NO_SUCH_MEMBER", "Only a voter can lead. GET /v1/members lists the voters.");
+    if (target === self) return null;
+    if (!core.inContactWith(target) || !this.#health.peerWorks(target))
+      return new SynodError("SYNOD_ERR_NO_SUCCESSOR", CANNOT_LEAD);
+    this.#context.step({ type: "transferLeadership", target, stopping: false });
+    return null;
   }
 
   /** The core reports the outcome of a change that this member proposed. */
   changed(outcome: ChangeOutcome): void {
     const done = this.#changes.get(outcome.changeId);
     this.#changes.delete(outcome.changeId);
-    done?.(outcome.ok ? this.#deps.view() : new SynodError(FAILURE_CODES[outcome.failure]));
+    done?.(outcome.ok ? this.view() : new SynodError(FAILURE_CODES[outcome.failure]));
   }
 
   /** Handles the leader's response to a request. */
@@ -182,7 +168,7 @@ export class MemberRequests {
 
   #retrySoon(open: Open): void {
     open.asked = null;
-    open.attemptAtMs = this.#deps.nowMs() + RETRY_MS;
+    open.attemptAtMs = this.#context.clock.nowMs() + RETRY_MS;
   }
 
   #finish(id: number, answer: MemberAnswer): void {
@@ -204,6 +190,8 @@ export class MemberRequests {
   }
 }
 
+const CANNOT_LEAD =
+  "That member does not respond or does not work, so it cannot lead. Nothing was changed. Restart or reconnect it, or replace it if it is fenced.";
 const TIMED_OUT =
   "The change was not completed in time, but may still take effect. Retry: the same change is never made twice.";
 /** The change may be the one that removed this member. */

@@ -1,29 +1,8 @@
-/** The parts of the state that `HistoryKeeper` uses. */
-export interface HistoryView {
-  readonly revision: number;
-  readonly compactRevision: number;
-  /** `history` is the memory that history uses, in bytes. */
-  readonly bytes: { readonly history: number };
-}
-
-export interface HistoryKeeperDeps {
-  nowMs(): number;
-  history(): HistoryView;
-  /** Whether this member leads and all members understand compaction. */
-  mayCompact(): boolean;
-  /** Whether the last compaction is still freeing memory. */
-  isFreeing(): boolean;
-  /** Whether some member is close to its quota, so that history must be compacted to make room. */
-  isTight(): boolean;
-  /** Proposes a compaction. `done` is called once it is applied or has failed. */
-  compact(revision: number, done: () => void): void;
-}
-
-export interface HistoryLimits {
-  /** How long history is kept, in milliseconds. */
-  readonly keepMs: number;
-  readonly maxBytes: number;
-}
+import type { Context } from "../context.ts";
+import type { StateMachine } from "../../state/state-machine.ts";
+import { NO_RETRY } from "../../state/commands.ts";
+import type { WriteRouter } from "../writes/write-router.ts";
+import type { MemoryGuard } from "./memory-guard.ts";
 
 /**
  * Ten minutes. Watchers reconnect within seconds. Every five minutes, the Kubernetes API server compacts history older
@@ -41,48 +20,51 @@ const NOTES = 10;
  * history is treated as new.
  */
 export class HistoryKeeper {
-  readonly #deps: HistoryKeeperDeps;
-  readonly #limits: HistoryLimits;
+  readonly #context: Context;
+  readonly #writes: WriteRouter;
+  readonly #memory: MemoryGuard;
+  readonly #keepMs: number;
   /** Revision samples, oldest first. */
   readonly #notes: { readonly atMs: number; readonly revision: number }[] = [];
   #compacting = false;
 
-  constructor(deps: HistoryKeeperDeps, limits: HistoryLimits) {
-    this.#deps = deps;
-    this.#limits = limits;
+  constructor(context: Context, writes: WriteRouter, memory: MemoryGuard) {
+    this.#context = context;
+    this.#writes = writes;
+    this.#memory = memory;
+    this.#keepMs = context.parts.keepHistoryMs ?? DEFAULT_KEEP_HISTORY_MS;
   }
 
   /** Call this often: the shorter the interval, the sooner memory is freed. */
   tick(): void {
-    const history = this.#deps.history();
+    const history = this.#context.state;
     this.#note(history.revision);
-    if (this.#compacting || !this.#deps.mayCompact()) return;
+    if (this.#compacting || !this.#context.mayPropose) return;
     const revision = Math.max(this.#expired(), this.#surplus(history));
     if (revision <= history.compactRevision) return;
     this.#compacting = true;
-    this.#deps.compact(revision, () => (this.#compacting = false));
+    this.#writes.submitOwn({ type: "compact", revision, retry: NO_RETRY }, () => (this.#compacting = false));
   }
 
   #note(revision: number): void {
-    const nowMs = this.#deps.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     const last = this.#notes.at(-1);
-    if (last === undefined || nowMs - last.atMs >= this.#limits.keepMs / NOTES)
-      this.#notes.push({ atMs: nowMs, revision });
+    if (last === undefined || nowMs - last.atMs >= this.#keepMs / NOTES) this.#notes.push({ atMs: nowMs, revision });
     // Keep only the newest of the samples that are past the retention period.
-    while (this.#notes[1] !== undefined && nowMs - this.#notes[1].atMs >= this.#limits.keepMs) this.#notes.shift();
+    while (this.#notes[1] !== undefined && nowMs - this.#notes[1].atMs >= this.#keepMs) this.#notes.shift();
   }
 
   /** History before the returned revision has expired. Returns 0 if nothing has. */
   #expired(): number {
     const [oldest] = this.#notes;
-    const expired = oldest !== undefined && this.#deps.nowMs() - oldest.atMs >= this.#limits.keepMs;
+    const expired = oldest !== undefined && this.#context.clock.nowMs() - oldest.atMs >= this.#keepMs;
     return expired ? oldest.revision : 0;
   }
 
   /** The revision to compact to so that history fits its memory budget; 0 if it already fits. */
-  #surplus({ revision, compactRevision, bytes }: HistoryView): number {
-    if (bytes.history === 0 || this.#deps.isFreeing()) return 0;
-    if (this.#deps.isTight()) return revision;
-    return bytes.history < this.#limits.maxBytes ? 0 : Math.ceil((compactRevision + revision) / 2);
+  #surplus({ revision, compactRevision, bytes }: StateMachine): number {
+    if (bytes.history === 0 || this.#context.applier.freeing) return 0;
+    if (this.#memory.tight) return revision;
+    return bytes.history < this.#context.plan.historyBytes ? 0 : Math.ceil((compactRevision + revision) / 2);
   }
 }

@@ -1,24 +1,12 @@
-import { allMembers, type Configuration } from "../../paxos/configuration.ts";
+import { allMembers } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { StateBytes } from "../../state/all-tables.ts";
-import type { PeerMessage } from "../peers/peer-messages.ts";
+import type { Context } from "../context.ts";
 
 /** The memory that a member's state uses, and its quota, in bytes. */
 export interface MemoryUse {
   readonly usedBytes: number;
   readonly quotaBytes: number;
-}
-
-export interface MemoryGuardDeps {
-  configuration(): Configuration;
-  leads(): boolean;
-  /** The memory used by this member's state. */
-  stateBytes(): StateBytes;
-  /** The linked members that understand the `memory` message. */
-  peers(): Iterable<MemberId>;
-  send(to: MemberId, message: PeerMessage): void;
-  /** Called on the leader when it starts or stops refusing commands that grow the state. */
-  changed(full: boolean): void;
 }
 
 /** Once this share of a quota is in use, history is compacted to make room. */
@@ -37,20 +25,20 @@ const MAX_OVERSHOOT = 1.4;
  */
 export class MemoryGuard {
   readonly #quotaBytes: number;
-  readonly #deps: MemoryGuardDeps;
+  readonly #context: Context;
   /** The quotas of the other members, in bytes. */
   readonly #quotas = new Map<MemberId, number>();
-  /** The last value passed to `changed`. */
+  /** The last value that the observer heard. */
   #wasFull = false;
 
-  constructor(quotaBytes: number, deps: MemoryGuardDeps) {
-    this.#quotaBytes = quotaBytes;
-    this.#deps = deps;
+  constructor(context: Context) {
+    this.#context = context;
+    this.#quotaBytes = context.plan.quotaBytes;
   }
 
   /** This member's own memory usage and quota. */
   get own(): MemoryUse {
-    return { usedBytes: usedBytes(this.#deps.stateBytes()), quotaBytes: this.#quotaBytes };
+    return { usedBytes: usedBytes(this.#context.state.bytes), quotaBytes: this.#quotaBytes };
   }
 
   /** Whether the state has reached any member's quota, as far as this member knows. */
@@ -73,16 +61,16 @@ export class MemoryGuard {
 
   /** Called about once a second. */
   tick(): void {
-    this.report(this.#deps.peers());
-    const members = new Set(allMembers(this.#deps.configuration()).map(({ id }) => id));
+    this.report(this.#context.peers.all());
+    const members = new Set(allMembers(this.#context.core.configuration).map(({ id }) => id));
     for (const peer of this.#quotas.keys()) if (!members.has(peer)) this.#quotas.delete(peer);
-    const full = this.#deps.leads() && this.full;
-    if (full !== this.#wasFull) this.#deps.changed(full);
+    const full = this.#context.core.leads && this.full;
+    if (full !== this.#wasFull) this.#context.parts.observer.memorySpace?.(full);
     this.#wasFull = full;
   }
 
   report(peers: Iterable<MemberId>): void {
-    for (const peer of peers) this.#deps.send(peer, { type: "memory", quotaBytes: this.#quotaBytes });
+    for (const peer of peers) this.#context.peers.send(peer, { type: "memory", quotaBytes: this.#quotaBytes });
   }
 }
 

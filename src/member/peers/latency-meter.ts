@@ -1,6 +1,5 @@
 import type { MemberId } from "../../paxos/ids.ts";
-import type { Latency } from "../../paxos/interface.ts";
-import type { PeerMessage } from "./peer-messages.ts";
+import type { Context } from "../context.ts";
 
 /** A peak is taken over this many samples, about one a second. So a slow spell is forgotten within seconds. */
 const WINDOW = 8;
@@ -8,12 +7,6 @@ const WINDOW = 8;
 const SYNC_PERIOD_MS = 1_000;
 /** A ping without a pong counts as lost after this time. No cluster works with such a round trip. */
 const PING_LOST_MS = 5_000;
-
-export interface LatencyMeterDeps {
-  nowMs(): number;
-  send(to: MemberId, message: PeerMessage): void;
-  measured(member: MemberId, latency: Latency): void;
-}
 
 interface Link {
   /** When the unanswered ping was sent; null if there is none. */
@@ -27,8 +20,7 @@ interface Link {
  * A ping travels like a heartbeat, so its round trip includes the wait in a full link and for a busy peer.
  */
 export class LatencyMeter {
-  readonly #self: MemberId;
-  readonly #deps: LatencyMeterDeps;
+  readonly #context: Context;
   readonly #links = new Map<MemberId, Link>();
   readonly #syncsMs: number[] = [];
   #periodStartMs = -Infinity;
@@ -37,9 +29,8 @@ export class LatencyMeter {
   /** When the sync that is under way began; null if all records are durable. */
   #syncingSinceMs: number | null = null;
 
-  constructor(self: MemberId, deps: LatencyMeterDeps) {
-    this.#self = self;
-    this.#deps = deps;
+  constructor(context: Context) {
+    this.#context = context;
   }
 
   linkUp(peer: MemberId): void {
@@ -55,38 +46,40 @@ export class LatencyMeter {
   /** Call this once a second. */
   tick(): void {
     for (const [peer, link] of this.#links)
-      if (link.pingedAtMs === null || this.#deps.nowMs() - link.pingedAtMs >= PING_LOST_MS) this.#ping(peer, link);
+      if (link.pingedAtMs === null || this.#context.clock.nowMs() - link.pingedAtMs >= PING_LOST_MS)
+        this.#ping(peer, link);
   }
 
   #ping(peer: MemberId, link: Link): void {
-    link.pingedAtMs = this.#deps.nowMs();
-    this.#deps.send(peer, { type: "ping", id: idOf(link.pingedAtMs) });
+    link.pingedAtMs = this.#context.clock.nowMs();
+    this.#context.peers.send(peer, { type: "ping", id: idOf(link.pingedAtMs) });
   }
 
   handlePing(from: MemberId, id: number): void {
-    this.#deps.send(from, { type: "pong", id, syncMicroseconds: Math.round(this.#syncMs * 1_000) });
+    this.#context.peers.send(from, { type: "pong", id, syncMicroseconds: Math.round(this.#syncMs * 1_000) });
   }
 
   handlePong(from: MemberId, id: number, syncMicroseconds: number): void {
     const link = this.#links.get(from);
     if (link === undefined || link.pingedAtMs === null || idOf(link.pingedAtMs) !== id) return;
-    addSample(link.roundTripsMs, toMicrosecond(this.#deps.nowMs() - link.pingedAtMs));
+    addSample(link.roundTripsMs, toMicrosecond(this.#context.clock.nowMs() - link.pingedAtMs));
     link.pingedAtMs = null;
     // One slow sample is ignored. A peer that was paused once must not slow down the next failover.
     const [slowestMs = 0, roundTripMs = slowestMs] = link.roundTripsMs.toSorted((a, b) => b - a);
-    this.#deps.measured(from, { roundTripMs, syncMs: syncMicroseconds / 1_000 });
+    const latency = { roundTripMs, syncMs: syncMicroseconds / 1_000 };
+    this.#context.core.step({ type: "latency", member: from, latency });
   }
 
   /** Records up to number `record` were handed to the disk. */
   appended(record: number): void {
     this.#appendedThrough = record;
-    this.#syncingSinceMs ??= this.#deps.nowMs();
+    this.#syncingSinceMs ??= this.#context.clock.nowMs();
   }
 
   /** Records up to number `record` are durable. */
   durable(record: number): void {
     if (this.#syncingSinceMs === null) return;
-    const nowMs = this.#deps.nowMs();
+    const nowMs = this.#context.clock.nowMs();
     const tookMs = toMicrosecond(nowMs - this.#syncingSinceMs);
     this.#syncingSinceMs = record < this.#appendedThrough ? nowMs : null;
     if (nowMs - this.#periodStartMs >= SYNC_PERIOD_MS) this.#periodStartMs = nowMs;
@@ -94,7 +87,8 @@ export class LatencyMeter {
     else return;
     addSample(this.#syncsMs, tookMs);
     this.#syncMs = Math.max(...this.#syncsMs);
-    this.#deps.measured(this.#self, { roundTripMs: 0, syncMs: this.#syncMs });
+    const latency = { roundTripMs: 0, syncMs: this.#syncMs };
+    this.#context.core.step({ type: "latency", member: this.#context.self, latency });
   }
 }
 

@@ -42,6 +42,11 @@ export class LinkedPeers {
     return this.#versions.keys();
   }
 
+  /** The bytes that wait on the link to a peer. */
+  queuedBytes(peer: MemberId): number {
+    return this.#links.queuedBytes?.(peer) ?? 0;
+  }
+
   /** Decodes a message. Its byte arrays are views into `bytes`. Throws `DecodeError`. */
   read(from: MemberId, bytes: Uint8Array): PeerMessage {
     return this.#codec.decode(bytes, this.#versionFor(from));

@@ -1,22 +1,16 @@
 import type { LogRead } from "../../paxos/interface.ts";
 import type { ValueBytes } from "../../paxos/messages.ts";
-import type { Storage } from "../../storage/interface.ts";
-
-export interface LogServerDeps {
-  answer(read: LogRead, values: readonly ValueBytes[]): void;
-  failed(error: unknown): void;
-}
+import type { Context } from "../context.ts";
 
 /** Reads entries from the log on disk, for peers that are further behind than the log in memory reaches. */
 export class LogServer {
-  readonly #storage: Pick<Storage, "readValues">;
-  readonly #deps: LogServerDeps;
+  readonly #context: Context;
+  readonly #failed: (error: unknown) => void;
   readonly #running = new Set<string>();
-  #stopped = false;
 
-  constructor(storage: Pick<Storage, "readValues">, deps: LogServerDeps) {
-    this.#storage = storage;
-    this.#deps = deps;
+  constructor(context: Context, failed: (error: unknown) => void) {
+    this.#context = context;
+    this.#failed = failed;
   }
 
   /**
@@ -30,16 +24,16 @@ export class LogServer {
     this.#running.add(key);
     const end = (report: () => void): void => {
       this.#running.delete(key);
-      if (!this.#stopped) report();
+      if (!this.#context.stopped) report();
     };
-    void this.#storage.readValues(request.fromSlot, throughSlot, maxBytes).then(
-      (values) => end(() => this.#deps.answer(read, values)),
-      (error: unknown) => end(() => this.#deps.failed(error)),
+    void this.#context.parts.storage.readValues(request.fromSlot, throughSlot, maxBytes).then(
+      (values) => end(() => this.#answer(read, values)),
+      (error: unknown) => end(() => this.#failed(error)),
     );
   }
 
-  /** Discards the results of running reads. */
-  stop(): void {
-    this.#stopped = true;
+  #answer(read: LogRead, values: readonly ValueBytes[]): void {
+    this.#context.parts.observer.logRead?.(values.reduce((sum, value) => sum + value.length, 0));
+    this.#context.step({ type: "logRead", read, values });
   }
 }

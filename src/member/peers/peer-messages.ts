@@ -12,8 +12,9 @@ import {
   readMemberRequest,
   writeMemberAnswer,
   writeMemberRequest,
+  type MemberRequest,
+  type MemberAnswer,
 } from "../membership/member-request-codec.ts";
-import type { MemberAnswer, MemberRequest } from "../membership/member-requests.ts";
 import { type HealthReport, readProblem, writeProblem } from "../health/verdict.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
 import { readResult, writeResult, type Result } from "../../state/results.ts";
@@ -191,9 +192,9 @@ export function decodePeerMessage(bytes: Uint8Array): PeerMessage {
 function readNodeMessage(reader: ByteReader, kind: number): PeerMessage {
   switch (kind) {
     case FORWARD:
-      return { type: "forward", id: reader.u53(), commands: readList(reader, 4, () => reader.bytes()) };
+      return { type: "forward", id: reader.u53(), commands: reader.list(4, () => reader.bytes()) };
     case FORWARDED:
-      return { type: "forwarded", id: reader.u53(), answers: readList(reader, 6, () => readAnswer(reader)) };
+      return { type: "forwarded", id: reader.u53(), answers: reader.list(6, () => readAnswer(reader)) };
     case SNAPSHOT_REQUEST:
       return {
         type: "snapshotRequest",
@@ -235,13 +236,6 @@ function readNodeMessage(reader: ByteReader, kind: number): PeerMessage {
     default:
       throw new DecodeError(`unknown peer message ${kind}`);
   }
-}
-
-function readList<T>(reader: ByteReader, minimumBytes: number, readOne: () => T): T[] {
-  const items: T[] = [];
-  const count = reader.count(minimumBytes);
-  for (let index = 0; index < count; index++) items.push(readOne());
-  return items;
 }
 
 function writeOutcome(writer: ByteWriter, outcome: Result | SynodError): void {

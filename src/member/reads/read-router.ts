@@ -1,5 +1,6 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ReadOutcome } from "../../paxos/interface.ts";
+import type { Context } from "../context.ts";
 
 /** Called with null when the state is recent enough to read, or with the reason for refusing the read. */
 export type ReadAnswer = (error: SynodError | null) => void;
@@ -16,18 +17,6 @@ interface Read {
   readonly acceptedAtMs: number;
 }
 
-/** The parts of the member that `ReadRouter` uses. */
-export interface ReadDeps {
-  nowMs(): number;
-  /** The maximum time from accepting a read to answering it. It can change while the read waits. */
-  timeoutMs(): number;
-  /** Whether this member leads or has a link to the leader. */
-  knowsLeader(): boolean;
-  /** Asks the core for the slot that must be applied before the read. */
-  ask(readId: number): void;
-  appliedSlot(): number;
-}
-
 /**
  * Answers each linearizable read exactly once (rule 11, linearizable reads).
  *
@@ -35,7 +24,7 @@ export interface ReadDeps {
  * has applied it. If the leader does not respond, the request goes to the next leader.
  */
 export class ReadRouter {
-  readonly #deps: ReadDeps;
+  readonly #context: Context;
   readonly #limits: ReadLimits;
   #waiting: Read[] = [];
   readonly #asked = new Map<number, Read[]>();
@@ -44,8 +33,8 @@ export class ReadRouter {
   #nextId = 1;
   #held = 0;
 
-  constructor(deps: ReadDeps, limits: ReadLimits = DEFAULT_READ_LIMITS) {
-    this.#deps = deps;
+  constructor(context: Context, limits: ReadLimits = DEFAULT_READ_LIMITS) {
+    this.#context = context;
     this.#limits = limits;
   }
 
@@ -55,20 +44,24 @@ export class ReadRouter {
 
   /** Whether `route` has a request to send. */
   get routable(): boolean {
-    return this.#waiting.length > 0 && this.#deps.knowsLeader();
+    return this.#waiting.length > 0 && this.#knowsLeader;
+  }
+
+  get #knowsLeader(): boolean {
+    return this.#context.core.leads || this.#context.linkedLeader !== null;
   }
 
   submit(answer: ReadAnswer): void {
     if (this.#held >= this.#limits.maxReads) return answer(new SynodError("SYNOD_ERR_BUSY"));
     this.#held += 1;
-    this.#waiting.push({ answer, acceptedAtMs: this.#deps.nowMs() });
+    this.#waiting.push({ answer, acceptedAtMs: this.#context.clock.nowMs() });
   }
 
   /** Holds a read until `slot` is applied, without asking the leader. */
   submitAt(slot: number, answer: ReadAnswer): void {
     if (this.#held >= this.#limits.maxReads) return answer(new SynodError("SYNOD_ERR_BUSY"));
     this.#held += 1;
-    const read = { answer, acceptedAtMs: this.#deps.nowMs() };
+    const read = { answer, acceptedAtMs: this.#context.clock.nowMs() };
     const waiting = this.#confirmed.find((confirmed) => confirmed.slot === slot);
     if (waiting === undefined) this.#confirm(slot, [read]);
     else waiting.reads.push(read);
@@ -76,12 +69,12 @@ export class ReadRouter {
 
   /** Sends the core one request for all reads since the last turn, if there is a leader. */
   route(): void {
-    if (this.#waiting.length === 0 || !this.#deps.knowsLeader()) return;
+    if (this.#waiting.length === 0 || !this.#knowsLeader) return;
     const id = this.#nextId;
     this.#nextId += 1;
     this.#asked.set(id, this.#waiting);
     this.#waiting = [];
-    this.#deps.ask(id);
+    this.#context.core.step({ type: "read", readId: id });
   }
 
   /** Handles the core's response. Reads that it refused wait for the next turn, until their deadline. */
@@ -105,7 +98,7 @@ export class ReadRouter {
   /** Answers the reads whose slot has been applied. Called once per turn, after entries were applied. */
   release(): void {
     if (this.#confirmed.length === 0) return;
-    const applied = this.#deps.appliedSlot();
+    const applied = this.#context.applier.slot;
     let done = 0;
     while (done < this.#confirmed.length && (this.#confirmed[done] as { slot: number }).slot <= applied) done += 1;
     for (const { reads } of this.#confirmed.splice(0, done)) for (const read of reads) this.#answer(read, null);
@@ -119,7 +112,7 @@ export class ReadRouter {
   /** Fails reads whose deadline has passed. Retrying a read is always safe. */
   expire(): void {
     if (this.#held === 0) return;
-    const cutoffMs = this.#deps.nowMs() - this.#deps.timeoutMs();
+    const cutoffMs = this.#context.clock.nowMs() - this.#context.waitMs("request");
     // Fail the expired reads at the end, because `answer` may submit another read.
     const expired: Read[] = [];
     const inTime = (read: Read): boolean => {
@@ -138,7 +131,7 @@ export class ReadRouter {
       return left.length === 0 ? [] : [{ slot, reads: left }];
     });
     for (const read of expired)
-      this.#answer(read, new SynodError(this.#deps.knowsLeader() ? "SYNOD_ERR_TIMEOUT" : "SYNOD_ERR_NO_LEADER"));
+      this.#answer(read, new SynodError(this.#knowsLeader ? "SYNOD_ERR_TIMEOUT" : "SYNOD_ERR_NO_LEADER"));
   }
 
   /** Fails all reads with `error`. */

@@ -4,8 +4,8 @@ import type { Storage } from "../../storage/interface.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
 import { SnapshotFetch } from "./snapshot-fetch.ts";
 import { SNAPSHOT_PART_BYTES, SnapshotServer } from "./snapshot-server.ts";
-import { SnapshotTaker, type SnapshotTakerDeps } from "./snapshot-taker.ts";
-import type { MemberClock } from "../member-parts.ts";
+import { SnapshotTaker } from "./snapshot-taker.ts";
+import type { Context } from "../context.ts";
 
 const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
 /**
@@ -17,32 +17,11 @@ const KEPT_LOGS = 4;
 /** Room on top of that, because the log grows and shrinks by whole segments. */
 const SEGMENTS_BYTES = 128 * 1024 * 1024;
 
-export interface MemberSnapshotsOptions {
-  readonly storage: Storage;
-  readonly clock: MemberClock;
-  readonly snapshotBytes?: number | undefined;
-  readonly snapshotPartBytes?: number | undefined;
-  /** The log grows by at most this much before the next snapshot is due. */
-  readonly maxLogBytes: number;
-}
-
-export interface MemberSnapshotsDeps extends Pick<SnapshotTakerDeps, "freeze" | "taken"> {
-  send(to: MemberId, message: PeerMessage): void;
+export interface MemberSnapshotsDeps {
   /** A fetched snapshot is durable: replace the member's state with it. */
   install(handle: SnapshotHandle): Promise<void>;
-  /** Whether the state is wrong, or older than a snapshot at this slot. */
-  needs(slot: Slot): boolean;
-  /** See `PaxosCore.laggingThrough`. */
-  laggingThrough(): Slot | null;
-  /** The disk keeps the log above this slot from now on. Null: it keeps nothing that a snapshot covers. */
-  kept(above: Slot | null): void;
-  /** See `StateMachine.workSinceSnapshot`. */
-  workSinceSnapshot(): number;
   /** Whether clients are waiting for this member. */
   busy(): boolean;
-  /** Frees the memory of objects that are no longer in use. */
-  collectGarbage(): void;
-  warning(message: string, error: unknown): void;
   /** A snapshot on this member's own disk could not be read. */
   unreadable(error: unknown): void;
 }
@@ -53,7 +32,7 @@ export interface MemberSnapshotsDeps extends Pick<SnapshotTakerDeps, "freeze" | 
  */
 export class MemberSnapshots {
   readonly #storage: Storage;
-  readonly #clock: MemberClock;
+  readonly #context: Context;
   readonly #deps: MemberSnapshotsDeps;
   readonly #taker: SnapshotTaker;
   readonly #server: SnapshotServer;
@@ -62,21 +41,19 @@ export class MemberSnapshots {
   #fetch: SnapshotFetch | null = null;
   #keptAbove: Slot | null = null;
 
-  constructor(options: MemberSnapshotsOptions, deps: MemberSnapshotsDeps) {
-    const { storage, clock, snapshotBytes, snapshotPartBytes, maxLogBytes } = options;
+  constructor(context: Context, deps: MemberSnapshotsDeps) {
+    this.#context = context;
+    const { storage, clock, snapshotBytes, snapshotPartBytes } = context.parts;
+    const maxLogBytes = context.plan.logBytes;
     this.#storage = storage;
-    this.#clock = clock;
     this.#deps = deps;
     this.#partBytes = snapshotPartBytes ?? SNAPSHOT_PART_BYTES;
     this.#everyBytes = Math.min(snapshotBytes ?? DEFAULT_SNAPSHOT_BYTES, maxLogBytes);
-    this.#taker = new SnapshotTaker(this.#takerDeps(), {
-      everyBytes: this.#everyBytes,
-      maxLogBytes,
-    });
+    this.#taker = new SnapshotTaker(context, this.#everyBytes);
     this.#server = new SnapshotServer(storage, {
       partBytes: this.#partBytes,
       nowMs: () => clock.nowMs(),
-      send: (to, message) => deps.send(to, message),
+      send: (to, message) => context.peers.send(to, message),
       requestSnapshot: () => this.request(),
       busy: () => deps.busy(),
       after: (ms, task) => this.#after(ms, task),
@@ -108,13 +85,13 @@ export class MemberSnapshots {
     this.#fetch = new SnapshotFetch(
       {
         partBytes: this.#partBytes,
-        nowMs: () => this.#clock.nowMs(),
-        send: (to, message) => this.#deps.send(to, message),
-        needs: (slot) => this.#deps.needs(slot),
+        nowMs: () => this.#context.clock.nowMs(),
+        send: (to, message) => this.#context.peers.send(to, message),
+        needs: (slot) => this.needs(slot),
         write: (handle, chunks) => this.#storage.writeSnapshot(handle, chunks),
         install: (handle) => this.#deps.install(handle),
-        collectGarbage: () => this.#deps.collectGarbage(),
-        failed: (error) => this.#deps.warning("a snapshot could not be received", error),
+        collectGarbage: () => this.#context.parts.collectGarbage?.(),
+        failed: (error) => this.#context.parts.observer.warning("a snapshot could not be received", error),
       },
       from,
       minSlot,
@@ -144,7 +121,7 @@ export class MemberSnapshots {
     if (above === this.#keptAbove) return;
     this.#keptAbove = above;
     this.#storage.keepLog(above);
-    this.#deps.kept(above);
+    this.#context.core.step({ type: "logKept", above });
   }
 
   /**
@@ -152,7 +129,7 @@ export class MemberSnapshots {
    * keeps it while it has room, so neither snapshots nor writes wait for them.
    */
   get #wantedAbove(): Slot | null {
-    const above = Math.min(this.#server.lowestSlot, this.#deps.laggingThrough() ?? Infinity);
+    const above = Math.min(this.#server.lowestSlot, this.#context.core.laggingThrough ?? Infinity);
     if (above === Infinity) return null;
     const { logBytes, snapshotBytes, full } = this.#storage.stats();
     const fits = !full && logBytes <= KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES;
@@ -170,20 +147,14 @@ export class MemberSnapshots {
     await this.#taker.running;
   }
 
-  #takerDeps(): SnapshotTakerDeps {
-    return {
-      nowMs: () => this.#clock.nowMs(),
-      bytesSinceSnapshot: () => this.#storage.stats().bytesSinceSnapshot + this.#deps.workSinceSnapshot(),
-      snapshotBytes: () => this.#storage.stats().snapshotBytes,
-      freeze: () => this.#deps.freeze(),
-      write: (handle, chunks) => this.#storage.writeSnapshot(handle, chunks),
-      taken: (handle) => this.#deps.taken(handle),
-      failed: (error) => this.#deps.warning("a snapshot could not be taken", error),
-    };
+  /** Even a wrong state never goes back to an earlier slot, because the entries in between have left the queue. */
+  needs(slot: Slot): boolean {
+    const { applier } = this.#context;
+    return applier.paused ? slot >= applier.slot : slot > applier.slot;
   }
 
   #after(ms: number, task: () => void): void {
-    const cancel = this.#clock.every(ms, () => {
+    const cancel = this.#context.clock.every(ms, () => {
       cancel();
       task();
     });

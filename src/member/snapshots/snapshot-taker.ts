@@ -1,44 +1,25 @@
 import type { SnapshotHandle } from "../../paxos/records.ts";
 import type { StateSnapshot } from "../../state/snapshot.ts";
+import type { Context } from "../context.ts";
 
 /** The pause after a failed attempt. On a full disk each attempt costs as much as a success. */
 const RETRY_MS = 2_000;
 
-export interface SnapshotTakerDeps {
-  nowMs(): number;
-  /** Bytes written to the log since the last snapshot. Expensive commands count with the work of replaying them. */
-  bytesSinceSnapshot(): number;
-  /** The size of the newest snapshot; 0 if there is none. */
-  snapshotBytes(): number;
-  /** Freezes the applied state with its header; null if that is not possible now. */
-  freeze(): { readonly handle: SnapshotHandle; readonly snapshot: StateSnapshot } | null;
-  write(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  taken(handle: SnapshotHandle): void;
-  failed(error: unknown): void;
-}
-
-/** How much the log grows between two snapshots, in bytes. */
-export interface SnapshotPace {
-  /** The minimum growth. */
-  readonly everyBytes: number;
-  /** The maximum growth, because a restart loads this part of the log into memory (rule 15a, full memory). */
-  readonly maxLogBytes: number;
-}
-
 /**
  * Takes snapshots, one at a time, so that the log stays bounded (rule 20, verified snapshot). One is due when the log
- * has grown by half the size of the last one, within the bounds of `SnapshotPace`.
+ * has grown by half the size of the last one, and by at least `everyBytes`. A restart loads this part of the log into
+ * memory, so the memory plan bounds it (rule 15a, full memory).
  */
 export class SnapshotTaker {
-  readonly #deps: SnapshotTakerDeps;
-  readonly #pace: SnapshotPace;
+  readonly #context: Context;
+  readonly #everyBytes: number;
   #running: Promise<void> | null = null;
   #requested = false;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
 
-  constructor(deps: SnapshotTakerDeps, pace: SnapshotPace) {
-    this.#deps = deps;
-    this.#pace = pace;
+  constructor(context: Context, everyBytes: number) {
+    this.#context = context;
+    this.#everyBytes = everyBytes;
   }
 
   /** Takes a snapshot as soon as possible, whatever the size of the log. */
@@ -53,29 +34,35 @@ export class SnapshotTaker {
   /** Whether a snapshot is being written or due. */
   get busy(): boolean {
     if (this.#running !== null || this.#requested) return true;
-    const { everyBytes, maxLogBytes } = this.#pace;
+    const { parts, state, plan } = this.#context;
+    const { snapshotBytes, bytesSinceSnapshot } = parts.storage.stats();
     // A restart replays the log since the last snapshot, which takes longer than reading a snapshot. On the other
     // hand, snapshots should not write more than twice as much as the log does. With little memory, the member
     // cannot wait until the log reaches half the size of a snapshot.
-    const worthwhile = Math.max(everyBytes, this.#deps.snapshotBytes() / 2);
-    return this.#deps.bytesSinceSnapshot() >= Math.min(worthwhile, maxLogBytes);
+    const worthwhile = Math.max(this.#everyBytes, snapshotBytes / 2);
+    return bytesSinceSnapshot + state.workSinceSnapshot >= Math.min(worthwhile, plan.logBytes);
   }
 
   tick(): void {
-    if (this.#running !== null || this.#deps.nowMs() < this.#notBeforeMs || !this.busy) return;
-    const frozen = this.#deps.freeze();
-    if (frozen === null) return;
+    const { clock, applier, core, disputed, replaying } = this.#context;
+    if (this.#running !== null || clock.nowMs() < this.#notBeforeMs || !this.busy) return;
+    const { slot, paused, canSnapshot, state } = applier;
+    if (paused || disputed || !canSnapshot || slot <= core.status().snapshotSlot) return;
+    // After a restart, replay the log on disk first. A snapshot taken halfway would barely shorten it.
+    if (replaying) return;
+    state.forgetWork();
     this.#requested = false;
-    this.#running = this.#take(frozen.handle, frozen.snapshot).finally(() => (this.#running = null));
+    const handle = { ...applier.handle(), promised: core.ballot };
+    this.#running = this.#take(handle, state.snapshot()).finally(() => (this.#running = null));
   }
 
   async #take(handle: SnapshotHandle, snapshot: StateSnapshot): Promise<void> {
     try {
-      await this.#deps.write(handle, asyncChunks(snapshot.chunks(true)));
-      this.#deps.taken(handle);
+      await this.#context.parts.storage.writeSnapshot(handle, asyncChunks(snapshot.chunks(true)));
+      this.#context.step({ type: "snapshotTaken", handle });
     } catch (error) {
-      this.#notBeforeMs = this.#deps.nowMs() + RETRY_MS;
-      this.#deps.failed(error);
+      this.#notBeforeMs = this.#context.clock.nowMs() + RETRY_MS;
+      this.#context.parts.observer.warning("a snapshot could not be taken", error);
     } finally {
       snapshot.release();
     }

@@ -2,8 +2,10 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Result } from "../../state/results.ts";
 import { recordBytes } from "../../state/transactions/result-codec.ts";
-import type { ForwardedAnswer, PeerMessage } from "../peers/peer-messages.ts";
-import type { WriteDone, WriteSource } from "./write-router.ts";
+import type { ForwardedAnswer } from "../peers/peer-messages.ts";
+import type { WriteRouter } from "./write-router.ts";
+import type { Context } from "../context.ts";
+import type { WriteDone, WriteSource } from "./write.ts";
 
 /** A message is sent once its answers hold this many bytes of records. One answer adds up to about 4 MiB. */
 const MESSAGE_BYTES = 256 * 1024;
@@ -11,13 +13,6 @@ const MESSAGE_BYTES = 256 * 1024;
 const CONGESTED_BYTES = 4 * 1024 * 1024;
 /** Beyond this many queued bytes, answers with records are given up. The log needs the rest of the link's queue. */
 const OVERFLOW_BYTES = 16 * 1024 * 1024;
-
-export interface ForwardedWritesDeps {
-  submit(command: Uint8Array, done: WriteDone, source: WriteSource): void;
-  send(to: MemberId, message: PeerMessage): void;
-  /** The bytes that wait on the link to a peer. */
-  queuedBytes(peer: MemberId): number;
-}
 
 /** The answers to one batch that were not sent yet. */
 interface Reply {
@@ -32,17 +27,19 @@ interface Reply {
  * no message is too large for the link, and no write waits for a slow one that happens to share its batch.
  */
 export class ForwardedWrites {
-  readonly #deps: ForwardedWritesDeps;
+  readonly #context: Context;
+  readonly #router: WriteRouter;
   readonly #unsent = new Set<Reply>();
 
-  constructor(deps: ForwardedWritesDeps) {
-    this.#deps = deps;
+  constructor(context: Context, router: WriteRouter) {
+    this.#context = context;
+    this.#router = router;
   }
 
   /** Submits each command of batch `id`, and sends its outcome to `peer` exactly once. */
   take(peer: MemberId, id: number, commands: readonly Uint8Array[]): void {
     const reply: Reply = { peer, id, answers: [], bytes: 0 };
-    const source: WriteSource = { isCongested: () => this.#deps.queuedBytes(peer) >= CONGESTED_BYTES };
+    const source: WriteSource = { isCongested: () => this.#context.peers.queuedBytes(peer) >= CONGESTED_BYTES };
     let missing = commands.length;
     commands.forEach((command, index) => {
       const done: WriteDone = (outcome) => {
@@ -51,7 +48,7 @@ export class ForwardedWrites {
         if (missing === 0 || reply.bytes >= MESSAGE_BYTES) this.#send(reply);
         else this.#unsent.add(reply);
       };
-      this.#deps.submit(command, done, source);
+      this.#router.submit(command, done, source);
     });
   }
 
@@ -62,7 +59,7 @@ export class ForwardedWrites {
 
   #add(reply: Reply, index: number, outcome: Result | SynodError): void {
     const bytes = "type" in outcome && outcome.type === "transaction" ? recordBytes(outcome) : 0;
-    const fits = bytes === 0 || this.#deps.queuedBytes(reply.peer) < OVERFLOW_BYTES;
+    const fits = bytes === 0 || this.#context.peers.queuedBytes(reply.peer) < OVERFLOW_BYTES;
     reply.answers.push({ index, outcome: fits ? outcome : new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") });
     if (fits) reply.bytes += bytes;
   }
@@ -72,6 +69,6 @@ export class ForwardedWrites {
     this.#unsent.delete(reply);
     reply.answers = [];
     reply.bytes = 0;
-    this.#deps.send(peer, { type: "forwarded", id, answers: answers.sort((a, b) => a.index - b.index) });
+    this.#context.peers.send(peer, { type: "forwarded", id, answers: answers.sort((a, b) => a.index - b.index) });
   }
 }

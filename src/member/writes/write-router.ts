@@ -6,65 +6,21 @@ import type { ErrorCode } from "../../base/errors/table.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { ProposalFailure } from "../../paxos/interface.ts";
 import { COMMANDS, isSafeToRetry, needsLogTime, stateVersionOf, traitsOf } from "../../state/command-table.ts";
-import { encodeCommand } from "../../state/commands.ts";
+import { encodeCommand, type Command } from "../../state/commands.ts";
 import { growsState } from "../../state/growth.ts";
 import type { Result } from "../../state/results.ts";
 import { isForgotten } from "../../state/retries/retries.ts";
 import { weightOfSize } from "../../state/transactions/weight.ts";
 import type { ForwardedAnswer } from "../peers/peer-messages.ts";
 import { joinRenewals, separateResults } from "./joined-renewals.ts";
-import type { LogTime } from "./log-clock.ts";
-import { type PacedWrite, partyOf, WritePacer } from "./write-pacer.ts";
-
-/** How a batch of writes ended. `memoryFull`: it was refused before it was proposed. */
-export type WriteEnd = "chosen" | "memoryFull" | ProposalFailure;
-
-export type WriteDone = (outcome: Result | SynodError) => void;
-
-/** The sender of a write that must be proposed here or refused, but never forwarded. */
-export interface WriteSource {
-  /** Whether the sender is still receiving earlier answers. Its writes that have a weight then wait. */
-  isCongested(): boolean;
-}
-
-/** The source of a leader's own commands. If it loses its role, the next leader makes its own decision. */
-export const THIS_LEADER: WriteSource = Object.freeze({ isCongested: () => false });
-
-/** Limits on the client writes that a member holds. */
-export interface WriteLimits {
-  /** The maximum number of unanswered writes. Further ones are refused as busy. */
-  readonly maxWrites: number;
-  readonly maxBytes: number;
-  /** The maximum number of commands and bytes in one proposal or forwarded batch. */
-  readonly batchCommands: number;
-  readonly batchBytes: number;
-  /**
-   * The maximum bytes of commands sent in one turn, so that large values do not block the event loop (rule 26, bounded
-   * work).
-   */
-  readonly turnBytes: number;
-  /**
-   * The maximum bytes of small commands that are proposed, or forwarded to one leader, and have no outcome yet. The
-   * slowest link must carry them in time. Further writes wait here, where they can still be refused with a known
-   * outcome.
-   */
-  readonly windowBytes: number;
-  /** How often log time advances while there are writes. */
-  readonly logTimeMs: number;
-  /** How often log time advances while there are leases, even without writes. */
-  readonly leaseTimeMs: number;
-}
-
-export const DEFAULT_WRITE_LIMITS: WriteLimits = Object.freeze({
-  maxWrites: LIMITS.pendingWrites.value,
-  maxBytes: 64 * 1024 * 1024,
-  batchCommands: 1_024,
-  batchBytes: 256 * 1024,
-  turnBytes: 1024 * 1024,
-  windowBytes: 4 * 1024 * 1024,
-  logTimeMs: 1_000,
-  leaseTimeMs: 250,
-});
+import { partyOf, WritePacer } from "./write-pacer.ts";
+import type { Context } from "../context.ts";
+import { ANSWERED, type Batch, type Write, type WriteDone, type WriteSource } from "./write.ts";
+import { DEFAULT_WRITE_LIMITS, type WriteLimits } from "./write-limits.ts";
+import { tooNewError } from "./too-new.ts";
+import type { MemoryGuard } from "../memory/memory-guard.ts";
+import type { SpaceGuard } from "../health/space-guard.ts";
+import { MAX_UNSYNCED_BYTES } from "../health/member-health.ts";
 
 /** How long to skip a member that refused a batch because it does not lead. */
 const REFUSAL_MS = 10;
@@ -97,86 +53,6 @@ const NOT_SERVED: ReadonlySet<ErrorCode> = new Set([
 const NO_MEMORY =
   "The state has reached the members' memory quota. Nothing was changed. Delete keys, or give the members more memory.";
 
-interface Write extends PacedWrite {
-  /** The order of arrival. Writes that are sent together stay in this order. 0: it goes first. */
-  readonly order: number;
-  readonly done: WriteDone;
-  readonly acceptedAtMs: number;
-  /** Null for a write from one of this member's clients. */
-  readonly source: WriteSource | null;
-  /** An earlier attempt may have been executed. No later response may then say that the write was not executed. */
-  maybeExecuted: boolean;
-  answered: boolean;
-}
-
-/** Takes the place of a write in a forwarded batch once the leader has answered it. */
-const ANSWERED: Write = {
-  order: 0,
-  command: new Uint8Array(0),
-  done: () => {},
-  acceptedAtMs: Infinity,
-  source: null,
-  weight: 0,
-  party: "",
-  maybeExecuted: false,
-  answered: true,
-};
-
-interface Batch {
-  readonly writes: Write[];
-  /** How many of its writes the leader has answered, if it was forwarded. */
-  answered: number;
-  readonly startedAtMs: number;
-  /** The leader that this batch was forwarded to; null if it was proposed here. */
-  readonly leader: MemberId | null;
-  /** The number of commands that this member added before the first write. */
-  readonly prefix: number;
-  /** When the oldest of its unanswered writes was accepted. */
-  oldestAtMs: number;
-}
-
-/** The parts of the member that `WriteRouter` uses. */
-export interface WriteDeps {
-  nowMs(): number;
-  /** The maximum time from accepting a write to answering it. It can change while the write waits. */
-  timeoutMs(): number;
-  /** The current log time, with this leader's ballot. Only valid while this member leads. */
-  logTime(): LogTime;
-  /** Whether there are leases, which expire by log time. */
-  hasLeases(): boolean;
-  leads(): boolean;
-  /** How many bytes of commands can be proposed now. Only valid while this member leads (rule 26, bounded work). */
-  roomBytes(): number;
-  /** Whether this member is a candidate. Writes forwarded to it then wait for the outcome of the election. */
-  campaigns(): boolean;
-  /** The version of this member's state. */
-  stateVersion(): number;
-  /** The newest state version that a linked peer understands. */
-  understoodBy(peer: MemberId): number;
-  /** The error for a command that needs a later version of the state (rule 25a, rolling updates). */
-  tooNew(): SynodError;
-  /** The leader, if it is known and linked. */
-  linkedLeader(): MemberId | null;
-  /** A linked member that may soon win an election. */
-  linkedCandidate(): MemberId | null;
-  /**
-   * Whether commands that grow the state are refused because of a full disk (rule 15, full disk). They must then not
-   * share a proposal with commands that shrink it.
-   */
-  full(): boolean;
-  /** Whether commands that grow the state are refused: a member has no memory for them (rule 15a, full memory). */
-  memoryFull(): boolean;
-  /** Whether commands that grow the state must wait, because the log would take too much memory. */
-  logFull(): boolean;
-  /** Estimates the weight of a command in this member's state; see `WritePacer`. */
-  weigh(command: Uint8Array): number;
-  propose(proposalId: number, commands: readonly Uint8Array[], grows: boolean): void;
-  /** Returns false if the batch was not sent. */
-  forward(to: MemberId, id: number, commands: readonly Uint8Array[]): boolean;
-  /** Reports how a batch ended. `seconds` is its latency if it was chosen, else 0. */
-  ended(outcome: WriteEnd, commands: number, seconds: number): void;
-}
-
 /**
  * Accepts writes from clients and peers, and answers each exactly once.
  *
@@ -189,7 +65,9 @@ export interface WriteDeps {
  * (rule 22, exactly once).
  */
 export class WriteRouter {
-  readonly #deps: WriteDeps;
+  readonly #context: Context;
+  readonly #space: SpaceGuard;
+  readonly #memory: MemoryGuard;
   readonly #limits: WriteLimits;
   /** Writes that have not been proposed or forwarded yet. */
   #waiting: Write[] = [];
@@ -210,14 +88,13 @@ export class WriteRouter {
   /** Members that refused a batch because they do not lead, and the time until which they are skipped. */
   readonly #refusals = new Map<MemberId, number>();
 
-  /**
-   * `firstId` must be random for each boot. A leader may answer a batch from the previous boot over a link from the
-   * current one, and that response must not match a batch from the current boot.
-   */
-  constructor(deps: WriteDeps, firstId: number, limits: WriteLimits = DEFAULT_WRITE_LIMITS) {
-    this.#deps = deps;
-    this.#nextId = firstId;
-    this.#limits = limits;
+  constructor(context: Context, space: SpaceGuard, memory: MemoryGuard, limits: Partial<WriteLimits> = {}) {
+    this.#context = context;
+    this.#space = space;
+    this.#memory = memory;
+    // The first id is random, because a leader may answer a batch of the previous boot over a link of this one.
+    this.#nextId = context.parts.nonceSeed;
+    this.#limits = { ...DEFAULT_WRITE_LIMITS, maxBytes: context.plan.writesBytes, ...limits };
   }
 
   /** The number of unanswered writes, and how many of them wait for a leader. */
@@ -243,17 +120,33 @@ export class WriteRouter {
 
   /** Whether some writes may wait for long, although this member leads. */
   get holdsBack(): boolean {
-    return this.isPacing || (this.#waiting.length > 0 && this.#deps.logFull());
+    return this.isPacing || (this.#waiting.length > 0 && this.#logIsFull);
+  }
+
+  /**
+   * Whether writes must wait, because a member could not hold more of the log in memory. That concerns the entries
+   * since the last snapshot, which a restart loads, those that wait for the disk, and those that a voter cannot apply
+   * yet.
+   */
+  get #logIsFull(): boolean {
+    const { parts, plan, core } = this.#context;
+    const { bytesSinceSnapshot, waitingBytes } = parts.storage.stats();
+    return bytesSinceSnapshot >= 1.5 * plan.logBytes || waitingBytes >= MAX_UNSYNCED_BYTES || core.waitsForCatchUp;
   }
 
   /** Whether `route` has writes to send and a member that may accept them. */
   get routable(): boolean {
-    return (
-      this.#waiting.length > 0 &&
-      (this.#deps.leads() || this.#deps.linkedLeader() !== null || this.#deps.linkedCandidate() !== null)
-    );
+    const { mayPropose, linkedLeader, linkedCandidate } = this.#context;
+    return this.#waiting.length > 0 && (mayPropose || linkedLeader !== null || linkedCandidate !== null);
   }
 
+  /** Submits a command of this leader. If it loses its role, the next leader makes its own decision. */
+  submitOwn(command: Command, done: WriteDone): void {
+    this.submit(encodeCommand(command), done, { isCongested: () => false });
+    this.#context.schedule();
+  }
+
+  /** Queues a write. The next turn calls `route`. */
   submit(command: Uint8Array, done: WriteDone, source: WriteSource | null = null): void {
     const { maxWrites, maxBytes } = this.#limits;
     const isFull = this.#held >= maxWrites || this.#heldBytes + command.length > maxBytes;
@@ -268,7 +161,7 @@ export class WriteRouter {
       order: goesFirst ? 0 : this.#nextOrder,
       command,
       done,
-      acceptedAtMs: this.#deps.nowMs(),
+      acceptedAtMs: this.#context.clock.nowMs(),
       source,
       weight: 0,
       party: "",
@@ -285,10 +178,10 @@ export class WriteRouter {
     if (this.#waiting.length === 0) return false;
     if (this.#disordered) this.#waiting.sort((a, b) => a.order - b.order);
     this.#disordered = false;
-    if (this.#deps.leads()) return this.#propose();
-    if (this.#deps.campaigns()) return false;
+    if (this.#context.mayPropose) return this.#propose();
+    if (this.#context.core.isCampaigning) return false;
     this.#refuseForwarded();
-    const next = [this.#deps.linkedLeader(), this.#deps.linkedCandidate()].find(
+    const next = [this.#context.linkedLeader, this.#context.linkedCandidate].find(
       (peer) => peer !== null && !this.#recentlyRefused(peer),
     );
     return next !== undefined && next !== null && this.#waiting.length > 0 && this.#forward(next);
@@ -310,7 +203,7 @@ export class WriteRouter {
    * and again would only keep both busy.
    */
   #recentlyRefused(peer: MemberId): boolean {
-    return this.#deps.nowMs() < (this.#refusals.get(peer) ?? -Infinity);
+    return this.#context.clock.nowMs() < (this.#refusals.get(peer) ?? -Infinity);
   }
 
   /**
@@ -323,14 +216,14 @@ export class WriteRouter {
     const refused = this.#waiting.filter(isTooNew);
     if (refused.length === 0) return;
     this.#waiting = this.#waiting.filter((write) => !isTooNew(write));
-    for (const write of refused) this.#answer(write, this.#deps.tooNew());
+    for (const write of refused) this.#answer(write, tooNewError(this.#context));
   }
 
   #propose(): boolean {
-    this.#refuseAbove(this.#deps.stateVersion());
-    if (this.#deps.memoryFull()) this.#refuseGrowth();
-    const held = this.#deps.logFull() ? this.#takeGrowing() : [];
-    const taken = this.#takeTurn(null, this.#deps.roomBytes() - LOG_TIME_BYTES);
+    this.#refuseAbove(this.#context.state.version);
+    if (this.#memory.full) this.#refuseGrowth();
+    const held = this.#logIsFull ? this.#takeGrowing() : [];
+    const taken = this.#takeTurn(null, this.#context.core.roomBytes - LOG_TIME_BYTES);
     this.#proposeTurn(taken);
     const more = taken.length > 0 && this.#waiting.length > 0;
     for (const write of held) this.#wait(write);
@@ -340,7 +233,7 @@ export class WriteRouter {
   #refuseGrowth(): void {
     const refused = this.#takeGrowing();
     if (refused.length === 0) return;
-    this.#deps.ended("memoryFull", refused.length, 0);
+    this.#context.parts.observer.proposalsEnded("memoryFull", refused.length);
     for (const write of refused) this.#answer(write, new SynodError("SYNOD_ERR_NO_SPACE", NO_MEMORY));
   }
 
@@ -355,7 +248,7 @@ export class WriteRouter {
 
   #proposeTurn(taken: readonly Write[]): void {
     // With a full disk, commands that grow the state get proposals of their own, so that only those are refused.
-    const full = this.#deps.full();
+    const full = this.#space.refusesGrowth;
     const kinds = full ? [taken.filter(isGrowing), taken.filter((write) => !isGrowing(write))] : [taken];
     kinds.forEach((writes, kind) => this.#proposeAll(writes, full && kind === 1));
   }
@@ -365,7 +258,8 @@ export class WriteRouter {
       const { writes, commands } = joinRenewals(batch);
       const prefix = this.#logTimeCommand(writes.some(({ command }) => needsLogTime(command)));
       if (prefix !== null) commands.unshift(prefix);
-      this.#deps.propose(this.#open(writes, null, prefix === null ? 0 : 1), commands, !shrinking);
+      const proposalId = this.#open(writes, null, prefix === null ? 0 : 1);
+      this.#context.core.step({ type: "propose", proposalId, commands, grows: !shrinking });
     }
   }
 
@@ -407,7 +301,7 @@ export class WriteRouter {
   #pace(write: Write, pacer: WritePacer, leader: MemberId | null): boolean {
     if (!hasRoomFor(write, pacer)) return false;
     // The leader paces the work of a write. At a follower only its size counts, because later writes share its link.
-    write.weight = leader === null ? this.#deps.weigh(write.command) : weightOfSize(write.command.length);
+    write.weight = leader === null ? this.#context.state.weigh(write.command) : weightOfSize(write.command.length);
     if (write.weight > 0) write.party ||= partyOf(write.command);
     if (!hasRoomFor(write, pacer)) return false;
     pacer.add(write);
@@ -416,17 +310,17 @@ export class WriteRouter {
 
   /** Whether `keepTime` must be called even if there are no writes. */
   get keepsTime(): boolean {
-    return this.#deps.leads() && this.#deps.hasLeases();
+    return this.#context.mayPropose && this.#context.state.hasLeases;
   }
 
   /** Advances log time while there are leases but no writes to carry it (rule 25, leases). */
   keepTime(): void {
     if (!this.keepsTime || this.#batches.has(this.#timeBatch)) return;
-    if (this.#deps.roomBytes() < LOG_TIME_BYTES + PROPOSAL_OVERHEAD_BYTES) return;
+    if (this.#context.core.roomBytes < LOG_TIME_BYTES + PROPOSAL_OVERHEAD_BYTES) return;
     const command = this.#logTimeCommand(false);
     if (command === null) return;
     this.#timeBatch = this.#open([], null, 1);
-    this.#deps.propose(this.#timeBatch, [command], false);
+    this.#context.core.step({ type: "propose", proposalId: this.#timeBatch, commands: [command], grows: false });
   }
 
   /**
@@ -434,31 +328,26 @@ export class WriteRouter {
    * expires at the same slot on all members.
    */
   #logTimeCommand(needed: boolean): Uint8Array | null {
-    const nowMs = this.#deps.nowMs();
+    const { clock, logClock, core, state } = this.#context;
+    const nowMs = clock.nowMs();
     const { logTimeMs, leaseTimeMs } = this.#limits;
-    const intervalMs = this.#deps.hasLeases() ? leaseTimeMs : logTimeMs;
+    const intervalMs = state.hasLeases ? leaseTimeMs : logTimeMs;
     if (!needed && nowMs - this.#logTimeAtMs < intervalMs) return null;
     this.#logTimeAtMs = nowMs;
-    const command = encodeCommand({ type: "advanceTime", ...this.#deps.logTime() });
+    const command = encodeCommand({ type: "advanceTime", ...logClock.read(core.ballot, state, nowMs) });
     assert(command.length <= LOG_TIME_BYTES, "a log time command fits the space reserved for it");
     return command;
   }
 
   /** Returns true if more writes can be sent in the next turn. If the link is full, the next tick tries again. */
   #forward(leader: MemberId): boolean {
-    this.#refuseAbove(this.#deps.understoodBy(leader));
+    this.#refuseAbove(this.#context.peers.versionOf(leader) ?? STATE_VERSIONS.first);
     let accepted = true;
     const taken = this.#takeTurn(leader, Infinity);
     for (const writes of this.#split(taken)) {
       const id = this.#open(writes, leader, 0);
-      if (
-        this.#deps.forward(
-          leader,
-          id,
-          writes.map((write) => write.command),
-        )
-      )
-        continue;
+      const commands = writes.map((write) => write.command);
+      if (this.#context.peers.send(leader, { type: "forward", id, commands })) continue;
       accepted = false;
       this.#requeue(id);
     }
@@ -487,7 +376,7 @@ export class WriteRouter {
     this.#batches.set(id, {
       writes: [...writes],
       answered: 0,
-      startedAtMs: this.#deps.nowMs(),
+      startedAtMs: this.#context.clock.nowMs(),
       leader,
       prefix,
       oldestAtMs: oldestAt(writes),
@@ -532,8 +421,11 @@ export class WriteRouter {
     if (batch === undefined) return;
     const results = separateResults(resultsOfCommands);
     assert(results.length === batch.writes.length + batch.prefix, "every write has exactly one result");
-    this.#lastBatchMs = this.#deps.nowMs() - batch.startedAtMs;
-    if (batch.writes.length > 0) this.#deps.ended("chosen", batch.writes.length, this.#lastBatchMs / 1_000);
+    this.#lastBatchMs = this.#context.clock.nowMs() - batch.startedAtMs;
+    if (batch.writes.length > 0) {
+      this.#context.parts.observer.proposalsEnded("chosen", batch.writes.length);
+      this.#context.parts.observer.committed(this.#lastBatchMs / 1_000);
+    }
     batch.writes.forEach((write, index) => this.#answer(write, results[index + batch.prefix] as Result));
   }
 
@@ -541,7 +433,7 @@ export class WriteRouter {
   failed(proposalId: number, failure: ProposalFailure): void {
     const batch = this.#batches.get(proposalId);
     if (batch === undefined) return;
-    this.#deps.ended(failure, batch.writes.length, 0);
+    this.#context.parts.observer.proposalsEnded(failure, batch.writes.length);
     switch (failure) {
       case "notLeader":
       case "superseded":
@@ -588,11 +480,11 @@ export class WriteRouter {
     }
     if (batch.answered < batch.writes.length) return;
     this.#close(id);
-    this.#lastBatchMs = this.#deps.nowMs() - batch.startedAtMs;
+    this.#lastBatchMs = this.#context.clock.nowMs() - batch.startedAtMs;
   }
 
   #waitForAnotherLeader(write: Write, refusedBy: MemberId): void {
-    this.#refusals.set(refusedBy, this.#deps.nowMs() + REFUSAL_MS);
+    this.#refusals.set(refusedBy, this.#context.clock.nowMs() + REFUSAL_MS);
     this.#wait(write);
   }
 
@@ -610,12 +502,12 @@ export class WriteRouter {
   /** Answers writes whose deadline has passed. */
   expire(): void {
     if (this.#held === 0 && this.#batches.size === 0) return;
-    const timeoutMs = this.#deps.timeoutMs();
-    const cutoffMs = this.#deps.nowMs() - timeoutMs;
+    const timeoutMs = this.#context.waitMs("request");
+    const cutoffMs = this.#context.clock.nowMs() - timeoutMs;
     for (const [id, batch] of this.#batches) if (batch.oldestAtMs <= cutoffMs) this.#expireIn(id, batch, cutoffMs);
     // A write that has too little time left to be chosen is refused. Otherwise, behind a long queue, every write would
     // leave just before its deadline, and no client would learn an outcome.
-    const hasLeader = this.#deps.leads() || this.#deps.linkedLeader() !== null;
+    const hasLeader = this.#context.mayPropose || this.#context.linkedLeader !== null;
     const neededMs = hasLeader ? Math.min(2 * this.#lastBatchMs, timeoutMs / 2) : 0;
     const isExpired = ({ acceptedAtMs, source }: Write): boolean =>
       acceptedAtMs - neededMs - (source === null ? 0 : PEER_HEADSTART_MS) <= cutoffMs;

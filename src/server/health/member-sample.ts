@@ -7,7 +7,7 @@ import type { Fence } from "../../storage/folder/fence-file.ts";
 import type { MemberFolder } from "../../storage/interface.ts";
 import type { LinkStatus } from "../transport/link-status.ts";
 import type { Member } from "../../member/member.ts";
-import { NO_ENTRIES, type StateCounts } from "../../state/all-tables.ts";
+import { NO_ENTRIES } from "../../state/all-tables.ts";
 import { type Problem, works } from "../../member/health/verdict.ts";
 
 /** `member` is null before the bootstrap, and when the folder is fenced. */
@@ -60,32 +60,7 @@ export function sampleMember(sources: SampleSources): MemberSample {
   };
 }
 
-function sampleCore(
-  member: Member | null,
-  fence: Fence | null,
-): Pick<
-  MemberSample,
-  | "role"
-  | "diskFull"
-  | "ballotRound"
-  | "chosenSlot"
-  | "appliedSlot"
-  | "snapshotSlot"
-  | "configurationSlot"
-  | "revision"
-  | "stateVersion"
-  | "watches"
-  | "watchLag"
-  | "watchLagSeconds"
-  | "compactRevision"
-  | "currentBytes"
-  | "historyBytes"
-  | "stateBytes"
-  | "stateQuotaBytes"
-  | keyof StateCounts
-  | "unchosenBytes"
-  | "queues"
-> {
+function sampleCore(member: Member | null, fence: Fence | null) {
   const core = member?.status();
   return {
     role: fence !== null ? "fenced" : (core?.role ?? "learner"),
@@ -107,13 +82,11 @@ function sampleCore(
   };
 }
 
-function sampleMemory(
-  member: Member | null,
-): Pick<MemberSample, "compactRevision" | "currentBytes" | "historyBytes" | "stateBytes" | "stateQuotaBytes"> {
+function sampleMemory(member: Member | null) {
   if (member === null)
     return { compactRevision: 0, currentBytes: 0, historyBytes: 0, stateBytes: 0, stateQuotaBytes: 0 };
   const { bytes, compactRevision } = member.state;
-  const { usedBytes, quotaBytes } = member.memoryUse;
+  const { usedBytes, quotaBytes } = member.memory.own;
   return {
     compactRevision,
     currentBytes: bytes.current,

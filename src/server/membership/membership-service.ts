@@ -9,7 +9,7 @@ import type { MemberProgress } from "../../paxos/leader.ts";
 import type { ConfigurationChange } from "../../paxos/configuration-change.ts";
 import { healthOf } from "../../member/health/verdict.ts";
 import type { Member } from "../../member/member.ts";
-import type { MemberRequest, MembersView } from "../../member/membership/member-requests.ts";
+import type { MemberRequest, MembersView } from "../../member/membership/member-request-codec.ts";
 
 /** How often to check whether a leadership transfer has succeeded. */
 const TRANSFER_POLL_MS = 10;

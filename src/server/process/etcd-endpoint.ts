@@ -123,7 +123,7 @@ export class EtcdEndpoint {
       replaying: () => service.replaying,
       compactRevision: () => service.member?.state.compactRevision ?? 0,
       auth: () => service.member?.state,
-      memory: () => service.member?.memoryUse ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },
+      memory: () => service.member?.memory.own ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },
       clientUrl: async (member) => (member.id === service.identity().id ? this.url : this.#peerUrls.get(member.id)),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
       progressMs,

@@ -125,10 +125,7 @@ async function applyAll(storage: Storage): Promise<{ applier: Applier; missing: 
   const { recovered, bootstrap } = storage;
   assert(bootstrap !== null, "a member of a cluster has a bootstrap record");
   const state = await restoreState(storage);
-  const applier = new Applier(
-    { nowMs: () => 0, applied: () => {}, checkpoint: () => {} },
-    { state, snapshot: recovered.snapshot, bootstrap },
-  );
+  const applier = new Applier({ nowMs: () => 0 }, { state, snapshot: recovered.snapshot, bootstrap });
   const missing: Slot[] = [];
   let next = applier.slot + 1;
   for (const { slot, value } of recovered.entries) {

@@ -9,7 +9,7 @@ const APPLYING_PAUSE_MS = 10;
 const APPLYING_WAIT_MS = 10_000;
 
 /** The parts of the member that a backup uses. */
-export type BackedUp = Pick<Member, "state" | "refusal" | "memoryFull">;
+export type BackedUp = Pick<Member, "state" | "refusal"> & { readonly memory: { readonly full: boolean } };
 
 /** Takes a backup of the member's state. Throws if the member cannot be read now. */
 export async function takeBackup(
@@ -22,7 +22,8 @@ export async function takeBackup(
   }
   // The state is in memory, so it can still be rescued from a member whose disk hangs.
   if (member.refusal !== null && member.refusal.code !== "SYNOD_ERR_DISK_STALLED") throw member.refusal;
-  const { state, memoryFull: wasFull } = member;
+  const { state } = member;
+  const wasFull = member.memory.full;
   const snapshot = state.snapshot();
   const { revision, counts } = state;
   const facts = { ...about, revision, keys: counts.keys, takenAt: new Date().toISOString() };
@@ -30,7 +31,7 @@ export async function takeBackup(
   // A backup keeps its state in memory. It fails if that fills the memory of the members, or if a snapshot replaces the
   // state, because two states may not fit in memory.
   const checkMemory = (): void => {
-    if (member.state !== state || (member.memoryFull && !wasFull))
+    if (member.state !== state || (member.memory.full && !wasFull))
       throw new SynodError("SYNOD_ERR_BUSY", "The member aborted the backup to free memory.");
   };
   const release = (): void => {

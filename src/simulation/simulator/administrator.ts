@@ -1,5 +1,4 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { MemberAnswer } from "../../member/membership/member-requests.ts";
 import type { Configuration } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import { changeConfiguration, type ConfigurationChange } from "../../paxos/configuration-change.ts";
@@ -8,6 +7,7 @@ import type { SeededRandom } from "../scenario/seeded-random.ts";
 import type { Machine } from "./machine.ts";
 import type { SafetyChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
+import type { MemberAnswer } from "../../member/membership/member-request-codec.ts";
 
 export interface AdministratorParts {
   readonly world: World;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { quantity } from "../../../src/controller/manifests/quantity.ts";
-import { isSubset } from "../../../src/controller/manifests/subset.ts";
+import { differences } from "../../../src/controller/manifests/subset.ts";
 
 describe("a quantity", () => {
   it.each<[string | number, number | null]>([
@@ -49,7 +49,7 @@ describe("a live object contains the desired one", () => {
     ],
     ["with additional owners", { ownerReferences: [{ uid: "1" }] }, { ownerReferences: [{ uid: "2" }, { uid: "1" }] }],
   ])("%s", (_, desired, live) => {
-    expect(isSubset(desired, live)).toBe(true);
+    expect(differences(desired, live).next().done).toBe(true);
   });
 
   it.each<[string, unknown, unknown]>([
@@ -67,6 +67,6 @@ describe("a live object contains the desired one", () => {
     ["an additional label in a selector", { selector: { app: "a" } }, { selector: { app: "a", shard: "1" } }],
     ["no live object", { a: 1 }, null],
   ])("but not with %s", (_, desired, live) => {
-    expect(isSubset(desired, live)).toBe(false);
+    expect(differences(desired, live).next().done).toBe(false);
   });
 });

@@ -33,23 +33,25 @@ class ApplierWorld {
     snapshot: SnapshotHandle | null = null,
     bootstrap: BootstrapRecord = BOOTSTRAP,
   ) {
-    this.applier = new Applier(
-      {
-        nowMs: () => (this.#nowMs += this.lookMs),
-        applied: (proposalId, results) => void this.answers.push({ proposalId, results }),
-        checkpoint: (slot, checksum) => void this.checkpoints.push({ slot, checksum }),
-      },
-      { state, snapshot, bootstrap },
-    );
+    this.applier = new Applier({ nowMs: () => (this.#nowMs += this.lookMs) }, { state, snapshot, bootstrap });
   }
 
   push(from: number, values: readonly Value[], proposalId: number | null = null): void {
     this.applier.push(values.map((value, index) => entry(from + index, value, proposalId)));
   }
 
+  run(): boolean {
+    return this.applier.run({
+      applied: ({ slot, proposalId }, results) => {
+        if (proposalId !== null) this.answers.push({ proposalId, results });
+        this.checkpoints.push({ slot, checksum: this.applier.state.checksum });
+      },
+    });
+  }
+
   /** Runs until nothing is left. Returns the number of runs. */
   runToEnd(): number {
-    for (let stretches = 1; stretches <= MAX_STRETCHES; stretches++) if (!this.applier.run()) return stretches;
+    for (let stretches = 1; stretches <= MAX_STRETCHES; stretches++) if (!this.run()) return stretches;
     throw new Error("it applies and comes to no end");
   }
 }
@@ -87,7 +89,7 @@ describe("chosen entries", () => {
     world.push(1, [writes("a", 2)], 7);
     world.push(2, [writes("b")]);
     world.push(3, [writes("c")], 8);
-    expect(world.applier.run()).toBe(false);
+    expect(world.run()).toBe(false);
     expect(world.answers.map(({ proposalId, results }) => [proposalId, revisions(results)])).toEqual([
       [7, [2, 3]],
       [8, [5]],
@@ -188,7 +190,7 @@ describe("one run of the applier", () => {
     const world = new ApplierWorld();
     world.lookMs = 2;
     world.push(1, [writes("a"), writes("b"), writes("c"), writes("d")]);
-    expect(world.applier.run()).toBe(true);
+    expect(world.run()).toBe(true);
     expect(world.applier.slot).toBeLessThan(4);
     expect(world.applier.waiting).toBe(4 - world.applier.slot);
     world.runToEnd();
@@ -208,7 +210,7 @@ describe("one run of the applier", () => {
     world.runToEnd();
     world.lookMs = 1_000;
     world.push(2, [writes("b", 100)], 7);
-    expect(world.applier.run()).toBe(true);
+    expect(world.run()).toBe(true);
     expect(world.applier.state.counts.keys).toBeGreaterThan(1);
     expect(world.applier.state.counts.keys).toBeLessThan(101);
     expect(world.applier.slot).toBe(1);
@@ -238,7 +240,7 @@ describe("one run of the applier", () => {
     world.lookMs = 1_000;
     const later = encodeCommand({ type: "advanceTime", timeMs: 10_001, ballot: TIME_BALLOT });
     world.push(2, [{ kind: "commands", origin: ballot(1), commands: [later] }]);
-    expect(world.applier.run()).toBe(true);
+    expect(world.run()).toBe(true);
     expect(world.applier.state.counts.keys).toBeGreaterThan(1_000);
     world.lookMs = 0;
     world.runToEnd();
@@ -258,7 +260,7 @@ describe("one run of the applier", () => {
         inOne.runToEnd();
         for (let stretch = 0; inMany.applier.waiting > 0 && stretch < MAX_STRETCHES; stretch++) {
           inMany.lookMs = lookMs[stretch % lookMs.length] as number;
-          inMany.applier.run();
+          inMany.run();
         }
         expect(inMany.applier.handle()).toEqual(inOne.applier.handle());
         expect(inMany.answers).toEqual(inOne.answers);
@@ -289,8 +291,8 @@ describe("installing a snapshot", () => {
     const world = new ApplierWorld();
     world.lookMs = 1_000;
     world.push(1, large, 7);
-    world.applier.run();
-    world.applier.run();
+    world.run();
+    world.run();
     expect(world.applier.canSnapshot).toBe(false);
     const { handle, state } = snapshotAfter(large.slice(0, 1));
     world.applier.install(handle, state);
@@ -318,7 +320,7 @@ describe("a state that differs from the majority's (rule 6, same slot, same stat
     world.runToEnd();
     world.applier.pause();
     world.push(2, values.slice(1));
-    expect(world.applier.run()).toBe(false);
+    expect(world.run()).toBe(false);
     expect({ slot: world.applier.slot, waiting: world.applier.waiting, paused: world.applier.paused }).toEqual({
       slot: 1,
       waiting: 2,

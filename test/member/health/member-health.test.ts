@@ -59,8 +59,10 @@ describe("a follower whose sync never returns", () => {
   });
 
   it("is not asked to lead", async () => {
-    const { leader, sick } = await withHungDisk(3);
-    expect(memberOf(leader).refuseSuccessor(idOf(sick))?.code).toBe("SYNOD_ERR_NO_SUCCESSOR");
+    const { cluster, leader, sick } = await withHungDisk(3);
+    const request = { type: "transfer", target: idOf(sick) } as const;
+    const outcome = await cluster.outcome(leader, (member, done) => member.requestMembers(request, done));
+    expect(outcome).toBe("SYNOD_ERR_NO_SUCCESSOR");
   });
 });
 

@@ -2,19 +2,13 @@ import { expect } from "vitest";
 import type { Health } from "../../../src/api/types.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { Member } from "../../../src/member/member.ts";
-import { PEER_CODEC } from "../../../src/member/peers/peer-codec.ts";
 import type { ConfigurationChange } from "../../../src/paxos/configuration-change.ts";
-import { slot } from "../../../src/paxos/ids.ts";
-import { scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { Machine } from "../../../src/simulation/simulator/machine.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
-import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
 import { put } from "../../state/helpers.ts";
-
-const LOSSLESS = { jitterMs: 0.2, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
-const NO_CHECKS = new Proxy({}, { get: () => () => {} }) as SafetyChecker;
+import { createMachines, LOSSLESS } from "../machines.ts";
 
 /** Real members on simulated disks and links, without random faults. The test sets the speeds. */
 export class SimulatedCluster {
@@ -27,26 +21,18 @@ export class SimulatedCluster {
 
   /** The last `learners` of the `size` members are learners. */
   constructor(size: number, learners = 0) {
-    const { voters: all } = scenarioConfiguration(size);
-    const configuration = { voters: all.slice(0, size - learners), learners: all.slice(size - learners), removed: [] };
-    const bootstrap = { cluster: "c".repeat(32), configuration, configurationSlot: slot(0) };
-    this.machines = all.map(
-      (_, index) =>
-        new Machine(index + 1, 1, bootstrap, {
-          world: this.world,
-          network: () => this.network,
-          checker: NO_CHECKS,
-          limits: {},
-          thrifty: true,
-          segmentBytes: 1024 * 1024,
-          snapshotBytes: 2 ** 30,
-          syncMs: () => this.syncMs.get(this.machines[index] as Machine) ?? 0.5,
-          callMs: () => 0,
-          codec: () => PEER_CODEC,
-          isRemembered: () => false,
-        }),
+    const syncMs = (number: number): number => this.syncMs.get(this.machines[number - 1] as Machine) ?? 0.5;
+    const sizes = { segmentBytes: 1024 * 1024, snapshotBytes: 2 ** 30 };
+    this.machines = createMachines(
+      size,
+      { world: this.world, network: () => this.network, syncMs, ...sizes },
+      learners,
     );
-    this.network = new Network(this.world, () => ({ ...LOSSLESS, latencyMs: this.latencyMs }), this.machines);
+    this.network = new Network(
+      this.world,
+      () => ({ ...LOSSLESS, jitterMs: 0.2, latencyMs: this.latencyMs }),
+      this.machines,
+    );
     for (const machine of this.machines) machine.start();
   }
 

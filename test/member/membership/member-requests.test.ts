@@ -1,17 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import {
-  type MemberAnswer,
-  type MemberRequest,
-  type MemberRequestDeps,
-  MemberRequests,
-  type MembersView,
-} from "../../../src/member/membership/member-requests.ts";
-import { type Wait, waitMs } from "../../../src/member/waits.ts";
+import { MemberRequests } from "../../../src/member/membership/member-requests.ts";
+import { waitMs } from "../../../src/member/waits.ts";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
 import { type MemberId, slot } from "../../../src/paxos/ids.ts";
 import type { ChangeFailure, ChangeRequest } from "../../../src/paxos/interface.ts";
-import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
+import { memberIdOf, scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
+import type { MemberRequest, MembersView, MemberAnswer } from "../../../src/member/membership/member-request-codec.ts";
+import { fake } from "../fake.ts";
 
 const [A, B, C] = [1, 2, 3].map((number) => memberIdOf(number)) as [MemberId, MemberId, MemberId];
 const CONFIGURATION: Configuration = { voters: [{ id: A, name: "a", address: "h:1" }], learners: [], removed: [] };
@@ -32,36 +28,44 @@ const REMOVE_C: MemberRequest = {
 const MEMBERS: MemberRequest = { type: "members" };
 
 /** A fake member: tests set its properties and read the calls that it recorded. */
-class World implements MemberRequestDeps {
-  readonly requests = new MemberRequests(this, 100);
+class World {
   time = 0;
   commitMs = 0;
   isLeader = false;
   hasLeft = false;
   leader: MemberId | null = null;
   linkTakes = true;
-  transferRefusal: SynodError | null = null;
   readonly asked: { readonly leader: MemberId; readonly id: number; readonly request: MemberRequest }[] = [];
   readonly changes: ChangeRequest[] = [];
-  readonly transfers: MemberId[] = [];
+  readonly transfers: (MemberId | null)[] = [];
 
-  nowMs = (): number => this.time;
-  waitMs = (wait: Wait): number => waitMs(wait, { commitMs: this.commitMs, slowestVoteMs: this.commitMs });
-  leads = (): boolean => this.isLeader;
-  left = (): boolean => this.hasLeft;
-  linkedLeader = (): MemberId | null => this.leader;
-  view = (): MembersView => VIEW;
-  change = (request: ChangeRequest): void => void this.changes.push(request);
-
-  ask(leader: MemberId, id: number, request: MemberRequest): boolean {
-    if (this.linkTakes) this.asked.push({ leader, id, request });
-    return this.linkTakes;
-  }
-
-  transfer(target: MemberId): SynodError | null {
-    this.transfers.push(target);
-    return this.transferRefusal;
-  }
+  readonly requests = new MemberRequests(
+    fake(() => ({
+      parts: { nonceSeed: 100 },
+      clock: { nowMs: () => this.time },
+      waitMs: (wait) => waitMs(wait, { commitMs: this.commitMs, slowestVoteMs: this.commitMs }),
+      left: this.hasLeft,
+      linkedLeader: this.leader,
+      core: {
+        leads: this.isLeader,
+        configuration: scenarioConfiguration(2),
+        inContactWith: () => true,
+        status: () => fake(() => ({ ...VIEW, configurationDone: true })),
+        memberProgress: () => [],
+      },
+      peers: {
+        send: (leader, sent) =>
+          this.linkTakes &&
+          sent.type === "memberRequest" &&
+          this.asked.push({ leader, id: sent.id, request: sent.request }) > 0,
+      },
+      step: (input) => {
+        if (input.type === "changeConfiguration") this.changes.push(input.request);
+        if (input.type === "transferLeadership") this.transfers.push(input.target);
+      },
+    })),
+    fake(() => ({ problems: () => new Map(), peerWorks: () => true })),
+  );
 
   /** Submits a request and returns its answers. */
   submit(request: MemberRequest): MemberAnswer[] {
@@ -136,9 +140,8 @@ describe("a leader's own request", () => {
     const world = new World();
     world.isLeader = true;
     expect(codes(world.submit({ type: "transfer", target: B }))).toEqual(["view"]);
-    world.transferRefusal = new SynodError("SYNOD_ERR_NO_SUCH_MEMBER");
     expect(codes(world.submit({ type: "transfer", target: C }))).toEqual(["SYNOD_ERR_NO_SUCH_MEMBER"]);
-    expect(world.transfers).toEqual([B, C]);
+    expect(world.transfers).toEqual([B]);
   });
 
   it.each<[ChangeFailure, string]>([

@@ -3,6 +3,9 @@ import { VersionUpgrade } from "../../../src/member/membership/version-upgrade.t
 import type { PeerMessage } from "../../../src/member/peers/peer-messages.ts";
 import type { MemberId } from "../../../src/paxos/ids.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
+import { fake } from "../fake.ts";
+import { tooNewError } from "../../../src/member/writes/too-new.ts";
+import type { Context } from "../../../src/member/context.ts";
 
 const A = memberIdOf(1);
 const B = memberIdOf(2);
@@ -24,27 +27,36 @@ class Leader {
   readonly warnings: unknown[] = [];
   diskError: Error | null = null;
   endProposal: () => void = () => {};
-  readonly raise = new VersionUpgrade(2, {
-    leads: () => this.leads,
-    peers: () => this.peers.map((id, index) => ({ id, name: `m${index + 2}`, address: "" })),
-    understoodBy: (peer) => this.understood.get(peer) ?? null,
-    stateVersion: () => this.stateVersion,
-    folderVersion: () => this.folderVersion,
-    allowVersion: async (version) => {
-      if (this.diskError !== null) throw this.diskError;
-      this.folderVersion = version;
+  readonly context = fake<Context>(() => ({
+    newestVersion: 2,
+    core: { leads: this.leads },
+    others: this.peers.map((id, index) => ({ id, name: `m${index + 2}`, address: "" })),
+    peers: { versionOf: (peer) => this.understood.get(peer) ?? null, send: (...sent) => this.sent.push(sent) > 0 },
+    state: { version: this.stateVersion },
+    parts: {
+      observer: { warning: (_, error) => this.warnings.push(error) },
+      storage: {
+        stateVersion: this.folderVersion,
+        allowVersion: async (version) => {
+          if (this.diskError !== null) throw this.diskError;
+          this.folderVersion = version;
+        },
+      },
     },
-    send: (to, message) => void this.sent.push([to, message]),
-    propose: (version, done) => {
-      this.proposed.push(version);
-      this.endProposal = done;
-    },
-    warning: (_, error) => void this.warnings.push(error),
-  });
+  }));
+  readonly upgrade = new VersionUpgrade(
+    this.context,
+    fake(() => ({
+      submitOwn: (command, done) => {
+        if (command.type === "upgradeStateVersion") this.proposed.push(command.version);
+        this.endProposal = done as () => void;
+      },
+    })),
+  );
 
   /** One step, and the writes to the folder that it starts. */
   async advance(): Promise<void> {
-    this.raise.advance();
+    this.upgrade.advance();
     await new Promise((resolve) => setImmediate(resolve));
   }
 }
@@ -57,9 +69,9 @@ describe("the leader", () => {
     await leader.advance();
     expect([leader.folderVersion, leader.proposed]).toEqual([2, []]);
     expect(leader.sent).toContainEqual(admit(B));
-    leader.raise.answered(B, 2);
+    leader.upgrade.answered(B, 2);
     expect(leader.proposed).toEqual([]);
-    leader.raise.answered(C, 2);
+    leader.upgrade.answered(C, 2);
     expect(leader.proposed).toEqual([2]);
   });
 
@@ -77,18 +89,18 @@ describe("the leader", () => {
   it("asks a member again when it comes back, perhaps with another folder", async () => {
     const leader = new Leader();
     await leader.advance();
-    leader.raise.answered(B, 2);
-    leader.raise.linkClosed(B);
-    leader.raise.answered(C, 2);
+    leader.upgrade.answered(B, 2);
+    leader.upgrade.linkClosed(B);
+    leader.upgrade.answered(C, 2);
     expect(leader.proposed).toEqual([]);
-    leader.raise.answered(B, 2);
+    leader.upgrade.answered(B, 2);
     expect(leader.proposed).toEqual([2]);
   });
 
   it("proposes again only after the last proposal has ended", async () => {
     const leader = new Leader();
     await leader.advance();
-    for (const peer of [B, C]) leader.raise.answered(peer, 2);
+    for (const peer of [B, C]) leader.upgrade.answered(peer, 2);
     await leader.advance();
     expect(leader.proposed).toEqual([2]);
     leader.endProposal();
@@ -99,7 +111,7 @@ describe("the leader", () => {
   it("asks a member that joins after the raise, but does not raise again", async () => {
     const leader = new Leader();
     leader.stateVersion = leader.folderVersion = 2;
-    for (const peer of [B, C]) leader.raise.answered(peer, 2);
+    for (const peer of [B, C]) leader.upgrade.answered(peer, 2);
     const D = memberIdOf(4);
     leader.peers.push(D);
     leader.understood.set(D, 2);
@@ -111,7 +123,7 @@ describe("the leader", () => {
     const leader = new Leader();
     leader.diskError = new Error("no space");
     await leader.advance();
-    for (const peer of [B, C]) leader.raise.answered(peer, 2);
+    for (const peer of [B, C]) leader.upgrade.answered(peer, 2);
     expect([leader.proposed, leader.warnings]).toEqual([[], [leader.diskError]]);
     leader.diskError = null;
     await leader.advance();
@@ -122,7 +134,7 @@ describe("the leader", () => {
     const leader = new Leader();
     leader.understood.set(B, 1);
     leader.understood.delete(C);
-    expect(leader.raise.refusal()).toMatchObject({
+    expect(tooNewError(leader.context)).toMatchObject({
       code: "SYNOD_ERR_UPDATING",
       message: expect.stringContaining("Waiting for m2, m3") as string,
     });
@@ -133,7 +145,7 @@ describe("a member that is asked to lock out older releases", () => {
   it("answers once that is durable", async () => {
     const member = new Leader();
     member.leads = false;
-    member.raise.asked(A, 2);
+    member.upgrade.asked(A, 2);
     expect(member.sent).toEqual([]);
     await new Promise((resolve) => setImmediate(resolve));
     expect([member.folderVersion, member.sent]).toEqual([2, [[A, { type: "versionAllowed", version: 2 }]]]);
@@ -141,7 +153,7 @@ describe("a member that is asked to lock out older releases", () => {
 
   it("does nothing for a version that it does not know", async () => {
     const member = new Leader();
-    member.raise.asked(A, 3);
+    member.upgrade.asked(A, 3);
     await new Promise((resolve) => setImmediate(resolve));
     expect([member.folderVersion, member.sent]).toEqual([1, []]);
   });

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { HistoryKeeper } from "../../../src/member/memory/history-keeper.ts";
+import { fake } from "../fake.ts";
 
 const MINUTE = 60_000;
 
@@ -16,25 +17,29 @@ class World {
   readonly proposed: number[] = [];
   finish: () => void = () => {};
   readonly keeper = new HistoryKeeper(
-    {
-      nowMs: () => this.nowMs,
-      history: () => ({
+    fake(() => ({
+      parts: { keepHistoryMs: 10 * MINUTE },
+      plan: { historyBytes: 100 },
+      clock: { nowMs: () => this.nowMs },
+      state: {
         revision: this.revision,
         compactRevision: this.compactRevision,
         bytes: { history: this.historyBytes ?? this.revision - this.compactRevision },
-      }),
-      mayCompact: () => this.leads,
-      isFreeing: () => this.isFreeing,
-      isTight: () => this.isTight,
-      compact: (revision, done) => {
-        this.proposed.push(revision);
+      },
+      mayPropose: this.leads,
+      applier: { freeing: this.isFreeing },
+    })),
+    fake(() => ({
+      submitOwn: (command, done) => {
+        if (command.type !== "compact") return;
+        this.proposed.push(command.revision);
         this.finish = () => {
-          this.compactRevision = revision;
-          done();
+          this.compactRevision = command.revision;
+          (done as () => void)();
         };
       },
-    },
-    { keepMs: 10 * MINUTE, maxBytes: 100 },
+    })),
+    fake(() => ({ tight: this.isTight })),
   );
 
   /** One write a minute. */

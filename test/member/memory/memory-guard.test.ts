@@ -1,9 +1,10 @@
 import { describe, expect, it } from "vitest";
-import { MemoryGuard, type MemoryGuardDeps } from "../../../src/member/memory/memory-guard.ts";
+import { MemoryGuard } from "../../../src/member/memory/memory-guard.ts";
 import type { PeerMessage } from "../../../src/member/peers/peer-messages.ts";
 import type { MemberId } from "../../../src/paxos/ids.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
 import { Machine, put } from "../../state/helpers.ts";
+import { fake } from "../fake.ts";
 
 const [SECOND, THIRD] = [2, 3].map(memberIdOf) as [MemberId, MemberId];
 
@@ -15,14 +16,15 @@ class World {
   members = 3;
   readonly sent: (readonly [MemberId, PeerMessage])[] = [];
   readonly changes: boolean[] = [];
-  readonly guard = new MemoryGuard(100, {
-    configuration: () => scenarioConfiguration(this.members),
-    leads: () => this.leads,
-    stateBytes: () => ({ current: 0, history: 0, deletions: 0, store: this.store, heap: this.heap }),
-    peers: () => [SECOND, THIRD],
-    send: (to, message) => void this.sent.push([to, message]),
-    changed: (full) => void this.changes.push(full),
-  });
+  readonly guard = new MemoryGuard(
+    fake(() => ({
+      plan: { quotaBytes: 100 },
+      core: { configuration: scenarioConfiguration(this.members), leads: this.leads },
+      state: { bytes: { deletions: 0, store: this.store, heap: this.heap } },
+      peers: { all: () => [SECOND, THIRD], send: (...sent) => this.sent.push(sent) > 0 },
+      parts: { observer: { memorySpace: (full) => this.changes.push(full) } },
+    })),
+  );
 }
 
 describe("the leader refuses growth", () => {
@@ -79,7 +81,7 @@ it("a member reports its quota every second, and the leader says when growth is 
 it.each([8, 1_000])("a full state with keys of %i bytes has room to delete all of them", (keyBytes) => {
   const quotaBytes = 16 * 1024 * 1024;
   const machine = new Machine();
-  const guard = new MemoryGuard(quotaBytes, { stateBytes: () => machine.state.bytes } as MemoryGuardDeps);
+  const guard = new MemoryGuard(fake(() => ({ plan: { quotaBytes }, state: machine.state })));
   for (let index = 0; !guard.full; index++) machine.apply(put(`k${index}`.padEnd(keyBytes, "."), ""));
   machine.run({ then: [{ delete: { prefix: "k" } }] });
   // The store allocates a slab at a time.

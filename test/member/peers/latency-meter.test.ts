@@ -4,6 +4,7 @@ import type { PeerMessage } from "../../../src/member/peers/peer-messages.ts";
 import type { MemberId } from "../../../src/paxos/ids.ts";
 import type { Latency } from "../../../src/paxos/interface.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
+import { fake } from "../fake.ts";
 
 const [SELF, PEER] = [memberIdOf(1), memberIdOf(2)];
 
@@ -11,11 +12,14 @@ class Bench {
   nowMs = 0;
   readonly sent: PeerMessage[] = [];
   readonly measured = new Map<MemberId, Latency>();
-  readonly meter = new LatencyMeter(SELF, {
-    nowMs: () => this.nowMs,
-    send: (_to, message) => this.sent.push(message),
-    measured: (member, latency) => this.measured.set(member, latency),
-  });
+  readonly meter = new LatencyMeter(
+    fake(() => ({
+      self: SELF,
+      clock: { nowMs: () => this.nowMs },
+      peers: { send: (_to, message) => this.sent.push(message) > 0 },
+      core: { step: (input) => input.type === "latency" && this.measured.set(input.member, input.latency) },
+    })),
+  );
   #records = 0;
 
   constructor() {

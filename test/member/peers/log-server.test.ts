@@ -1,9 +1,10 @@
 import { expect, it } from "vitest";
 import { LogServer } from "../../../src/member/peers/log-server.ts";
 import { slot } from "../../../src/paxos/ids.ts";
-import type { LogRead } from "../../../src/paxos/interface.ts";
+import type { LogRead, Input } from "../../../src/paxos/interface.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { ballot, commands } from "../../paxos/lone-core.ts";
+import { fake } from "../fake.ts";
 
 const CATCH_UP: LogRead = {
   peer: memberIdOf(2),
@@ -21,8 +22,13 @@ function start() {
     reads.push(read);
     return read.promise;
   };
-  const server = new LogServer({ readValues }, { answer: (read) => ends.push(read), failed: (why) => ends.push(why) });
-  return { server, reads, ends };
+  const step = (input: Input): unknown => input.type === "logRead" && ends.push(input.read);
+  const context = { stopped: false, step, parts: { storage: { readValues }, observer: {} } };
+  const server = new LogServer(
+    fake(() => context),
+    (why) => ends.push(why),
+  );
+  return { server, context, reads, ends };
 }
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -42,9 +48,9 @@ it("runs one read for each peer and type of request, and the next one after any 
 });
 
 it("reports nothing after it has stopped", async () => {
-  const { server, reads, ends } = start();
+  const { server, context, reads, ends } = start();
   for (const read of [CATCH_UP, PREPARE]) server.serve(read);
-  server.stop();
+  context.stopped = true;
   reads[0]?.resolve([commands("a")]);
   reads[1]?.reject("closed");
   await settled();

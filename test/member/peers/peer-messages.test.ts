@@ -12,12 +12,12 @@ import {
   laneOf,
   type PeerMessage,
 } from "../../../src/member/peers/peer-messages.ts";
-import type { MemberAnswer, MemberRequest } from "../../../src/member/membership/member-requests.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import type { ConfigurationChange } from "../../../src/paxos/configuration-change.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import type { Result } from "../../../src/state/results.ts";
 import { anyBallot, anyConfiguration, anyMemberId, anyMessage, anyNumber, anySlot } from "../../paxos/arbitraries.ts";
+import type { MemberRequest, MemberAnswer } from "../../../src/member/membership/member-request-codec.ts";
 
 const KINDS = 16;
 const anyBytes = fc.uint8Array({ maxLength: 40 });

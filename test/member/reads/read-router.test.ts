@@ -5,6 +5,7 @@ import type { ErrorCode } from "../../../src/base/errors/table.ts";
 import { DEFAULT_READ_LIMITS, type ReadLimits, ReadRouter } from "../../../src/member/reads/read-router.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { plain } from "../outcome.ts";
+import { fake } from "../fake.ts";
 
 const TIMEOUT_MS = 5_000;
 
@@ -18,13 +19,13 @@ class ReadWorld {
 
   constructor(limits: Partial<ReadLimits> = {}) {
     this.router = new ReadRouter(
-      {
-        nowMs: () => this.nowMs,
-        timeoutMs: () => TIMEOUT_MS,
-        knowsLeader: () => this.knowsLeader,
-        ask: (id) => void this.asked.push(id),
-        appliedSlot: () => this.appliedSlot,
-      },
+      fake(() => ({
+        clock: { nowMs: () => this.nowMs },
+        waitMs: () => TIMEOUT_MS,
+        linkedLeader: null,
+        core: { leads: this.knowsLeader, step: (input) => input.type === "read" && this.asked.push(input.readId) },
+        applier: { slot: slot(this.appliedSlot) },
+      })),
       { ...DEFAULT_READ_LIMITS, ...limits },
     );
   }

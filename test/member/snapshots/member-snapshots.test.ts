@@ -1,11 +1,9 @@
 import { expect, it } from "vitest";
-import type { PeerMessage } from "../../../src/member/peers/peer-messages.ts";
 import { MemberSnapshots } from "../../../src/member/snapshots/member-snapshots.ts";
 import { type MemberId, slot } from "../../../src/paxos/ids.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
-import { DEFAULT_STATE_LIMITS } from "../../../src/state/limits.ts";
-import type { Storage } from "../../../src/storage/interface.ts";
 import { snapshotHandle } from "../../paxos/lone-core.ts";
+import { fake } from "../fake.ts";
 
 const [GONE, OTHER] = [memberIdOf(1), memberIdOf(2)];
 
@@ -13,19 +11,17 @@ it("a member fetches a snapshot from another peer once the first has not answere
   let nowMs = 0;
   const asked: MemberId[] = [];
   const stats = { bytesSinceSnapshot: 0, snapshotBytes: 0 };
+  const clock = { nowMs: () => nowMs };
   const snapshots = new MemberSnapshots(
-    {
-      storage: { stats: () => stats } as Partial<Storage> as Storage,
-      clock: { nowMs: () => nowMs, every: () => () => {} } as never,
-      maxLogBytes: Infinity,
-    },
-    {
-      send: (to: MemberId, { type }: PeerMessage) => void (type === "snapshotRequest" && asked.push(to)),
-      limits: () => DEFAULT_STATE_LIMITS,
-      busy: () => false,
-      workSinceSnapshot: () => 0,
-      laggingThrough: () => null,
-    } as never,
+    fake(() => ({
+      clock,
+      parts: { clock, storage: { stats: () => fake(() => stats) } },
+      plan: { logBytes: Infinity },
+      peers: { send: (to, { type }) => type === "snapshotRequest" && asked.push(to) > 0 },
+      state: { workSinceSnapshot: 0 },
+      core: { laggingThrough: null },
+    })),
+    fake(() => ({})),
   );
   snapshots.fetch(GONE, slot(5));
   for (let second = 1; second <= 6; second++) {
@@ -60,19 +56,25 @@ it.each([
       openSnapshot: async () => reader,
       keepLog: (above: unknown) => told.push(above),
     };
+    const clock = { nowMs: () => 0 };
+    // Each attempt at a snapshot asks whether the state is between two entries.
+    const applier = {
+      get canSnapshot() {
+        attempts += 1;
+        return false;
+      },
+    };
     const snapshots = new MemberSnapshots(
-      { storage: storage as never, clock: { nowMs: () => 0 } as never, snapshotBytes: 100, maxLogBytes: 200 },
-      {
-        send: () => {},
-        kept: () => {},
-        busy: () => false,
-        workSinceSnapshot: () => 0,
-        laggingThrough: () => lagging,
-        freeze: () => {
-          attempts += 1;
-          return null;
-        },
-      } as never,
+      fake(() => ({
+        clock,
+        applier,
+        parts: { clock, storage: storage as never, snapshotBytes: 100 },
+        plan: { logBytes: 200 },
+        peers: { send: () => true },
+        state: { workSinceSnapshot: 0 },
+        core: { laggingThrough: lagging === null ? null : slot(lagging), step: () => {} },
+      })),
+      fake(() => ({ busy: () => false })),
     );
     snapshots.take(OTHER, { type: "snapshotRequest", minSlot: slot(5), slot: slot(0), offset: 0, length: 0 });
     await new Promise((resolve) => setImmediate(resolve));

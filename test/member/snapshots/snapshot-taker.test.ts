@@ -1,16 +1,16 @@
 import { expect, it } from "vitest";
-import { SnapshotTaker, type SnapshotTakerDeps } from "../../../src/member/snapshots/snapshot-taker.ts";
-
-const PACE = { everyBytes: 30, maxLogBytes: 200 };
+import { SnapshotTaker } from "../../../src/member/snapshots/snapshot-taker.ts";
+import { fake } from "../fake.ts";
 
 it("a snapshot is due once the log has grown by half the size of the last one, within bounds", () => {
   const dueAt = (snapshotBytes: number): number => {
     let bytesSinceSnapshot = 0;
-    const deps: Partial<SnapshotTakerDeps> = {
-      snapshotBytes: () => snapshotBytes,
-      bytesSinceSnapshot: () => bytesSinceSnapshot,
-    };
-    const taker = new SnapshotTaker(deps as SnapshotTakerDeps, PACE);
+    const storage = { stats: () => ({ snapshotBytes, bytesSinceSnapshot }) as never };
+    const context = { parts: { storage }, state: { workSinceSnapshot: 0 }, plan: { logBytes: 200 } };
+    const taker = new SnapshotTaker(
+      fake(() => context),
+      30,
+    );
     while (!taker.busy) bytesSinceSnapshot += 1;
     return bytesSinceSnapshot;
   };

@@ -3,12 +3,13 @@ import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { encodePeerMessage } from "../../../src/member/peers/peer-messages.ts";
 import { ForwardedWrites } from "../../../src/member/writes/forwarded-writes.ts";
-import type { WriteDone, WriteSource } from "../../../src/member/writes/write-router.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import type { Result } from "../../../src/state/results.ts";
 import { DEFAULT_LIMITS } from "../../../src/server/transport/limits.ts";
 import { Machine, put } from "../../state/helpers.ts";
 import { plain } from "../outcome.ts";
+import type { WriteDone, WriteSource } from "../../../src/member/writes/write.ts";
+import { fake } from "../fake.ts";
 
 const MIB = 1024 * 1024;
 
@@ -19,16 +20,24 @@ class Leader {
   readonly sizes: number[] = [];
   readonly submitted = new Map<number, { done: WriteDone; source: WriteSource }>();
   queuedBytes = 0;
-  readonly writes = new ForwardedWrites({
-    submit: (command, done, source) => void this.submitted.set(command[0] as number, { done, source }),
-    queuedBytes: () => this.queuedBytes,
-    send: (_, message) => {
-      if (message.type !== "forwarded") throw new Error(`unexpected ${message.type}`);
-      this.messages.push([message.id, ...message.answers.map(({ index, outcome }) => [index, plain(outcome)])]);
-      this.sizes.push(encodePeerMessage(message).length);
-      this.queuedBytes += this.sizes.at(-1) as number;
-    },
-  });
+  readonly writes = new ForwardedWrites(
+    fake(() => ({
+      peers: {
+        queuedBytes: () => this.queuedBytes,
+        send: (_, message) => {
+          if (message.type !== "forwarded") throw new Error(`unexpected ${message.type}`);
+          this.messages.push([message.id, ...message.answers.map(({ index, outcome }) => [index, plain(outcome)])]);
+          this.sizes.push(encodePeerMessage(message).length);
+          this.queuedBytes += this.sizes.at(-1) as number;
+          return true;
+        },
+      },
+    })),
+    fake(() => ({
+      submit: (command, done, source) =>
+        void this.submitted.set(command[0] as number, { done, source: source as WriteSource }),
+    })),
+  );
 
   take(id: number, commands: readonly number[]): void {
     this.writes.take(

@@ -1,7 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { LIMITS } from "../../../src/base/errors/limits.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import type { WriteDone } from "../../../src/member/writes/write-router.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../src/state/commands.ts";
 import { encodeOwner, NOBODY } from "../../../src/state/owners/owner.ts";
@@ -10,6 +9,7 @@ import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../../src/state/transactions/weigh
 import { withCaller } from "../../../src/state/users/caller.ts";
 import { put, withKey } from "../../state/helpers.ts";
 import { WriteWorld } from "./write-world.ts";
+import type { WriteDone } from "../../../src/member/writes/write.ts";
 
 const WRITTEN: Result = { type: "written", revision: 2 };
 

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { beforeAll, describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import type { WriteLimits } from "../../../src/member/writes/write-router.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { decodeCommand, encodeCommand } from "../../../src/state/commands.ts";
 import { del, put, TIME_BALLOT } from "../../state/helpers.ts";
 import { addNextVersion, asNextPut } from "../../support/next-release/next-version.ts";
 import { writesIn, WriteWorld } from "./write-world.ts";
+import type { WriteLimits } from "../../../src/member/writes/write-limits.ts";
 
 const SIZE = put("a", "").length;
 const NO_LEADER = new SynodError("SYNOD_ERR_NO_LEADER");

@@ -1,11 +1,6 @@
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../src/base/errors/table.ts";
-import {
-  DEFAULT_WRITE_LIMITS,
-  type WriteEnd,
-  type WriteLimits,
-  WriteRouter,
-} from "../../../src/member/writes/write-router.ts";
+import { WriteRouter } from "../../../src/member/writes/write-router.ts";
 import type { MemberId } from "../../../src/paxos/ids.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { decodeCommand } from "../../../src/state/commands.ts";
@@ -14,6 +9,10 @@ import type { Result } from "../../../src/state/results.ts";
 import { withoutCaller } from "../../../src/state/users/caller.ts";
 import { plain } from "../outcome.ts";
 import { TIME_BALLOT } from "../../state/helpers.ts";
+import type { WriteEnd } from "../../../src/member/writes/write.ts";
+import type { WriteLimits } from "../../../src/member/writes/write-limits.ts";
+import { fake } from "../fake.ts";
+import { LARGE_MEMORY } from "../../../src/member/memory/memory-plan.ts";
 
 /** A batch that the router sent. `to` is null if it was proposed here. */
 export interface SentBatch {
@@ -54,29 +53,47 @@ export class WriteWorld {
 
   constructor({ timeoutMs = 5_000, ...limits }: Partial<WriteLimits & { timeoutMs: number }> = {}, firstId = 1) {
     this.router = new WriteRouter(
-      {
-        nowMs: () => this.nowMs,
-        timeoutMs: () => timeoutMs,
-        logTime: () => ({ timeMs: this.logTimeMs, ballot: TIME_BALLOT }),
-        hasLeases: () => this.hasLeases,
-        leads: () => this.leads,
-        roomBytes: () => this.roomBytes,
-        campaigns: () => this.campaigns,
-        full: () => this.full,
-        stateVersion: () => this.stateVersion,
-        understoodBy: () => this.understood,
-        tooNew: () => new SynodError("SYNOD_ERR_UPDATING"),
-        memoryFull: () => this.memoryFull,
-        logFull: () => this.logFull,
-        linkedLeader: () => this.leader,
-        linkedCandidate: () => this.candidate,
-        weigh: (command) => (this.weights.size === 0 ? 0 : (this.weights.get(keyOf(command)) ?? 0)),
-        propose: (id, commands, grows) => void this.sent.push({ id, to: null, commands, grows }),
-        forward: (to, id, commands) => this.linkTakesMore && this.sent.push({ id, to, commands }) > 0,
-        ended: (outcome, commands, seconds) => void this.ended.push({ outcome, commands, seconds }),
-      },
-      firstId,
-      { ...DEFAULT_WRITE_LIMITS, ...limits },
+      fake(() => ({
+        clock: { nowMs: () => this.nowMs },
+        waitMs: () => timeoutMs,
+        logClock: { read: () => ({ timeMs: this.logTimeMs, ballot: TIME_BALLOT }) },
+        plan: LARGE_MEMORY,
+        others: [],
+        mayPropose: this.leads,
+        linkedLeader: this.leader,
+        linkedCandidate: this.candidate,
+        state: {
+          hasLeases: this.hasLeases,
+          version: this.stateVersion,
+          weigh: (command) => (this.weights.size === 0 ? 0 : (this.weights.get(keyOf(command)) ?? 0)),
+        },
+        core: {
+          roomBytes: this.roomBytes,
+          isCampaigning: this.campaigns,
+          waitsForCatchUp: this.logFull,
+          step: (input) =>
+            input.type === "propose" &&
+            this.sent.push({ id: input.proposalId, to: null, commands: input.commands, grows: input.grows === true }),
+        },
+        peers: {
+          versionOf: () => this.understood,
+          send: (to, sent) =>
+            this.linkTakesMore &&
+            sent.type === "forward" &&
+            this.sent.push({ id: sent.id, to, commands: sent.commands }) > 0,
+        },
+        parts: {
+          nonceSeed: firstId,
+          storage: { stats: () => fake(() => ({ bytesSinceSnapshot: 0, waitingBytes: 0 })) },
+          observer: {
+            proposalsEnded: (outcome, commands) => this.ended.push({ outcome, commands, seconds: 0 }),
+            committed: (seconds) => Object.assign(this.ended.at(-1) ?? {}, { seconds }),
+          },
+        },
+      })),
+      fake(() => ({ refusesGrowth: this.full })),
+      fake(() => ({ full: this.memoryFull })),
+      limits,
     );
   }
 

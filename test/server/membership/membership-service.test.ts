@@ -2,11 +2,11 @@ import { describe, expect, it } from "vitest";
 import type { Fetch } from "../../../src/api/calls/http-call.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { Member } from "../../../src/member/member.ts";
-import type { MemberAnswer, MemberRequest, MembersView } from "../../../src/member/membership/member-requests.ts";
 import { MembershipService } from "../../../src/server/membership/membership-service.ts";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
+import type { MemberRequest, MembersView, MemberAnswer } from "../../../src/member/membership/member-request-codec.ts";
 
 const info = (number: number, name: string): Configuration["voters"][number] => ({
   id: memberIdOf(number),

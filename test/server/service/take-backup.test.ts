@@ -9,7 +9,7 @@ const ABOUT = { cluster: "c", member: "m", release: "0.1.0" };
 function memberWith(keys: number): { -readonly [Field in keyof BackedUp]: BackedUp[Field] } & { machine: Machine } {
   const machine = new Machine();
   for (let key = 0; key < keys; key++) machine.apply(put(`k${key}`, "v".repeat(100_000)));
-  return { machine, state: machine.state, refusal: null, memoryFull: false };
+  return { machine, state: machine.state, refusal: null, memory: { full: false } };
 }
 
 describe("a backup", () => {
@@ -38,7 +38,7 @@ describe("a backup", () => {
     const early = await takeBackup(member, ABOUT);
     const reading = early.bytes[Symbol.iterator]();
     reading.next();
-    member.memoryFull = true;
+    member.memory = { full: true };
     expect(() => reading.next()).toThrow("aborted the backup to free memory");
     expect([...(await takeBackup(member, ABOUT)).bytes].length).toBeGreaterThan(3);
   });

@@ -145,9 +145,9 @@ export const CLIENTS: readonly Plant[] = [
       "Each boot numbers its forwarded writes from 1, so the answer to one from an earlier boot matches a later one.",
     patches: [
       {
-        file: "member/member.ts",
-        replace: "new WriteRouter(this.#writePort(), nonceSeed,",
-        by: "new WriteRouter(this.#writePort(), 1,",
+        file: "member/writes/write-router.ts",
+        replace: "this.#nextId = context.parts.nonceSeed;",
+        by: "this.#nextId = 1;",
       },
     ],
   },

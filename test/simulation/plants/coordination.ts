@@ -44,9 +44,8 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "A member that has not heard from a leader for long keeps its watches, and looks like one that is quiet.",
     patches: [
       {
-        file: "member/member.ts",
-        replace:
-          'else if (this.#awake.awakeMs - this.#contactMs > this.electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");',
+        file: "member/watches/member-watches.ts",
+        replace: 'else if (awake.awakeMs - this.#contactMs > electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");',
         by: "",
       },
     ],
@@ -140,8 +139,8 @@ export const COORDINATION: readonly Plant[] = [
     patches: [
       {
         file: "member/membership/version-upgrade.ts",
-        replace: "this.#deps.peers().map(({ id }) => this.#deps.understoodBy(id) ?? 0);",
-        by: "this.#deps.peers().map(({ id }) => this.#deps.understoodBy(id) ?? this.#newest);",
+        replace: "this.#context.others.map(({ id }) => this.#context.peers.versionOf(id) ?? 0);",
+        by: "this.#context.others.map(({ id }) => this.#context.peers.versionOf(id) ?? this.#context.newestVersion);",
       },
     ],
     test: "member/membership/version-upgrade.test.ts",

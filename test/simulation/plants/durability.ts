@@ -136,8 +136,8 @@ export const DURABILITY: readonly Plant[] = [
     patches: [
       {
         file: "member/health/space-guard.ts",
-        replace: "    if (refuses && this.#deps.leads()) this",
-        by: "    if (refuses && this.#deps.leads() && !this.#space.full) this",
+        replace: "    if (refuses && this.#context.core.leads) this",
+        by: "    if (refuses && this.#context.core.leads && !this.#space.full) this",
       },
     ],
   },
@@ -178,9 +178,9 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A snapshot reads the live state while it is written, but names the slot at which it started.",
     patches: [
       {
-        file: "member/member.ts",
-        replace: "snapshot: state.snapshot() };",
-        by: "snapshot: { chunks: function* () { yield* state.snapshot().chunks(); }, release: () => {} } as never };",
+        file: "member/snapshots/snapshot-taker.ts",
+        replace: "state.snapshot()",
+        by: "{ chunks: function* () { yield* state.snapshot().chunks(); }, release: () => {} } as never",
       },
       {
         file: "member/apply/restore-state.ts",

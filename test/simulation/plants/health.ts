@@ -35,8 +35,8 @@ export const HEALTH: readonly Plant[] = [
     patches: [
       {
         file: FILE,
-        replace: "return this.#lag.ms(this.#deps.nowMs()) >= this.#patienceMs;",
-        by: "return this.#core.knownChosenThrough - this.#deps.appliedSlot() > 1_000;",
+        replace: "return this.#lag.ms(this.#context.awake.awakeMs) >= this.#patienceMs;",
+        by: "return this.#context.core.knownChosenThrough - this.#context.applier.slot > 1_000;",
       },
     ],
   },
@@ -48,7 +48,7 @@ export const HEALTH: readonly Plant[] = [
       {
         file: "member/member.ts",
         replace: "if (refusal !== null || !this.replaying)",
-        by: "if (refusal !== null || this.#replayThrough >= 0)",
+        by: "if (refusal !== null || this.#context.replayThrough >= 0)",
       },
     ],
   },

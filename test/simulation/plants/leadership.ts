@@ -272,7 +272,7 @@ export const LEADERSHIP: readonly Plant[] = [
     patches: [
       {
         file: "paxos/transfer.ts",
-        replace: "    if (this.#leader.isCaughtUp(this.target)) {",
+        replace: "    if (this.#leader.hasAcknowledgedAll(this.target)) {",
         by: "    if (!this.#sent) {",
       },
     ],

@@ -76,9 +76,9 @@ export const SPEED: readonly Plant[] = [
     mistake: "A leader takes no writes while it has to keep its log for a member that catches up.",
     patches: [
       {
-        file: "member/member.ts",
-        replace: "logFull: () => this.#logIsFull,",
-        by: "logFull: () => this.#logIsFull || this.#core.laggingThrough !== null,",
+        file: "member/writes/write-router.ts",
+        replace: "core.waitsForCatchUp",
+        by: "core.waitsForCatchUp || core.laggingThrough !== null",
       },
     ],
   },

@@ -2,21 +2,18 @@ import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { Member } from "../../../src/member/member.ts";
 import { planMemory } from "../../../src/member/memory/memory-plan.ts";
-import { PEER_CODEC } from "../../../src/member/peers/peer-codec.ts";
-import { slot } from "../../../src/paxos/ids.ts";
-import { memberIdOf, scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
+import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { encodeCommand, NO_RETRY } from "../../../src/state/commands.ts";
 import { parseClimate } from "../../../src/simulation/simulator/climate.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { Machine, type MachineOptions } from "../../../src/simulation/simulator/machine.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
-import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
+import { createMachines, LOSSLESS } from "../../member/machines.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
-const QUIET = { latencyMs: 0.2, jitterMs: 0, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
-const BOOTSTRAP = { cluster: "c".repeat(32), configuration: scenarioConfiguration(3), configurationSlot: slot(0) };
+const QUIET = { latencyMs: 0.2, ...LOSSLESS };
 
 /** Three real members on simulated links that lose nothing. Member 1 leads. All times are simulated. */
 class Cluster {
@@ -29,20 +26,7 @@ class Cluster {
   #writes = 0;
 
   constructor(climate: string, options: Partial<MachineOptions> = {}) {
-    const common = {
-      world: this.world,
-      network: () => network,
-      checker: new Proxy({}, { get: () => () => {} }) as SafetyChecker,
-      limits: {},
-      thrifty: true,
-      segmentBytes: 2 * MIB,
-      snapshotBytes: 64 * MIB,
-      syncMs: () => 0.5,
-      callMs: () => 0,
-      codec: () => PEER_CODEC,
-      isRemembered: () => false,
-    };
-    this.machines = [1, 2, 3].map((number) => new Machine(number, 1, BOOTSTRAP, { ...common, ...options }));
+    this.machines = createMachines(3, { world: this.world, network: () => network, segmentBytes: 2 * MIB, ...options });
     const network: Network = new Network(this.world, () => QUIET, this.machines, parseClimate(climate));
     const send = network.send.bind(network);
     network.send = (from, to, bytes, ...rest) => {

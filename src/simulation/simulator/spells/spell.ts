@@ -1,5 +1,4 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import type { MemberAnswer } from "../../../member/membership/member-requests.ts";
 import { allMembers } from "../../../paxos/configuration.ts";
 import { memberIdOf } from "../../scenario/names.ts";
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
@@ -12,6 +11,7 @@ import type { SafetyChecker } from "../safety-checker.ts";
 import { DishonestHealth, OutOfBounds } from "../violations.ts";
 import { Observer, type ObserverParts } from "./observer.ts";
 import { put } from "./probes.ts";
+import type { MemberAnswer } from "../../../member/membership/member-request-codec.ts";
 
 export interface SpellParts extends ObserverParts {
   readonly plan: Plan;

@@ -1,0 +1,61 @@
+import type { Components } from "./components.ts";
+import type { Context } from "./context.ts";
+
+/** How often a member checks its timeouts and snapshots. */
+const SWEEP_MS = 50;
+/** How often a member sends its peers its state checksums, disk status and health. */
+const REPORT_MS = 1_000;
+
+/** Runs the periodic work of a member's components. */
+export class Sweeper {
+  readonly #context: Context;
+  readonly #components: Components;
+  #sweptAtMs = 0;
+  #reportedAtMs = 0;
+
+  constructor(context: Context, components: Components) {
+    this.#context = context;
+    this.#components = components;
+  }
+
+  /** The next time at which `tick` has work to do. */
+  get dueMs(): number {
+    const { writes, reads, membership, snapshots, watches } = this.#components;
+    const open = writes.sizes.held + reads.held + membership.held + watches.size;
+    const isBusy = open > 0 || snapshots.busy || this.#context.applier.paused || writes.keepsTime;
+    return isBusy ? this.#sweptAtMs + SWEEP_MS : this.#reportedAtMs + REPORT_MS;
+  }
+
+  /** Stands in for a tick that was skipped before `dueMs`. */
+  passTick(nowMs: number): void {
+    if (nowMs - this.#sweptAtMs >= SWEEP_MS) this.#sweptAtMs = nowMs;
+  }
+
+  tick(nowMs: number): void {
+    if (nowMs - this.#sweptAtMs < SWEEP_MS) return;
+    const { writes, reads, watches, membership, snapshots, corruption, history } = this.#components;
+    this.#sweptAtMs = nowMs;
+    writes.expire();
+    writes.keepTime();
+    reads.expire();
+    watches.tick();
+    membership.tick();
+    snapshots.tick();
+    if (this.#context.applier.paused && !snapshots.fetching) corruption.replaceState();
+    snapshots.closeIdle();
+    history.tick();
+    if (nowMs - this.#reportedAtMs >= REPORT_MS) this.#report(nowMs);
+  }
+
+  #report(nowMs: number): void {
+    const { watches, corruption, health, space, upgrade, memory, latency } = this.#components;
+    this.#reportedAtMs = nowMs;
+    watches.noteFirstContact();
+    corruption.report();
+    health.tick();
+    space.tick();
+    upgrade.advance();
+    memory.tick();
+    latency.tick();
+  }
+}

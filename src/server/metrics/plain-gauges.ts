@@ -1,0 +1,83 @@
+/** The name and the help text of each gauge without labels, by its field in `MemberSample`. */
+export const PLAIN_GAUGES = {
+  works: ["synod_works", "1 while the member's disk and its applying make progress."],
+  ready: ["synod_ready", "1 while GET /readyz returns 200, which means that the member can serve requests."],
+  diverged: [
+    "synod_state_diverged",
+    "1 while the member serves no requests because its state differs from the majority's.",
+  ],
+  diskFull: ["synod_disk_full", "1 while the disk has no free space except the reserve."],
+  cpuThrottled: [
+    "synod_cpu_throttled_ratio",
+    "The share of scheduling periods in the last minute, from 0 to 1, in which the CPU limit throttled the member.",
+  ],
+  syncPeakSeconds: ["synod_sync_peak_seconds", "The slowest of the member's recent syncs. Its timeouts follow this."],
+  electionTimeoutSeconds: [
+    "synod_election_timeout_seconds",
+    "The election timeout in force, or 0 before the bootstrap.",
+  ],
+  diskStallSeconds: [
+    "synod_disk_stall_timeout_seconds",
+    "How long a sync may take before the disk counts as stalled, or 0 before the bootstrap.",
+  ],
+  ballotRound: [
+    "synod_ballot_round",
+    "The round of the highest ballot the member has seen. It grows with each election.",
+  ],
+  chosenSlot: ["synod_chosen_slot", "The highest slot the member knows to be chosen."],
+  appliedSlot: ["synod_applied_slot", "The highest slot the member has applied to its state."],
+  snapshotSlot: ["synod_snapshot_slot", "The slot of the newest snapshot, or 0 if there is none."],
+  configurationSlot: [
+    "synod_configuration_slot",
+    "The slot of the current configuration, or 0 if it is the first one.",
+  ],
+  voters: ["synod_configuration_voters", "The number of voters, or 0 before the bootstrap."],
+  learners: ["synod_configuration_learners", "The number of learners."],
+  quorum: ["synod_configuration_quorum", "The number of voters that form a quorum, or 0 before the bootstrap."],
+  reachableVoters: [
+    "synod_reachable_voters",
+    "The number of working voters the member is connected to, including itself.",
+  ],
+  revision: ["synod_revision", "The revision of the member's key-value store."],
+  stateVersion: [
+    "synod_state_version",
+    "The version of the state, or 0 before the bootstrap. It rises once every member understands the next one.",
+  ],
+  clientBytes: ["synod_client_bytes", "The memory that clients hold on all ports."],
+  clientKeptBytes: ["synod_client_kept_bytes", "The part of that memory that open connections and watches take."],
+  unauthenticatedBytes: [
+    "synod_client_unauthenticated_bytes",
+    "The part of that memory that callers hold before they are admitted.",
+  ],
+  clientLimitBytes: ["synod_client_limit_bytes", "The most memory that clients may hold."],
+  watches: ["synod_watches", "The number of open watches."],
+  watchLag: ["synod_watch_lag_revisions", "The number of revisions that the slowest watch is behind."],
+  watchLagSeconds: [
+    "synod_watch_lag_seconds",
+    "The age of the oldest change that a watch has not been sent yet. Above ten minutes, the value can be too low.",
+  ],
+  compactRevision: ["synod_compact_revision", "The oldest revision that can still be read."],
+  currentBytes: ["synod_current_bytes", "The memory that the keys and their current values take."],
+  historyBytes: ["synod_history_bytes", "The memory that older values and deletions take, until history is compacted."],
+  stateBytes: [
+    "synod_state_bytes",
+    "The memory that the member's state takes, as it counts towards the quota: keys, history, leases and sessions.",
+  ],
+  stateQuotaBytes: [
+    "synod_state_quota_bytes",
+    "The memory that the member's state may take. The smallest quota of all members applies to the cluster.",
+  ],
+  keys: ["synod_keys", "The number of keys."],
+  sessions: ["synod_sessions", "The number of open client sessions."],
+  leases: ["synod_leases", "The number of leases that have not ended."],
+  leasedKeys: ["synod_leased_keys", "The number of keys that belong to a lease."],
+  idempotencyKeys: ["synod_idempotency_keys", "The number of idempotency keys with a recorded result."],
+  logBytes: ["synod_log_bytes", "The size of the log on disk."],
+  logSegments: ["synod_log_segments", "The number of log segments on disk."],
+  bytesSinceSnapshot: ["synod_log_bytes_since_snapshot", "The bytes of log records since the newest snapshot."],
+  snapshotBytes: ["synod_snapshot_bytes", "The size of the newest snapshot, or 0 if there is none."],
+  unsyncedBytes: ["synod_unsynced_bytes", "The bytes of log records that wait for the current sync to end."],
+  unchosenBytes: ["synod_unchosen_bytes", "The bytes of commands the leader has proposed that are not chosen yet."],
+} as const;
+
+export type PlainGauge = keyof typeof PLAIN_GAUGES;
