@@ -68,9 +68,12 @@ describe("the controller", () => {
     fixture.elect(0, 1);
     fixture.members[1]?.tell("leaderChanged");
     await shows("1.x-0");
+    // Only the event can bring this leader, so publishing never waits for a reconciliation.
+    for (const member of fixture.members) member.silent = ["/v1/status", "/v1/members"];
     fixture.elect(2, 2);
     fixture.members[1]?.tell("leaderChanged");
     await shows("2.x-2");
+    for (const member of fixture.members) member.silent = [];
     await fixture.server.until(
       () => fixture.server.get(`${CORE}/pods`, "x-2")?.metadata.labels?.["synod.dev/role"] === "leader",
     );

@@ -3,12 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../storage/backup/s3-server.ts";
-import { REPOSITORY } from "./support/cluster-tool.ts";
+import { IMAGE } from "./support/images.ts";
+import { REPOSITORY } from "./support/repository.ts";
 import { Keys } from "./support/keys.ts";
 import { PaxosUnderTest } from "./support/paxos-under-test.ts";
 import { Release } from "./support/release.ts";
 import { run } from "./support/run-command.ts";
-import { scene } from "./support/scene.ts";
+import { needs, scene } from "./support/scene.ts";
 
 const START_BOUND_MS = 120_000;
 
@@ -27,21 +28,21 @@ describe("backups, as their page says", () => {
   let folder: string;
 
   beforeAll(async () => {
-    const { images, place } = here();
+    const { place } = here();
     folder = await mkdtemp(join(tmpdir(), "synod-e2e-backup-"));
-    release = await Release.install(place, { image: images.synod, values: { cluster: { replicas: 1 } } });
+    release = await Release.apply(place, { cluster: { replicas: 1 } });
     await release.cluster.untilFullStrength(START_BOUND_MS);
   });
   afterAll(() => rm(folder, { recursive: true }));
 
   /** Types commands into a shell whose kubectl uses the namespace of this test. */
   const type = async (commands: string): Promise<string> => {
-    const { images, place } = here();
+    const { place } = here();
     const kubeconfig = join(folder, "kubeconfig");
     await writeFile(kubeconfig, await run("kubectl", ["config", "view", "--raw", "--minify"]));
     const env = { KUBECONFIG: kubeconfig };
     await run("kubectl", ["config", "set-context", "--current", "--namespace", place.namespace], { env });
-    const script = `set -e\ncd ${folder}\n${commands.replaceAll("synod:0.1.0", images.synod)}`;
+    const script = `set -e\ncd ${folder}\n${commands.replaceAll("synod:0.1.0", IMAGE)}`;
     return run("bash", ["-c", script], { env, timeoutMs: 300_000 });
   };
 
@@ -72,48 +73,46 @@ describe("backups, as their page says", () => {
   test("a backup from another machine can be restored, too", async () => {
     await type("kubectl exec synod-0 -- synod backup save - --key-folder /etc/synod/key > demo.backup");
     await type(await commandsIn("### From your machine to a volume"));
-    const { images } = here();
     const restoreFrom = { claimName: "backups", path: "demo.backup" };
     const demo = { apiVersion: "synod.dev/v1alpha1", kind: "PaxosCluster", metadata: { name: "demo" } };
     await writeFile(
       join(folder, "demo.yaml"),
-      JSON.stringify({ ...demo, spec: { replicas: 1, image: images.synod, restoreFrom } }),
+      JSON.stringify({ ...demo, spec: { replicas: 1, image: IMAGE, restoreFrom } }),
     );
     await type("kubectl apply -f demo.yaml");
     expect(await new Keys(await started("demo")).get("treasure")).toBe("gold");
   });
 
-  test.skipIf(MINIO === null)(
-    "a cluster starts from a backup in a bucket, with the backup's access rules",
-    async () => {
-      const { images, place } = here();
-      const { namespace } = place;
-      const server = await S3Server.start(release.cluster.pod("synod-0").status?.hostIP);
-      onTestFinished(() => server.stop());
-      const s3 = { bucket: BUCKET, endpoint: server.endpoint, credentialsSecret: "s3" };
-      const create = async (name: string, more: object): Promise<PaxosUnderTest> => {
-        const spec = { replicas: 1, image: images.synod, ...more };
-        const resource = { apiVersion: "synod.dev/v1alpha1", kind: "PaxosCluster", metadata: { name }, spec };
-        await type(`echo '${JSON.stringify(resource)}' | kubectl apply -f -`);
-        return started(name);
-      };
-      await type(
-        `kubectl create secret generic s3 --from-literal=AWS_ACCESS_KEY_ID=${CREDENTIALS.accessKeyId} ` +
-          `--from-literal=AWS_SECRET_ACCESS_KEY=${CREDENTIALS.secretAccessKey}`,
-      );
-      await type("kubectl delete --ignore-not-found synod/copy synod/demo");
-      const rule = { namespace: "shop", prefix: "locks/", may: "write" };
-      const lost = await create("lost", { backup: { schedule: "0 0 1 1 *", s3 }, security: { access: [rule] } });
-      await new Keys(lost).put("treasure", "silver");
-      await type("kubectl create job --from=cronjob/lost-backup to-bucket");
-      await type("kubectl wait --for=condition=Complete job/to-bucket --timeout=240s");
+  test("a cluster starts from a backup in a bucket, with the backup's access rules", async ({ skip }) => {
+    needs("pod addresses", skip);
+    skip(MINIO === null, "minio is not installed");
+    const { place } = here();
+    const { namespace } = place;
+    const server = await S3Server.start(release.cluster.pod("synod-0").status?.hostIP);
+    onTestFinished(() => server.stop());
+    const s3 = { bucket: BUCKET, endpoint: server.endpoint, credentialsSecret: "s3" };
+    const create = async (name: string, more: object): Promise<PaxosUnderTest> => {
+      const spec = { replicas: 1, image: IMAGE, ...more };
+      const resource = { apiVersion: "synod.dev/v1alpha1", kind: "PaxosCluster", metadata: { name }, spec };
+      await type(`echo '${JSON.stringify(resource)}' | kubectl apply -f -`);
+      return started(name);
+    };
+    await type(
+      `kubectl create secret generic s3 --from-literal=AWS_ACCESS_KEY_ID=${CREDENTIALS.accessKeyId} ` +
+        `--from-literal=AWS_SECRET_ACCESS_KEY=${CREDENTIALS.secretAccessKey}`,
+    );
+    await type("kubectl delete --ignore-not-found synod/copy synod/demo");
+    const rule = { namespace: "shop", prefix: "locks/", may: "write" };
+    const lost = await create("lost", { backup: { schedule: "0 0 1 1 *", s3 }, security: { access: [rule] } });
+    await new Keys(lost).put("treasure", "silver");
+    await type("kubectl create job --from=cronjob/lost-backup to-bucket");
+    await type("kubectl wait --for=condition=Complete job/to-bucket --timeout=240s");
 
-      const found = await create("found", { restoreFrom: { s3, path: `${namespace}/lost` } });
-      expect(await new Keys(found).get("treasure")).toBe("silver");
-      expect(JSON.parse(await type("kubectl exec found-0 -- cat /etc/synod/key/access.json"))).toMatchObject({
-        clients: "Require",
-        rules: [rule, { namespace, serviceAccount: "lost-backup", may: "backup" }],
-      });
-    },
-  );
+    const found = await create("found", { restoreFrom: { s3, path: `${namespace}/lost` } });
+    expect(await new Keys(found).get("treasure")).toBe("silver");
+    expect(JSON.parse(await type("kubectl exec found-0 -- cat /etc/synod/key/access.json"))).toMatchObject({
+      clients: "Require",
+      rules: [rule, { namespace, serviceAccount: "lost-backup", may: "backup" }],
+    });
+  });
 });

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
-import { type Answer, clusterOf, HAS_HELM, type Manifest, only, render } from "../chart/helm.ts";
-import { HAS_CLUSTER, kubectl } from "../chart/kubectl.ts";
+import { type Answer, clusterOf, type Manifest, only, render } from "../chart/helm.ts";
+import { kubectl } from "../chart/kubectl.ts";
 import { partOf, CASES } from "../chart/cases.ts";
 import { resource } from "../controller/plan/resource.ts";
 
@@ -42,7 +42,7 @@ function must({ ok, output, errors }: Answer): string {
 const applyDry = (object: object): Answer =>
   kubectl(["apply", "--server-side", "--force-conflicts", "--dry-run=server", "--validate=strict", "-f", "-"], object);
 
-describe.skipIf(!HAS_HELM || !HAS_CLUSTER)("a real API server (needs helm and a reachable cluster)", () => {
+describe("a real API server", () => {
   beforeAll(() => {
     const labels = {
       "pod-security.kubernetes.io/enforce": "restricted",
@@ -68,11 +68,8 @@ describe.skipIf(!HAS_HELM || !HAS_CLUSTER)("a real API server (needs helm and a 
       ["a cluster that is deleted with the release", { cluster: { deleteOnUninstall: true } }],
       ["long names", { fullnameOverride: "x".repeat(40), imagePullSecrets: [{ name: "registry" }] }],
     ])("%s", (_mode, values) => {
-      const objects = render({ values, namespace: NAMESPACE });
-      for (const object of objects) {
-        const { ok, errors } = applyDry(object);
-        expect([object.kind, object.metadata.name, ok, errors]).toEqual([object.kind, object.metadata.name, true, ""]);
-      }
+      const items = render({ values, namespace: NAMESPACE });
+      expect(applyDry({ apiVersion: "v1", kind: "List", items })).toMatchObject({ ok: true, errors: "" });
     });
 
     it("everything that people want from it", () => {

@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, test } from "vitest";
 import type { Members, Status } from "../../src/api/types.ts";
 import { claimName } from "../../src/controller/resource/names.ts";
 import type { Api } from "./support/api.ts";
+import { IMAGE } from "./support/images.ts";
 import { Keys } from "./support/keys.ts";
 import { apply, kubectl } from "./support/kubectl.ts";
 import { moveVolumes } from "./support/move-volumes.ts";
@@ -16,8 +17,6 @@ import { until } from "./support/until.ts";
 
 const START_BOUND_MS = 120_000;
 const END_BOUND_MS = 60_000;
-/** A silent controller gets a minute to restart. */
-const TAKEOVER_BOUND_MS = 100_000;
 const others = await otherClusters();
 
 /** The DNS domain of the Kubernetes cluster, from the settings of a node. */
@@ -29,12 +28,12 @@ async function clusterDomain(api: Api): Promise<string> {
   return kubeletconfig.clusterDomain;
 }
 
-async function create({ namespace }: Place, replicas: number, image: string): Promise<void> {
+async function create({ namespace }: Place, replicas: number): Promise<void> {
   await apply({
     apiVersion: "synod.dev/v1alpha1",
     kind: "PaxosCluster",
     metadata: { name: "demo", namespace },
-    spec: { replicas, image, storage: { size: "64Mi" } },
+    spec: { replicas, image: IMAGE, storage: { size: "64Mi" } },
   });
 }
 
@@ -47,15 +46,14 @@ describe.skipIf(others.length > 0)(
     let clusters: readonly PaxosUnderTest[];
 
     beforeAll(async () => {
-      const { images, place, target } = here();
+      const { place } = here();
       release = await Release.install(place, {
-        image: images.synod,
         values: { controller: { clusterWide: true }, cluster: { enabled: false } },
       });
-      places = await Promise.all([Place.make(target.api, "wide-three"), Place.make(target.api, "wide-one")]);
+      places = await Promise.all([Place.make("wide-three"), Place.make("wide-one")]);
       // Both have the same name, so only the namespace distinguishes them.
-      clusters = places.map(({ view, namespace }) => new PaxosUnderTest(target.api, view, namespace, "demo"));
-      await Promise.all(places.map((each, at) => create(each, at === 0 ? 3 : 1, images.synod)));
+      clusters = places.map(({ api, view, namespace }) => new PaxosUnderTest(api, view, namespace, "demo"));
+      await Promise.all(places.map((each, at) => create(each, at === 0 ? 3 : 1)));
       return async () => void (await Promise.all(places.map((each) => each.remove(false))));
     });
 
@@ -67,18 +65,18 @@ describe.skipIf(others.length > 0)(
     });
 
     test("publishes each leader in its namespace's ConfigMap", async () => {
-      const domain = await clusterDomain(here().target.api);
+      const domain = await clusterDomain(here().place.api);
       for (const cluster of clusters) {
         const leader = await cluster.leader();
         const { ballot, id } = await cluster.ask<Status>(leader, "/v1/status");
-        const published = cluster.view.configMaps.named(cluster.names.leaderConfigMap)?.data;
+        const { published } = cluster;
         expect(published).toMatchObject({
           leader,
           ballot: `${ballot.round}.${leader}`,
           memberId: id,
           cluster: cluster.resource.status?.clusterId,
         });
-        expect(published?.["address"]).toBe(`${leader}.demo-members.${cluster.namespace}.svc.${domain}:7400`);
+        expect(published["address"]).toBe(`${leader}.demo-members.${cluster.namespace}.svc.${domain}:7400`);
       }
     });
 
@@ -129,11 +127,10 @@ describe.skipIf(others.length > 0)(
     });
 
     test("leaves a cluster to the controller of its namespace, says so, and takes over when that one is gone", async () => {
-      const { images, target } = here();
-      const place = await Place.make(target.api, "wide-own");
+      const place = await Place.make("wide-own");
       try {
         const values = { cluster: { replicas: 1 } };
-        const own = await Release.install(place, { name: "own", image: images.synod, values });
+        const own = await Release.install(place, { name: "own", values });
         await own.cluster.untilFullStrength(START_BOUND_MS);
         const reported = ["get", "events", "--field-selector=reason=ManagedElsewhere", "--output=jsonpath={..message}"];
         await until("an event says who manages it", 30_000, async () => {
@@ -142,8 +139,13 @@ describe.skipIf(others.length > 0)(
         });
         await own.uninstall();
         const { view, name } = own.cluster;
-        await place.kubectl("delete", "service", name);
-        await view.until("the other controller repairs the cluster", TAKEOVER_BOUND_MS, () =>
+        await view.until("its own controller is gone", END_BOUND_MS, () => own.controller.podNames[0] ?? null);
+        // Skip the minute that a silent controller gets to restart.
+        const renewTime = new Date(Date.now() - 60_000).toISOString().replace("Z", "000Z");
+        const lease = (await place.kubectl("get", "leases", "-o", "name")).trim();
+        await place.kubectl("patch", lease, "--type=merge", "-p", JSON.stringify({ spec: { renewTime } }));
+        await own.cluster.delete("service", name);
+        await view.until("the other controller repairs the cluster", END_BOUND_MS, () =>
           view.services.named(name) === null ? "there is no Service" : null,
         );
       } finally {
@@ -172,16 +174,15 @@ describe.skipIf(others.length > 0)(
     test("brings members together whose volumes were moved into another namespace, and keeps their data", async () => {
       const [former] = clusters;
       if (former === undefined) throw new Error("there is no cluster");
-      const { images, target } = here();
-      const place = await Place.make(target.api, "wide-moved");
+      const place = await Place.make("wide-moved");
       places = [...places, place];
       await moveVolumes(former, place);
-      await create(place, 3, images.synod);
-      const moved = new PaxosUnderTest(target.api, place.view, place.namespace, "demo");
+      await create(place, 3);
+      const moved = new PaxosUnderTest(place.api, place.view, place.namespace, "demo");
       await moved.untilFullStrength(START_BOUND_MS);
       expect(await new Keys(moved).get("kept")).toBe("by its volumes");
       const { members } = await moved.ask<Members>(await moved.leader(), "/v1/members");
-      const domain = await clusterDomain(target.api);
+      const domain = await clusterDomain(place.api);
       expect(members.map(({ address }) => address).sort()).toEqual(
         [0, 1, 2].map((ordinal) => `demo-${ordinal}.demo-members.${place.namespace}.svc.${domain}:7400`),
       );

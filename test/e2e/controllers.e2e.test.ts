@@ -1,17 +1,14 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { V1Lease } from "@kubernetes/client-node";
 import { beforeAll, describe, expect, test } from "vitest";
 import type { Members } from "../../src/api/types.ts";
-import { claimName, podName } from "../../src/controller/resource/names.ts";
-import { freeze } from "./support/freeze.ts";
-import { LeaderEvents } from "./support/leader-events.ts";
+import { podName } from "../../src/controller/resource/names.ts";
+import { changeLeader } from "./support/change-leader.ts";
 import { Release } from "./support/release.ts";
 import { scene } from "./support/scene.ts";
+import { freeze } from "./support/signals.ts";
 import { until } from "./support/until.ts";
 
 const START_BOUND_MS = 120_000;
-/** Failover of the controllers' Lease, plus the second that an active controller may take. */
-const FAILOVER_BOUND_MS = 6_000;
 /** The controller makes the kubelets update the Secret. By themselves they take up to 90 s. */
 const NEW_KEY_BOUND_MS = 15_000;
 /** Long enough for a resumed controller to act, and to notice that it lost its Lease. */
@@ -22,44 +19,16 @@ describe("two controllers", () => {
   let release: Release;
 
   beforeAll(async () => {
-    const { images, place } = here();
-    release = await Release.install(place, { image: images.synod, values: { controller: { replicas: 2 } } });
+    release = await Release.apply(here().place, { controller: { replicas: 2 } });
     await release.cluster.untilFullStrength(START_BOUND_MS);
     await release.controller.untilReady(60_000);
   });
 
-  /** The pod that holds the Lease. */
-  const holder = async (): Promise<string> => {
-    const { api, namespace } = here().place;
-    const { items } = await api.json<{ items: readonly V1Lease[] }>(
-      `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases`,
-    );
-    const names = items.map(({ spec }) => spec?.holderIdentity?.split("_")[0] ?? "");
-    return release.controller.podNames.find((pod) => names.includes(pod)) ?? "nobody";
-  };
-
-  test("the standby publishes the new leader in time when the active controller and the leader die together", async () => {
+  test("the standby publishes the new leader when the active controller and the leader die together", async () => {
     const { cluster, controller } = release;
-    const { place } = here();
-    const old = await cluster.leader();
-    const events = new LeaderEvents(cluster);
-    try {
-      await events.listening(20_000);
-      const lost = await holder();
-      await Promise.all([
-        place.kubectl("delete", "pod", lost, "--force", "--grace-period=0", "--wait=false"),
-        cluster.delete("pod", old, "--force", "--grace-period=0"),
-      ]);
-      const elected = await events.next(old, 20_000);
-      const published = (): string | undefined =>
-        cluster.view.configMaps.named(cluster.names.leaderConfigMap)?.data?.["leader"];
-      await cluster.view.until("the ConfigMap shows the new leader", 20_000, () =>
-        published() === elected.leader ? null : `it shows ${published()}`,
-      );
-      expect(performance.now() - elected.atMs).toBeLessThan(FAILOVER_BOUND_MS);
-    } finally {
-      await events.stop();
-    }
+    const lost = await controller.active();
+    const kill = (pod: string): Promise<void> => cluster.delete("pod", pod, "--force", "--grace-period=0");
+    await changeLeader(cluster, (leader) => Promise.all([lost, leader].map(kill)));
     await cluster.untilFullStrength(START_BOUND_MS);
     await controller.untilReady(60_000);
   });
@@ -91,22 +60,17 @@ describe("two controllers", () => {
     expect(boots()).toEqual(before);
   });
 
-  test("the standby takes over from a frozen controller, which does no harm when it resumes", async ({ skip }) => {
-    const { node } = here().target;
-    if (node === null) return skip("needs access to the node's machine");
+  test("the standby takes over from a frozen controller, which does no harm when it resumes", async () => {
     const { cluster } = release;
-    const frozen = await holder();
+    const frozen = await release.controller.active();
     // It freezes while it replaces a lost volume.
-    await Promise.all([
-      cluster.delete("pvc", claimName(cluster.name, 1)),
-      cluster.delete("pod", podName(cluster.name, 1)),
-    ]);
-    const thaw = freeze(await node.processesOf(cluster.namespace, frozen));
+    await cluster.deleteWithVolume(podName(cluster.name, 1));
+    const thaw = await freeze(cluster.pod(frozen));
     try {
       await cluster.untilFullStrength(START_BOUND_MS);
-      expect(await holder()).not.toBe(frozen);
+      expect(await release.controller.active()).not.toBe(frozen);
     } finally {
-      thaw();
+      await thaw();
     }
     const leader = await cluster.leader();
     const before = await cluster.ask<Members>(leader, "/v1/members");

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { commandsOf, REPOSITORY } from "../examples/commands.ts";
+import { IMAGE } from "./support/images.ts";
 import { Release } from "./support/release.ts";
 import { scene } from "./support/scene.ts";
 import { until } from "./support/until.ts";
@@ -22,21 +23,20 @@ describe("the examples, as their pages say", () => {
   let folder: string;
 
   beforeAll(async () => {
-    const { images, place } = here();
+    const { place } = here();
     folder = await mkdtemp(join(tmpdir(), "synod-e2e-examples-"));
-    const { cluster } = await Release.install(place, { image: images.synod });
+    const { cluster } = await Release.apply(place);
     await cluster.untilFullStrength(START_BOUND_MS);
   });
   afterAll(() => rm(folder, { recursive: true }));
 
   /** Applies an example with the image under test, and deletes it afterwards. */
   const withExample = async (name: string, body: () => Promise<void>): Promise<void> => {
-    const { images, place } = here();
+    const { place } = here();
     const path = join(folder, name);
-    const colon = images.synod.lastIndexOf(":");
     const kustomization = {
       resources: [relative(path, join(REPOSITORY, "examples", name))],
-      images: [{ name: "synod", newName: images.synod.slice(0, colon), newTag: images.synod.slice(colon + 1) }],
+      images: [{ name: "synod", newTag: IMAGE.split(":")[1] }],
     };
     await mkdir(path);
     await writeFile(join(path, "kustomization.yaml"), JSON.stringify(kustomization));

@@ -1,4 +1,3 @@
-import { rmSync } from "node:fs";
 import { beforeAll, describe, expect, test } from "vitest";
 import type { Status } from "../../src/api/types.ts";
 import { serviceAccount } from "../../src/controller/manifests/service-account.ts";
@@ -6,6 +5,8 @@ import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
 import { drawKey, makeSecret } from "../../src/controller/reconcile/key-secret.ts";
 import { claimName, podName } from "../../src/controller/resource/names.ts";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
+import { testCluster } from "./cluster/chosen.ts";
+import { IMAGE } from "./support/images.ts";
 import { apply } from "./support/kubectl.ts";
 import { Keys } from "./support/keys.ts";
 import { PaxosUnderTest } from "./support/paxos-under-test.ts";
@@ -22,12 +23,12 @@ describe("starting a cluster, and starting it again", () => {
 
   /** Creates the PaxosCluster that the chart would apply. */
   const create = async (): Promise<void> => {
-    const { images, place } = here();
+    const { place } = here();
     await apply({
       apiVersion: "synod.dev/v1alpha1",
       kind: "PaxosCluster",
       metadata: { name: release.cluster.name, namespace: place.namespace },
-      spec: { replicas: 3, image: images.synod },
+      spec: { replicas: 3, image: IMAGE },
     });
   };
 
@@ -48,8 +49,7 @@ describe("starting a cluster, and starting it again", () => {
   };
 
   beforeAll(async () => {
-    const { images, place } = here();
-    release = await Release.install(place, { image: images.synod, values: { cluster: { enabled: false } } });
+    release = await Release.apply(here().place, { cluster: { enabled: false } });
     await release.controller.untilReady(60_000);
   });
 
@@ -103,12 +103,12 @@ describe("starting a cluster, and starting it again", () => {
   });
 
   test("a member runs under any user id that the platform chooses", async () => {
-    const { images, place } = here();
+    const { place } = here();
     const { namespace } = place;
     const name = "ranged";
     const cluster = {
       metadata: { name, namespace, uid: "none", generation: 1 },
-      spec: { replicas: 1, image: images.synod, storage: { size: "64Mi" } },
+      spec: { replicas: 1, image: IMAGE, storage: { size: "64Mi" } },
     } as PaxosCluster;
     const set = statefulSet(cluster, 1, { assignsUsers: true });
     // OpenShift adds these two to every pod.
@@ -131,7 +131,7 @@ describe("starting a cluster, and starting it again", () => {
   });
 
   test("a volume that belongs to root is reported with the folder and the user who needs it", async () => {
-    const { images, place } = here();
+    const { place } = here();
     const [name, claim] = ["rooted", claimName("rooted", 0)];
     // minikube creates volumes like this on all but its first node. Kubernetes creates the folder with mode 0755, and
     // does not set the group of such volumes.
@@ -153,7 +153,7 @@ describe("starting a cluster, and starting it again", () => {
         apiVersion: "synod.dev/v1alpha1",
         kind: "PaxosCluster",
         metadata: { name, namespace: place.namespace },
-        spec: { replicas: 1, image: images.synod, storage: { storageClassName: "rooted" } },
+        spec: { replicas: 1, image: IMAGE, storage: { storageClassName: "rooted" } },
       });
       await place.view.until("the condition Degraded names the folder and the user", 60_000, () => {
         const conditions = place.view.clusters.named(name)?.status?.conditions ?? [];
@@ -162,11 +162,11 @@ describe("starting a cluster, and starting it again", () => {
         return message.includes(expected) ? null : message;
       });
     } finally {
+      const node = place.view.pods.named(podName(name, 0))?.spec?.nodeName;
       await place.kubectl("delete", "synod", name);
       await place.kubectl("delete", "pvc", claim);
       await place.kubectl("delete", "pv", volume);
-      // Only if the node is this machine.
-      rmSync(`/tmp/${volume}`, { recursive: true, force: true });
+      if (node !== undefined) await testCluster.onNode(node, "rm", "-rf", `/tmp/${volume}`);
     }
   });
 

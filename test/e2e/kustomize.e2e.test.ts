@@ -2,7 +2,8 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { REPOSITORY } from "./support/cluster-tool.ts";
+import { IMAGE } from "./support/images.ts";
+import { REPOSITORY } from "./support/repository.ts";
 import { ControllerUnderTest } from "./support/controller-under-test.ts";
 import { Keys } from "./support/keys.ts";
 import { kubectl } from "./support/kubectl.ts";
@@ -38,15 +39,11 @@ describe.skipIf(others.length > 0)(
     };
 
     beforeAll(async () => {
-      const {
-        images: { synod },
-        place: { api, view, namespace },
-      } = here();
+      const { api, view, namespace } = here().place;
       folder = await mkdtemp(join(tmpdir(), "synod-e2e-kustomize-"));
-      const colon = synod.lastIndexOf(":");
-      const images = [{ name: "synod", newName: synod.slice(0, colon), newTag: synod.slice(colon + 1) }];
+      const images = [{ name: "synod", newTag: IMAGE.split(":")[1] }];
       const operator = await overlay("operator", { namespace, nameSuffix: `-${namespace}`, images });
-      const replaceImage = JSON.stringify([{ op: "replace", path: "/spec/image", value: synod }]);
+      const replaceImage = JSON.stringify([{ op: "replace", path: "/spec/image", value: IMAGE }]);
       const own = await overlay("cluster", {
         namespace,
         patches: [{ target: { kind: "PaxosCluster" }, patch: replaceImage }],

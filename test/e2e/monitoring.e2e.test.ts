@@ -7,20 +7,21 @@ import { Prometheus } from "../monitoring/prometheus.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
 import { findTool } from "../monitoring/tools.ts";
 import { labelsOf, namesOfFiring, Shown } from "../monitoring/shown-dashboard.ts";
+import { testCluster } from "./cluster/chosen.ts";
 import { CHART, helm, imageValues, KUBE_VERSION } from "./support/helm.ts";
+import { IMAGE } from "./support/images.ts";
 import { apply } from "./support/kubectl.ts";
 import { LoadRun } from "./support/load-run.ts";
 import { Release } from "./support/release.ts";
 import { scene } from "./support/scene.ts";
-import { target } from "./support/target.ts";
 import { until } from "./support/until.ts";
 
 const START_BOUND_MS = 120_000;
 const SHOWN_BOUND_MS = 60_000;
 
 const PROMETHEUS = findTool("prometheus");
-/** Prometheus runs on this machine, so it can reach the pods only if the node is this machine, too. */
-const REACHABLE = (await target()).node !== null;
+/** Prometheus runs on this machine, and has to reach the pods. */
+const WHY_NOT = PROMETHEUS === null ? "prometheus is not installed" : testCluster.lacks["pod addresses"];
 
 type Scrape = Readonly<Record<string, unknown>>;
 
@@ -103,9 +104,9 @@ function scrapeOf({ kind, metadata, spec }: Monitor, namespace: string): Scrape 
 }
 
 /** The chart's objects with PodMonitors or ServiceMonitors enabled. */
-async function rendered(by: "podMonitor" | "serviceMonitor", image: string, namespace: string): Promise<Manifest[]> {
+async function rendered(by: "podMonitor" | "serviceMonitor", namespace: string): Promise<Manifest[]> {
   const args = ["template", "synod", CHART, "-n", namespace, "--kube-version", KUBE_VERSION];
-  const values = { ...imageValues(image), controller: { replicas: 2 }, metrics: { [by]: { enabled: true } } };
+  const values = { ...imageValues(IMAGE), controller: { replicas: 2 }, metrics: { [by]: { enabled: true } } };
   return (loadAllYaml(await helm(args, values)) as (Manifest | null)[]).filter((object) => object !== null);
 }
 
@@ -113,7 +114,7 @@ function monitorsIn(objects: readonly Manifest[]): Monitor[] {
   return objects.filter(({ kind }) => kind.endsWith("Monitor")) as Monitor[];
 }
 
-describe.skipIf(PROMETHEUS === null || !REACHABLE)("monitoring (needs prometheus and access to the pods)", () => {
+describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${WHY_NOT})`, () => {
   const here = scene("monitoring");
   let release: Release;
   let prometheus: Prometheus;
@@ -122,18 +123,15 @@ describe.skipIf(PROMETHEUS === null || !REACHABLE)("monitoring (needs prometheus
   let ofController: Shown;
 
   beforeAll(async () => {
-    const { images, place } = here();
+    const { place } = here();
     // The dashboard has the time of the last backup, if there is a schedule.
     const backup = { schedule: "0 0 1 1 *", claimName: "backups" };
     const values = { controller: { replicas: 2 }, cluster: { backup } };
-    release = await Release.install(place, { image: images.synod, values });
-    const services = await rendered("serviceMonitor", images.synod, place.namespace);
+    release = await Release.apply(place, values);
+    const services = await rendered("serviceMonitor", place.namespace);
     // ServiceMonitors need these Services. The monitors themselves are not applied: the cluster may lack their CRD.
     await apply(...services.filter(({ kind }) => kind === "Service"));
-    const monitors = [
-      ...monitorsIn(await rendered("podMonitor", images.synod, place.namespace)),
-      ...monitorsIn(services),
-    ];
+    const monitors = [...monitorsIn(await rendered("podMonitor", place.namespace)), ...monitorsIn(services)];
     expect(monitors.map(({ kind }) => kind)).toEqual(["PodMonitor", "PodMonitor", "ServiceMonitor", "ServiceMonitor"]);
     const scrapes = [
       documentedScrape(place.namespace),
@@ -146,16 +144,7 @@ describe.skipIf(PROMETHEUS === null || !REACHABLE)("monitoring (needs prometheus
     });
     ofController = new Shown(prometheus, readDashboard("controller.json"), { namespace: place.namespace, cluster: "" });
     await release.cluster.untilFullStrength(START_BOUND_MS);
-    load = await LoadRun.start(place.api, {
-      name: "load",
-      namespace: place.namespace,
-      image: images.synod,
-      cluster: release.cluster,
-      endpoints: release.cluster.addresses(3),
-      seed: 7,
-      workers: 3,
-      thinkMs: 20,
-    });
+    load = await LoadRun.start(release.cluster, { seed: 7, workers: 3, thinkMs: 20 });
   });
 
   afterAll(async () => {
@@ -195,7 +184,7 @@ describe.skipIf(PROMETHEUS === null || !REACHABLE)("monitoring (needs prometheus
       return firing.includes(`SynodMemberDown/${old}`) ? null : firing.join(", ");
     });
     await until("dashboard and ConfigMap show the same new leader", SHOWN_BOUND_MS, async () => {
-      const published = cluster.view.configMaps.named(cluster.names.leaderConfigMap)?.data?.["leader"] ?? "none";
+      const published = cluster.published["leader"] ?? "none";
       const leaders = labelsOf(await ofCluster.panel("Leader"), "pod");
       return leaders.join() === published && published !== old
         ? null

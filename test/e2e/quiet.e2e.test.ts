@@ -31,9 +31,17 @@ describe("a healthy cluster", () => {
   const here = scene("quiet");
 
   beforeAll(async () => {
-    const { images, place } = here();
-    const release = await Release.install(place, { image: images.synod });
-    await release.cluster.untilFullStrength(START_BOUND_MS);
+    // Busy neighbours must not cause an election, because the controller would have to publish it.
+    const values = { cluster: { timings: { electionTimeoutMs: 3_000 } } };
+    const { cluster, controller } = await Release.apply(here().place, values);
+    await cluster.untilFullStrength(START_BOUND_MS);
+    await controller.untilReady(START_BOUND_MS);
+    const { view, names } = cluster;
+    await view.until("Kubernetes has counted the ready pods", START_BOUND_MS, () => {
+      const available = view.statefulSets.named(names.statefulSet)?.status?.availableReplicas;
+      const healthy = view.budgets.named(names.podDisruptionBudget)?.status?.currentHealthy;
+      return available === 3 && healthy === 3 ? null : `it counts ${available} and ${healthy}`;
+    });
   });
 
   /** Each object's version, by path and name. */

@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, test } from "vitest";
-import { podName } from "../../src/controller/resource/names.ts";
-import { freeze } from "./support/freeze.ts";
 import { Keys } from "./support/keys.ts";
 import { Release } from "./support/release.ts";
 import { scene } from "./support/scene.ts";
+import { freeze } from "./support/signals.ts";
+import { until } from "./support/until.ts";
 
 const SCALE_BOUND_MS = 120_000;
 
@@ -12,8 +12,7 @@ describe("growing and shrinking", () => {
   let release: Release;
 
   beforeAll(async () => {
-    const { images, place } = here();
-    release = await Release.install(place, { image: images.synod, values: { cluster: { replicas: 1 } } });
+    release = await Release.apply(here().place, { cluster: { replicas: 1 } });
     await release.cluster.untilFullStrength(SCALE_BOUND_MS);
   });
 
@@ -41,15 +40,10 @@ describe("growing and shrinking", () => {
     expect(await keys.get("size")).toBe("one");
   });
 
-  test("5 to 3: refuses while members 0 and 1 are down, and continues when they are back", async ({ skip }) => {
-    const { node } = here().target;
-    if (node === null) return skip("needs access to the node's machine");
+  test("5 to 3: refuses while members 0 and 1 are down, and continues when they are back", async () => {
     const { cluster } = release;
     await scale(5);
-    const frozen = await Promise.all(
-      [0, 1].map((ordinal) => node.processesOf(cluster.namespace, podName(cluster.name, ordinal))),
-    );
-    const thaw = freeze(frozen.flat());
+    const thaw = await freeze(...cluster.pods.slice(0, 2));
     try {
       await cluster.view.until("both are unready", 60_000, () =>
         cluster.resource.status?.readyReplicas === 3 ? null : `${cluster.resource.status?.readyReplicas} are ready`,
@@ -59,19 +53,14 @@ describe("growing and shrinking", () => {
         const told = (["Progressing", "Degraded", "Ready"] as const).map((type) => cluster.condition(type)?.reason);
         return told.includes("ScaleDownRefused") ? null : `the reasons are ${told.join(", ")}`;
       });
-      const events = await cluster.kubectl(
-        "get",
-        "events",
-        "--field-selector",
-        `involvedObject.name=${cluster.name},type=Warning`,
-        "-o",
-        "jsonpath={.items[*].reason}",
-      );
-      expect(events.split(" ")).toContain("ScaleDownRefused");
+      await until("an event has the refusal", 60_000, async () => {
+        const selector = `--field-selector=involvedObject.name=${cluster.name},type=Warning,reason=ScaleDownRefused`;
+        return (await cluster.kubectl("get", "events", selector, "-o", "name")) === "" ? "none does" : null;
+      });
       expect(cluster.resource.status?.members).toHaveLength(5);
       expect(cluster.pods).toHaveLength(5);
     } finally {
-      thaw();
+      await thaw();
     }
     await cluster.untilFullStrength(SCALE_BOUND_MS);
     expect(cluster.resource.status?.members).toHaveLength(3);

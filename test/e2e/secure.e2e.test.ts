@@ -10,7 +10,8 @@ import { type Files, filesOf } from "../../src/controller/credentials/files.ts";
 import type { NetworkPolicyObject } from "../../src/controller/manifests/network-policy.ts";
 import { audienceOf } from "../../src/controller/resource/access.ts";
 import { type Exec, startClientPod } from "./support/client-pod.ts";
-import { REPOSITORY } from "./support/cluster-tool.ts";
+import { IMAGE } from "./support/images.ts";
+import { REPOSITORY } from "./support/repository.ts";
 import { addRules } from "./support/cut.ts";
 import { helm } from "./support/helm.ts";
 import { apply } from "./support/kubectl.ts";
@@ -21,7 +22,7 @@ import type { PaxosUnderTest } from "./support/paxos-under-test.ts";
 import { Place } from "./support/place.ts";
 import { Release } from "./support/release.ts";
 import { run } from "./support/run-command.ts";
-import { scene } from "./support/scene.ts";
+import { needs, scene } from "./support/scene.ts";
 import { until } from "./support/until.ts";
 
 const START_BOUND_MS = 120_000;
@@ -67,14 +68,14 @@ describe("a cluster without any security settings", () => {
   };
 
   beforeAll(async () => {
-    const { images, place } = here();
-    release = await Release.install(place, { image: images.synod, values: { cluster: { etcd: ETCD } } });
+    const { place } = here();
+    release = await Release.install(place, { values: { cluster: { etcd: ETCD } } });
     ({ cluster } = release);
     await cluster.untilFullStrength(START_BOUND_MS);
-    elsewhere = await Place.make(place.api, "secure-other");
+    elsewhere = await Place.make("secure-other");
     const metadata = { name: "synod-connect", namespace: elsewhere.namespace };
     await apply({ apiVersion: "v1", kind: "ConfigMap", metadata, data: connect() });
-    const start = (where: Place): Promise<Exec> => startClientPod(where, images.synod, cluster);
+    const start = (where: Place): Promise<Exec> => startClientPod(where, IMAGE, cluster);
     [neighbor, stranger] = await Promise.all([start(place), start(elsewhere)]);
     return () => elsewhere.remove(false);
   });
@@ -110,7 +111,7 @@ describe("a cluster without any security settings", () => {
   });
 
   test("serves etcdctl with the Secret of an etcd client, within that client's rules", async ({ skip }) => {
-    if (here().target.node === null) return skip("needs etcdctl and access to the Services");
+    needs("pod addresses", skip);
     const folder = await mkdtemp(join(tmpdir(), "synod-e2e-etcd-"));
     onTestFinished(() => rm(folder, { recursive: true }));
     for (const [name, text] of Object.entries(secret("synod-etcd-patroni"))) await writeFile(join(folder, name), text);
@@ -137,7 +138,7 @@ describe("a cluster without any security settings", () => {
   });
 
   test("has a NetworkPolicy that, as packet rules, lets in only the namespaces of the rules", async ({ skip }) => {
-    if (here().target.node === null) return skip("needs access to the node's machine");
+    needs("open network", skip);
     const member: Exec = async (...command) => (await cluster.kubectl("exec", "synod-1", "--", ...command)).trim();
     const dial = (from: Exec, address: string, seconds: number): Promise<string> =>
       from("bash", "-c", `timeout ${seconds} bash -c "</dev/tcp/${address}" && echo open || echo closed`);
@@ -150,7 +151,10 @@ describe("a cluster without any security settings", () => {
     ] as const) {
       await allow(access);
       const policy = JSON.parse(await cluster.kubectl("get", "networkpolicy/synod", "-ojson")) as NetworkPolicyObject;
-      const remove = await addRules(packetRules(policy, [...cluster.view.pods.all, ...elsewhere.view.pods.all]));
+      const remove = await addRules(
+        cluster.pods,
+        packetRules(policy, [...cluster.view.pods.all, ...elsewhere.view.pods.all]),
+      );
       try {
         expect(await allowed("synod", "kv", "get", "a")).toBe("1");
         const dialed = [dial(member, peer, 30), dial(refused, peer, 2), dial(member, apiServer, 2)];
@@ -176,10 +180,8 @@ describe("a cluster without any security settings", () => {
   });
 
   test("replaces a lost CA under load, without a restart or a failed request", async () => {
-    const { images, place } = here();
-    const { namespace } = place;
-    const clients = { namespace, image: images.synod, cluster, endpoints: cluster.addresses(3) };
-    const load = await LoadRun.start(place.api, { name: "load", seed: 18, ...clients });
+    const { place } = here();
+    const load = await LoadRun.start(cluster, { seed: 18 });
     const before = { boots: boots(), ca: connect()["ca.crt"] ?? "", pem: secret("synod-key")["tls.pem"] };
     await cluster.delete("secret", "synod-ca");
     await cluster.view.until("ca.crt has two CAs", CHANGE_BOUND_MS, () =>
@@ -200,7 +202,7 @@ describe("a cluster without any security settings", () => {
     expect(await read({ ca: fresh, servername: "synod-8.synod-members" })).toBe(401);
     await load.acknowledged(20, CHANGE_BOUND_MS);
     await load.end();
-    expect(load.operations.filter(({ outcome }) => outcome !== "ok")).toEqual([]);
+    expect(load.failures).toEqual([]);
     expect(boots()).toEqual(before.boots);
   });
 

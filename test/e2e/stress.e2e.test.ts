@@ -10,7 +10,7 @@ import { apply } from "./support/kubectl.ts";
 import type { PaxosUnderTest } from "./support/paxos-under-test.ts";
 import type { Place } from "./support/place.ts";
 import { Release } from "./support/release.ts";
-import { scene } from "./support/scene.ts";
+import { needs, scene } from "./support/scene.ts";
 
 const START_BOUND_MS = 120_000;
 const PODS = ["synod-0", "synod-1", "synod-2"];
@@ -21,11 +21,11 @@ test(
   `two minutes of the worst requests harm no pod with the chart's limit, SYNOD_STRESS_SEED=${SEED}`,
   { timeout: HANGS_MS + 2 * START_BOUND_MS },
   async ({ skip }) => {
-    const { images, place, target } = here();
-    if (target.node === null) return skip("needs access to the Services");
+    const { place } = here();
+    needs("pod addresses", skip);
     const addresses = await Promise.all(PODS.map((pod) => expose(place, pod)));
     const values = { cluster: { etcd: { clients: ["stress"] }, security: { allowedHosts: addresses } } };
-    const { cluster } = await Release.install(place, { image: images.synod, values });
+    const { cluster } = await Release.apply(place, values);
     await cluster.untilFullStrength(START_BOUND_MS);
     expect(cluster.pods.map(({ spec }) => spec?.containers[0]?.resources?.limits?.["memory"])).toEqual(
       PODS.map(() => "512Mi"),

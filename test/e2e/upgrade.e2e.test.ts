@@ -1,8 +1,8 @@
-import { beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { asArgoCd, everythingIn, superfluous } from "../support/argo-cd.ts";
 import { render } from "../chart/helm.ts";
 import { imageValues } from "./support/helm.ts";
-import { prepareNextImage } from "./support/images.ts";
+import { IMAGE, NEXT_IMAGE } from "./support/images.ts";
 import { Keys } from "./support/keys.ts";
 import { LoadRun } from "./support/load-run.ts";
 import { withMemberUrl } from "./support/member-connection.ts";
@@ -23,39 +23,22 @@ const security = { clients: "Accept" };
 
 describe("upgrading a cluster to the next release", () => {
   const here = scene("upgrade");
-  /** Null if no image can be built for this cluster. */
-  let next: string | null = null;
 
-  beforeAll(async () => {
-    const { target, images } = here();
-    next = target.node === null ? null : await prepareNextImage(target.node, images.synod);
-  }, 600_000);
-
-  test("keeps the data, serves writes throughout, and allows new requests once no member can roll back", async ({
-    skip,
-  }) => {
-    if (next === null) return skip("cannot build an image of the next release for this cluster");
-    const { place, images } = here();
-    const release = await Release.install(place, { image: images.synod, values: { cluster: { security } } });
+  test("keeps the data, serves writes throughout, and allows new requests once no member can roll back", async () => {
+    const { place } = here();
+    const release = await Release.install(place, { values: { cluster: { security } } });
     const { cluster } = release;
     await cluster.untilFullStrength(START_BOUND_MS);
     const clusterId = cluster.resource.status?.clusterId;
     const keys = new Keys(cluster);
     await keys.put("written-before", "the upgrade");
-    const load = await LoadRun.start(place.api, {
-      name: "load",
-      namespace: place.namespace,
-      image: images.synod,
-      cluster: null,
-      endpoints: cluster.addresses(3),
-      seed: 11,
-    });
+    const load = await LoadRun.start(cluster, { seed: 11, plain: true });
 
     const fromNs = load.nowNs();
-    const values = imageValues(next) as Readonly<Record<string, unknown>>;
+    const values = imageValues(NEXT_IMAGE) as Readonly<Record<string, unknown>>;
     await release.upgrade({ ...values, cluster: { security, holdStateVersion: 1 } });
     await cluster.view.until("every pod runs the new image", ROLL_BOUND_MS, () =>
-      cluster.pods.every(({ spec }) => spec?.containers[0]?.image === next) ? null : "some do not",
+      cluster.pods.every(({ spec }) => spec?.containers[0]?.image === NEXT_IMAGE) ? null : "some do not",
     );
     await cluster.untilFullStrength(ROLL_BOUND_MS);
     expect(await keys.useNewCommand()).toBe("SYNOD_ERR_UPDATING");
@@ -70,7 +53,7 @@ describe("upgrading a cluster to the next release", () => {
 
     await load.requireGapWithin(LONGEST_PAUSE_MS, fromNs);
     expect((await load.end()).writes).toBeGreaterThan(100);
-    expect(load.operations.filter(({ outcome }) => outcome !== "ok")).toEqual([]);
+    expect(load.failures).toEqual([]);
     const links = (await cluster.statuses()).flatMap(({ peers }) => peers.map(({ link }) => link));
     expect(links).toEqual(Array(6).fill("up"));
     expect(await keys.get("written-before")).toBe("the upgrade");
@@ -80,29 +63,25 @@ describe("upgrading a cluster to the next release", () => {
     expect(superfluous(release.name, synced, everythingIn(place.namespace))).toEqual([]);
   });
 
-  test("then requires TLS and tokens without a failed request, and keeps the previous release out", async ({
-    skip,
-  }) => {
-    if (next === null) return skip("cannot build an image of the next release for this cluster");
-    const { place, images } = here();
+  test("then requires TLS and tokens without a failed request, and keeps the previous release out", async () => {
+    const { place } = here();
     const { api, view, namespace } = place;
     const cluster = new PaxosUnderTest(api, view, namespace, "synod");
     const plainRead = (): Promise<number> =>
       withMemberUrl(cluster.pod("synod-0"), async (url) => (await fetch(`${url}/v1/kv/written-before`)).status);
     expect([await plainRead(), cluster.condition("Secure")?.reason]).toEqual([200, "PlainClientsAccepted"]);
-    const clients = { namespace, image: images.synod, cluster, endpoints: cluster.addresses(3) };
-    const load = await LoadRun.start(api, { name: "secure-load", seed: 12, ...clients });
+    const load = await LoadRun.start(cluster, { name: "secure-load", seed: 12 });
     await cluster.patchSpec({ security: { clients: "Require" } });
     await cluster.untilFullStrength(ROLL_BOUND_MS);
     expect([await plainRead(), cluster.condition("Secure")?.status]).toEqual([426, "True"]);
 
-    await cluster.patchSpec({ image: images.synod });
+    await cluster.patchSpec({ image: IMAGE });
     await view.until("the condition Degraded says why the rollback stops", ROLL_BOUND_MS, () => {
       const { message = "" } = cluster.condition("Degraded") ?? {};
       return message.includes("has state version 2") ? null : message;
     });
-    expect(cluster.pods.filter(({ spec }) => spec?.containers[0]?.image === next)).toHaveLength(2);
+    expect(cluster.pods.filter(({ spec }) => spec?.containers[0]?.image === NEXT_IMAGE)).toHaveLength(2);
     await load.end();
-    expect(load.operations.filter(({ outcome }) => outcome !== "ok")).toEqual([]);
+    expect(load.failures).toEqual([]);
   });
 });

@@ -1,16 +1,38 @@
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { defineConfig } from "vitest/config";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 /** If set, results are also written to this folder as JSON, for CI. */
 const report = process.env["SYNOD_TEST_REPORTS"];
 
 const root = join(import.meta.dirname, "../..");
 
-/** One file at a time: all tests share a cluster, and a fault on its node affects everything there. */
-const shared = { root, fileParallelism: false, testTimeout: 300_000, hookTimeout: 300_000 };
+/** These files touch only their own namespaces, and tolerate busy neighbours. The longest ones come first. */
+const SIDE_BY_SIDE = [
+  ...["ownership", "upgrade", "secure", "rolling", "examples"],
+  ...["backup", "quiet", "first-start", "scale", "controllers"],
+].map((name) => `test/e2e/${name}.e2e.test.ts`);
+
+/** The faults come last, because they can leave the cluster in disorder. */
+const CHAOS = "test/e2e/chaos/*.e2e.test.ts";
 
 /** The stress run is one of the long tests, unless SYNOD_STRESS=pods moves it here. */
 const leftOut = process.env["SYNOD_STRESS"] === "pods" ? [] : ["test/e2e/stress.e2e.test.ts"];
+
+/** Keeps the order of the list, so that no long file starts last. */
+class AsListed extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => SIDE_BY_SIDE.indexOf(`test/e2e/${basename(moduleId)}`);
+    return files.toSorted((a, b) => rank(a) - rank(b) || a.moduleId.localeCompare(b.moduleId));
+  }
+}
+
+const GROUPS = [
+  { name: "alone", include: ["test/e2e/*.e2e.test.ts"], exclude: [...SIDE_BY_SIDE, ...leftOut], maxWorkers: 1 },
+  // The CPU requests of three files fit on one node with two cores.
+  { name: "side by side", include: SIDE_BY_SIDE, maxWorkers: 3 },
+  { name: "chaos", include: [CHAOS], maxWorkers: 1 },
+];
 
 // The end-to-end tests need a cluster, so they are not part of `npm test` and have their own configuration.
 export default defineConfig({
@@ -19,31 +41,10 @@ export default defineConfig({
     reporters: report === undefined ? ["verbose"] : ["verbose", "json"],
     ...(report === undefined ? {} : { outputFile: { json: join(report, "end-to-end.json") } }),
     globalSetup: "./test/e2e/support/global-setup.ts",
-    projects: [
-      // First, because it tests installation on a cluster without the CRD. The others install the CRD.
-      {
-        extends: true,
-        test: {
-          name: "e2e install",
-          include: ["test/e2e/install.e2e.test.ts"],
-          ...shared,
-          sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: "e2e",
-          include: ["test/e2e/*.e2e.test.ts"],
-          exclude: ["test/e2e/install.e2e.test.ts", ...leftOut],
-          ...shared,
-          sequence: { groupOrder: 2 },
-        },
-      },
-      {
-        extends: true,
-        test: { name: "chaos", include: ["test/e2e/chaos/*.e2e.test.ts"], ...shared, sequence: { groupOrder: 3 } },
-      },
-    ],
+    sequence: { sequencer: AsListed },
+    projects: GROUPS.map((group, index) => ({
+      extends: false,
+      test: { ...group, root, testTimeout: 300_000, hookTimeout: 300_000, sequence: { groupOrder: index + 1 } },
+    })),
   },
 });

@@ -1,5 +1,4 @@
-import { afterAll, beforeAll, describe, expect, inject, test } from "vitest";
-import { target } from "../support/target.ts";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ChaosRun } from "./chaos-run.ts";
 import { fitting, inSeededOrder } from "./choose.ts";
 import { FAULTS } from "./faults.ts";
@@ -18,7 +17,7 @@ describe(`faults under load, SYNOD_E2E_SEED=${SEED}`, () => {
   const skipped: { fault: string; why: string }[] = [];
 
   beforeAll(async () => {
-    run = await ChaosRun.start(await target(), inject("images"), SEED);
+    run = await ChaosRun.start(SEED);
   });
 
   afterAll(async () => {

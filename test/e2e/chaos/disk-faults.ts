@@ -2,8 +2,8 @@ import { rm, statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Status } from "../../../src/api/types.ts";
 import { claimName, ordinalOf } from "../../../src/controller/resource/names.ts";
-import { killAll } from "../support/kill.ts";
 import { run } from "../support/run-command.ts";
+import { signalPod } from "../support/signals.ts";
 import { until } from "../support/until.ts";
 import type { Fault, Stage } from "./fault.ts";
 
@@ -77,9 +77,9 @@ export const DISK_FAULTS: readonly Fault[] = [
 ];
 
 /** A file system cannot become read-only while a file is open for writing, so this kills the member first. */
-async function makeReadOnly({ cluster, node }: Stage, pod: string, path: string): Promise<void> {
+async function makeReadOnly({ cluster }: Stage, pod: string, path: string): Promise<void> {
   await until(`the volume of ${pod} is read-only`, 60_000, async () => {
-    killAll(await node().processesOf(cluster.namespace, pod));
+    await signalPod(cluster.pod(pod), "KILL");
     await run("mount", ["-o", "remount,ro", path]);
     return null;
   });

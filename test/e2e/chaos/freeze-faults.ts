@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { freeze } from "../support/freeze.ts";
+import { freeze } from "../support/signals.ts";
 import type { Fault, Stage } from "./fault.ts";
 
 /** Long enough for the others to continue without the member. */
@@ -7,9 +7,8 @@ const MEMBER_FROZEN_MS = 10_000;
 /** Longer than the duration of the controller's Lease. */
 const CONTROLLER_FROZEN_MS = 30_000;
 
-async function freezePod({ node, cluster, heals }: Stage, pod: string): Promise<void> {
-  const thaw = freeze(await node().processesOf(cluster.namespace, pod));
-  heals(async () => thaw());
+async function freezePod({ cluster, heals }: Stage, pod: string): Promise<void> {
+  heals(await freeze(cluster.pod(pod)));
 }
 
 async function freezeMember(stage: Stage, pod: string): Promise<void> {
@@ -21,7 +20,6 @@ async function freezeMember(stage: Stage, pod: string): Promise<void> {
 export const FREEZE_FAULTS: readonly Fault[] = [
   {
     name: "freeze the leader",
-    needs: "node",
     boundMs: 90_000,
     usualMs: 25_000,
     maxGapMs: 10_000,
@@ -29,7 +27,6 @@ export const FREEZE_FAULTS: readonly Fault[] = [
   },
   {
     name: "freeze a follower",
-    needs: "node",
     boundMs: 90_000,
     usualMs: 25_000,
     maxGapMs: 5_000,
@@ -37,7 +34,6 @@ export const FREEZE_FAULTS: readonly Fault[] = [
   },
   {
     name: "freeze the controller for 30 s and delete a pod meanwhile",
-    needs: "node",
     boundMs: 90_000,
     usualMs: 45_000,
     maxGapMs: 5_000,

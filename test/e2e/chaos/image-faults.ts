@@ -1,26 +1,24 @@
 import { setTimeout as pause } from "node:timers/promises";
+import { MISSING_IMAGE, SECOND_IMAGE } from "../support/images.ts";
 import { podState } from "../support/paxos-under-test.ts";
 import type { Fault } from "./fault.ts";
 
-/** An image that does not exist. */
-const NO_IMAGE = "localhost/synod-e2e-there-is-no-such-image:1";
 /** How long to check that a broken roll-out does not continue with the next member. */
 const WATCHED_MS = 10_000;
 
 export const IMAGE_FAULTS: readonly Fault[] = [
   {
     name: "roll out a new image",
-    needs: "second image",
     boundMs: 180_000,
     usualMs: 60_000,
     maxGapMs: 2_000,
-    async inject({ cluster, secondImage, heals }) {
+    async inject({ cluster, heals }) {
       const { image } = cluster.resource.spec;
-      await cluster.patchSpec({ image: secondImage() });
+      await cluster.patchSpec({ image: SECOND_IMAGE });
       heals(() => cluster.patchSpec({ image }));
       await cluster.untilFullStrength(180_000);
       const images = cluster.pods.map(({ spec }) => spec?.containers[0]?.image);
-      if (images.some((one) => one !== secondImage())) throw new Error(`the pods run ${images.join(", ")}`);
+      if (images.some((one) => one !== SECOND_IMAGE)) throw new Error(`the pods run ${images.join(", ")}`);
     },
   },
   {
@@ -32,9 +30,9 @@ export const IMAGE_FAULTS: readonly Fault[] = [
       const { image } = cluster.resource.spec;
       const leader = await cluster.leader();
       heals(() => cluster.patchSpec({ image }));
-      await cluster.patchSpec({ image: NO_IMAGE });
+      await cluster.patchSpec({ image: MISSING_IMAGE });
       const broken = (): readonly string[] =>
-        cluster.pods.filter(({ spec }) => spec?.containers[0]?.image === NO_IMAGE).map(podState);
+        cluster.pods.filter(({ spec }) => spec?.containers[0]?.image === MISSING_IMAGE).map(podState);
       await cluster.view.until("a pod fails to find its image", 60_000, () =>
         broken().some((state) => /Image/.test(state)) ? null : "none does",
       );

@@ -1,7 +1,6 @@
 import { parseArgs } from "node:util";
 import { describeSummary } from "../../simulation/linearizability/summary.ts";
-import { prepareImages } from "../support/images.ts";
-import { target } from "../support/target.ts";
+import { prepareCluster } from "../support/prepare.ts";
 import { ChaosRun } from "./chaos-run.ts";
 import { inSeededOrder } from "./choose.ts";
 import type { Fault } from "./fault.ts";
@@ -13,7 +12,7 @@ const USAGE = `npm run chaos -- [options]
   --seed S        decides the order of the faults and their targets (default: the time)
   --fault TEXT    only faults whose name contains TEXT; can be repeated
   --list          print the names of all faults
-Runs on the cluster of the current kubectl context, in its own namespace.
+Runs on the cluster that SYNOD_E2E_CLUSTER names, in its own namespace.
 Exit code: 0 if the cluster survived every fault as expected, 1 otherwise.`;
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -40,8 +39,8 @@ async function main(): Promise<number> {
 
 async function chaos(faults: readonly Fault[], seed: number, minutes: number | null): Promise<number> {
   say(`seed ${seed}`);
-  const where = await target();
-  const run = await ChaosRun.start(where, await prepareImages(where.node), seed);
+  await prepareCluster();
+  const run = await ChaosRun.start(seed);
   const skipped = faults.flatMap((fault) => {
     const why = run.whyNot(fault);
     return why === null ? [] : [{ fault: fault.name, why }];
@@ -60,7 +59,6 @@ async function chaos(faults: readonly Fault[], seed: number, minutes: number | n
   }
   say(reportTable(run.rows, skipped));
   await run.place.remove(failed);
-  where.api.close();
   return failed ? 1 : 0;
 }
 

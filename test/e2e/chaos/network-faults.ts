@@ -7,8 +7,7 @@ const CUT_MS = 10_000;
 
 async function cutPod(stage: Stage, pod: string, cut: Cut): Promise<void> {
   const { cluster, load, heals } = stage;
-  const { podIP = "", hostIP = "" } = cluster.pod(pod).status ?? {};
-  heals(await cutOff(podIP, hostIP, cut));
+  heals(await cutOff(cluster.pod(pod), cut));
   await pause(CUT_MS);
   await load.acknowledged(20, 30_000);
 }
@@ -16,7 +15,6 @@ async function cutPod(stage: Stage, pod: string, cut: Cut): Promise<void> {
 function leaderCut(name: string, cut: Cut): Fault {
   return {
     name,
-    needs: "node",
     boundMs: 60_000,
     usualMs: 20_000,
     maxGapMs: 10_000,
@@ -27,7 +25,6 @@ function leaderCut(name: string, cut: Cut): Fault {
 function followerCut(name: string, cut: Cut): Fault {
   return {
     name,
-    needs: "node",
     boundMs: 60_000,
     usualMs: 20_000,
     maxGapMs: 10_000,

@@ -1,5 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { killAll } from "../support/kill.ts";
+import { testCluster } from "../cluster/chosen.ts";
+import { signalPod } from "../support/signals.ts";
 import { until } from "../support/until.ts";
 import type { Fault } from "./fault.ts";
 
@@ -8,17 +9,15 @@ const API_SERVER_DOWN_MS = 10_000;
 export const PART_FAULTS: readonly Fault[] = [
   {
     name: "kill the API server, then the leader's process",
-    needs: "node",
     boundMs: 90_000,
     usualMs: 35_000,
     maxGapMs: 15_000,
-    async inject({ cluster, node, heals }) {
+    async inject({ cluster, heals }) {
       const leader = await cluster.leader();
       const restarts = (): number => cluster.pod(leader).status?.containerStatuses?.[0]?.restartCount ?? 0;
       const before = restarts();
-      const processes = await node().processesOf(cluster.namespace, leader);
       heals(async () => {
-        await node().start("apiserver");
+        await testCluster.start("apiserver");
         await until("the API server answers", 60_000, async () =>
           (await cluster.kubectl("get", "--raw", "/readyz")) === "ok" ? null : "it does not",
         );
@@ -26,26 +25,25 @@ export const PART_FAULTS: readonly Fault[] = [
           restarts() > before ? null : "it was not",
         );
       });
-      await node().stop("apiserver");
+      await testCluster.stop("apiserver");
       // The kubelet restarts the container without the API server.
-      killAll(processes);
+      await signalPod(cluster.pod(leader), "KILL");
       await pause(API_SERVER_DOWN_MS);
     },
   },
   {
     name: "stop the kubelet until its node is not ready",
-    needs: "node",
     boundMs: 120_000,
     usualMs: 90_000,
     maxGapMs: 5_000,
-    async inject({ cluster, load, node, heals }) {
-      const [pod] = cluster.pods;
-      const host = `node/${pod?.spec?.nodeName}`;
+    async inject({ cluster, load, heals }) {
+      const kubeletOf = cluster.pods[0]?.spec?.nodeName ?? "";
+      const host = `node/${kubeletOf}`;
       heals(async () => {
-        await node().start("kubelet");
+        await testCluster.start({ kubeletOf });
         await cluster.kubectl("wait", host, "--for=condition=Ready", "--timeout=90s");
       });
-      await node().stop("kubelet");
+      await testCluster.stop({ kubeletOf });
       await cluster.kubectl("wait", host, "--for=condition=Ready=Unknown", "--timeout=120s");
       await load.acknowledged(20, 10_000);
     },

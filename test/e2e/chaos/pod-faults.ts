@@ -1,4 +1,3 @@
-import { claimName, ordinalOf } from "../../../src/controller/resource/names.ts";
 import type { PaxosUnderTest } from "../support/paxos-under-test.ts";
 import type { Fault } from "./fault.ts";
 
@@ -79,14 +78,7 @@ export const POD_FAULTS: readonly Fault[] = [
     usualMs: 30_000,
     maxGapMs: 10_000,
     async inject({ cluster, random }) {
-      const name = random.pick(cluster.pods).metadata?.name ?? "";
-      const claim = claimName(cluster.name, ordinalOf(cluster.name, name) ?? 0);
-      // The claim is deleted only once its pod is gone.
-      const goes = cluster.delete("pvc", claim);
-      // Otherwise the recreated pod could still use it.
-      const leaving = (): boolean => cluster.view.claims.named(claim)?.metadata?.deletionTimestamp !== undefined;
-      await cluster.view.until(`${claim} is terminating`, 30_000, () => (leaving() ? null : "it is not"));
-      await Promise.all([goes, cluster.delete("pod", name)]);
+      await cluster.deleteWithVolume(random.pick(cluster.pods).metadata?.name ?? "");
     },
   },
 ];

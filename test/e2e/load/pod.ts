@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { V1ConfigMap, V1Pod } from "@kubernetes/client-node";
-import { REPOSITORY } from "../support/cluster-tool.ts";
+import { IMAGE } from "../support/images.ts";
+import { REPOSITORY } from "../support/repository.ts";
 import { CONTROL_PORT, type LoadSettings } from "./settings.ts";
 
 const MOUNT = "/e2e";
@@ -31,13 +32,7 @@ export function loadProgram(name: string, namespace: string): V1ConfigMap {
 }
 
 /** A pod that runs the program with the published image. */
-export function loadPod(
-  name: string,
-  namespace: string,
-  image: string,
-  program: string,
-  settings: LoadSettings,
-): V1Pod {
+export function loadPod(name: string, namespace: string, cpu: string, settings: LoadSettings): V1Pod {
   const items = [...FILES.map((path) => ({ key: keyOf(path), path })), { key: "package.json", path: "package.json" }];
   return {
     apiVersion: "v1",
@@ -52,7 +47,7 @@ export function loadPod(
       containers: [
         {
           name: "load",
-          image,
+          image: IMAGE,
           imagePullPolicy: "IfNotPresent",
           command: ["node", `${MOUNT}/${relative(REPOSITORY, join(import.meta.dirname, "main.ts"))}`],
           env: [{ name: "LOAD", value: JSON.stringify(settings) }],
@@ -60,7 +55,7 @@ export function loadPod(
           readinessProbe: { httpGet: { path: "/time", port: CONTROL_PORT }, periodSeconds: 1 },
           // Without a CPU request, the clients would wait for the processor, and it would look as if the members were
           // slow.
-          resources: { requests: { cpu: "500m", memory: "128Mi" } },
+          resources: { requests: { cpu, memory: "128Mi" } },
           securityContext: {
             allowPrivilegeEscalation: false,
             readOnlyRootFilesystem: true,
@@ -69,7 +64,7 @@ export function loadPod(
           volumeMounts: [{ name: "program", mountPath: MOUNT, readOnly: true }],
         },
       ],
-      volumes: [{ name: "program", configMap: { name: program, items } }],
+      volumes: [{ name: "program", configMap: { name, items } }],
     },
   };
 }

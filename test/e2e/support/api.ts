@@ -52,10 +52,6 @@ export class Api {
     return cluster.server;
   }
 
-  get context(): string {
-    return this.config.getCurrentContext();
-  }
-
   async json<T>(path: string, call: ApiCall = {}): Promise<T> {
     return JSON.parse(await this.text(path, call)) as T;
   }

@@ -29,6 +29,12 @@ export class ControllerUnderTest {
     return this.pods.map(({ metadata }) => metadata?.name ?? "");
   }
 
+  /** The pod that holds the Lease. */
+  async active(): Promise<string> {
+    const holders = await kubectl(["-n", this.namespace, "get", "leases", "-o", "jsonpath={..spec.holderIdentity}"]);
+    return this.podNames.find((pod) => holders.includes(pod)) ?? "nobody";
+  }
+
   /** Kills every replica without a graceful shutdown. Resolves when the pods are gone. */
   async kill(): Promise<void> {
     const names = this.podNames;

@@ -1,4 +1,5 @@
-import { run } from "./run-command.ts";
+import type { V1Pod } from "@kubernetes/client-node";
+import { testCluster } from "../cluster/chosen.ts";
 
 /** The iptables chain of the tests. It comes before all other rules. */
 const CHAIN = "TEST-CHAOS";
@@ -12,13 +13,14 @@ export type Cut =
   /** Messages to it. */
   | "deaf";
 
-async function iptables(...args: readonly string[]): Promise<void> {
+async function iptables(node: string, ...args: readonly string[]): Promise<void> {
   // -w: another process may briefly hold the lock.
-  await run("iptables", ["-w", "10", ...args]);
+  await testCluster.onNode(node, "iptables", "-w", "10", ...args);
 }
 
 /** Drops packets of a pod, but not those of the kubelet's probes. Resolves with a function that ends it. */
-export async function cutOff(podIp: string, hostIp: string, cut: Cut): Promise<() => Promise<void>> {
+export async function cutOff(pod: V1Pod, cut: Cut): Promise<() => Promise<void>> {
+  const podIp = pod.status?.podIP ?? "";
   const message = ["-p", "tcp", "--tcp-flags", "PSH", "PSH"];
   const rules = {
     whole: [
@@ -28,22 +30,27 @@ export async function cutOff(podIp: string, hostIp: string, cut: Cut): Promise<(
     mute: [[...message, "-s", podIp]],
     deaf: [[...message, "-d", podIp]],
   }[cut].map((match) => [...match, "-j", "DROP"]);
-  // Let the answers to the kubelet's probes through.
-  return addRules([["-s", podIp, "-d", hostIp, "-p", "tcp", "--sport", "7400", "-j", "RETURN"], ...rules]);
+  // The kubelet may send its probes from any address of its node.
+  const probes = ["-s", podIp, "-m", "addrtype", "--dst-type", "LOCAL", "-p", "tcp", "--sport", "7400", "-j", "RETURN"];
+  return addRules([pod], [probes, ...rules]);
 }
 
-/** Appends iptables rules to the chain of the tests. Resolves with a function that removes them. */
-export async function addRules(all: readonly (readonly string[])[]): Promise<() => Promise<void>> {
-  await makeChain();
-  for (const rule of all) await iptables("-A", CHAIN, ...rule);
+/** Appends iptables rules on the nodes of these pods. Resolves with a function that removes them. */
+export async function addRules(
+  pods: readonly V1Pod[],
+  all: readonly (readonly string[])[],
+): Promise<() => Promise<void>> {
+  const nodes = new Set(pods.map(({ spec }) => spec?.nodeName ?? ""));
+  for (const node of nodes) await makeChain(node);
+  for (const node of nodes) for (const rule of all) await iptables(node, "-A", CHAIN, ...rule);
   return async () => {
-    for (const rule of all) await iptables("-D", CHAIN, ...rule);
+    for (const node of nodes) for (const rule of all) await iptables(node, "-D", CHAIN, ...rule);
   };
 }
 
-async function makeChain(): Promise<void> {
-  await iptables("-N", CHAIN).catch(() => {});
+async function makeChain(node: string): Promise<void> {
+  await iptables(node, "-N", CHAIN).catch(() => {});
   for (const from of ["FORWARD", "INPUT"]) {
-    await iptables("-C", from, "-j", CHAIN).catch(() => iptables("-I", from, "1", "-j", CHAIN));
+    await iptables(node, "-C", from, "-j", CHAIN).catch(() => iptables(node, "-I", from, "1", "-j", CHAIN));
   }
 }

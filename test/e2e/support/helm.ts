@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { REPOSITORY } from "./cluster-tool.ts";
+import { REPOSITORY } from "./repository.ts";
 import { run } from "./run-command.ts";
 
 export const CHART = join(REPOSITORY, "helm/synod");

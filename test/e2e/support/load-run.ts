@@ -5,23 +5,24 @@ import { requireLinearizable, type Summary } from "../../simulation/linearizabil
 import { loadPod, loadProgram } from "../load/pod.ts";
 import { CONTROL_PORT, type LoadSettings } from "../load/settings.ts";
 import type { Api } from "./api.ts";
-import { type ClusterName, withCredentials } from "./client-pod.ts";
+import { withCredentials } from "./client-pod.ts";
 import { apply, kubectl } from "./kubectl.ts";
-import { BoundError, until } from "./until.ts";
+import type { PaxosUnderTest } from "./paxos-under-test.ts";
+import { until } from "./until.ts";
 import { type Gap, longestGap } from "./write-gap.ts";
 
 const FETCH_EVERY_MS = 500;
 /** How many times to ask the pod for its time. The fastest answer gives the most accurate offset between the clocks. */
 const CLOCK_QUESTIONS = 5;
 
-export interface LoadRunOptions extends Pick<LoadSettings, "endpoints" | "seed"> {
-  readonly name: string;
-  readonly namespace: string;
-  readonly image: string;
-  /** The cluster for which the clients get credentials. Null: they use plain HTTP. */
-  readonly cluster: ClusterName | null;
+export interface LoadRunOptions {
+  readonly seed: number;
+  readonly name?: string;
+  /** Whether the clients use plain HTTP, without credentials. */
+  readonly plain?: boolean;
+  /** The pod's CPU request. The default leaves room for other tests. A run that measures pauses needs more. */
+  readonly cpu?: string;
   readonly workers?: number;
-  readonly keys?: number;
   readonly thinkMs?: number;
   readonly pinned?: boolean;
 }
@@ -39,7 +40,7 @@ export class LoadRun {
   #fetched: Promise<void> = Promise.resolve();
   #fetching: Promise<void> = Promise.resolve();
 
-  private constructor(api: Api, { name, namespace }: LoadRunOptions) {
+  private constructor({ api, namespace }: PaxosUnderTest, name: string) {
     this.#api = api;
     this.name = name;
     this.#namespace = namespace;
@@ -47,15 +48,17 @@ export class LoadRun {
   }
 
   /** Resolves when the first writes have been acknowledged. */
-  static async start(api: Api, options: LoadRunOptions): Promise<LoadRun> {
-    const { name, namespace, image, endpoints, seed, workers = 6, keys = 5, thinkMs = 50, pinned = false } = options;
-    const settings: LoadSettings = { endpoints, seed, workers, keys, thinkMs, pinned, prefix: `${name}-${seed}-` };
-    const pod = loadPod(name, namespace, image, name, settings);
-    await apply(loadProgram(name, namespace), options.cluster === null ? pod : withCredentials(pod, options.cluster));
+  static async start(cluster: PaxosUnderTest, options: LoadRunOptions): Promise<LoadRun> {
+    const { seed, name = "load", plain = false, cpu = "100m", workers = 6, thinkMs = 50, pinned = false } = options;
+    const { namespace } = cluster;
+    const endpoints = cluster.addresses(cluster.resource.spec.replicas);
+    const settings: LoadSettings = { endpoints, seed, workers, keys: 5, thinkMs, pinned, prefix: `${name}-${seed}-` };
+    const pod = loadPod(name, namespace, cpu, settings);
+    await apply(loadProgram(name, namespace), plain ? pod : withCredentials(pod, cluster));
     await kubectl(["-n", namespace, "wait", `pod/${name}`, "--for=condition=Ready", "--timeout=60s"], {
       timeoutMs: 70_000,
     });
-    const load = new LoadRun(api, options);
+    const load = new LoadRun(cluster, name);
     await load.#learnClock();
     load.#fetching = load.#fetchOn();
     await load.acknowledged(20, 60_000);
@@ -72,21 +75,9 @@ export class LoadRun {
     });
   }
 
-  /**
-   * Resolves when writes have had no pause longer than `gapMs` for `forMs`. The machine is busy for some seconds after
-   * pods have started, and a pause during that time says nothing about synod. Resolves after `boundMs` in any case,
-   * since some machines are never calm.
-   */
-  async calm(gapMs: number, forMs: number, boundMs: number): Promise<void> {
-    const beginNs = this.nowNs();
-    await until(`${this.name} has writes acknowledged without a pause`, boundMs, async () => {
-      const fromNs = this.nowNs() - forMs * 1e6;
-      if (fromNs < beginNs) return "it has only just been watched";
-      const { lengthMs } = await this.longestGapSince(fromNs);
-      return lengthMs <= gapMs ? null : `there was one of ${lengthMs.toFixed(0)} ms`;
-    }).catch((error: unknown) => {
-      if (!(error instanceof BoundError)) throw error;
-    });
+  /** The requests that failed, or whose outcome is unknown. */
+  get failures(): readonly Operation[] {
+    return this.operations.filter(({ outcome }) => outcome !== "ok");
   }
 
   /** The current time of the pod's clock. */
@@ -154,12 +145,6 @@ export class LoadRun {
     const summary = await this.check();
     await this.#remove();
     return summary;
-  }
-
-  /** Stops without a check, after another failure. */
-  async abandon(): Promise<void> {
-    await this.#stopFetching();
-    await this.#remove();
   }
 
   async #stopFetching(): Promise<void> {

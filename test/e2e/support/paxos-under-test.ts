@@ -5,7 +5,7 @@ import { type Call, send } from "../../../src/api/calls/http-call.ts";
 import type { Members, Status } from "../../../src/api/types.ts";
 import { ringOf } from "../../../src/controller/member-api/cluster-keys.ts";
 import { readKeys } from "../../../src/controller/reconcile/key-secret.ts";
-import { MEMBER_PORT, namesOf, ordinalOf, podName } from "../../../src/controller/resource/names.ts";
+import { claimName, MEMBER_PORT, namesOf, ordinalOf, podName } from "../../../src/controller/resource/names.ts";
 import {
   type ConditionType,
   GROUP,
@@ -29,10 +29,10 @@ export class PaxosUnderTest {
   readonly name: string;
   readonly namespace: string;
   readonly view: View;
-  readonly #api: Api;
+  readonly api: Api;
 
   constructor(api: Api, view: View, namespace: string, name: string) {
-    this.#api = api;
+    this.api = api;
     this.view = view;
     this.namespace = namespace;
     this.name = name;
@@ -69,6 +69,11 @@ export class PaxosUnderTest {
     );
   }
 
+  /** The content of the leader ConfigMap. */
+  get published(): Readonly<Record<string, string>> {
+    return this.view.configMaps.named(this.names.leaderConfigMap)?.data ?? {};
+  }
+
   condition(
     type: ConditionType,
   ): { readonly status: string; readonly reason: string; readonly message: string } | null {
@@ -98,10 +103,20 @@ export class PaxosUnderTest {
     return this.#untilGone(kind, name, () => this.kubectl("delete", kind, name, "--wait=false", ...options));
   }
 
+  /** Deletes a member's pod together with its volume. */
+  async deleteWithVolume(pod: string): Promise<void> {
+    const claim = claimName(this.name, ordinalOf(this.name, pod) ?? 0);
+    await this.#untilGone("pvc", claim, async () => {
+      // The claim comes first, or the next pod could still use it.
+      await this.kubectl("delete", "pvc", claim, "--wait=false");
+      await this.delete("pod", pod);
+    });
+  }
+
   /** Deletes a pod without kubectl, whose CPU time would distort measurements. */
   deletePod(name: string): Promise<void> {
     return this.#untilGone("pod", name, () =>
-      this.#api.text(`/api/v1/namespaces/${this.namespace}/pods/${name}`, { method: "DELETE" }),
+      this.api.text(`/api/v1/namespaces/${this.namespace}/pods/${name}`, { method: "DELETE" }),
     );
   }
 

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { HISTORY_FOLDER } from "../../simulation/linearizability/history-file.ts";
-import type { Api } from "./api.ts";
+import { Api } from "./api.ts";
 import { apply, kubectl } from "./kubectl.ts";
 import { run } from "./run-command.ts";
 import { View } from "./view.ts";
@@ -14,17 +14,16 @@ const PREFIX = process.env["SYNOD_E2E_PREFIX"] ?? "e2e";
 
 /** The namespace of one test file. It allows only pods that meet the restricted Pod Security Standard. */
 export class Place {
-  readonly api: Api;
+  readonly api = new Api();
   readonly namespace: string;
   readonly view: View;
 
-  private constructor(api: Api, namespace: string) {
-    this.api = api;
+  private constructor(namespace: string) {
     this.namespace = namespace;
-    this.view = new View(api, namespace);
+    this.view = new View(this.api, namespace);
   }
 
-  static async make(api: Api, name: string): Promise<Place> {
+  static async make(name: string): Promise<Place> {
     const namespace = `${PREFIX}-${name}-${randomBytes(3).toString("hex")}`;
     await apply({
       apiVersion: "v1",
@@ -37,7 +36,10 @@ export class Place {
         },
       },
     });
-    return new Place(api, namespace);
+    // On a busy node, a container without a request gets almost no CPU time.
+    const spec = { limits: [{ type: "Container", defaultRequest: { cpu: "50m" } }] };
+    await apply({ apiVersion: "v1", kind: "LimitRange", metadata: { name: "e2e", namespace }, spec });
+    return new Place(namespace);
   }
 
   kubectl(...args: readonly string[]): Promise<string> {
@@ -70,9 +72,10 @@ export class Place {
     return path;
   }
 
-  /** Deletes the namespace and everything in it. */
+  /** Deletes the namespace and everything in it, but does not wait until it is gone. */
   async remove(failed: boolean): Promise<void> {
     await this.view.stop();
+    this.api.close();
     if (failed && KEEP) return;
     const releases = JSON.parse(
       await run("helm", ["list", "-n", this.namespace, "-q", "-o", "json"]),

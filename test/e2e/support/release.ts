@@ -1,12 +1,15 @@
 import { ControllerUnderTest } from "./controller-under-test.ts";
-import { CHART, helm, imageValues } from "./helm.ts";
+import { CHART, helm, imageValues, KUBE_VERSION } from "./helm.ts";
+import { IMAGE } from "./images.ts";
+import { kubectl } from "./kubectl.ts";
 import { PaxosUnderTest } from "./paxos-under-test.ts";
 import type { Place } from "./place.ts";
 
 export interface ReleaseOptions {
-  /** Default "demo". */
+  /** Default "synod". */
   readonly name?: string;
-  readonly image: string;
+  /** Default: the image under test. */
+  readonly image?: string;
   /** Folder of the chart. Default: the repository's chart. */
   readonly chart?: string;
   readonly values?: Readonly<Record<string, unknown>>;
@@ -35,10 +38,18 @@ export class Release {
   /** Runs `helm install`, which waits for the chart's job but not for the cluster. */
   static async install(
     place: Place,
-    { name = "synod", image, chart = CHART, values = {}, options = [] }: ReleaseOptions,
+    { name = "synod", image = IMAGE, chart = CHART, values = {}, options = [] }: ReleaseOptions = {},
   ): Promise<Release> {
     await helm(["install", name, chart, "-n", place.namespace, ...options], { ...imageValues(image), ...values });
     return new Release(place, name, image);
+  }
+
+  /** Runs `helm template … | kubectl apply`. That saves the time of the chart's jobs, but Helm knows no such release. */
+  static async apply(place: Place, values: object = {}): Promise<Release> {
+    const args = ["template", "synod", CHART, "-n", place.namespace, "--kube-version", KUBE_VERSION, "--skip-tests"];
+    const input = await helm(args, { ...imageValues(IMAGE), crds: { install: false }, ...values });
+    await kubectl(["apply", "--server-side", "-f", "-"], { input });
+    return new Release(place, "synod", IMAGE);
   }
 
   async upgrade(values: Readonly<Record<string, unknown>>, chart = CHART): Promise<void> {

@@ -1,35 +1,32 @@
-import { afterAll, afterEach, beforeAll, inject } from "vitest";
-import type { Images } from "./images.ts";
+import { afterAll, afterEach, beforeAll, type TestContext } from "vitest";
+import { testCluster } from "../cluster/chosen.ts";
+import type { Ability } from "../cluster/test-cluster.ts";
 import { Place } from "./place.ts";
-import { type Target, target } from "./target.ts";
-
-export interface Scene {
-  readonly target: Target;
-  readonly images: Images;
-  readonly place: Place;
-}
 
 /**
  * Creates a namespace before the tests of a file, and deletes it afterwards. Returns a function, because the namespace
  * exists only while tests run. If a test fails, the state of the namespace is saved.
  */
-export function scene(name: string): () => Scene {
-  let now: Scene | undefined;
+export function scene(name: string): () => { readonly place: Place } {
+  let place: Place | undefined;
   let failed = false;
   beforeAll(async () => {
-    const where = await target();
-    now = { target: where, images: inject("images"), place: await Place.make(where.api, name) };
+    place = await Place.make(name);
   });
   afterEach(async ({ task }) => {
-    if (task.result?.state !== "fail" || now === undefined) return;
+    if (task.result?.state !== "fail" || place === undefined) return;
     failed = true;
-    process.stdout.write(`state at the failure: ${await now.place.keepEvidence()}\n`);
+    process.stdout.write(`state at the failure: ${await place.keepEvidence()}\n`);
   });
-  afterAll(async () => {
-    await now?.place.remove(failed);
-  });
+  afterAll(() => place?.remove(failed));
   return () => {
-    if (now === undefined) throw new Error("the namespace exists only while tests run");
-    return now;
+    if (place === undefined) throw new Error("the namespace exists only while tests run");
+    return { place };
   };
+}
+
+/** Skips a test if the cluster lacks an ability, and says why. */
+export function needs(ability: Ability, skip: TestContext["skip"]): void {
+  const reason = testCluster.lacks[ability];
+  if (reason !== undefined) skip(reason);
 }

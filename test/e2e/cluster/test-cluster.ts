@@ -1,0 +1,31 @@
+/** Something that only some clusters can do. */
+export type Ability =
+  /** This machine reaches the addresses of pods and Services, and pods reach it at the address of their node. */
+  | "pod addresses"
+  /** The network ignores NetworkPolicies, so only the tests drop packets. */
+  | "open network"
+  /** The storage class `sized` gives file systems of exactly the requested size, and mounts them on this machine. */
+  | "sized volumes";
+
+/** A component of Kubernetes: the API server, or the kubelet of a node. */
+export type Component = "apiserver" | { readonly kubeletOf: string };
+
+/** Everything that the tests need from a Kubernetes cluster besides its API. */
+export interface TestCluster {
+  /** The reason for each ability that this cluster lacks. A test that needs one is skipped with that reason. */
+  readonly lacks: Readonly<Partial<Record<Ability, string>>>;
+  /** Starts the cluster unless it runs. Resolves with the path of its kubeconfig. */
+  up(): Promise<string>;
+  /** Builds the Dockerfile of a folder, and loads the image into every node. Calls must not overlap. */
+  buildImage(image: string, folder: string): Promise<void>;
+  /** Loads an OCI or Docker archive into every node. The images keep the names that they have in it. */
+  loadArchive(file: string): Promise<void>;
+  /** Runs a command as root on a node, where it sees the pods' processes, packets and files. Resolves with its output. */
+  onNode(node: string, program: string, ...args: readonly string[]): Promise<string>;
+  /** Stops a component until `start` is called. */
+  stop(component: Component): Promise<void>;
+  start(component: Component): Promise<void>;
+}
+
+/** Options for a command that may have to download or build a lot. */
+export const SLOW = { timeoutMs: 900_000 };
