@@ -68,12 +68,13 @@ describe("the controller", () => {
     fixture.elect(0, 1);
     fixture.members[1]?.tell("leaderChanged");
     await shows("1.x-0");
-    // Only the event can bring this leader, so publishing never waits for a reconciliation.
-    for (const member of fixture.members) member.silent = ["/v1/status", "/v1/members"];
+    await Promise.all(fixture.members.map((member) => member.until(() => member.streams > 0)));
     fixture.elect(2, 2);
     fixture.members[1]?.tell("leaderChanged");
+    // The statuses keep the old leader, so no reconciliation can publish the new one.
+    fixture.elect(0, 1);
     await shows("2.x-2");
-    for (const member of fixture.members) member.silent = [];
+    fixture.elect(2, 2);
     await fixture.server.until(
       () => fixture.server.get(`${CORE}/pods`, "x-2")?.metadata.labels?.["synod.dev/role"] === "leader",
     );
