@@ -29,8 +29,8 @@ class AsListed extends BaseSequencer {
 
 const GROUPS = [
   { name: "alone", include: ["test/e2e/*.e2e.test.ts"], exclude: [...SIDE_BY_SIDE, ...leftOut], maxWorkers: 1 },
-  // The CPU requests of three files fit on one node with two cores.
-  { name: "side by side", include: SIDE_BY_SIDE, maxWorkers: 3 },
+  // A third file would saturate two cores, and bring the tests close to their deadlines.
+  { name: "side by side", include: SIDE_BY_SIDE, maxWorkers: 2 },
   { name: "chaos", include: [CHAOS], maxWorkers: 1 },
 ];
 
