@@ -20,7 +20,7 @@ export interface TestCluster {
   buildImage(image: string, folder: string): Promise<void>;
   /** Loads an OCI or Docker archive into every node. The images keep the names that they have in it. */
   loadArchive(file: string): Promise<void>;
-  /** Runs a command as root on a node, where it sees the pods' processes, packets and files. Resolves with its output. */
+  /** Runs a command as root on a node, among the pods' processes, packets and files. Resolves with its output. */
   onNode(node: string, program: string, ...args: readonly string[]): Promise<string>;
   /** Stops a component until `start` is called. */
   stop(component: Component): Promise<void>;

@@ -44,7 +44,7 @@ export class Release {
     return new Release(place, name, image);
   }
 
-  /** Runs `helm template … | kubectl apply`. That saves the time of the chart's jobs, but Helm knows no such release. */
+  /** Runs `helm template … | kubectl apply`. That skips the chart's jobs, but Helm knows no such release. */
   static async apply(place: Place, values: object = {}): Promise<Release> {
     const args = ["template", "synod", CHART, "-n", place.namespace, "--kube-version", KUBE_VERSION, "--skip-tests"];
     const input = await helm(args, { ...imageValues(IMAGE), crds: { install: false }, ...values });
