@@ -2,6 +2,9 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { addToolsToPath } from "./scripts/tools/path.ts";
+
+addToolsToPath();
 
 /** CI wants the results as JSON too: `quick.json` or `long.json` in this folder. */
 const reports = process.env["SYNOD_TEST_REPORTS"];

@@ -208,6 +208,8 @@ metrics:
   # Alerting rules for the Prometheus operator. docs/runbooks has a page for each alert.
   prometheusRule:
     enabled: false
+    # The address of docs/runbooks. Each alert links to its page there. If this is empty, alerts have no link.
+    runbooksUrl: ""
     labels: {}
 
 # Grafana dashboards, as ConfigMaps with the label that Grafana's sidecar looks for.

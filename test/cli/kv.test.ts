@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { closeSync, openSync } from "node:fs";
+import { closeSync, existsSync, openSync } from "node:fs";
 import { buffer, text } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 import { startApi } from "../server/http/fixture.ts";
@@ -70,7 +70,7 @@ describe("synod kv in scripts", () => {
     expect(documents.errors).toBe("");
   });
 
-  it("says in one sentence that its output cannot be written", async () => {
+  it.runIf(existsSync("/dev/full"))("says in one sentence that it cannot write output (needs /dev/full)", async () => {
     const { url, service } = await startApi();
     service.change(["key"], "value");
     const full = openSync("/dev/full", "w");

@@ -7,6 +7,9 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { kubectl } from "../chart/kubectl.ts";
 
+/** An API server in a container, as with kind, needs another IP address of this machine. */
+const HOST = process.env["SYNOD_WEBHOOK_HOST"] ?? "127.0.0.1";
+
 /** An operation of a JSON patch. */
 interface Change {
   readonly op: "add" | "replace" | "remove";
@@ -56,7 +59,7 @@ export class MutatingWebhook {
         response.end(JSON.stringify({ apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview", response: answer }));
       });
     });
-    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    await new Promise<void>((resolve) => server.listen(0, HOST, resolve));
     const webhook = new MutatingWebhook(`${namespace}.synod.test`, server);
     webhook.#register(namespace, cert);
     return webhook;
@@ -69,7 +72,7 @@ export class MutatingWebhook {
   }
 
   #register(namespace: string, cert: Buffer): void {
-    const url = `https://127.0.0.1:${(this.#server.address() as AddressInfo).port}/`;
+    const url = `https://${HOST}:${(this.#server.address() as AddressInfo).port}/`;
     const { ok, errors } = kubectl(["create", "-f", "-"], {
       apiVersion: "admissionregistration.k8s.io/v1",
       kind: "MutatingWebhookConfiguration",
@@ -93,7 +96,7 @@ function makeCertificate(): { readonly key: Buffer; readonly cert: Buffer } {
   const folder = mkdtempSync(join(tmpdir(), "synod-webhook-"));
   const [key, cert] = [join(folder, "key.pem"), join(folder, "cert.pem")];
   try {
-    const subject = ["-subj", "/CN=webhook", "-addext", "subjectAltName=IP:127.0.0.1"];
+    const subject = ["-subj", "/CN=webhook", "-addext", `subjectAltName=IP:${HOST}`];
     const files = ["-keyout", key, "-out", cert];
     execFileSync("openssl", ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "1", ...subject, ...files], {
       stdio: "pipe",

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readDashboard } from "../monitoring/dashboards.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
-import { findTool } from "../monitoring/tools.ts";
+import { findTool } from "../../scripts/tools/path.ts";
 import { labelsOf, namesOfFiring, Shown } from "../monitoring/shown-dashboard.ts";
 import { testCluster } from "./cluster/chosen.ts";
 import { CHART, helm, imageValues, KUBE_VERSION } from "./support/helm.ts";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { loadYaml } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
 import { CHART, HAS_HELM, type Manifest, render } from "../chart/helm.ts";
-import { RULE_FILES } from "./rules.ts";
+import { readAlerts, RULE_FILES } from "./rules.ts";
 
 /** Finds an object by its kind and the end of its name. */
 function withEnd(objects: readonly Manifest[], kind: string, end: string): Manifest {
@@ -18,6 +18,16 @@ describe.skipIf(!HAS_HELM)("the chart (skipped without helm)", () => {
   it.each(RULE_FILES)("contains the rules of %s unchanged, including Prometheus templates", (name) => {
     const rules = withEnd(objects, "PrometheusRule", name.replace(/\.yaml$/, ""));
     expect(rules["spec"]).toEqual(loadYaml(readFileSync(join(CHART, "files/rules", name), "utf8")));
+  });
+
+  it.each(RULE_FILES)("links each alert of %s to its runbook, if it knows their address", (name) => {
+    const prometheusRule = { enabled: true, runbooksUrl: "https://example.com/runbooks/" };
+    const { spec } = withEnd(render({ values: { metrics: { prometheusRule } } }), "PrometheusRule", name.slice(0, -5));
+    expect(spec.groups.flatMap((group: { rules: object[] }) => group.rules)).toMatchObject(
+      readAlerts(name).map(({ alert }) => ({
+        annotations: { runbook_url: `https://example.com/runbooks/${alert}.md` },
+      })),
+    );
   });
 
   it.each(readdirSync(join(CHART, "files/dashboards")))("contains the dashboard %s unchanged", (name) => {

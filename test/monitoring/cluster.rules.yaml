@@ -124,7 +124,6 @@ tests:
               description:
                 "No member can reach more than 1 working voters, which is less than a quorum. Writes and linearizable
                 reads fail until more voters are back."
-              runbook_url: https://synod.dev/runbooks/SynodNoQuorum
       - { eval_time: 30s, alertname: SynodNoQuorum }
       - { eval_time: 10m, alertname: SynodNoLeader }
 
@@ -152,7 +151,6 @@ tests:
                   description:
                     "A quorum of voters is connected, but none of them has become leader for a minute. An election
                     normally takes less than a second. Writes and linearizable reads fail.",
-                  runbook_url: "https://synod.dev/runbooks/SynodNoLeader",
                 },
             },
           ]
@@ -186,7 +184,6 @@ tests:
                   description:
                     "No other member has had a connection to it for five minutes. The cluster keeps serving requests
                     while a quorum is left, but tolerates one fewer failure.",
-                  runbook_url: "https://synod.dev/runbooks/SynodMemberDown",
                 },
             },
           ]
@@ -200,7 +197,6 @@ tests:
                 {
                   summary: "c-0 cannot connect to c-2, although other members can",
                   description: "Two running members of n/c have had no connection to each other for five minutes.",
-                  runbook_url: "https://synod.dev/runbooks/SynodLinkDown",
                 },
             },
           ]
@@ -233,7 +229,6 @@ tests:
                   description:
                     "It no longer votes or serves requests, and has been neither replaced nor restarted for five
                     minutes.",
-                  runbook_url: "https://synod.dev/runbooks/SynodMemberFenced",
                 },
             },
           ]
@@ -249,7 +244,6 @@ tests:
                   description:
                     "It serves no requests. A member that differs from a majority normally fetches the majority's state
                     within seconds, but this one has not.",
-                  runbook_url: "https://synod.dev/runbooks/SynodStateDiverged",
                 },
             },
           ]
@@ -265,7 +259,6 @@ tests:
                   description:
                     "Only its reserve is left. When no quorum has free space, writes that grow the state fail with
                     SYNOD_ERR_NO_SPACE.",
-                  runbook_url: "https://synod.dev/runbooks/SynodDiskFull",
                 },
             },
           ]
@@ -281,7 +274,6 @@ tests:
                   description:
                     "It has been more than 10,000 slots behind the leader for ten minutes, now 20k. Until it has caught
                     up, it does not help the cluster survive a failure.",
-                  runbook_url: "https://synod.dev/runbooks/SynodMemberLags",
                 },
             },
           ]
@@ -297,7 +289,6 @@ tests:
                   description:
                     "For five minutes, its client has been missing changes that are more than 30 seconds old, now 1m
                     30s. It acts on stale data.",
-                  runbook_url: "https://synod.dev/runbooks/SynodWatchLags",
                 },
             },
           ]
@@ -326,7 +317,6 @@ tests:
                   summary: "The leader of n/c keeps changing",
                   description:
                     "About 8 elections were won in 15 minutes. Each one delays writes by a few hundred milliseconds.",
-                  runbook_url: "https://synod.dev/runbooks/SynodLeaderFlapping",
                 },
             },
           ]
@@ -371,7 +361,6 @@ tests:
                   summary: "Writes to n/c are slow",
                   description:
                     "The 99th percentile of the commit time, from proposing a slot until it is chosen, is 995ms.",
-                  runbook_url: "https://synod.dev/runbooks/SynodCommitSlow",
                 },
             },
           ]
@@ -386,7 +375,6 @@ tests:
                   summary: "The disk of c-0 of n/c is slow",
                   description:
                     "The 99th percentile of its sync time is 995ms. A leader steps down if its disk stalls for a second.",
-                  runbook_url: "https://synod.dev/runbooks/SynodFsyncSlow",
                 },
             },
           ]
@@ -423,7 +411,6 @@ tests:
                   description:
                     "The state has reached the memory quota of the smallest member. Writes that grow it fail with
                     SYNOD_ERR_NO_SPACE.",
-                  runbook_url: "https://synod.dev/runbooks/SynodMemoryFull",
                 },
             },
           ]
@@ -439,7 +426,6 @@ tests:
                   description:
                     "Keys, leases and sessions take 90% of what the smallest member can hold. At 100%, writes that grow
                     the state are refused.",
-                  runbook_url: "https://synod.dev/runbooks/SynodMemoryLow",
                 },
             },
           ]
@@ -466,7 +452,6 @@ tests:
                   description:
                     "The member refuses requests or closes connections, because clients use all connections that they
                     may have.",
-                  runbook_url: "https://synod.dev/runbooks/SynodClientLimit",
                 },
             },
           ]
@@ -492,7 +477,6 @@ tests:
                   description:
                     "The kernel throttles it in 60% of its scheduling periods. Throttled members respond late, so writes
                     are slow and leaders change.",
-                  runbook_url: "https://synod.dev/runbooks/SynodCpuThrottled",
                 },
             },
           ]
@@ -517,7 +501,6 @@ tests:
             exp_annotations:
               summary: The certificate of n/c was not renewed
               description: When it expires, clients cannot open new connections.
-              runbook_url: https://synod.dev/runbooks/SynodCertificateNotRenewed
 
   - name: plain clients cause an alert until they are gone
     interval: 1m
@@ -535,7 +518,6 @@ tests:
             exp_annotations:
               summary: n/c has clients without TLS or a token
               description: While it accepts them, anybody who can reach a member can read and write all keys.
-              runbook_url: https://synod.dev/runbooks/SynodPlainClients
 
   - name: a hung disk costs the quorum, and there is no second alert about commits
     interval: 30s
@@ -565,7 +547,6 @@ tests:
             exp_annotations:
               summary: "The disk of c-1 of n/c does not respond"
               description: "The member serves no clients and does not count as a live voter."
-              runbook_url: https://synod.dev/runbooks/SynodDiskStalled
 
   - name: a leader that cannot commit, although a quorum works
     interval: 30s
@@ -588,7 +569,6 @@ tests:
             exp_annotations:
               summary: "The leader of n/c cannot commit"
               description: "A quorum of voters works, but nothing that the leader proposes is chosen. Writes fail."
-              runbook_url: https://synod.dev/runbooks/SynodCannotCommit
 
   - name: a voter that stays behind is reported, and a learner is not
     interval: 30s
@@ -610,4 +590,3 @@ tests:
             exp_annotations:
               summary: "Member c-1 of n/c is not ready"
               description: "It works, but has not been able to serve a linearizable read for ten minutes."
-              runbook_url: https://synod.dev/runbooks/SynodMemberNotReady

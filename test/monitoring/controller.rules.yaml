@@ -41,7 +41,6 @@ tests:
                     "For five minutes, no controller has reported that it holds the Lease. Clusters keep serving
                     requests, but nothing is scaled, replaced, updated or repaired, and the leader ConfigMaps are not
                     updated.",
-                  runbook_url: "https://synod.dev/runbooks/SynodControllerDown",
                 },
             },
           ]
@@ -65,7 +64,6 @@ tests:
                     "For five minutes, no controller has reported that it holds the Lease. Clusters keep serving
                     requests, but nothing is scaled, replaced, updated or repaired, and the leader ConfigMaps are not
                     updated.",
-                  runbook_url: "https://synod.dev/runbooks/SynodControllerDown",
                 },
             },
           ]
@@ -88,7 +86,6 @@ tests:
                   summary: "The synod controller in s keeps failing",
                   description:
                     "About 30 reconciliations failed in the last 15 minutes, and this has lasted for 15 minutes.",
-                  runbook_url: "https://synod.dev/runbooks/SynodReconcileErrors",
                 },
             },
           ]
@@ -116,7 +113,6 @@ tests:
                 {
                   summary: "Cluster n/c has fewer ready members than requested",
                   description: "For 15 minutes, fewer members have been ready than spec.replicas requests; now 2.",
-                  runbook_url: "https://synod.dev/runbooks/SynodMembersNotAsDesired",
                 },
             },
           ]
@@ -135,7 +131,6 @@ tests:
             exp_annotations:
               summary: The last good backup of cluster n/c is too old
               description: No backup has succeeded within spec.backup.maxAgeHours.
-              runbook_url: https://synod.dev/runbooks/SynodBackupTooOld
       - { eval_time: 24m, alertname: SynodBackupTooOld }
 
   - name: one of two clusters has a failed backup
@@ -162,7 +157,6 @@ tests:
                   summary: "The last backup of cluster n/c failed",
                   description:
                     "The last scheduled backup failed. Older backups are still there, but they lack the latest changes.",
-                  runbook_url: "https://synod.dev/runbooks/SynodBackupFailed",
                 },
             },
           ]

@@ -8,7 +8,7 @@ import { underLoad } from "../process/load-run.ts";
 import { metricsIn, readDashboard } from "./dashboards.ts";
 import { Prometheus } from "./prometheus.ts";
 import { readAlerts } from "./rules.ts";
-import { findTool } from "./tools.ts";
+import { findTool } from "../../scripts/tools/path.ts";
 import { labelsOf, namesOfFiring, Shown } from "./shown-dashboard.ts";
 
 const PROMETHEUS = findTool("prometheus");

@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { documentedFamilies } from "../support/metric-families.ts";
 import { metricsIn } from "./dashboards.ts";
 import { readAlerts, RULE_FILES, RULES_FOLDER } from "./rules.ts";
-import { findTool } from "./tools.ts";
+import { findTool } from "../../scripts/tools/path.ts";
 
 const DOCS = join(import.meta.dirname, "../../docs");
 const RUNBOOKS = join(DOCS, "runbooks");
@@ -50,7 +50,6 @@ describe("the alerts", () => {
       expect(alert.annotations).toEqual({
         summary: expect.stringMatching(/\S/),
         description: expect.stringMatching(/\.$/),
-        runbook_url: `https://synod.dev/runbooks/${name}`,
       });
       const page = readFileSync(join(RUNBOOKS, `${name}.md`), "utf8");
       expect(page.match(/^#+ .+$/gm)).toEqual([

@@ -1,13 +1,13 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll } from "vitest";
+import { findTool } from "../../scripts/tools/path.ts";
 
-/** Debian's package. */
-const CHROMIUM = "/usr/bin/chromium";
+const CHROMIUM = findTool("chromium");
 
 /** CI must not skip these tests, so there a missing browser fails them. */
-export const HAS_BROWSER: boolean = existsSync(CHROMIUM) || process.env["SYNOD_TEST_REPORTS"] !== undefined;
+export const HAS_BROWSER: boolean = CHROMIUM !== null || process.env["SYNOD_TEST_REPORTS"] !== undefined;
 
 /** Playwright's default of 30 s can expire on a busy machine. This limit only catches a hang. */
 const HANGS_MS = 200_000;
@@ -22,7 +22,7 @@ export interface Screen {
 export function useBrowser(): (url: string, screen: Screen) => Promise<{ page: Page; errors: string[] }> {
   let browser: Browser;
   beforeAll(async () => {
-    browser = await chromium.launch({ executablePath: CHROMIUM, args: ["--no-sandbox"] });
+    browser = await chromium.launch({ executablePath: CHROMIUM ?? "chromium", args: ["--no-sandbox"] });
   });
   // A page left open would keep writing or reconnecting during later tests.
   afterEach(() => Promise.all(browser.contexts().map((context) => context.close())));

@@ -1,4 +1,4 @@
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync, spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
@@ -72,6 +72,7 @@ export class Program {
 
 /** Whether the process is running. A zombie is not. */
 export function isAlive(pid: number): boolean {
+  if (process.platform !== "linux") return /^\s*[^Z\s]/.test(`${spawnSync("ps", ["-ostat=", `-p${pid}`]).stdout}`);
   if (!existsSync(`/proc/${pid}/stat`)) return false;
   return !/^\d+ \(.*\) Z/s.test(readFileSync(`/proc/${pid}/stat`, "utf8"));
 }

@@ -52,7 +52,10 @@ describe.each(NODES)("started by %s", (node) => {
     const arrived = stdout.split("\0").slice(0, -1);
     const given = [...VARIABLES, "city=Köln"];
     expect(arrived).toEqual(expect.arrayContaining(given));
-    const added = arrived.filter((variable) => !given.includes(variable));
+    // macOS itself sets this variable in every Node.js process.
+    const added = arrived.filter(
+      (variable) => !given.includes(variable) && !variable.startsWith("__CF_USER_TEXT_ENCODING="),
+    );
     expect(added.map((variable) => variable.split("=")[0]).sort()).toEqual(adds);
   });
 

@@ -9,12 +9,12 @@ describe("moving members to new host names", () => {
       asked.push(url);
       return new Response(refusal, { status: 421 });
     };
-    const urls = ["http://db1.new:7400", "http://db2.new:7400", "http://[fd00::1]:7400"];
+    const urls = ["http://db1.test:7400", "http://db2.test:7400", "http://[fd00::1]:7400"];
     await expect(moveMembers({ urls, fetch, retry: { forMs: 0 } })).rejects.toMatchObject({
       code: "SYNOD_ERR_HOST_NAME",
       message:
-        "The member at http://db1.new:7400 does not know that name yet. Nothing was changed. Restart all members with " +
-        '"--allow-host db1.new,db2.new" and try again, or give their IP addresses.',
+        "The member at http://db1.test:7400 does not know that name yet. Nothing was changed. Restart all members with " +
+        '"--allow-host db1.test,db2.test" and try again, or give their IP addresses.',
     });
     expect(asked.every((url) => url.endsWith("/v1/bootstrap"))).toBe(true);
   });

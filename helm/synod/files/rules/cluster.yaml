@@ -14,7 +14,6 @@ groups:
           description: >-
             No member can reach more than {{ $value }} working voters, which is less than a quorum. Writes and
             linearizable reads fail until more voters are back.
-          runbook_url: https://synod.dev/runbooks/SynodNoQuorum
       - alert: SynodNoLeader
         expr: |
           max by (namespace, app_kubernetes_io_instance) (synod_is_leader) == 0
@@ -29,7 +28,6 @@ groups:
           description: >-
             A quorum of voters is connected, but none of them has become leader for a minute. An election normally takes
             less than a second. Writes and linearizable reads fail.
-          runbook_url: https://synod.dev/runbooks/SynodNoLeader
       - alert: SynodCannotCommit
         expr: |
           max by (namespace, app_kubernetes_io_instance) (synod_health_problem{reason="cannotCommit"}) == 1
@@ -41,7 +39,6 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} cannot commit"
           description: A quorum of voters works, but nothing that the leader proposes is chosen. Writes fail.
-          runbook_url: https://synod.dev/runbooks/SynodCannotCommit
       - alert: SynodDiskStalled
         expr: max by (namespace, app_kubernetes_io_instance, pod) (synod_health_problem{reason="diskStalled"}) == 1
         for: 1m
@@ -50,7 +47,6 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} does not respond"
           description: The member serves no clients and does not count as a live voter.
-          runbook_url: https://synod.dev/runbooks/SynodDiskStalled
       - alert: SynodMemberNotReady
         # The other reasons have alerts of their own, or are no fault.
         expr: |
@@ -61,7 +57,6 @@ groups:
         annotations:
           summary: "Member {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} is not ready"
           description: It works, but has not been able to serve a linearizable read for ten minutes.
-          runbook_url: https://synod.dev/runbooks/SynodMemberNotReady
       - alert: SynodMemberDown
         expr: max by (namespace, app_kubernetes_io_instance, peer) (synod_peer_link_up) == 0
         for: 5m
@@ -72,7 +67,6 @@ groups:
           description: >-
             No other member has had a connection to it for five minutes. The cluster keeps serving requests while a
             quorum is left, but tolerates one fewer failure.
-          runbook_url: https://synod.dev/runbooks/SynodMemberDown
       - alert: SynodLinkDown
         expr: |
           max by (namespace, app_kubernetes_io_instance, pod, peer) (synod_peer_link_up) == 0
@@ -86,7 +80,6 @@ groups:
           description: >-
             Two running members of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} have had no
             connection to each other for five minutes.
-          runbook_url: https://synod.dev/runbooks/SynodLinkDown
       - alert: SynodMemberFenced
         expr: max by (namespace, app_kubernetes_io_instance, pod, reason) (synod_fenced) == 1
         for: 5m
@@ -96,7 +89,6 @@ groups:
           summary: "Member {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} has fenced itself: {{ $labels.reason }}"
           description: >-
             It no longer votes or serves requests, and has been neither replaced nor restarted for five minutes.
-          runbook_url: https://synod.dev/runbooks/SynodMemberFenced
       - alert: SynodStateDiverged
         expr: max by (namespace, app_kubernetes_io_instance, pod) (synod_state_diverged) == 1
         for: 1m
@@ -107,7 +99,6 @@ groups:
           description: >-
             It serves no requests. A member that differs from a majority normally fetches the majority's state within
             seconds, but this one has not.
-          runbook_url: https://synod.dev/runbooks/SynodStateDiverged
       - alert: SynodDiskFull
         expr: max by (namespace, app_kubernetes_io_instance, pod) (synod_disk_full) == 1
         for: 1m
@@ -118,7 +109,6 @@ groups:
           description: >-
             Only its reserve is left. When no quorum has free space, writes that grow the state fail with
             SYNOD_ERR_NO_SPACE.
-          runbook_url: https://synod.dev/runbooks/SynodDiskFull
       - alert: SynodMemoryFull
         expr: |
           sum by (namespace, app_kubernetes_io_instance) (increase(synod_proposals_total{outcome="memoryFull"}[5m])) > 0
@@ -130,7 +120,6 @@ groups:
           description: >-
             The state has reached the memory quota of the smallest member. Writes that grow it fail with
             SYNOD_ERR_NO_SPACE.
-          runbook_url: https://synod.dev/runbooks/SynodMemoryFull
       - alert: SynodMemoryLow
         expr: |
           max by (namespace, app_kubernetes_io_instance) (synod_state_bytes - synod_history_bytes)
@@ -143,7 +132,6 @@ groups:
           description: >-
             Keys, leases and sessions take {{ $value | humanizePercentage }} of what the smallest member can hold. At
             100%, writes that grow the state are refused.
-          runbook_url: https://synod.dev/runbooks/SynodMemoryLow
       - alert: SynodClientLimit
         expr: |
           sum by (namespace, app_kubernetes_io_instance, pod, limit) (increase(synod_limits_reached_total[5m])) > 0
@@ -155,7 +143,6 @@ groups:
           description: >-
             The member refuses requests or closes connections, because clients use all {{ $labels.limit }} that they may
             have.
-          runbook_url: https://synod.dev/runbooks/SynodClientLimit
       - alert: SynodLeaderFlapping
         expr: sum by (namespace, app_kubernetes_io_instance) (increase(synod_elections_won_total[15m])) > 5
         for: 1m
@@ -166,7 +153,6 @@ groups:
           description: >-
             About {{ $value | printf "%.0f" }} elections were won in 15 minutes. Each one delays writes by a few hundred
             milliseconds.
-          runbook_url: https://synod.dev/runbooks/SynodLeaderFlapping
       - alert: SynodCommitSlow
         expr: |
           histogram_quantile(0.99, sum by (namespace, app_kubernetes_io_instance, le) (rate(synod_commit_seconds_bucket[5m]))) > 0.5
@@ -178,7 +164,6 @@ groups:
           description: >-
             The 99th percentile of the commit time, from proposing a slot until it is chosen, is {{ $value |
             humanizeDuration }}.
-          runbook_url: https://synod.dev/runbooks/SynodCommitSlow
       - alert: SynodFsyncSlow
         expr: |
           histogram_quantile(0.99, sum by (namespace, app_kubernetes_io_instance, pod, le) (rate(synod_fdatasync_seconds_bucket[5m]))) > 0.2
@@ -190,7 +175,6 @@ groups:
           description: >-
             The 99th percentile of its sync time is {{ $value | humanizeDuration }}. A leader steps down if its disk
             stalls for a second.
-          runbook_url: https://synod.dev/runbooks/SynodFsyncSlow
       - alert: SynodCpuThrottled
         expr: max by (namespace, app_kubernetes_io_instance, pod) (synod_cpu_throttled_ratio) > 0.25
         for: 5m
@@ -200,7 +184,6 @@ groups:
           summary: "The CPU limit of {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} is too low"
           description: >-
             The kernel throttles it in {{ $value | humanizePercentage }} of its scheduling periods. Throttled members respond late, so writes are slow and leaders change.
-          runbook_url: https://synod.dev/runbooks/SynodCpuThrottled
       - alert: SynodMemberLags
         expr: max by (namespace, app_kubernetes_io_instance, peer) (synod_peer_lag_slots) > 10000
         for: 10m
@@ -211,7 +194,6 @@ groups:
           description: >-
             It has been more than 10,000 slots behind the leader for ten minutes, now {{ $value | humanize }}. Until it
             has caught up, it does not help the cluster survive a failure.
-          runbook_url: https://synod.dev/runbooks/SynodMemberLags
       - alert: SynodWatchLags
         expr: max by (namespace, app_kubernetes_io_instance, pod) (synod_watch_lag_seconds) > 30
         for: 5m
@@ -222,7 +204,6 @@ groups:
           description: >-
             For five minutes, its client has been missing changes that are more than 30 seconds old, now
             {{ $value | humanizeDuration }}. It acts on stale data.
-          runbook_url: https://synod.dev/runbooks/SynodWatchLags
       - alert: SynodCertificateNotRenewed
         # 75 days, because cert-manager renews after 60 by default. Both metrics are 0 without a certificate.
         expr: |
@@ -236,7 +217,6 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} was not renewed"
           description: When it expires, clients cannot open new connections.
-          runbook_url: https://synod.dev/runbooks/SynodCertificateNotRenewed
       - alert: SynodPlainClients
         expr: sum by (namespace, app_kubernetes_io_instance) (rate(synod_plain_requests_total[15m])) > 0
         for: 60m
@@ -245,4 +225,3 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} has clients without TLS or a token"
           description: While it accepts them, anybody who can reach a member can read and write all keys.
-          runbook_url: https://synod.dev/runbooks/SynodPlainClients

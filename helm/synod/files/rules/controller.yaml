@@ -12,7 +12,6 @@ groups:
           description: >-
             For five minutes, no controller has reported that it holds the Lease. Clusters keep serving requests, but
             nothing is scaled, replaced, updated or repaired, and the leader ConfigMaps are not updated.
-          runbook_url: https://synod.dev/runbooks/SynodControllerDown
       - alert: SynodReconcileErrors
         expr: sum by (namespace) (increase(synod_controller_reconciles_total{outcome="failed"}[15m])) > 10
         for: 15m
@@ -23,7 +22,6 @@ groups:
           description: >-
             About {{ $value | printf "%.0f" }} reconciliations failed in the last 15 minutes, and this has lasted for 15
             minutes.
-          runbook_url: https://synod.dev/runbooks/SynodReconcileErrors
       - alert: SynodMembersNotAsDesired
         expr: |
           max by (paxos_namespace, paxos_cluster) (synod_controller_members_ready)
@@ -35,7 +33,6 @@ groups:
           summary: "Cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} has fewer ready members than requested"
           description: >-
             For 15 minutes, fewer members have been ready than spec.replicas requests; now {{ $value }}.
-          runbook_url: https://synod.dev/runbooks/SynodMembersNotAsDesired
       - alert: SynodBackupTooOld
         expr: max by (paxos_namespace, paxos_cluster) (synod_controller_backup_deadline_timestamp_seconds) < time()
         for: 5m
@@ -44,7 +41,6 @@ groups:
         annotations:
           summary: "The last good backup of cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} is too old"
           description: No backup has succeeded within spec.backup.maxAgeHours.
-          runbook_url: https://synod.dev/runbooks/SynodBackupTooOld
       - alert: SynodBackupFailed
         expr: max by (paxos_namespace, paxos_cluster) (synod_controller_backup_failed) == 1
         for: 5m
@@ -54,4 +50,3 @@ groups:
           summary: "The last backup of cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} failed"
           description: >-
             The last scheduled backup failed. Older backups are still there, but they lack the latest changes.
-          runbook_url: https://synod.dev/runbooks/SynodBackupFailed

@@ -8,7 +8,15 @@ metadata:
   {{- $name := printf "%s-%s" (include "synod.fullname" $) (base $path | trimSuffix ".yaml") }}
   {{- include "synod.metadata" (dict "root" $ "name" $name "labels" $.Values.metrics.prometheusRule.labels) | nindent 2 }}
 spec:
-  {{- $.Files.Get $path | nindent 2 }}
+  {{- $spec := $.Files.Get $path | fromYaml }}
+  {{- with $url := $.Values.metrics.prometheusRule.runbooksUrl }}
+  {{- range $spec.groups }}
+  {{- range .rules }}
+  {{- $_ := set .annotations "runbook_url" (printf "%s/%s.md" (trimSuffix "/" $url) .alert) }}
+  {{- end }}
+  {{- end }}
+  {{- end }}
+  {{- toYaml $spec | nindent 2 }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,0 +1,25 @@
+name: Set up
+description: Installs Node.js, the npm packages and the other tools.
+inputs:
+  tools:
+    description: The arguments of `npm run tools`. Without any, it installs all tools.
+    default: ""
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+      with: { node-version: 26 }
+    - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+      with: { init-shell: none }
+    # A release must not use programs that another run has left in the cache.
+    - if: github.ref_type != 'tag'
+      uses: actions/cache@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
+      with:
+        path: ~/.cache/synod-tools
+        key: tools-${{ runner.os }}-${{ runner.arch }}-${{ inputs.tools }}-${{ hashFiles('scripts/tools/*') }}
+    - shell: bash
+      env:
+        TOOLS: ${{ inputs.tools }}
+      run: |
+        npm install --no-audit --no-fund
+        npm run tools -- $TOOLS

@@ -1,0 +1,13 @@
+// Prints the README's commands for Kubernetes as a shell script. minikube's row of the table replaces the line for kind.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "./programs.ts";
+
+const readme = readFileSync(join(ROOT, "README.md"), "utf8");
+const block = /^\*\*On Kubernetes\*\*.*?```sh\n(.*?)\n```/ms.exec(readme)?.[1];
+const minikube = /^\| minikube +\| `(.+?)`/m.exec(readme)?.[1];
+if (block === undefined || minikube === undefined) {
+  throw new Error('README.md must have commands below "**On Kubernetes**", and a table row for minikube.');
+}
+// `set -e` ignores a failure on the left of `&&`.
+console.log(`set -ex\n${block.replace(/^kind .*$/m, minikube).replaceAll(" && ", "\n")}`);

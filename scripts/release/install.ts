@@ -1,0 +1,59 @@
+// Installs a release as its users do, outside the clone. The source is a file of the build, or a registry.
+import { deepEqual, equal } from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { inTemporaryFolder, run } from "../programs.ts";
+import { imageReference, type Plan } from "./plan.ts";
+
+const WRITE = `import { SynodClient } from "synod";
+await using client = new SynodClient({ endpoints: [process.argv[2]] });
+await client.put("greeting", "hello");
+`;
+
+/** Installs the package in a new project and starts a cluster. The library writes a key, and the command reads it. */
+export function tryPackage(plan: Plan, source: string): Promise<void> {
+  return inTemporaryFolder(async (cwd) => {
+    await writeFile(join(cwd, "package.json"), "{}");
+    await writeFile(join(cwd, "write.mjs"), WRITE);
+    await run("npm", ["install", "--no-audit", "--no-fund", `synod@${source}`], { cwd });
+    const synod = join(cwd, "node_modules", ".bin", "synod");
+    equal(await run(synod, ["--version"], { cwd }), plan.version);
+    const cluster = spawn(synod, ["dev", "--nodes=1"], { cwd, stdio: ["ignore", "pipe", "inherit"] });
+    const ended = once(cluster, "close");
+    try {
+      const endpoint = await printedAddress(cluster.stdout);
+      await run(process.execPath, ["write.mjs", endpoint], { cwd });
+      equal(await run(synod, ["kv", "get", "greeting", "--endpoint", endpoint], { cwd }), "hello");
+    } finally {
+      cluster.kill();
+      await ended;
+    }
+  });
+}
+
+function printedAddress(output: NodeJS.ReadableStream): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let text = "";
+    output.on("data", (chunk) => {
+      text += chunk;
+      const address = /curl (http:\S+)\/v1\//.exec(text)?.[1];
+      if (address !== undefined) resolve(address);
+    });
+    output.on("end", () => reject(new Error(`synod dev has ended:\n${text}`)));
+  });
+}
+
+/** Installs the chart with its defaults on the cluster of kubectl's context. The chart's test writes and reads a key. */
+export function tryChart(plan: Plan, source: string, namespace: string): Promise<void> {
+  return inTemporaryFolder(async (cwd) => {
+    const call = (program: string, ...args: string[]): Promise<string> =>
+      run(program, [...args, "-n", namespace], { cwd });
+    await call("helm", "install", "synod", source, "--version", plan.version, "--create-namespace");
+    await call("kubectl", "wait", "--for=condition=Ready", "synod/synod", "--timeout=180s");
+    await call("helm", "test", "synod");
+    const images = await call("kubectl", "get", "pods", "--output=jsonpath={.items[*].spec.containers[*].image}");
+    deepEqual([...new Set(images.split(" "))], [imageReference(plan)]);
+  });
+}

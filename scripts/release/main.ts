@@ -1,0 +1,64 @@
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { exitWith, ROOT, run } from "../programs.ts";
+import { addToolsToPath } from "../tools/path.ts";
+import { build, readBuild } from "./build.ts";
+import { OWN_ARCHITECTURE } from "./image.ts";
+import { tryChart, tryPackage } from "./install.ts";
+import { chartFile, chartRegistry, imageReference, packageFile, packageName, PACKAGES } from "./plan.ts";
+import { publish } from "./publish.ts";
+
+const USAGE = `Choose one step. docs/releasing.md explains them.
+
+npm run release -- --dry-run   builds all artifacts, and publishes nothing
+npm run release -- --publish   uploads the artifacts of that build
+npm run release -- --verify    checks the provenance of what was published
+npm run release -- --install   installs what was published, on the cluster of kubectl's context
+
+  --folder PATH        where the artifacts are (default: .release)
+  --arch amd64,arm64   the architectures of the image (default: ${OWN_ARCHITECTURE})`;
+
+async function verify(folder: string): Promise<void> {
+  const plan = await readBuild(folder);
+  if (plan.source === null) throw new Error("This build names no repository, so it has no provenance.");
+  const files = [chartFile(plan), ...Object.keys(PACKAGES).map((name) => packageFile(plan, name))];
+  for (const subject of [
+    ...files,
+    `oci://${imageReference(plan)}`,
+    `oci://${chartRegistry(plan)}/synod:${plan.version}`,
+  ]) {
+    await run("gh", ["attestation", "verify", subject, "--repo", new URL(plan.source).pathname.slice(1)], {
+      cwd: folder,
+    });
+    console.log(`${subject} comes from ${plan.source}.`);
+  }
+}
+
+async function install(folder: string): Promise<void> {
+  const plan = await readBuild(folder);
+  const fromNpm = `npm:${packageName(plan, "synod")}@${plan.version}`;
+  await tryPackage(plan, plan.npmScope === null ? join(folder, packageFile(plan, "synod")) : fromNpm);
+  console.log("The npm package works.");
+  await tryChart(plan, `oci://${chartRegistry(plan)}/synod`, "synod-release");
+  console.log("The chart and the image work. They still run in the namespace synod-release.");
+}
+
+async function main(): Promise<void> {
+  const flag = { type: "boolean" } as const;
+  const { folder, arch, ...steps } = parseArgs({
+    options: {
+      ...{ "dry-run": flag, publish: flag, verify: flag, install: flag, help: flag },
+      folder: { type: "string", default: join(ROOT, ".release") },
+      arch: { type: "string", default: OWN_ARCHITECTURE },
+    },
+  }).values;
+  if (steps.help) return console.log(USAGE);
+  if (Object.keys(steps).length !== 1) throw new Error(USAGE);
+  addToolsToPath();
+  if (steps["dry-run"]) await build(resolve(folder), arch.split(","));
+  if (steps.publish) await publish(resolve(folder));
+  if (steps.verify) await verify(resolve(folder));
+  if (steps.install) await install(resolve(folder));
+}
+
+await main().catch(exitWith);

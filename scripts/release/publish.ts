@@ -1,0 +1,50 @@
+import { hash } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { inTemporaryFolder, run } from "../programs.ts";
+import { readBuild } from "./build.ts";
+import {
+  chartFile,
+  chartRegistry,
+  imageFile,
+  imageReference,
+  imageRepository,
+  packageFile,
+  packageName,
+  PACKAGES,
+  type Plan,
+} from "./plan.ts";
+
+/** Uploads a finished build. Prints the digests of the image and the chart, in the format of `sha256sum`. */
+export async function publish(folder: string): Promise<void> {
+  const plan = await readBuild(folder);
+  if (plan.source === null) throw new Error("This build names no registry. Build it with GITHUB_REPOSITORY set.");
+  // The image goes first, because the chart names it. npm goes last, because it takes each version only once.
+  console.log(`${await pushImage(plan, folder)}  ${imageRepository(plan)}`);
+  console.log(`${await pushChart(plan, folder)}  ${chartRegistry(plan)}/synod`);
+  if (plan.npmScope === null) return console.error("Nothing goes to npm, because NPM_SCOPE was not set for the build.");
+  for (const name of Object.keys(PACKAGES)) await pushPackage(plan, name, join(folder, packageFile(plan, name)));
+}
+
+function pushImage(plan: Plan, folder: string): Promise<string> {
+  return inTemporaryFolder(async (scratch) => {
+    const digest = join(scratch, "digest");
+    const places = [`oci-archive:${join(folder, imageFile(plan))}`, `docker://${imageReference(plan)}`];
+    await run("skopeo", ["copy", "--all", "--preserve-digests", `--digestfile=${digest}`, ...places]);
+    return (await readFile(digest, "utf8")).replace("sha256:", "").trim();
+  });
+}
+
+async function pushChart(plan: Plan, folder: string): Promise<string> {
+  await run("helm", ["push", join(folder, chartFile(plan)), `oci://${chartRegistry(plan)}`]);
+  const manifest = await run("skopeo", ["inspect", "--raw", `docker://${chartRegistry(plan)}/synod:${plan.version}`]);
+  return hash("sha256", manifest);
+}
+
+/** Does nothing if npm has these bytes already, so that a job that failed later can run again. */
+async function pushPackage(plan: Plan, name: string, file: string): Promise<void> {
+  const spec = `${packageName(plan, name)}@${plan.version}`;
+  const published = await run("npm", ["view", spec, "dist.integrity"]).catch(() => null);
+  if (published === `sha512-${hash("sha512", await readFile(file), "base64")}`) return;
+  await run("npm", ["publish", file, "--access=public", `--tag=${plan.version.includes("-") ? "next" : "latest"}`]);
+}

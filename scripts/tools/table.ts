@@ -1,0 +1,36 @@
+export type Tool =
+  | { readonly from: "conda-forge"; readonly name: string; readonly version: string; readonly linuxOnly?: true }
+  | { readonly from: "go"; readonly name: string; readonly version: string; readonly tags?: string }
+  | { readonly from: "apt"; readonly name: string };
+
+// conda-forge has only etcd 3.4, and Prometheus 2 without promtool. So Go compiles them.
+const ETCD = { from: "go", version: "v3.6.8" } as const;
+/** The module version of Prometheus 3.13.5. The tags leave out the libraries of all cloud providers. */
+const PROMETHEUS = { from: "go", version: "v0.313.5", tags: "remove_all_sd,enable_kubernetes_sd" } as const;
+
+/** The programs that tests, benchmarks and releases need, each with its package. */
+export const TOOLS: Readonly<Record<string, Tool>> = {
+  actionlint: { from: "conda-forge", name: "actionlint", version: "1.7.12" },
+  go: { from: "conda-forge", name: "go-nocgo", version: "1.26.3" },
+  helm: { from: "conda-forge", name: "kubernetes-helm", version: "3.19.0" },
+  java: { from: "conda-forge", name: "openjdk", version: "21.0.10" },
+  kind: { from: "conda-forge", name: "kubernetes-kind", version: "0.31.0" },
+  "kube-apiserver": { from: "conda-forge", name: "kubernetes-server", version: "1.34.3", linuxOnly: true },
+  kubectl: { from: "conda-forge", name: "kubernetes-client", version: "1.34.3" },
+  minio: { from: "conda-forge", name: "minio-server", version: "2025.01.20.14.49.07" },
+  mvn: { from: "conda-forge", name: "maven", version: "3.9.16" },
+  shellcheck: { from: "conda-forge", name: "shellcheck", version: "0.11.0" },
+  skopeo: { from: "conda-forge", name: "skopeo", version: "1.22.0", linuxOnly: true },
+  strace: { from: "conda-forge", name: "strace", version: "6.19", linuxOnly: true },
+  syft: { from: "conda-forge", name: "syft", version: "1.44.0" },
+  etcd: { ...ETCD, name: "go.etcd.io/etcd/server/v3" },
+  etcdctl: { ...ETCD, name: "go.etcd.io/etcd/etcdctl/v3" },
+  etcdutl: { ...ETCD, name: "go.etcd.io/etcd/etcdutl/v3" },
+  prometheus: { ...PROMETHEUS, name: "github.com/prometheus/prometheus/cmd/prometheus" },
+  promtool: { ...PROMETHEUS, name: "github.com/prometheus/prometheus/cmd/promtool" },
+  // These must fit the system, so its distribution chooses their versions.
+  buildah: { from: "apt", name: "buildah" },
+  cc: { from: "apt", name: "build-essential" },
+  chromium: { from: "apt", name: "chromium" },
+  "mkfs.ext4": { from: "apt", name: "e2fsprogs" },
+};

@@ -1,0 +1,14 @@
+import { expect, it } from "vitest";
+import { ROOT, run } from "../../scripts/programs.ts";
+
+/** Open a site in a browser before you add it. The API group `synod.dev` is only a name. */
+const REAL = new Set(["github.com", "json-schema.org", "registry.npmjs.org", "www.apache.org", "www.w3.org"]);
+/** Names that are reserved for examples, or that exist only inside a cluster. */
+const RESERVED = /(^|\.)(example\.com|example|test|invalid|svc|local)$/;
+
+it("no file links to a site that is not known to exist", async () => {
+  const link = String.raw`https?://[a-z0-9.-]+\.[a-z]{2,}`;
+  const found = await run("git", ["grep", "--untracked", "-IioE", link, "--", ":!package-lock.json"], { cwd: ROOT });
+  const isKnown = (host = ""): boolean => REAL.has(host) || RESERVED.test(host);
+  expect(found.split("\n").filter((line) => !isKnown(line.split("//")[1]))).toEqual([]);
+});
