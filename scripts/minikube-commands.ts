@@ -1,4 +1,4 @@
-// Prints the README's commands for Kubernetes as a shell script. minikube's row of the table replaces the line for kind.
+// Prints the README's commands for Kubernetes as a shell script, with those for minikube in place of those for kind.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "./programs.ts";

@@ -45,7 +45,7 @@ function printedAddress(output: NodeJS.ReadableStream): Promise<string> {
   });
 }
 
-/** Installs the chart with its defaults on the cluster of kubectl's context. The chart's test writes and reads a key. */
+/** Installs the chart with its defaults on the cluster of kubectl's context. Its test writes and reads a key. */
 export function tryChart(plan: Plan, source: string, namespace: string): Promise<void> {
   return inTemporaryFolder(async (cwd) => {
     const call = (program: string, ...args: string[]): Promise<string> =>

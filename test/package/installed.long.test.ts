@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -11,19 +11,26 @@ let project = "";
 const run = (program: string, ...args: string[]): string =>
   execFileSync(program, args, { cwd: project, encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
 
-/** Installs what `npm pack` makes into a new project. The package's own dependencies come from this repository. */
+/** npm installs the tools that compile the package, which takes minutes on a busy machine. */
+const INSTALL_MS = 900_000;
+
+// To install from git, npm compiles and packs the last commit. So one installation serves all tests.
 beforeAll(() => {
   project = mkdtempSync(join(tmpdir(), "synod-package-"));
-  execFileSync("npm", ["pack", "--silent", "--pack-destination", project], { cwd: ROOT, stdio: "ignore" });
-  const installed = join(project, "node_modules", "synod");
-  mkdirSync(installed, { recursive: true });
-  run("sh", "-c", `tar -xzf synod-*.tgz --strip-components=1 -C ${installed}`);
-  symlinkSync(join(ROOT, "node_modules"), join(installed, "node_modules"));
-  symlinkSync(join(ROOT, "node_modules", "@types"), join(project, "node_modules", "@types"));
-});
+  writeFileSync(join(project, "package.json"), "{}");
+  run("npm", "install", "--prefer-offline", "--no-audit", "--no-fund", `git+file://${ROOT}`);
+}, INSTALL_MS);
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
-describe("the package that others install", () => {
+it("a clone has Unix line endings even on Windows, because images and traces need them", () => {
+  run("git", "clone", "--quiet", "--depth=1", "-c", "core.autocrlf=true", `file://${ROOT}`, "clone");
+  const files = run("git", "-C", "clone", "ls-files", "--eol").split("\n");
+  expect(files.length).toBeGreaterThan(500);
+  expect(files.filter((file) => / w\/(crlf|mixed) /.test(file))).toEqual([]);
+  expect(readFileSync(join(project, "clone", "Dockerfile"), "utf8")).not.toContain("\r");
+});
+
+describe("the package that others install from git", () => {
   it("can be imported by an ES module", () => {
     writeFileSync(join(project, "program.mjs"), PROGRAM);
     expect(run(process.execPath, "program.mjs")).toBe("function\n");
@@ -61,7 +68,8 @@ describe("the package that others install", () => {
     ["nodenext", "nodenext"],
   ])("has types for a CommonJS project with the module setting %s", (module, moduleResolution) => {
     writeFileSync(join(project, "program.ts"), PROGRAM);
-    const compilerOptions = { module, moduleResolution, target: "es2022", strict: true, types: ["node"] };
+    const typeRoots = [join(ROOT, "node_modules", "@types")];
+    const compilerOptions = { module, moduleResolution, target: "es2022", strict: true, types: ["node"], typeRoots };
     writeFileSync(join(project, "tsconfig.json"), JSON.stringify({ compilerOptions, files: ["program.ts"] }));
     run(join(ROOT, "node_modules", ".bin", "tsc"), "-p", ".");
     expect(run(process.execPath, "--no-experimental-require-module", "program.js")).toBe("function\n");

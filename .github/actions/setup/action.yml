@@ -13,7 +13,7 @@ runs:
       with: { init-shell: none }
     # A release must not use programs that another run has left in the cache.
     - if: github.ref_type != 'tag'
-      uses: actions/cache@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
+      uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/synod-tools
         key: tools-${{ runner.os }}-${{ runner.arch }}-${{ inputs.tools }}-${{ hashFiles('scripts/tools/*') }}
