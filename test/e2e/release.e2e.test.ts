@@ -1,0 +1,44 @@
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { ROOT, run } from "../../scripts/programs.ts";
+import { readBuild } from "../../scripts/release/build.ts";
+import { OWN_ARCHITECTURE } from "../../scripts/release/image.ts";
+import { tryChart, tryPackage } from "../../scripts/release/install.ts";
+import { chartFile, imageFile, packageFile, type Plan } from "../../scripts/release/plan.ts";
+import { findTool } from "../../scripts/tools/path.ts";
+import { testCluster } from "./cluster/chosen.ts";
+import { SLOW } from "./cluster/test-cluster.ts";
+import { scene } from "./support/scene.ts";
+
+/** No node can pull from this registry, so the image must come from the archive. */
+const FORK = { GITHUB_REPOSITORY: "Team/Fork", SYNOD_REGISTRY: "registry.test", NPM_SCOPE: "team" };
+
+describe.runIf(findTool("buildah") && findTool("syft"))("the files of a release (needs buildah and syft)", () => {
+  const here = scene("release");
+  let folder: string;
+  let plan: Plan;
+
+  beforeAll(async () => {
+    folder = await mkdtemp(join(tmpdir(), "synod-release-"));
+    const env = { ...process.env, ...FORK };
+    await run("npm", ["run", "release", "--", "--dry-run", "--folder", folder], { cwd: ROOT, env });
+    plan = await readBuild(folder);
+  }, SLOW.timeoutMs);
+  afterAll(() => rm(folder, { recursive: true }));
+
+  test("run a cluster from the npm package", () => tryPackage(plan, join(folder, packageFile(plan, "synod"))));
+
+  test("run a cluster from the chart and the image", async () => {
+    await testCluster.loadArchive(join(folder, imageFile(plan)));
+    await tryChart(plan, join(folder, chartFile(plan)), here().place.namespace);
+  });
+
+  test("list what synod needs to run, and no tools for development", async () => {
+    for (const file of [packageFile(plan, "synod"), `${imageFile(plan)}.${OWN_ARCHITECTURE}`]) {
+      const sbom = await readFile(join(folder, `${file}.spdx.json`), "utf8");
+      expect(["fastify", "vitest"].filter((name) => sbom.includes(`pkg:npm/${name}@`))).toEqual(["fastify"]);
+    }
+  });
+});
