@@ -35,10 +35,15 @@ async function buildFor({ version, source }: Plan, architecture: string, idFile:
   await run("buildah", [
     // With these, buildah also works inside a container.
     ...["build", "--isolation=chroot", "--network=host"],
-    ...["--layers", `--platform=linux/${architecture}`, `--iidfile=${idFile}`],
+    // The cache of layers can mistake one architecture for another.
+    `--layers=${architecture === OWN_ARCHITECTURE}`,
+    ...[`--platform=linux/${architecture}`, `--iidfile=${idFile}`],
     `--label=org.opencontainers.image.version=${version}`,
     ...(source === null ? [] : [`--label=org.opencontainers.image.source=${source}`]),
     ROOT,
   ]);
-  return (await readFile(idFile, "utf8")).replace("sha256:", "").trim();
+  const id = (await readFile(idFile, "utf8")).replace("sha256:", "").trim();
+  const built = await run("buildah", ["inspect", "--type=image", "--format={{.OCIv1.Architecture}}", id]);
+  if (built !== architecture) throw new Error(`buildah built an image for ${built} instead of ${architecture}.`);
+  return id;
 }
