@@ -2,7 +2,14 @@ import { expect, it } from "vitest";
 import { ROOT, run } from "../../scripts/programs.ts";
 
 /** Open a site in a browser before you add it. The API group `synod.dev` is only a name. */
-const REAL = new Set(["github.com", "json-schema.org", "registry.npmjs.org", "www.apache.org", "www.w3.org"]);
+const REAL = new Set([
+  "github.com",
+  "json-schema.org",
+  "kind.sigs.k8s.io",
+  "registry.npmjs.org",
+  "www.apache.org",
+  "www.w3.org",
+]);
 /** Names that are reserved for examples, or that exist only inside a cluster. */
 const RESERVED = /(^|\.)(example\.com|example|test|invalid|svc|local)$/;
 

@@ -1,9 +1,6 @@
 import { basename, join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
-import { addToolsToPath } from "../../scripts/tools/path.ts";
-
-addToolsToPath();
 
 /** If set, results are also written to this folder as JSON, for CI. */
 const report = process.env["SYNOD_TEST_REPORTS"];

@@ -1,3 +1,4 @@
+import { addToolsToPath } from "../../../scripts/tools/path.ts";
 import { testCluster } from "../cluster/chosen.ts";
 import { CHART, helm, KUBE_VERSION } from "./helm.ts";
 import { buildImage } from "./images.ts";
@@ -7,6 +8,7 @@ export const CRD = "crd/paxosclusters.synod.dev";
 
 /** Starts the cluster, and gives it the CRD and the image. This process and its children use it from now on. */
 export async function prepareCluster(): Promise<void> {
+  addToolsToPath();
   process.env["KUBECONFIG"] = await testCluster.up();
   await applyCrd();
   await buildImage();
