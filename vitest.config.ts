@@ -1,3 +1,4 @@
+import { globSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
@@ -10,27 +11,25 @@ const reportName = process.argv.slice(2).includes("long") ? "long" : "quick";
 /** Many tests run the command line from its sources. With this, Node.js strips their types only once. */
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules", ".cache", "synod");
 
-/** Tests that start processes of their own. */
-const processes = ["test/process/**/*.test.ts", "test/**/*.process.test.ts"];
+/** Tests that replace or count something global cannot share a worker. */
+const touchGlobals = globSync("test/**/*.test.ts", { cwd: import.meta.dirname }).filter((file) =>
+  /vi\.(useFakeTimers|stub|spyOn|mock)|getActiveResourcesInfo/.test(
+    readFileSync(join(import.meta.dirname, file), "utf8"),
+  ),
+);
 
-/** Unit tests that open no sockets and change no globals. They share workers, so each module is loaded only once. */
-const pure = [
-  "test/{base/codec,paxos,state}/*.test.ts",
-  "test/controller/{manifests,plan}/*.test.ts",
-  "test/member/{apply,health,membership,memory,peers,reads,watches,writes}/*.test.ts",
-];
+/** Each of these files gets a process of its own. The unit tests share workers, which load each module only once. */
+const processes = ["test/process/**/*.test.ts", "test/**/*.process.test.ts", ...touchGlobals];
 
-/** At least two: the search for fresh seeds keeps one of them busy for a minute. */
-const unitWorkers = Math.max(2, availableParallelism());
+/** Unit tests that never run `synod`, and so need not wait for its bundle. */
+const pure = ["test/{base/codec,member,paxos,state}/**/*.test.ts", "test/controller/{manifests,plan}/*.test.ts"];
+const globalSetup = "test/support/bundle-programs.ts";
+
+/** Many tests wait for sockets or processes, so two cores can serve three workers. */
+const unitWorkers = Math.max(3, availableParallelism());
 
 /** Tests that take minutes in total: `npm test` leaves them to `npm run test:all`. */
 const long = ["test/**/*.long.test.ts"];
-
-/** Flipping each byte on disk takes minutes. CI leaves that out sometimes. */
-const tryBitFlips = process.env["SYNOD_BIT_FLIPS"] !== "off";
-
-/** The stress run needs the machine for itself. With SYNOD_STRESS=pods, the end-to-end tests make it instead. */
-const stress = process.env["SYNOD_STRESS"] === "pods" ? [] : ["test/stress/*.long.test.ts"];
 
 /** Tests on a real Kubernetes: `npm run test:e2e`, see test/e2e/vitest.config.ts. */
 const endToEnd = ["test/e2e/**/*.e2e.test.ts"];
@@ -38,9 +37,9 @@ const endToEnd = ["test/e2e/**/*.e2e.test.ts"];
 /** A test that takes this long hangs. It is generous because a machine can be slow, or busy with something else. */
 const HANGS_MS = 4 * 60_000;
 
-const timeouts = { testTimeout: HANGS_MS, hookTimeout: HANGS_MS };
+const timeouts = { testTimeout: HANGS_MS, hookTimeout: HANGS_MS, expect: { poll: { timeout: HANGS_MS / 2 } } };
 
-/** Starts the search for fresh seeds first. It takes a minute on one core, while the other tests use the rest. */
+/** Starts the search for fresh seeds first. It keeps one core busy, while the other tests use the rest. */
 class FreshSeedsFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const rank = ({ moduleId }: TestSpecification): number => (moduleId.includes("fresh-seeds") ? 0 : 1);
@@ -60,6 +59,8 @@ export default defineConfig({
           name: "unit",
           include: ["test/**/*.test.ts"],
           exclude: [...processes, ...long, ...endToEnd, ...pure],
+          isolate: false,
+          globalSetup,
           maxWorkers: unitWorkers,
           ...timeouts,
         },
@@ -78,7 +79,8 @@ export default defineConfig({
         test: {
           name: "process",
           include: processes,
-          exclude: long,
+          exclude: [...long, ...endToEnd],
+          globalSetup,
           maxWorkers: 2,
           sequence: { groupOrder: 1 },
           ...timeouts,
@@ -88,7 +90,8 @@ export default defineConfig({
         test: {
           name: "long",
           include: long,
-          exclude: ["test/docs/tla/**", "test/stress/**", ...(tryBitFlips ? [] : ["test/**/bit-flips.long.test.ts"])],
+          exclude: ["test/docs/tla/**", "test/stress/**"],
+          globalSetup,
           maxWorkers: 2,
           sequence: { groupOrder: 2 },
           ...timeouts,
@@ -96,7 +99,8 @@ export default defineConfig({
       },
       // The model checker keeps all cores busy for minutes.
       { test: { name: "long-model", include: ["test/docs/tla/*.long.test.ts"], sequence: { groupOrder: 3 } } },
-      { test: { name: "long-stress", include: stress, sequence: { groupOrder: 4 } } },
+      // The stress run needs the machine for itself.
+      { test: { name: "long-stress", include: ["test/stress/*.long.test.ts"], sequence: { groupOrder: 4 } } },
     ],
   },
 });

@@ -21,6 +21,8 @@ export interface BenchOptions {
   readonly stabilityMinutes: number | null;
   /** Measure how a joining member affects writes, instead of the other measurements. */
   readonly join: boolean;
+  /** Check the time limits of turns and stops, instead of the other measurements. */
+  readonly timeLimits: boolean;
   /** Measure how a backup of this many MiB affects writes; null to run the other measurements. */
   readonly backupMib: number | null;
   /** Measure each attack on a well-behaved client for this many seconds; null to run the other measurements. */
@@ -53,6 +55,7 @@ interface Flags {
   readonly etcd: boolean;
   readonly stability?: number;
   readonly join?: true;
+  readonly timeLimits?: true;
   readonly backup?: number;
   readonly neighbour?: number;
   readonly etcdApi?: true;
@@ -99,6 +102,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
         .argParser(parsePositive)
         .conflicts(["encrypted", "secure"]),
     )
+    .option("--time-limits", "measure instead how long turns of the event loop and stops take, and fail if too long")
     .option("--join", "measure instead how a joining member slows down writes (200 MiB of state)")
     .addOption(
       new Option("--neighbour [seconds]", `measure instead what attacks do to another client: ${ATTACK_IDS.join(", ")}`)
@@ -141,6 +145,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     etcd: flags.etcd,
     stabilityMinutes: flags.stability ?? null,
     backupMib: flags.backup ?? null,
+    timeLimits: flags.timeLimits === true,
     join: flags.join === true,
     neighbourSeconds: flags.neighbour ?? null,
     etcdApi: flags.etcdApi === true,

@@ -19,6 +19,7 @@ import { findEtcd } from "./systems/etcd-benchmark.ts";
 import { EtcdLoad } from "./systems/etcd-load.ts";
 import { SynodSystem } from "./systems/synod.ts";
 import type { System } from "./systems/system.ts";
+import { checkTimeLimits } from "./time-limits/measure.ts";
 import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, WORKLOADS } from "./workloads.ts";
 
 const RESULTS_FOLDER = join(import.meta.dirname, "results");
@@ -43,6 +44,7 @@ for (const signal of ["SIGINT", "SIGTERM"] as const)
 try {
   if (options.networkOrDisk) say(await slow.run(await buildEtcdLoad()));
   else if (options.secure) say(await compareSecure());
+  else if (options.timeLimits) process.exitCode = (await checkTimeLimits(say)) ? 0 : 1;
   else if (options.join) say(await runJoin(await startSynod(), load, folder));
   else if (options.backupMib !== null) say(await runBackup(await startSynod(), load, folder, options.backupMib));
   else if (options.stabilityMinutes !== null)

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 import { Program, Scratch } from "./dev/harness.ts";
 import { FakeApiServer } from "../support/fake-api-server.ts";
-import { LAUNCHER } from "../support/paths.ts";
+import { MAIN } from "../support/paths.ts";
 
 const CLUSTERS = "/apis/synod.dev/v1alpha1/namespaces/n/paxosclusters";
 const scratch = new Scratch();
@@ -22,7 +22,7 @@ async function apply(prepare: (server: FakeApiServer) => void): Promise<{ code: 
     file,
     JSON.stringify({ apiVersion: "synod.dev/v1alpha1", kind: "PaxosCluster", metadata, spec: { image: "i" } }),
   );
-  const program = new Program([process.execPath, LAUNCHER, "apply-cluster", "--file", file, "--timeout", "0"], {
+  const program = new Program([process.execPath, MAIN, "apply-cluster", "--file", file, "--timeout", "0"], {
     KUBECONFIG: config,
   });
   return { code: await program.ended, output: program.output };

@@ -6,15 +6,13 @@ import { buildProgram } from "../../src/cli/program.ts";
 import { parseMs, parseSeconds } from "../../src/cli/values.ts";
 import { findPorts } from "../../src/cli/dev/ports.ts";
 import { Program, Scratch } from "./dev/harness.ts";
-import { LAUNCHER, MAIN } from "../support/paths.ts";
+import { MAIN } from "../support/paths.ts";
+import { synod } from "../process/separate-members.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
-async function run(args: readonly string[], cwd = scratch.folder()): Promise<{ code: unknown; output: string }> {
-  const program = new Program([process.execPath, LAUNCHER, ...args], {}, cwd);
-  return { code: await program.ended, output: program.output };
-}
+const run = (args: readonly string[], cwd = scratch.folder()) => synod(args, {}, cwd);
 
 /** Runs the command in this process, which is a hundred times faster. */
 async function parse(args: readonly string[]): Promise<{ code: number; output: string }> {
@@ -163,11 +161,8 @@ describe("the endpoint", () => {
 
   it("is not set if its variable is empty, and can have spaces and a trailing comma", async () => {
     const [port] = await findPorts("127.0.0.2", [null]);
-    const get = async (SYNOD_ENDPOINT: string): Promise<string> => {
-      const program = new Program([process.execPath, MAIN, "kv", "get", "k"], { SYNOD_ENDPOINT }, scratch.folder());
-      await program.ended;
-      return program.output;
-    };
+    const get = async (SYNOD_ENDPOINT: string): Promise<string> =>
+      (await synod(["kv", "get", "k"], { SYNOD_ENDPOINT }, scratch.folder())).output;
     const [empty, untidy] = await Promise.all([get(""), get(` 127.0.0.2:${port}, \n`)]);
     expect(empty).toMatch(/No local cluster is running/);
     expect(untidy).toMatch(TRIED);

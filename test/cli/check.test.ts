@@ -1,18 +1,11 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { Consistency, Query, QueryResult } from "../../src/api/service.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 import { startApi } from "../server/http/fixture.ts";
-import { Program, Scratch } from "./dev/harness.ts";
-import { LAUNCHER } from "../support/paths.ts";
+import { synod } from "../process/separate-members.ts";
 
-const scratch = new Scratch();
-afterEach(() => scratch.clean());
-
-async function check(url: string, ...flags: string[]): Promise<{ code: unknown; output: string }> {
-  const program = new Program([process.execPath, LAUNCHER, "check", "--endpoint", url, ...flags], {}, scratch.folder());
-  return { code: await program.ended, output: program.output };
-}
+const check = (url: string, ...flags: string[]) => synod(["check", "--endpoint", url, ...flags]);
 
 /** A member whose reads never see a write. */
 class Forgetful extends FakeService {

@@ -1,29 +1,20 @@
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { chooseAmong, chooseEndpoint } from "../../src/cli/endpoint.ts";
 import type { Status } from "../../src/api/types.ts";
 import { MEMBER_PORT } from "../../src/controller/resource/names.ts";
+import { serve } from "../support/serve.ts";
 
 const NOBODY = "http://127.0.0.1:1";
 const FOLLOWER: Partial<Status> = { role: "follower", cluster: "c".repeat(32), fenced: null };
 
-/** A member with this readiness and status. With "silent" it never answers. */
-async function serving(ready: boolean, status: Partial<Status> | "silent" = FOLLOWER): Promise<string> {
-  const server = createServer(({ url }, response) => {
-    if (status === "silent") return;
+/** A member with this readiness and status. */
+function serving(ready: boolean, status: Partial<Status> = FOLLOWER): Promise<string> {
+  return serve(({ url }, response) => {
     if (url === "/readyz") return void response.writeHead(ready ? 200 : 503).end("{}");
     response.end(JSON.stringify(status));
-  }).listen(0, "127.0.0.1");
-  await once(server, "listening");
-  onTestFinished(() => {
-    server.closeAllConnections();
-    server.close();
   });
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 it("chooses a member that is ready", async () => {
@@ -43,23 +34,19 @@ it.each<[string, Partial<Status>]>([
 });
 
 it("waits for each silent member only once", async () => {
-  const silent = await serving(false, "silent");
+  let asked = 0;
+  const silent = await serve(() => (asked += 1));
   const follower = await serving(false);
-  const beganMs = performance.now();
-  expect(await chooseAmong([silent, follower])).toBe(follower);
-  expect(performance.now() - beganMs).toBeLessThan(10_000);
-  expect(await chooseAmong([NOBODY, silent])).toBeNull();
+  expect(await Promise.all([chooseAmong([silent, follower]), chooseAmong([NOBODY, silent])])).toEqual([follower, null]);
+  expect(asked).toBe(2);
 });
 
 it("does not wait for a member that is silent if another one is ready", async () => {
   let silent = 0;
-  const server = createServer((request) => {
+  const paused = await serve((request) => {
     silent += 1;
     request.once("close", () => (silent -= 1));
-  }).listen(0, "127.0.0.1");
-  await once(server, "listening");
-  onTestFinished(() => void server.close());
-  const paused = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  });
   const ready = await serving(true);
   expect(await chooseAmong([paused, ready])).toBe(ready);
   // The request to the silent one has not timed out.

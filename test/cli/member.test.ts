@@ -1,10 +1,7 @@
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { ERRORS, type ErrorCode } from "../../src/base/errors/table.ts";
-import { Program } from "./dev/harness.ts";
-import { LAUNCHER } from "../support/paths.ts";
+import { synod } from "../process/separate-members.ts";
+import { serve } from "../support/serve.ts";
 
 const ID = "4".repeat(32);
 const member = (id: string, name: string) => ({
@@ -26,7 +23,7 @@ const GONE = "6".repeat(32);
 async function serving(...codes: readonly (ErrorCode | "lost")[]): Promise<{ url: string; asked: string[] }> {
   const asked: string[] = [];
   const left = [...codes];
-  const server = createServer(({ method, url, socket }, response) => {
+  const endpoint = await serve(({ method, url, socket }, response) => {
     asked.push(`${method} ${url}`);
     const code = method === "GET" ? undefined : left.shift();
     if (code === "lost") return void socket.destroy();
@@ -41,19 +38,11 @@ async function serving(...codes: readonly (ErrorCode | "lost")[]): Promise<{ url
         added: LEARNER.id,
       }),
     );
-  }).listen(0, "127.0.0.1");
-  await once(server, "listening");
-  onTestFinished(() => {
-    server.closeAllConnections();
-    server.close();
   });
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
+  return { url: endpoint, asked };
 }
 
-async function run(url: string, ...args: readonly string[]): Promise<{ code: unknown; output: string }> {
-  const program = new Program([process.execPath, LAUNCHER, "member", ...args, "--endpoint", url]);
-  return { code: await program.ended, output: program.output };
-}
+const run = (url: string, ...args: string[]) => synod(["member", ...args, "--endpoint", url]);
 
 it("removes a named member by its id, and retries until the outcome is known", async () => {
   const { url, asked } = await serving("SYNOD_ERR_CHANGE_UNKNOWN", "lost", "SYNOD_ERR_NO_LEADER");

@@ -1,34 +1,46 @@
 import { afterEach, expect, it } from "vitest";
 import { findOldNode, Program, Scratch } from "./dev/harness.ts";
 import { LAUNCHER, MAIN } from "../support/paths.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
+import { startApi } from "../server/http/fixture.ts";
 
-const NOBODY = ["--endpoint", "127.0.0.1:1"];
 const MEMBER = ["node", "--name", "a", "--data", "data", "--listen", "127.0.0.1:0"];
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
 
+function start(command: readonly string[]): Program {
+  const program = new Program(command, {}, scratch.folder());
+  scratch.onClean(async () => program.child.kill() && program.ended);
+  return program;
+}
+
+async function endAfterUserSignals(program: Program): Promise<unknown> {
+  for (const signal of ["SIGUSR1", "SIGUSR2", "SIGTERM"] as const) program.child.kill(signal);
+  const code = await program.ended;
+  expect(program.output).not.toMatch(/debugger|inspector/i);
+  return code;
+}
+
 // All commands begin in main.ts, which takes both signals before it knows the command.
 it.each([
-  { what: "a member", command: [process.execPath, MAIN, ...MEMBER], ready: /listening/, code: 0 },
+  { what: "a member", command: [process.execPath, MAIN, ...MEMBER], ready: /listening/ },
   {
     what: "a member behind the launcher",
     command: [findOldNode() ?? process.execPath, LAUNCHER, ...MEMBER],
     ready: /listening/,
-    code: 0,
   },
-  { what: "synod dev", command: [process.execPath, LAUNCHER, "dev", "--nodes", "1"], ready: /Ctrl-C stops/, code: 0 },
-  {
-    what: "synod lock, while it waits,",
-    command: [process.execPath, MAIN, "lock", ...NOBODY, "job", "--", "true"],
-    ready: /still trying/,
-    code: 143,
-  },
-])("$what ignores SIGUSR1 and SIGUSR2", async ({ command, ready, code }) => {
-  const program = new Program(command, {}, scratch.folder());
-  scratch.onClean(async () => program.child.kill() && program.ended);
+  { what: "synod dev", command: [process.execPath, LAUNCHER, "dev", "--nodes", "1"], ready: /Ctrl-C stops/ },
+])("$what ignores SIGUSR1 and SIGUSR2", async ({ command, ready }) => {
+  const program = start(command);
   await program.says(ready);
-  for (const signal of ["SIGUSR1", "SIGUSR2", "SIGTERM"] as const) program.child.kill(signal);
-  expect(await program.ended).toBe(code);
-  expect(program.output).not.toMatch(/debugger|inspector/i);
+  expect(await endAfterUserSignals(program)).toBe(0);
+});
+
+it("synod lock ignores SIGUSR1 and SIGUSR2 while it waits", async () => {
+  const { url, service } = await startApi();
+  service.refuse = () => new SynodError("SYNOD_ERR_BUSY");
+  const program = start([process.execPath, MAIN, "lock", "--endpoint", url, "job", "--", "true"]);
+  await expect.poll(() => service.requests).toBeGreaterThan(0);
+  expect(await endAfterUserSignals(program)).toBe(143);
 });

@@ -10,7 +10,7 @@ import { FakeService } from "../server/http/fake-service.ts";
 import { eventually, startApi } from "../server/http/fixture.ts";
 
 function clientOf(endpoints: readonly string[], options: Partial<ClientOptions> = {}): SynodClient {
-  const client = new SynodClient({ endpoints, ...options });
+  const client = new SynodClient({ endpoints, timeoutMs: 60_000, ...options });
   onTestFinished(() => client.close());
   return client;
 }
@@ -112,9 +112,12 @@ describe("a client", () => {
     silent.listen(0, "127.0.0.1");
     await once(silent, "listening");
     const nobody = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
-    // Without failover the call would time out before the connection to the silent endpoint does.
-    const client = clientOf([nobody, endpoint], { timeoutMs: 1_500 });
-    expect(await client.put("a", "1")).toEqual({ revision: 2 });
+    const timers = new ManualTimers();
+    const put = clientOf([nobody, endpoint], { clock: timers }).put("a", "1");
+    await once(silent, "connection");
+    expect(timers.delays).toContain(250);
+    timers.run((delayMs) => delayMs === 250);
+    expect(await put).toEqual({ revision: 2 });
   });
 
   it("fails over without delay, and backs off only while it finds no member", async () => {

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
 import { findPorts } from "../../src/cli/dev/ports.ts";
 import { TestCluster } from "../process/cluster.ts";
@@ -39,16 +39,24 @@ it("every example says how to run it on Kubernetes", () => {
   }
 });
 
-describe.each(["elect-a-leader", "run-on-the-leader"])("%s", (example) => {
-  it.each(["SIGINT", "SIGKILL"] as const)("another process leads after %s", async (signal) => {
-    const first = type(only(example));
-    await first.says(/the token \d+/);
-    const second = type(only(example));
-    first.kill(signal);
-    await second.says(/the token \d+/);
-    expect(tokenIn(second)).toBeGreaterThan(tokenIn(first));
-  });
-});
+// The examples run together, because they mostly wait for a TTL.
+it.each(["SIGINT", "SIGKILL"] as const)(
+  "elect-a-leader, run-on-the-leader: another process leads after %s",
+  async (signal) => {
+    const takeOver = async (example: string): Promise<void> => {
+      const first = type(only(example));
+      await first.says(/the token \d+/);
+      const second = type(only(example));
+      first.kill(signal);
+      await second.says(/the token \d+/);
+      expect(tokenIn(second), example).toBeGreaterThan(tokenIn(first));
+      // Otherwise the next test would wait for the TTL.
+      second.kill("SIGINT");
+      await second.ended;
+    };
+    await Promise.all(["elect-a-leader", "run-on-the-leader"].map(takeOver));
+  },
+);
 
 it("leader-sidecar: the application leads while it answers", async () => {
   const [sidecarPort, port] = (await findPorts("127.0.0.1", [null, null])).map(String) as [string, string];

@@ -1,8 +1,5 @@
-import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
 import { expect, it } from "vitest";
 import { type TestCluster, until, withCluster } from "../process/cluster.ts";
-import { filesOf } from "../process/flipped-node.ts";
 import { call } from "../process/http.ts";
 import { underLoad } from "../process/load-run.ts";
 import { metricsIn, readDashboard } from "./dashboards.ts";
@@ -10,6 +7,7 @@ import { Prometheus } from "./prometheus.ts";
 import { readAlerts } from "./rules.ts";
 import { findTool } from "./tools.ts";
 import { labelsOf, namesOfFiring, Shown } from "./shown-dashboard.ts";
+import { damageLog } from "../process/damage.ts";
 
 const PROMETHEUS = findTool("prometheus");
 
@@ -40,15 +38,6 @@ function untilFiring(prometheus: Prometheus, wanted: readonly string[]): Promise
     const firing = namesOfFiring(await prometheus.firing());
     return firing.join() === [...wanted].sort().join() ? null : firing.join(", ");
   });
-}
-
-/** Flips one bit in the first segment of the log. */
-async function damage(folder: string): Promise<void> {
-  const log = (await filesOf(folder)).find(({ file }) => file.endsWith(".log"));
-  const path = join(folder, log?.file ?? "");
-  const bytes = await readFile(path);
-  bytes[600] = (bytes[600] as number) ^ 16;
-  await writeFile(path, bytes);
 }
 
 it.skipIf(PROMETHEUS === null)(
@@ -131,7 +120,7 @@ async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promis
   const { name: leader } = await cluster.leader();
   const [broken = ""] = cluster.names.filter((name) => name !== leader);
   await cluster.kill(broken);
-  await damage(cluster.dataFolder(broken));
+  await damageLog(cluster.dataFolder(broken));
   await cluster.start(broken);
   await untilFiring(prometheus, ["SynodLeaderFlapping", `SynodMemberDown/${broken}`, `SynodMemberFenced/${broken}`]);
   const fenced = (await prometheus.firing()).find(({ name }) => name === "SynodMemberFenced");

@@ -39,7 +39,6 @@ const SCRAPE_INTERVAL = "500ms";
 export const RATE_INTERVAL = "5s";
 
 const START_MS = 30_000;
-const QUERY_MS = 10_000;
 
 /** A real Prometheus with the chart's alerts. They fire at once instead of after minutes. */
 export class Prometheus {
@@ -108,7 +107,7 @@ export class Prometheus {
   }
 
   async #ask<Answer>(path: string): Promise<Answer> {
-    const { status, body } = await call(`${this.#url}${path}`, { timeoutMs: QUERY_MS });
+    const { status, body } = await call(`${this.#url}${path}`);
     if (status !== 200) throw new Error(`Prometheus answered ${status} to ${path}: ${body}`);
     return JSON.parse(body) as Answer;
   }

@@ -1,15 +1,16 @@
 import type { Page } from "playwright-core";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { LocalCluster } from "../../src/cli/dev/local-cluster.ts";
 import { serveManager } from "../../src/cli/dev/manager-api.ts";
 import { Scratch } from "../cli/dev/harness.ts";
 import { axeFindings, HAS_BROWSER, setHidden, stopClock, unreadableLabels, useBrowser } from "./browser.ts";
+import { SYNOD } from "../process/separate-members.ts";
 
 const scratch = new Scratch();
-afterEach(() => scratch.clean());
+afterAll(() => scratch.clean());
 
 async function startCluster(): Promise<LocalCluster> {
-  const cluster = new LocalCluster({ folder: scratch.folder(), nodes: 3 });
+  const cluster = new LocalCluster({ folder: scratch.folder(), nodes: 3, entry: [...SYNOD, "node"] });
   scratch.onClean(() => cluster.shutdown());
   await cluster.open();
   const close = await serveManager(cluster);
@@ -32,9 +33,14 @@ function talkOf(cluster: LocalCluster, slide: number): string {
 
 describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
   const open = useBrowser();
+  let cluster: LocalCluster;
+  beforeAll(async () => void (cluster = await startCluster()));
+  // Some tests kill nodes.
+  beforeEach(async () => {
+    for (const { name, pid } of cluster.list()) if (pid === null) await cluster.start(name);
+  });
 
   it("shows who leads, kills that node, and measures how long nobody can write", async () => {
-    const cluster = await startCluster();
     const { page, errors } = await open(cluster.managerLink ?? "", { width: 1280, height: 900 });
     const leader = (await page.locator(".nodes .leader b").first().textContent()) ?? "";
     const card = page.locator(".nodes li").filter({ has: page.locator("b", { hasText: leader }) });
@@ -65,7 +71,6 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
   });
 
   it("sends no writes while hidden, and only one while the cluster is stuck", async () => {
-    const cluster = await startCluster();
     const { page } = await open(cluster.managerLink ?? "", { width: 360, height: 740 });
     await stopClock(page);
     await page.evaluate("window.sent = 0; window.fetch = () => new Promise(() => window.sent++); undefined");
@@ -81,7 +86,6 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
   });
 
   it("shows the talk, whose demos move in all windows at once", async () => {
-    const cluster = await startCluster();
     const { page: presenter, errors } = await open(talkOf(cluster, 3), { width: 1280, height: 800 });
     const wall = await presenter.context().newPage();
     await wall.goto(talkOf(cluster, 3));
@@ -94,7 +98,6 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
   });
 
   it("has notes for each slide in the presenter's window, which leaves the cluster enough connections", async () => {
-    const cluster = await startCluster();
     const { page: wall, errors } = await open(talkOf(cluster, 0), { width: 1280, height: 800 });
     const slide = wall.locator("section.present");
     await slide.getByRole("button", { name: "Write ten times a second" }).waitFor();
@@ -116,7 +119,6 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
   });
 
   it("is served by each member too, where it explains and cannot do anything", async () => {
-    const cluster = await startCluster();
     const [member] = cluster.list();
     const { page, errors } = await open(`${member?.url}/`, { width: 360, height: 740 });
     await page.getByRole("heading", { name: "Who may speak?" }).waitFor();
@@ -125,7 +127,6 @@ describe.skipIf(!HAS_BROWSER)("the page of a local cluster", () => {
   });
 
   it("shows what the member that serves it sees", async () => {
-    const cluster = await startCluster();
     const { page, errors } = await open(`${cluster.list()[0]?.url}/`, { width: 360, height: 740 });
     await page.selectOption("select", { label: "What n1 sees" });
     const card = page.locator(".nodes li", { hasText: "n2" });

@@ -1,8 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -13,6 +10,7 @@ import { lessonOf } from "../../src/page/lesson.ts";
 import { record } from "../../src/page/recording.ts";
 import { axeFindings, HAS_BROWSER, isInView, setHidden, stopClock, unreadableLabels, useBrowser } from "./browser.ts";
 import { scriptsIn } from "./scripts.ts";
+import { serve } from "../support/serve.ts";
 
 const PHONE = { width: 360, height: 740 };
 const LAPTOP = { width: 1280, height: 900 };
@@ -269,15 +267,10 @@ describe.skipIf(!HAS_BROWSER)("in a browser", () => {
   });
 
   it("a web server that answers every path with the page is no live cluster", async () => {
-    const server = createServer((_request, response) => {
-      response.setHeader("content-type", "text/html").end(readFileSync(file));
-    }).listen(0, "127.0.0.1");
-    await once(server, "listening");
-    const { page, errors } = await open(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`, LAPTOP);
+    const url = await serve((_, response) => response.setHeader("content-type", "text/html").end(readFileSync(file)));
+    const { page, errors } = await open(url, LAPTOP);
     await page.getByRole("heading", { name: "Who may speak?" }).waitFor();
     expect(errors).toEqual([]);
-    await page.close();
-    server.close();
   });
 
   it("the talk plays its demos on the slides, and keeps their keys apart", async () => {

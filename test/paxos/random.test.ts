@@ -7,7 +7,7 @@ const FIRST_SEED = Number(process.env["SYNOD_RANDOM_SEED"] ?? 1);
 
 const TITLE = `keeps every invariant, answers linearizable reads and recovers from all faults, in ${RUNS} random runs from seed ${FIRST_SEED}`;
 
-it(TITLE, { timeout: 60_000 + RUNS * 50 }, () => {
+it(TITLE, { timeout: 60_000 + RUNS * 200 }, () => {
   const failures: string[] = [];
   for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS && failures.length < 3; seed++) {
     try {

@@ -1,15 +1,15 @@
-import { readFile } from "node:fs/promises";
+import { cp, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, it } from "vitest";
-import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
-import { withCluster } from "./cluster.ts";
-import { filesOf, type Place, spread, startFlipped } from "./flipped-node.ts";
+import { expect, it, vi } from "vitest";
+import type { Consistency } from "../../src/api/service.ts";
+import type { Status } from "../../src/api/types.ts";
+import { LogOutput } from "../../src/server/process/log-output.ts";
+import { startNode } from "../../src/server/process/start.ts";
+import { until, withCluster } from "./cluster.ts";
+import { filesOf, type Place, spread, flipBit } from "./damage.ts";
 import { call, put } from "./http.ts";
 
 const KEYS = 20;
-const PARALLEL = 3;
-/** Each test starts hundreds of processes, which is slow on a busy machine. */
-const TIMEOUT_MS = 900_000;
 const valueOf = (index: number): string => `value ${index} `.padEnd(2_000, "v");
 
 /** Writes each key once, one after the other, so that the last key is in the last acknowledged record. */
@@ -26,66 +26,73 @@ async function lastRecord(folder: string): Promise<{ readonly file: string; read
   throw new Error("the log does not contain the last value");
 }
 
-interface Item {
-  readonly key: string;
-  readonly value: string;
+/** Throws if a member serves wrong data. Resolves with its refusal while it serves none, and otherwise with null. */
+async function checkData(url: string, consistency: Consistency): Promise<string | null> {
+  const { status, body } = await call(`${url}/v1/kv?prefix=k&limit=100&consistency=${consistency}`);
+  if (status !== 200) return body;
+  const { items } = JSON.parse(body) as { items: { key: string; value: string }[] };
+  if (consistency === "linearizable") expect(items).toHaveLength(KEYS);
+  for (const { key, value } of items) expect(atob(value), key).toBe(valueOf(Number(key.slice(1))));
+  return null;
 }
 
-/** What is wrong with the data that a node serves, or null. Starts with "not yet" while it serves no data. */
-async function wrongIn(url: string, consistency: "linearizable" | "local"): Promise<string | null> {
-  const { status, body, code } = await call(`${url}/v1/kv?prefix=k&limit=100&consistency=${consistency}`);
-  if (status !== 200) return `not yet: ${code}`;
-  const items = (JSON.parse(body) as { items: Item[] }).items;
-  if (consistency === "linearizable" && items.length !== KEYS) return `there are ${items.length} keys, not ${KEYS}`;
-  const other = items.find(
-    ({ key, value }) => Buffer.from(value, "base64").toString() !== valueOf(Number(key.slice(1))),
-  );
-  return other === undefined ? null : `${other.key} does not have the value that was written`;
+const logged = vi.spyOn(LogOutput.prototype, "write").mockReturnValue();
+
+/** Throws unless the member serves correct data, or says in its status, its metrics and its log that it is fenced. */
+async function outcomeAt(url: string, consistency: Consistency): Promise<"fenced" | "correct"> {
+  let outcome: "fenced" | "correct" = "correct";
+  await until(`${url} serves or is fenced`, async () => {
+    const { fenced, role } = JSON.parse((await call(`${url}/v1/status`)).body) as Status;
+    if (fenced === null) return checkData(url, consistency);
+    expect(role).toBe("fenced");
+    expect((await call(`${url}/metrics`)).body).toContain('synod_fenced{reason="corrupt"} 1');
+    outcome = "fenced";
+    return logged.mock.calls.join().includes("SYNOD_ERR_FENCED") ? null : "the log does not say that it is fenced";
+  });
+  return outcome;
 }
 
-async function flipAll(folder: string, name: string, places: readonly Place[], consistency: "linearizable" | "local") {
+/** Starts a member for each place, on a copy of `folder`. It runs in this process, which saves most of the time. */
+async function flipAll(folder: string, name: string, places: readonly Place[], consistency: Consistency) {
   const tally = { fenced: 0, correct: 0 };
-  const waiting = [...places];
-  const work = async (worker: number): Promise<void> => {
-    for (let place = waiting.shift(); place !== undefined; place = waiting.shift()) {
-      const copy = join(HISTORY_FOLDER, `flip-${process.pid}-${worker}`, name);
-      tally[await startFlipped(folder, place, { name, copy, findWrong: (url) => wrongIn(url, consistency) })] += 1;
+  const data = `${folder}-flipped`;
+  for (const place of places) {
+    await cp(folder, data, { recursive: true });
+    await flipBit(data, place);
+    logged.mockClear();
+    try {
+      const node = await startNode({ name, data, listen: "127.0.0.1:0", storage: { segmentBytes: 16_384 } });
+      tally[await outcomeAt(node.url, consistency).finally(() => node.stop())] += 1;
+    } catch (cause) {
+      throw new Error(`byte ${place.at} of ${place.file} was flipped\n${logged.mock.calls.join("")}`, { cause });
     }
-  };
-  await Promise.all(Array.from({ length: PARALLEL }, (_, worker) => work(worker)));
+    await rm(data, { recursive: true });
+  }
   return tally;
 }
 
-it(
-  "a single member with a flipped bit on disk serves correct data or reports that it is fenced (200 flips, 67 in the last record)",
-  () =>
-    withCluster({ nodes: 1, disk: "real", segmentBytes: 16_384, snapshotBytes: 24_576 }, async (cluster) => {
-      await writeKeys((await cluster.leader()).url);
-      await cluster.kill("n1");
-      const folder = cluster.dataFolder("n1");
-      const last = await lastRecord(folder);
-      const inLast = Array.from({ length: 67 }, (_, index) => ({ file: last.file, at: last.from + index * 29 }));
-      const places = [...spread(await filesOf(folder), 133), ...inLast];
-      const tally = await flipAll(folder, "n1", places, "linearizable");
-      expect(tally.fenced + tally.correct).toBe(200);
-      expect(tally.fenced).toBeGreaterThan(100);
-    }),
-  TIMEOUT_MS,
-);
+it("a single member with a flipped bit on disk serves correct data or reports that it is fenced (200 flips, 67 in the last record)", () =>
+  withCluster({ nodes: 1, disk: "real", segmentBytes: 16_384, snapshotBytes: 24_576 }, async (cluster) => {
+    await writeKeys((await cluster.leader()).url);
+    await cluster.kill("n1");
+    const folder = cluster.dataFolder("n1");
+    const last = await lastRecord(folder);
+    const inLast = Array.from({ length: 67 }, (_, index) => ({ file: last.file, at: last.from + index * 29 }));
+    const places = [...spread(await filesOf(folder), 133), ...inLast];
+    const tally = await flipAll(folder, "n1", places, "linearizable");
+    expect(tally.fenced + tally.correct).toBe(200);
+    expect(tally.fenced).toBeGreaterThan(100);
+  }));
 
-it(
-  "one of three members with a flipped bit on disk serves correct local reads or reports that it is fenced (100 flips)",
-  () =>
-    withCluster({ nodes: 3, disk: "real", segmentBytes: 16_384, snapshotBytes: 24_576 }, async (cluster) => {
-      const { name, url } = await cluster.leader();
-      await writeKeys(url);
-      for (const one of cluster.names) await cluster.kill(one);
-      const folder = cluster.dataFolder(name);
-      const last = await lastRecord(folder);
-      const inLast = Array.from({ length: 30 }, (_, index) => ({ file: last.file, at: last.from + index * 61 }));
-      const tally = await flipAll(folder, name, [...spread(await filesOf(folder), 70), ...inLast], "local");
-      expect(tally.fenced + tally.correct).toBe(100);
-      expect(tally.fenced).toBeGreaterThan(50);
-    }),
-  TIMEOUT_MS,
-);
+it("one of three members with a flipped bit on disk serves correct local reads or reports that it is fenced (100 flips)", () =>
+  withCluster({ nodes: 3, disk: "real", segmentBytes: 16_384, snapshotBytes: 24_576 }, async (cluster) => {
+    const { name, url } = await cluster.leader();
+    await writeKeys(url);
+    for (const one of cluster.names) await cluster.kill(one);
+    const folder = cluster.dataFolder(name);
+    const last = await lastRecord(folder);
+    const inLast = Array.from({ length: 30 }, (_, index) => ({ file: last.file, at: last.from + index * 61 }));
+    const tally = await flipAll(folder, name, [...spread(await filesOf(folder), 70), ...inLast], "local");
+    expect(tally.fenced + tally.correct).toBe(100);
+    expect(tally.fenced).toBeGreaterThan(50);
+  }));

@@ -12,7 +12,6 @@ import { SeparateMembers } from "./separate-members.ts";
 const KIB = 1024;
 const MIB = 1024 * KIB;
 const MEMORY_MIB = 512;
-const PATIENT = { timeout: 60_000 };
 
 let members: SeparateMembers;
 let url = "";
@@ -31,7 +30,7 @@ afterAll(() => members.remove());
 const limits = (): Promise<number> => metric(url, 'synod_limits_reached_total\\{limit="memory"\\}');
 
 function library(): SynodClient {
-  const client = new SynodClient({ endpoints: [url], session: false, timeoutMs: PATIENT.timeout });
+  const client = new SynodClient({ endpoints: [url], session: false, timeoutMs: 60_000 });
   onTestFinished(() => client.close());
   return client;
 }
@@ -106,7 +105,7 @@ describe.each(Object.entries(WATCHERS))("watches over %s", (_door, watchUntilRef
     [16, 10_000],
     [1_000, 4_000],
   ])("with keys of %i bytes fill only their share of the ledger", async (keyBytes, atLeast) => {
-    await expect.poll(() => metric(url, "synod_watches"), PATIENT).toBe(0);
+    await expect.poll(() => metric(url, "synod_watches")).toBe(0);
     expect(await watchUntilRefused(keyBytes)).toBeGreaterThan(atLeast);
     expect(await metric(url, "synod_client_kept_bytes")).toBeLessThanOrEqual(48 * MIB);
     expect((await put(url, "large", "x".repeat(MIB))).status).toBe(200);
@@ -126,13 +125,13 @@ it("a watch gets a revision that is larger than the ledger, and then all memory 
   watch.write(
     message(Buffer.from(encode(messageType("WatchRequest"), { create_request: { ...range, prev_kv: true } }))),
   );
-  await expect.poll(() => received, PATIENT).toBeGreaterThan(0);
+  await expect.poll(() => received).toBeGreaterThan(0);
   await grpc().call("KV/DeleteRange", range);
-  await expect.poll(() => received, PATIENT).toBeGreaterThan(values * MIB);
+  await expect.poll(() => received).toBeGreaterThan(values * MIB);
   session.destroy();
   const transient = async (): Promise<number> =>
     (await metric(url, "synod_client_bytes")) - (await metric(url, "synod_client_kept_bytes"));
-  await expect.poll(transient, PATIENT).toBeLessThan(MIB);
+  await expect.poll(transient).toBeLessThan(MIB);
   expect(members.peakMibOf("a")).toBeLessThan(MEMORY_MIB);
 });
 

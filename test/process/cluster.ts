@@ -11,8 +11,7 @@ import { heapFlags } from "../../src/server/process/size-heap.ts";
 import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
 import { get } from "./http.ts";
 import type { Sync } from "./syncs.ts";
-
-export const NODE_UNDER_TEST = join(import.meta.dirname, "node-under-test.ts");
+import { NODE_UNDER_TEST } from "../support/paths.ts";
 
 /** Timeout for each step of a test, in milliseconds. It is generous because the machine can be busy. */
 export const STEP_TIMEOUT_MS = 45_000;
@@ -39,8 +38,6 @@ export interface ClusterOptions {
   readonly wrapper?: readonly string[];
   /** Carries the traffic between the nodes. Only `withCluster` connects it. */
   readonly network?: SlowNetwork;
-  /** The program of every node; `node-under-test.ts` by default. */
-  readonly program?: string;
   /** Gives the cluster a key. Most tests make their changes without one. */
   readonly keyed?: boolean;
   /** Lets every node serve etcd's API. */
@@ -54,17 +51,7 @@ let clusters = 0;
 /** A bootstrapped cluster of real processes, in its own folder. */
 export class TestCluster extends LocalCluster {
   constructor(options: ClusterOptions) {
-    const {
-      nodes,
-      disk,
-      omitSync,
-      electionTimeoutMs,
-      memoryMib,
-      wrapper = [],
-      program = NODE_UNDER_TEST,
-      keyed = false,
-      ...sizes
-    } = options;
+    const { nodes, disk, omitSync, electionTimeoutMs, memoryMib, wrapper = [], keyed = false, ...sizes } = options;
     const { segmentBytes = 128 * 1024, snapshotBytes = 64 * 1024, retainedBytes = 16 * 1024 } = sizes;
     const folder = join(HISTORY_FOLDER, `cluster-${process.pid}-${++clusters}`);
     super({
@@ -79,13 +66,9 @@ export class TestCluster extends LocalCluster {
         ...wrapper,
         process.execPath,
         ...(memoryMib === undefined ? [] : heapFlags(memoryMib * 2 ** 20, "")),
-        program,
+        NODE_UNDER_TEST,
       ],
-      env: {
-        SYNOD_TEST_FOLDER: folder,
-        NODE_COMPILE_CACHE: join(HISTORY_FOLDER, "compile-cache"),
-        ...options.env,
-      },
+      env: { SYNOD_TEST_FOLDER: folder, ...options.env },
       nodeOptions: [
         "--segment-bytes",
         String(segmentBytes),

@@ -1,9 +1,11 @@
 import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { Program } from "../cli/dev/harness.ts";
-import { NODE_UNDER_TEST, type TestCluster, until, withCluster } from "./cluster.ts";
+import type { Program } from "../cli/dev/harness.ts";
+import { type TestCluster, until, withCluster } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
+import { NODE_UNDER_TEST } from "../support/paths.ts";
+import { listeningUrl, memberProgram } from "./separate-members.ts";
 
 interface Fenced {
   readonly fenced: string | null;
@@ -23,25 +25,9 @@ async function startCopy(
   name: string,
   folder: string,
 ): Promise<{ readonly program: Program; readonly url: string }> {
-  const program = new Program([
-    process.execPath,
-    NODE_UNDER_TEST,
-    "--name",
-    name,
-    "--data",
-    folder,
-    "--listen",
-    "127.0.0.1:0",
-    "--peers-file",
-    join(cluster.folder, "peers.json"),
-    "--key-folder",
-    join(cluster.folder, "key"),
-    "--stop-with-parent",
-    "--segment-bytes",
-    "131072",
-  ]);
-  await program.says(/"synod":"listening"/);
-  return { program, url: /"synod":"listening".*"url":"([^"]+)"/.exec(program.output)?.[1] ?? "" };
+  const files = ["--peers-file", join(cluster.folder, "peers.json"), "--key-folder", join(cluster.folder, "key")];
+  const program = memberProgram(name, folder, [...files, "--segment-bytes", "131072"], [NODE_UNDER_TEST]);
+  return { program, url: await listeningUrl(program) };
 }
 
 it("a process on a copy of a running member's folder is fenced, and stays fenced; the member keeps working", () =>

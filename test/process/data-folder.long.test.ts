@@ -2,39 +2,19 @@ import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
-import { Program } from "../cli/dev/harness.ts";
 import { type TestCluster, until, withCluster } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
-import { MAIN } from "../support/paths.ts";
-
-function nodeProgram(name: string, data: string): Program {
-  return new Program([
-    process.execPath,
-    MAIN,
-    "node",
-    "--name",
-    name,
-    "--data",
-    data,
-    "--listen",
-    "127.0.0.1:0",
-    "--stop-with-parent",
-  ]);
-}
+import { listeningUrl, memberProgram, synod } from "./separate-members.ts";
+import { AdminClient } from "../../src/client/admin/admin.ts";
 
 function onRealDisks(nodes: number, body: (cluster: TestCluster) => Promise<void>): Promise<void> {
   return withCluster({ nodes, disk: "real" }, body);
 }
 
-async function listeningUrl(program: Program): Promise<string> {
-  await program.says(/"synod":"listening"/);
-  return /"synod":"listening".*"url":"([^"]+)"/.exec(program.output)?.[1] ?? "";
-}
-
 it("a second process on the same data folder refuses to start, and the first one keeps working", () =>
   onRealDisks(1, async (cluster) => {
     const [url = ""] = cluster.urls;
-    const second = nodeProgram("n1", cluster.dataFolder("n1"));
+    const second = memberProgram("n1", cluster.dataFolder("n1"));
     expect(await second.ended).toBe(1);
     expect(second.output).toContain("SYNOD_ERR_FOLDER_LOCKED");
     expect(await put(url, "k", "v")).toMatchObject({ status: 200 });
@@ -54,7 +34,7 @@ it("a member with an empty folder waits to be bootstrapped, even after a restart
   const data = join(HISTORY_FOLDER, `not-bootstrapped-${process.pid}`);
   let memberId: unknown;
   for (let boot = 0; boot < 2; boot++) {
-    const program = nodeProgram("alone", data);
+    const program = memberProgram("alone", data);
     const url = await listeningUrl(program);
     const status = JSON.parse((await call(`${url}/v1/status`)).body) as Record<string, unknown>;
     expect(status).toMatchObject({ cluster: null, leader: null, revision: 0 });
@@ -70,7 +50,7 @@ it("a member with an empty folder waits to be bootstrapped, even after a restart
   await rm(data, { recursive: true });
 });
 
-it("a member that lost its data folder comes back as a new member that belongs to no cluster and has no vote", () =>
+it("a member that lost its data folder comes back as a new member without a vote, and one command replaces it", () =>
   onRealDisks(3, async (cluster) => {
     const { name: leader } = await cluster.leader();
     const [lost = "", other = ""] = cluster.names.filter((name) => name !== leader);
@@ -92,6 +72,22 @@ it("a member that lost its data folder comes back as a new member that belongs t
     await cluster.start(other);
     await cluster.untilServing(other);
     expect((await get(cluster.node(other).url, "k")).status).toBe(200);
+
+    const { url } = cluster.node(leader);
+    const replace = ["member", "replace", lost, new URL(cluster.node(lost).url).host, "--endpoint", url];
+    expect(await synod(replace)).toEqual({ code: 0, output: expect.stringContaining(`${lost} is a learner`) });
+    await cluster.untilServing(lost);
+    const { members } = await new AdminClient(() => url).members();
+    expect(members.map(({ name, role }) => `${role} ${name}`).sort()).toEqual(["voter n1", "voter n2", "voter n3"]);
+    // The new member counts for the quorum: the cluster tolerates the loss of another one.
+    await cluster.kill(other);
+    await cluster.untilServing(lost);
+    expect(await put(cluster.node(lost).url, "k", "y")).toMatchObject({ status: 200 });
+    expect(await get(url, "k")).toMatchObject({ body: "y" });
+    expect(await synod(replace)).toEqual({
+      code: 1,
+      output: expect.stringMatching(/SYNOD_ERR_BAD_REQUEST: .* itself still runs at/),
+    });
   }));
 
 it("members of different clusters refuse each other, and both clusters keep working", () =>

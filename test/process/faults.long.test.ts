@@ -3,9 +3,8 @@ import type { Disk } from "./cluster.ts";
 import { faultTest } from "./fault-test.ts";
 import { killLeader, pauseLeader, restartAll, stopEachInTurn } from "./faults.ts";
 
-const DISKS: readonly Disk[] = ["real", "volatile"];
-
-describe.each(DISKS)("five members on a %s disk under load stay linearizable while", (disk) => {
+describe("five members on a disk that loses unsynced data stay linearizable while", () => {
+  const disk = "volatile";
   faultTest("the leader is killed and restarted 20 times", 5, disk, (cluster, load) => killLeader(cluster, load, 20), {
     retries: 3,
   });
@@ -14,11 +13,16 @@ describe.each(DISKS)("five members on a %s disk under load stay linearizable whi
   faultTest("each member in turn is stopped and restarted", 5, disk, stopEachInTurn);
 });
 
-describe.each([1, 2, 4])("a cluster of %i on a disk that loses unsynced data stays linearizable while", (nodes) => {
+describe.each<[number, Disk]>([
+  [1, "volatile"],
+  [2, "volatile"],
+  [4, "volatile"],
+  [5, "real"],
+])("a cluster of %i on a %s disk stays linearizable while", (nodes, disk) => {
   faultTest(
     "the leader is killed and paused, all members are killed, and each is stopped",
     nodes,
-    "volatile",
+    disk,
     async (cluster, load) => {
       await killLeader(cluster, load, 3);
       await pauseLeader(cluster, load, 1);

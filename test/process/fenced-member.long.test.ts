@@ -1,21 +1,9 @@
-import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
 import { expect, it } from "vitest";
-import { Program } from "../cli/dev/harness.ts";
 import { until, withCluster } from "./cluster.ts";
-import { filesOf } from "./flipped-node.ts";
 import { call, get, put } from "./http.ts";
 import { withNewcomers } from "./newcomer.ts";
-import { MAIN } from "../support/paths.ts";
-
-/** Flips one bit in the written part of the first log segment. */
-async function damage(folder: string): Promise<void> {
-  const log = (await filesOf(folder)).find(({ file }) => file.endsWith(".log"));
-  const path = join(folder, log?.file ?? "");
-  const bytes = await readFile(path);
-  bytes[600] = (bytes[600] as number) ^ 16;
-  await writeFile(path, bytes);
-}
+import { damageLog } from "./damage.ts";
+import { synod } from "./separate-members.ts";
 
 it("a member with a damaged log is fenced, the others keep working, and `synod member replace` replaces it", () =>
   withCluster({ nodes: 3, disk: "real" }, (cluster) =>
@@ -24,7 +12,7 @@ it("a member with a damaged log is fenced, the others keep working, and `synod m
       const [broken = "", other = ""] = cluster.names.filter((name) => name !== leader);
       expect((await put(url, "k", "before")).status).toBe(200);
       await cluster.kill(broken);
-      await damage(cluster.dataFolder(broken));
+      await damageLog(cluster.dataFolder(broken));
       await cluster.start(broken);
       expect(await cluster.status(broken)).toMatchObject({ role: "fenced", fenced: expect.stringContaining(".log") });
       expect(await get(cluster.node(broken).url, "k")).toMatchObject({ status: 503, code: "SYNOD_ERR_FENCED" });
@@ -35,17 +23,8 @@ it("a member with a damaged log is fenced, the others keep working, and `synod m
         return code === "SYNOD_ERR_NO_SUCCESSOR" ? null : code;
       });
 
-      const replace = new Program([
-        process.execPath,
-        MAIN,
-        "member",
-        "replace",
-        broken,
-        newcomer.address,
-        "--endpoint",
-        url,
-      ]);
-      expect([await replace.ended, replace.output]).toEqual([0, expect.stringMatching(/x1 +voter/)]);
+      const replace = ["member", "replace", broken, newcomer.address, "--endpoint", url];
+      expect(await synod(replace)).toEqual({ code: 0, output: expect.stringMatching(/x1 +voter/) });
       await newcomer.untilServing();
       // The new member counts for the quorum, and the fenced one does not.
       await cluster.kill(other);
@@ -59,12 +38,7 @@ it("`synod member replace` also replaces a lost learner, and a member is recogni
   withCluster({ nodes: 1, disk: "real" }, (cluster) =>
     withNewcomers(cluster, ["x1", "x2"], async (lost, newcomer) => {
       const { url } = await cluster.leader();
-      const member = async (
-        ...args: readonly string[]
-      ): Promise<{ readonly code: unknown; readonly output: string }> => {
-        const program = new Program([process.execPath, MAIN, "member", ...args, "--endpoint", url]);
-        return { code: await program.ended, output: program.output };
-      };
+      const member = (...args: readonly string[]) => synod(["member", ...args, "--endpoint", url]);
       const { port } = new URL(lost.url);
       expect(await member("add", "--learner", `localhost:${port}`)).toEqual({ code: 0, output: "x1 is a learner\n" });
       expect(await member("add", "--learner", lost.address)).toEqual({ code: 0, output: "x1 is a learner\n" });

@@ -1,9 +1,9 @@
 import { rm } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
-import { Program } from "../cli/dev/harness.ts";
-import { NODE_UNDER_TEST, TestCluster, until } from "./cluster.ts";
+import { TestCluster, until } from "./cluster.ts";
 import { type Answer, call, get, put } from "./http.ts";
 import { mountable, SmallDisk } from "./small-disk.ts";
+import { memberProgram } from "./separate-members.ts";
 
 const MIB = 1024 * 1024;
 const del = (url: string, key: string): Promise<Answer> => call(`${url}/v1/kv/${key}`, { method: "DELETE" });
@@ -161,17 +161,7 @@ describe.skipIf(!mountable("ext4"))("a real file system that becomes read-only",
       expect((await put((await cluster.leader()).url, "k", "v")).status).toBe(200);
       await cluster.stop("n1");
       diskOf("n1").readOnly(true);
-      const node = new Program([
-        process.execPath,
-        NODE_UNDER_TEST,
-        "--name",
-        "n1",
-        "--data",
-        cluster.dataFolder("n1"),
-        "--listen",
-        "127.0.0.1:0",
-        "--stop-with-parent",
-      ]);
+      const node = memberProgram("n1", cluster.dataFolder("n1"));
       expect(await node.ended).toBe(1);
       expect(node.output).toContain("SYNOD_ERR_DISK");
       diskOf("n1").readOnly(false);

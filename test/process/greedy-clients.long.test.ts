@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
@@ -7,6 +6,7 @@ import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { getQuery } from "../../src/state/queries.ts";
 import { withCluster } from "./cluster.ts";
 import { put } from "./http.ts";
+import { peakMib } from "../cli/dev/harness.ts";
 
 const MEMORY_MIB = 256;
 const LARGE = 1_500_000;
@@ -30,11 +30,6 @@ function askWithoutReading(url: string): void {
     for (let id = 1; id <= 200; id++) writeReadRequest(requests, id, getQuery(Buffer.from("large")), "linearizable");
     socket.send(requests.finish());
   });
-}
-
-function peakMib(pid: number | null): number {
-  const kib = /^VmHWM:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
-  return Number(kib) / 1024;
 }
 
 /** The first bytes of a TLS handshake. */

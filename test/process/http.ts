@@ -15,10 +15,10 @@ export interface Call {
   readonly timeoutMs?: number;
 }
 
-/** Sends one request on a new connection. Rejects after a timeout, 10 s by default. */
+/** Sends one request on a new connection. Rejects after a timeout, 45 s by default. */
 export function call(
   url: string,
-  { method = "GET", headers = {}, body, timeoutMs = 10_000 }: Call = {},
+  { method = "GET", headers = {}, body, timeoutMs = 45_000 }: Call = {},
 ): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const sent = request(url, { method, headers, agent: false, signal: AbortSignal.timeout(timeoutMs) }, (response) => {

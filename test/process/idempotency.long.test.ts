@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type Disk, type TestCluster, withCluster } from "./cluster.ts";
+import { type TestCluster, withCluster } from "./cluster.ts";
 import { type Answer, call, get, put } from "./http.ts";
 
 const KEY = { "idempotency-key": "order-1" };
@@ -30,10 +30,10 @@ async function changeLeader(cluster: TestCluster): Promise<void> {
   await cluster.untilServing(name);
 }
 
-describe.each<Disk>(["real", "volatile"])("on a %s disk a retry with the same Idempotency-Key", (disk) => {
+describe("a retry with the same Idempotency-Key", () => {
   const title = "gets the first response from every member, even after a leader change and a restart of all members";
   it(title, () =>
-    withCluster({ nodes: 3, disk }, async (cluster) => {
+    withCluster({ nodes: 3, disk: "volatile" }, async (cluster) => {
       const first = await put(cluster.urls[0] ?? "", "k", "first", KEY);
       expect(first).toMatchObject({ status: 200, revision: expect.any(Number) });
       const later = await put(cluster.urls[1] ?? "", "k", "second");

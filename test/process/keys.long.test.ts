@@ -8,17 +8,13 @@ import { key, keyText } from "../security/cluster-key/keys.ts";
 import { Program, Scratch } from "../cli/dev/harness.ts";
 import { until } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
+import { memberProgram, SYNOD, synod as run } from "./separate-members.ts";
 
-const SYNOD = join(import.meta.dirname, "../../src/cli/main.ts");
 const scratch = new Scratch();
 
 afterAll(() => scratch.clean());
 
-/** Runs a `synod` command, and resolves with its exit code and output. */
-async function synod(...args: readonly string[]): Promise<{ code: number | NodeJS.Signals; output: string }> {
-  const program = new Program([process.execPath, SYNOD, ...args]);
-  return { code: await program.ended, output: program.output };
-}
+const synod = (...args: readonly string[]) => run(args);
 
 /** A member started with `synod node`. */
 class Process {
@@ -32,20 +28,8 @@ class Process {
     this.name = name;
     this.url = `http://127.0.0.1:${port}`;
     this.keyFolder = join(folder, `${name}-key`);
-    this.#command = [
-      process.execPath,
-      SYNOD,
-      "node",
-      "--name",
-      name,
-      "--data",
-      join(folder, name),
-      "--listen",
-      `127.0.0.1:${port}`,
-      "--key-folder",
-      this.keyFolder,
-      ...flags,
-    ];
+    const args = ["--name", name, "--data", join(folder, name), "--listen", `127.0.0.1:${port}`];
+    this.#command = [...SYNOD, "node", ...args, "--key-folder", this.keyFolder, ...flags];
     scratch.onClean(() => this.end("SIGKILL"));
   }
 
@@ -211,19 +195,7 @@ it("with --wait-for-folder a second process waits until the first releases the d
     folder,
     all: [m1],
   } = await processes(["m1"]);
-  const twin = (...flags: readonly string[]): Program =>
-    new Program([
-      process.execPath,
-      SYNOD,
-      "node",
-      "--name",
-      "m1",
-      "--data",
-      join(folder, "m1"),
-      "--listen",
-      "127.0.0.1:0",
-      ...flags,
-    ]);
+  const twin = (...flags: readonly string[]): Program => memberProgram("m1", join(folder, "m1"), flags);
   const hasty = twin();
   expect(await hasty.ended).toBe(1);
   expect(hasty.output).toContain("SYNOD_ERR_FOLDER_LOCKED");

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isAlive, Program, Scratch } from "../cli/dev/harness.ts";
 import { TestCluster, until } from "./cluster.ts";
-import { LAUNCHER } from "../support/paths.ts";
+import { MAIN } from "../support/paths.ts";
 
 const TTL = "5";
 /** Ignores SIGTERM, and so does its child. Writes both process ids to a file. */
@@ -23,7 +23,7 @@ afterAll(async () => {
 });
 
 function synod(args: readonly string[], env: Record<string, string> = {}): Program {
-  return new Program([process.execPath, LAUNCHER, ...args], { SYNOD_ENDPOINT: cluster.urls.join(","), ...env });
+  return new Program([process.execPath, MAIN, ...args], { SYNOD_ENDPOINT: cluster.urls.join(","), ...env });
 }
 
 /** A holder of a lock whose command ignores SIGTERM. */
@@ -83,7 +83,7 @@ describe("synod lock", () => {
   );
 
   it("keeps the lock when the leader of the cluster is killed", async () => {
-    const holder = synod(["lock", "--ttl", "10", "failover", "--", "sh", "-c", "echo held; read line; exit 3"]);
+    const holder = synod(["lock", "--ttl", "60", "failover", "--", "sh", "-c", "echo held; read line; exit 3"]);
     await holder.says(/held/);
     const { name } = await cluster.leader();
     await cluster.kill(name);
@@ -96,7 +96,7 @@ describe("synod lock", () => {
 });
 
 it("synod kv writes under a lock only while that is held", async () => {
-  const write = ["sh", "-c", `"${process.execPath}" "${LAUNCHER}" kv put report "$SYNOD_FENCING_TOKEN"; env`];
+  const write = ["sh", "-c", `"${process.execPath}" "${MAIN}" kv put report "$SYNOD_FENCING_TOKEN"; env`];
   const first = synod(["lock", "report", "--", ...write]);
   expect(await first.ended).toBe(0);
   expect(first.output).toMatch(/^revision \d+$/m);

@@ -1,3 +1,4 @@
+import { text } from "node:stream/consumers";
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, constants, existsSync, mkdtempSync, openSync, rmSync, writeSync } from "node:fs";
@@ -10,7 +11,6 @@ import { MAIN } from "../support/paths.ts";
 
 /* A member must start, serve and stop even if nobody reads its log output, or if writing it fails. */
 
-const STOP_MS = 5_000;
 let folder = "";
 let child: ChildProcess | null = null;
 
@@ -23,24 +23,24 @@ afterEach(() => {
 /** Starts a member with the given standard output, stops it once it serves requests, and returns how it ended. */
 async function runWith(
   stdout: number | "pipe",
-): Promise<{ code: number | null; signal: NodeJS.Signals | null; ms: number }> {
+): Promise<{ code: number | null; signal: NodeJS.Signals | null; errors: string }> {
   const [port] = await findPorts("127.0.0.1", [null]);
   const member = spawn(
     process.execPath,
     [MAIN, "node", "--name", "a", "--data", join(folder, "data"), "--listen", `127.0.0.1:${port}`],
     {
-      stdio: ["ignore", stdout, "inherit"],
+      stdio: ["ignore", stdout, "pipe"],
     },
   );
   child = member;
+  const errors = text(member.stderr as NodeJS.ReadableStream);
   // Close the reading end of the pipe before anything is written.
   member.stdout?.destroy();
   const ended = once(member, "exit") as Promise<[number | null, NodeJS.Signals | null]>;
   await untilServing(member, `http://127.0.0.1:${port}/healthz`);
-  const stoppedAt = performance.now();
   member.kill("SIGTERM");
   const [code, signal] = await ended;
-  return { code, signal, ms: performance.now() - stoppedAt };
+  return { code, signal, errors: await errors };
 }
 
 /** Waits until the member is serving, without relying on its output. Rejects if the member ends first. */
@@ -55,17 +55,15 @@ it.runIf(existsSync("/dev/full"))(
   "a member starts, serves and stops when its log output is on a full disk",
   async () => {
     const full = openSync("/dev/full", "w");
-    const { code, ms } = await runWith(full);
+    const { code, errors } = await runWith(full);
     closeSync(full);
-    expect(code).toBe(0);
-    expect(ms).toBeLessThan(STOP_MS);
+    expect(code, errors).toBe(0);
   },
 );
 
 it("a member starts, serves and stops when the reader of its log output is gone", async () => {
-  const { code, ms } = await runWith("pipe");
-  expect(code).toBe(0);
-  expect(ms).toBeLessThan(STOP_MS);
+  const { code, errors } = await runWith("pipe");
+  expect(code, errors).toBe(0);
 });
 
 it("a member starts, serves and ends in time when its log output blocks on a full pipe", async () => {
@@ -74,10 +72,10 @@ it("a member starts, serves and ends in time when its log output blocks on a ful
   const reader = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
   fill(reader);
   const writer = openSync(path, "w");
-  const { signal, ms } = await runWith(writer);
+  const { signal, errors } = await runWith(writer);
   for (const fd of [reader, writer]) closeSync(fd);
   expect(signal).toBe("SIGKILL");
-  expect(ms).toBeLessThan(STOP_MS);
+  expect(errors).not.toContain("did not stop within");
 });
 
 /** Writes until the pipe is full. */

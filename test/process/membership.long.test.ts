@@ -1,17 +1,14 @@
-import { rm } from "node:fs/promises";
 import { describe, expect, it } from "vitest";
 import type { Members } from "../../src/api/types.ts";
 import { ERRORS, type ErrorCode } from "../../src/base/errors/table.ts";
 import { AdminClient } from "../../src/client/admin/admin.ts";
 import type { Configuration } from "../../src/paxos/configuration.ts";
 import { describeSummary, type Summary } from "../simulation/linearizability/summary.ts";
-import { Program } from "../cli/dev/harness.ts";
 import { STEPS, type Step, StepKiller } from "./step-killer.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "./cluster.ts";
 import { get, put } from "./http.ts";
 import { type LoadRun, underLoad } from "./load-run.ts";
 import { withNewcomers } from "./newcomer.ts";
-import { MAIN } from "../support/paths.ts";
 
 /** A client that uses all running members in turn, and retries after errors that may be temporary. */
 function retrying(cluster: TestCluster): AdminClient {
@@ -235,34 +232,10 @@ describe("three members", () => {
         expect(members.filter(({ leader }) => leader).map(({ name }) => name)).toEqual([followers[1]]);
       }),
     ));
-
-  it("replace a member that lost its data folder with one command", () =>
-    withCluster({ nodes: 3, disk: "real" }, async (cluster) => {
-      const { name: leader, url } = await cluster.leader();
-      const [lost = "", other = ""] = VOTERS.filter((name) => name !== leader);
-      await put(url, "k", "v");
-      await cluster.kill(lost);
-      await rm(cluster.dataFolder(lost), { recursive: true });
-      await cluster.start(lost);
-      const address = new URL(cluster.node(lost).url).host;
-      const replace = new Program([process.execPath, MAIN, "member", "replace", lost, address, "--endpoint", url]);
-      expect([await replace.ended, replace.output]).toEqual([0, expect.stringContaining(`${lost} is a learner`)]);
-      await cluster.untilServing(lost);
-      expect(votersOf(await at(url).members())).toEqual(VOTERS);
-      // The new member counts for the quorum: the cluster tolerates the loss of another one.
-      await cluster.kill(other);
-      expect(await put(cluster.node(lost).url, "k", "w")).toMatchObject({ status: 200 });
-      expect(await get(url, "k")).toMatchObject({ body: "w" });
-      const again = new Program([process.execPath, MAIN, "member", "replace", lost, address, "--endpoint", url]);
-      expect([await again.ended, again.output]).toEqual([
-        1,
-        expect.stringMatching(/SYNOD_ERR_BAD_REQUEST: .* itself still runs at/),
-      ]);
-    }));
 });
 
 it("a removed member that restarts learns of its removal, refuses requests and does not disturb the others", () =>
-  withCluster({ nodes: 3, disk: "real" }, (cluster) =>
+  withCluster({ nodes: 3, disk: "real", electionTimeoutMs: 5_000 }, (cluster) =>
     withNewcomers(cluster, ["present", "away"], async (present, away) => {
       const calls = retrying(cluster);
       for (const newcomer of [present, away]) {

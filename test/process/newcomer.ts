@@ -1,8 +1,10 @@
 import { join } from "node:path";
+import type { Status } from "../../src/api/types.ts";
 import { findPorts } from "../../src/cli/dev/ports.ts";
 import { Program } from "../cli/dev/harness.ts";
 import { call, get } from "./http.ts";
-import { NODE_UNDER_TEST, STEP_TIMEOUT_MS, type TestCluster, until } from "./cluster.ts";
+import { type TestCluster, until } from "./cluster.ts";
+import { NODE_UNDER_TEST } from "../support/paths.ts";
 
 /**
  * A member that is not part of the managed cluster, as on another machine. The cluster learns of it when it is added.
@@ -23,20 +25,9 @@ export class Newcomer {
   static async start(cluster: TestCluster, name: string): Promise<Newcomer> {
     const [port] = await findPorts("127.0.0.1", [null]);
     const address = `127.0.0.1:${port}`;
-    const command = [
-      process.execPath,
-      NODE_UNDER_TEST,
-      "--name",
-      name,
-      "--data",
-      join(cluster.folder, name),
-      "--listen",
-      address,
-      "--peers-file",
-      join(cluster.folder, "peers.json"),
-      "--stop-with-parent",
-    ];
-    const newcomer = new Newcomer(name, `http://${address}`, command);
+    const files = ["--data", join(cluster.folder, name), "--peers-file", join(cluster.folder, "peers.json")];
+    const args = ["--name", name, "--listen", address, "--stop-with-parent", ...files];
+    const newcomer = new Newcomer(name, `http://${address}`, [process.execPath, NODE_UNDER_TEST, ...args]);
     await newcomer.start();
     return newcomer;
   }
@@ -64,14 +55,9 @@ export class Newcomer {
     this.#program?.child.kill("SIGCONT");
   }
 
-  async status(): Promise<{
-    readonly role: string;
-    readonly leader: string | null;
-    readonly id: string;
-    readonly ballot: unknown;
-  }> {
-    const { body } = await call(`${this.url}/v1/status`, { timeoutMs: STEP_TIMEOUT_MS });
-    return JSON.parse(body) as Awaited<ReturnType<Newcomer["status"]>>;
+  async status(): Promise<Status> {
+    const { body } = await call(`${this.url}/v1/status`);
+    return JSON.parse(body) as Status;
   }
 
   untilRole(role: string): Promise<void> {

@@ -1,21 +1,40 @@
-import { existsSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findPorts } from "../../src/cli/dev/ports.ts";
-import { Program } from "../cli/dev/harness.ts";
+import { peakMib, Program } from "../cli/dev/harness.ts";
+import { MAIN } from "../support/paths.ts";
 
-export const SYNOD = [process.execPath, join(import.meta.dirname, "..", "..", "src", "cli", "main.ts")];
+export const SYNOD = [process.execPath, MAIN];
 
 /** Runs `synod` with these arguments until it ends. Returns its exit code and its output. */
 export async function synod(
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
+  cwd?: string,
 ): Promise<{ readonly code: number | string; readonly output: string }> {
-  const program = new Program([...SYNOD, ...args], env);
+  const program = new Program([...SYNOD, ...args], env, cwd);
   program.child.stdin?.end();
   const code = await program.ended;
   return { code, output: program.output };
+}
+
+/** Runs a member at a free port. `entry` is `synod node` by default. */
+export function memberProgram(
+  name: string,
+  data: string,
+  flags: readonly string[] = [],
+  entry = [MAIN, "node"],
+): Program {
+  const args = ["--name", name, "--data", data, "--listen", "127.0.0.1:0", "--stop-with-parent"];
+  return new Program([process.execPath, ...entry, ...args, ...flags]);
+}
+
+/** Resolves with the URL of a member once it listens. */
+export async function listeningUrl(member: Program): Promise<string> {
+  const line = /"synod":"listening".*"url":"([^"]+)"/;
+  await member.says(line);
+  return line.exec(member.output)?.[1] ?? "";
 }
 
 /**
@@ -68,21 +87,21 @@ export class SeparateMembers {
 
   /** The most memory that a running member has used so far, in MiB. NaN if it has crashed. */
   peakMibOf(name: string): number {
-    const path = `/proc/${this.#running.get(name)?.child.pid}/status`;
-    return Number(/^VmHWM:\s+(\d+) kB$/m.exec(existsSync(path) ? readFileSync(path, "utf8") : "")?.[1]) / 1024;
+    return peakMib(this.pidOf(name));
   }
 
   /** Starts members, each at a free port unless `ports` has one. Resolves when all listen. */
   async start(
     names: readonly string[],
-    { listen = "127.0.0.1", host = listen, ports, flags = [], env }: StartOptions = {},
+    { listen = "127.0.0.1", host = listen, ports, flags = [], env, main = MAIN }: StartOptions = {},
   ): Promise<string[]> {
     const none = names.map(() => null);
     const free = ports ?? (await findPorts(host.replace(/^\[|\]$/g, ""), none));
     await Promise.all(
       names.map(async (name, index) => {
         const data = ["--data", join(this.folder, name), "--listen", `${listen}:${free[index]}`];
-        const program = new Program([...SYNOD, "node", "--name", name, ...data, "--stop-with-parent", ...flags], env);
+        const args = ["node", "--name", name, ...data, "--stop-with-parent", ...flags];
+        const program = new Program([process.execPath, main, ...args], env);
         this.#running.set(name, program);
         this.#urls.set(name, `http://${host}:${free[index]}`);
         await program.says(/"synod":"listening"/);
@@ -118,6 +137,7 @@ interface StartOptions {
   readonly listen?: string;
   readonly host?: string;
   readonly ports?: readonly number[];
+  readonly main?: string;
   readonly flags?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
 }

@@ -7,6 +7,7 @@ import { NEXT_VERSION } from "../support/next-release/next-version.ts";
 import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
 import { SeparateMembers } from "./separate-members.ts";
+import { MAIN, SOURCES } from "../support/paths.ts";
 
 const NAMES = ["n1", "n2", "n3"];
 
@@ -31,7 +32,9 @@ class Cluster {
   }
 
   async start(names: readonly string[], env: Release): Promise<void> {
-    await this.members.start(names, { ports: names.map((name) => this.#portOf(name)), env });
+    // The preload changes the modules of the sources.
+    const main = env === THIS ? MAIN : SOURCES.main;
+    await this.members.start(names, { ports: names.map((name) => this.#portOf(name)), env, main });
   }
 
   /** Restarts the members one at a time. */

@@ -1,7 +1,6 @@
 import { listKeys } from "../state/helpers.ts";
 import { crc32 } from "node:zlib";
-import { beforeAll, describe, expect, it, vi } from "vitest";
-import { slot } from "../../src/paxos/ids.ts";
+import { beforeAll, describe, expect, it } from "vitest";
 import { startNode } from "../../src/server/process/start.ts";
 import { restoreState } from "../../src/member/apply/restore-state.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
@@ -11,12 +10,13 @@ import { encodeCommand } from "../../src/state/commands.ts";
 import { openStorage } from "../../src/storage/open.ts";
 import { FlippedFiles } from "../support/flipped-files.ts";
 import { FOLDER } from "./fixtures.ts";
+import { bootstrapAlone } from "../support/bootstrap-alone.ts";
 
 const MEMBER = "one";
-const SEGMENT_BYTES = 16 * 1024;
+const SEGMENT_BYTES = 5 * 1024;
 /** Four of these values fill a segment, so that few bytes stay unused. A flip there would have no effect. */
-const VALUE_BYTES = 3_800;
-const MIN_FOLDER_BYTES = 256 * 1024;
+const VALUE_BYTES = 850;
+const MIN_FOLDER_BYTES = 64 * 1024;
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -33,19 +33,10 @@ async function folderOfRealMember(): Promise<Map<string, Uint8Array>> {
     logLevel: "silent",
     fileSystem: disk.fileSystem(),
     storage: { segmentBytes: SEGMENT_BYTES },
-    snapshotBytes: 190 * 1024,
+    snapshotBytes: 45 * 1024,
   });
   const { service } = node;
-  const { id: memberId } = service.identity();
-  const address = new URL(node.url).host;
-  await service.bootstrap(
-    {
-      cluster: "c".repeat(32),
-      configuration: { voters: [{ id: memberId, name: MEMBER, address }], learners: [], removed: [] },
-      configurationSlot: slot(0),
-    },
-    memberId,
-  );
+  await bootstrapAlone(node);
   const write = async (index: number): Promise<void> => {
     const value = bytesOf(`value ${index} `.padEnd(VALUE_BYTES, "x"));
     const command = encodeCommand({
@@ -59,7 +50,7 @@ async function folderOfRealMember(): Promise<Map<string, Uint8Array>> {
     if (outcome instanceof Error) throw outcome;
   };
   for (let index = 0; index < 52; index++) await write(index);
-  await vi.waitFor(() => expect(disk.paths().some((path) => path.endsWith(".snap"))).toBe(true), { timeout: 20_000 });
+  await expect.poll(() => disk.paths().some((path) => path.endsWith(".snap"))).toBe(true);
   for (let index = 52; index < 68; index++) await write(index);
   await node.stop();
   return new Map(disk.paths().map((path) => [path, disk.contents(path)]));

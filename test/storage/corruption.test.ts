@@ -189,7 +189,7 @@ it("yields correct data or SYNOD_ERR_CORRUPT, whichever byte of a folder is flip
     }
   }
   expect(tally.corrupt).toBeGreaterThan(1000);
-}, 120_000);
+});
 
 describe("a folder that lost a file", () => {
   it.each([

@@ -85,7 +85,7 @@ describe("a mistake in any place of any argument is refused", () => {
 
   it("by the constructor", async () => {
     const { endpoint } = await start();
-    const options = { endpoints: [endpoint], session: true, timeoutMs: 5_000, maxOutstanding: 9 };
+    const options = { endpoints: [endpoint], session: true, timeoutMs: 60_000, maxOutstanding: 9 };
     const withCredentials = { ...options, credentials: { token: () => "t", servername: "localhost" } };
     const accepted = [];
     for (const { where, value } of mistakesIn(withCredentials, (valid, name) =>
@@ -103,7 +103,7 @@ describe("a mistake in any place of any argument is refused", () => {
 
   it("by each method of the client", async () => {
     const { client } = await start();
-    const call = { timeoutMs: 5_000 };
+    const call = { timeoutMs: 60_000 };
     const read = { ...call, consistency: "local" };
     const page = { ...read, revision: 1, limit: 5, only: "keys" };
     const guarded = { ...call, guard: { key: "lock", token: 1 }, idempotencyKey: "once" };

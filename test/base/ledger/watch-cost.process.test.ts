@@ -5,7 +5,8 @@ import { startNode } from "../../../src/server/process/start.ts";
 import { GrpcClient } from "../../server/etcd/grpc-client.ts";
 import { untilHealthy } from "../../server/etcd/synod-member.ts";
 import { metric } from "../../process/http.ts";
-import { SeparateMembers, synod } from "../../process/separate-members.ts";
+import { SeparateMembers } from "../../process/separate-members.ts";
+import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 const WATCHES = 3_000;
 
@@ -22,7 +23,7 @@ it("the ledger charges at least what a watch really takes, and less than twice t
     const addresses = { listen: "127.0.0.1:0", etcdListen: "127.0.0.1:0" };
     const node = await startNode({ name: "a", data: join(folder, "a"), logLevel: "silent", ...addresses });
     try {
-      await synod(["bootstrap", "--without-key", "--record", join(folder, "record"), node.url]);
+      await bootstrapAlone(node);
       const url = node.service.status().etcd ?? "";
       await untilHealthy(url);
       const client = new GrpcClient(url);

@@ -1,23 +1,16 @@
 import { EventEmitter, once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { DevFollower } from "../../../src/cli/dev/dev-follower.ts";
 import type { LocalNode } from "../../../src/cli/dev/local-node.ts";
+import { serve } from "../../support/serve.ts";
 
 /** Serves the status of a leader, and an event stream that stays open. */
-async function serveLeader(): Promise<string> {
-  const server = createServer(({ url }, response) => {
+function serveLeader(): Promise<string> {
+  return serve(({ url }, response) => {
     if (url?.startsWith("/v1/events") === true)
       response.writeHead(200, { "content-type": "text/event-stream" }).flushHeaders();
     else response.end(JSON.stringify({ role: "leader" }));
-  }).listen(0, "127.0.0.1");
-  onTestFinished(() => {
-    server.closeAllConnections();
-    server.close();
   });
-  await once(server, "listening");
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 it("a former leader that restarts is no longer shown as the leader", async () => {

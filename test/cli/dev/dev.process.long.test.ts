@@ -1,11 +1,13 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { requestTo } from "../../../src/cli/dev/link-token.ts";
 import { NodeFileSystem } from "../../../src/storage/disk/file-system.ts";
 import { writeSealed } from "../../../src/storage/folder/sealed-document.ts";
 import { synod } from "../../process/separate-members.ts";
-import { type ClusterFile, clusterFile, isAlive, isListening, Program, Scratch } from "./harness.ts";
+import { type ClusterFile, clusterFile, findOldNode, isAlive, isListening, Program, Scratch } from "./harness.ts";
+import { LAUNCHER } from "../../support/paths.ts";
+import { STEP_TIMEOUT_MS } from "../../process/cluster.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());
@@ -17,7 +19,10 @@ async function startDev(folder: string, nodes = 3): Promise<Program> {
 }
 
 function runDev(folder: string, nodes: number): Program {
-  const program = new Program([process.execPath, join(import.meta.dirname, "dev-main.ts"), folder, String(nodes)]);
+  return cleanedUp(new Program([process.execPath, join(import.meta.dirname, "dev-main.ts"), folder, String(nodes)]));
+}
+
+function cleanedUp(program: Program): Program {
   scratch.onClean(async () => {
     program.child.kill("SIGTERM");
     await program.ended;
@@ -36,7 +41,7 @@ async function expectNothingLeft({ manager, nodes }: ClusterFile): Promise<void>
     if (url !== null) expect(await isListening(url)).toBe(false);
 }
 
-describe("synod dev as a process", () => {
+describe("synod dev with fake members", () => {
   it("prints the election, the first steps, and a line for each node", async () => {
     const dev = await startDev(scratch.folder());
     await dev.says(/n3 {4}running/);
@@ -46,16 +51,14 @@ describe("synod dev as a process", () => {
   });
 
   it.each(["SIGINT", "SIGTERM", "SIGHUP"] as const)(
-    "ends within 2 s of %s despite a paused node, and frees every process and port",
+    "ends after %s despite a paused node, and frees every process and port",
     async (signal) => {
       const folder = scratch.folder();
       const dev = await startDev(folder);
       const before = clusterFile(folder);
       await pause(before, "n2");
-      const began = performance.now();
       dev.child.kill(signal);
       expect(await dev.ended).toBe(0);
-      expect(performance.now() - began).toBeLessThan(2_000);
       await expectNothingLeft(before);
     },
   );
@@ -100,5 +103,104 @@ describe("synod dev as a process", () => {
     for (const { pid } of left.nodes) expect(isAlive(pid ?? -1)).toBe(false);
     expect(second.output).toMatch(new RegExp(`killed process ${left.nodes[1]?.pid}`));
     expect(clusterFile(folder).nodes.map((node) => node.url)).toEqual(left.nodes.map((node) => node.url));
+  });
+});
+
+const oldNode = findOldNode();
+
+function launch(node: string, args: readonly string[], cwd: string): Program {
+  return cleanedUp(new Program([node, LAUNCHER, ...args], {}, cwd));
+}
+
+async function launchDev(node: string, cwd: string, nodes = "3"): Promise<Program> {
+  const dev = launch(node, ["dev", "--nodes", nodes], cwd);
+  await dev.says(/Ctrl-C stops everything/);
+  return dev;
+}
+
+const output = async (args: readonly string[], cwd: string): Promise<string> => (await synod(args, {}, cwd)).output;
+
+async function findLeader(cwd: string): Promise<string> {
+  const ask = async () => (JSON.parse(await output(["status", "--json"], cwd)) as { leader: string | null }).leader;
+  return vi.waitUntil(ask, STEP_TIMEOUT_MS);
+}
+
+const devFolder = (cwd: string): string => join(cwd, ".synod", "dev");
+
+describe("synod dev with real members", () => {
+  it("survives a killed leader, adds and removes nodes, ends with a paused leader, and keeps all for the next run", async () => {
+    const cwd = scratch.folder();
+    const dev = await launchDev(process.execPath, cwd);
+    expect(dev.output).toMatch(/campaigns with ballot/);
+    expect(dev.output).toMatch(/promises ballot/);
+    expect(await output(["kv", "put", "greeting", "hello"], cwd)).toBe("revision 2\n");
+    expect(await output(["kv", "put", "greeting", "again", "--prev-revision", "0"], cwd)).toMatch(
+      /^SYNOD_ERR_PRECONDITION/,
+    );
+
+    const first = await findLeader(cwd);
+    expect(await output(["dev", "kill", first], cwd)).toMatch(/killed/);
+    expect(await output(["kv", "get", "greeting"], cwd)).toBe("hello");
+    expect(await output(["dev", "start", first], cwd)).toMatch(/running/);
+    expect((await output(["status"], cwd)).trim().split("\n")).toHaveLength(4);
+
+    expect(await output(["dev", "add"], cwd)).toMatch(/^n4 +running/m);
+    await dev.says(/now has the members n1, n2, n3, n4 /);
+    const leader = await findLeader(cwd);
+    expect(await output(["dev", "remove", leader], cwd)).not.toMatch(new RegExp(`^${leader} `, "m"));
+    const killed =
+      clusterFile(devFolder(cwd))
+        .nodes.map(({ name }) => name)
+        .filter((name) => name !== "n4")[0] ?? "";
+    await output(["dev", "kill", killed], cwd);
+    expect(await output(["dev", "remove", killed], cwd)).toMatch(/^n4 +running/m);
+    expect(await output(["dev", "remove", "n7"], cwd)).toMatch(/^SYNOD_ERR_NO_SUCH_NODE/);
+    const left = clusterFile(devFolder(cwd)).nodes.map(({ name }) => name);
+    expect([left.length, left[1]]).toEqual([2, "n4"]);
+    const members = await output(["member", "list"], cwd);
+    expect(members.match(/^n\d+/gm)).toEqual(left);
+    expect(members).toMatch(/^configuration \d+$/m);
+
+    expect(await output(["dev", "pause", await findLeader(cwd)], cwd)).toMatch(/paused/);
+    const before = clusterFile(devFolder(cwd));
+    dev.child.kill("SIGINT");
+    expect(await dev.ended).toBe(0);
+    await expectNothingLeft(before);
+    const again = launch(process.execPath, ["dev"], cwd);
+    await again.says(/Ctrl-C stops everything/);
+    expect(clusterFile(devFolder(cwd)).nodes.map(({ name }) => name)).toEqual(left);
+    expect(await output(["kv", "get", "greeting"], cwd)).toBe("hello");
+    expect(await output(["kv", "list"], cwd)).toMatch(/greeting\s+2\s+1\s+5/);
+    expect(await output(["dev", "add"], cwd)).toMatch(/^n5 +running/m);
+  });
+});
+
+describe.skipIf(oldNode === null)("the launcher, started by a Node.js that is too old", () => {
+  const old = oldNode ?? "";
+
+  it("passes on arguments, output and exit codes", async () => {
+    const help = launch(old, ["--help"], scratch.folder());
+    expect([await help.ended, help.output.startsWith("Usage: synod")]).toEqual([0, true]);
+    expect(await launch(old, ["explode"], scratch.folder()).ended).toBe(2);
+    expect(await launch(old, ["status"], scratch.folder()).ended).toBe(1);
+  });
+
+  it.each(["SIGINT", "SIGTERM", "SIGHUP"] as const)("passes %s on, and leaves no process", async (signal) => {
+    const cwd = scratch.folder();
+    const dev = await launchDev(old, cwd, "1");
+    const before = clusterFile(devFolder(cwd));
+    dev.child.kill(signal);
+    expect(await dev.ended).toBe(0);
+    await expectNothingLeft(before);
+  });
+
+  it("stops the cluster even if it is killed", async () => {
+    const cwd = scratch.folder();
+    const dev = await launchDev(old, cwd, "1");
+    const before = clusterFile(devFolder(cwd));
+    dev.child.kill("SIGKILL");
+    // Its child processes share its output pipes, so these close when the last process has ended.
+    expect(await dev.ended).toBe("SIGKILL");
+    await expectNothingLeft(before);
   });
 });

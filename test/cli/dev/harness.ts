@@ -76,6 +76,12 @@ export function isAlive(pid: number): boolean {
   return !/^\d+ \(.*\) Z/s.test(readFileSync(`/proc/${pid}/stat`, "utf8"));
 }
 
+/** The most memory that a process has used so far, in MiB. NaN if it has ended. */
+export function peakMib(pid: number | null): number {
+  const path = `/proc/${pid}/status`;
+  return Number(/^VmHWM:\s+(\d+) kB$/m.exec(existsSync(path) ? readFileSync(path, "utf8") : "")?.[1]) / 1024;
+}
+
 export function isListening(url: string): Promise<boolean> {
   const { hostname, port } = new URL(url);
   return new Promise((resolve) => {

@@ -22,6 +22,14 @@ async function running(options: Partial<LocalClusterOptions> = {}, folder = scra
   return cluster;
 }
 
+/** Fires the timers of the shutdown that are due before `ms`, and drops the others. */
+function shutDownWithin(cluster: LocalCluster, ms: number): Promise<void> {
+  vi.useFakeTimers({ toFake: ["setTimeout"] });
+  const done = cluster.shutdown();
+  vi.advanceTimersByTime(ms - 1).useRealTimers();
+  return done;
+}
+
 const pidOf = (cluster: LocalCluster, name: string): number =>
   cluster.list().find((node) => node.name === name)?.pid ?? -1;
 const stateOf = (cluster: LocalCluster, name: string): string | undefined =>
@@ -97,9 +105,9 @@ describe("the local cluster", () => {
     const cluster = await running();
     expect(await cluster.pause("n1")).toMatchObject({ state: "paused" });
     // Signals are asynchronous: a process keeps running until the kernel has delivered the signal to its threads.
-    await vi.waitFor(() => expect(processState(pidOf(cluster, "n1"))).toBe("T"));
+    await expect.poll(() => processState(pidOf(cluster, "n1"))).toBe("T");
     expect(await cluster.resume("n1")).toMatchObject({ state: "running" });
-    await vi.waitFor(() => expect(processState(pidOf(cluster, "n1"))).not.toBe("T"));
+    await expect.poll(() => processState(pidOf(cluster, "n1"))).not.toBe("T");
   });
 
   it("stops and kills paused nodes", async () => {
@@ -144,9 +152,7 @@ describe("the local cluster", () => {
     const nodes = cluster.list();
     await cluster.pause("n1");
     await cluster.kill("n2");
-    const began = performance.now();
-    await cluster.shutdown();
-    expect(performance.now() - began).toBeLessThan(2_000);
+    await shutDownWithin(cluster, 2_000);
     for (const { pid, url } of nodes) {
       expect(isAlive(pid ?? -1)).toBe(false);
       expect(await isListening(url)).toBe(false);
@@ -303,9 +309,7 @@ describe("adding and removing nodes", () => {
     await new Promise<void>((resolve) =>
       cluster.on("change", () => void (stateOf(cluster, "n4") === "running" && resolve())),
     );
-    const began = performance.now();
-    await cluster.shutdown();
-    expect(performance.now() - began).toBeLessThan(2_000);
+    await shutDownWithin(cluster, 2_000);
     await expect(adding).rejects.toMatchObject({ code: expect.stringMatching(/STOPPING|NODE_STATE/) as string });
     expect(cluster.list().every((node) => node.pid === null)).toBe(true);
   });

@@ -4,7 +4,7 @@ import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { FakeService } from "../../server/http/fake-service.ts";
 import { json, startApi } from "../../server/http/fixture.ts";
 import { Program } from "../dev/harness.ts";
-import { LAUNCHER } from "../../support/paths.ts";
+import { MAIN } from "../../support/paths.ts";
 
 /** Refuses to say who leads. */
 class Secretive extends FakeService {
@@ -17,7 +17,7 @@ class Secretive extends FakeService {
 it("synod elect --listen answers with its own token as soon as it leads, whatever it has heard of others", async () => {
   const { url } = await startApi({}, new Secretive());
   const flags = ["--endpoint", url, "--value", "pod-1", "--listen", "127.0.0.1:0"];
-  const program = new Program([process.execPath, LAUNCHER, "elect", "billing", ...flags]);
+  const program = new Program([process.execPath, MAIN, "elect", "billing", ...flags]);
   onTestFinished(() => void program.child.kill());
   await program.says(/leads billing with the token 2/);
   const [, status = ""] = /GET (\S+) shows/.exec(program.output) ?? [];
@@ -32,7 +32,7 @@ it("synod elect --listen answers with its own token as soon as it leads, whateve
 });
 
 it("synod elect --help lists only the exit codes that it can return", async () => {
-  const program = new Program([process.execPath, LAUNCHER, "elect", "--help"]);
+  const program = new Program([process.execPath, MAIN, "elect", "--help"]);
   expect(await program.ended).toBe(0);
   expect(program.output).toMatch(/^ {2}125 /m);
   expect(program.output).not.toMatch(/^ {2}11[345] /m);

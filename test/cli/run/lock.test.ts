@@ -5,7 +5,7 @@ import { encodeOwner } from "../../../src/state/owners/owner.ts";
 import { FakeService } from "../../server/http/fake-service.ts";
 import { startApi } from "../../server/http/fixture.ts";
 import { Program } from "../dev/harness.ts";
-import { LAUNCHER } from "../../support/paths.ts";
+import { MAIN } from "../../support/paths.ts";
 
 /** Refuses the first read and calls `interrupt`. The client handles any signal before it retries. */
 class Interrupting extends FakeService {
@@ -32,7 +32,7 @@ class Limited extends FakeService {
 function lock(url: string, ...flags: readonly string[]): Program {
   const program = new Program([
     process.execPath,
-    LAUNCHER,
+    MAIN,
     "lock",
     "--endpoint",
     url,

@@ -1,6 +1,7 @@
+import { setImmediate } from "node:timers/promises";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { type HeldLock, runWhileHeld } from "../../../src/cli/run/run-while-held.ts";
 import { isAlive, Scratch } from "../dev/harness.ts";
 import { eventually } from "../../server/http/fixture.ts";
@@ -12,7 +13,7 @@ afterEach(() => scratch.clean());
 class FakeLock implements HeldLock {
   readonly key = "backup/ab";
   readonly token = 7;
-  graceMs = 60_000;
+  graceMs = 600_000;
   readonly #lost = new AbortController();
 
   get lost(): AbortSignal {
@@ -69,10 +70,13 @@ describe("a command under a lock", () => {
     const stubborn = "trap '' TERM; while :; do sleep 0.05; done";
     const { outcome, pids } = runScript(lock, `(${stubborn}) & echo $! > $PIDS; echo $$ >> $PIDS; ${stubborn}`);
     await eventually(() => pids().length === 2, "both processes run");
-    const lostAt = performance.now();
+    // The clock stops just before the grace ends. The watchdog waits for minutes, so it cannot step in.
+    vi.useFakeTimers({ toFake: ["performance"] });
+    onTestFinished(() => void vi.useRealTimers());
     lock.lose(1_500);
+    await setImmediate();
+    vi.advanceTimersByTime(1_400);
     expect(await outcome).toBeNull();
-    expect(performance.now() - lostAt).toBeLessThan(1_500);
     expect(pids().map(isAlive)).toEqual([false, false]);
   });
 

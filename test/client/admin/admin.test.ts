@@ -1,8 +1,7 @@
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type IncomingMessage, type ServerResponse } from "node:http";
 import { buffer } from "node:stream/consumers";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it } from "vitest";
 import type { MemberEntry } from "../../../src/api/types.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../src/base/errors/table.ts";
@@ -10,6 +9,7 @@ import type { LocalNode } from "../../../src/cli/dev/local-node.ts";
 import { joinCluster, leaveCluster } from "../../../src/cli/dev/membership.ts";
 import { AdminClient } from "../../../src/client/admin/admin.ts";
 import { retry } from "../../../src/api/calls/retry.ts";
+import { serve } from "../../support/serve.ts";
 
 interface Answer {
   readonly status?: number;
@@ -49,13 +49,7 @@ async function serving(...answers: readonly Answer[]): Promise<{ url: string; as
     if (lost) return void request.socket.destroy();
     response.writeHead(status).end(JSON.stringify(told));
   };
-  const server = createServer((request, response) => void answer(request, response)).listen(0, "127.0.0.1");
-  await once(server, "listening");
-  onTestFinished(() => {
-    server.closeAllConnections();
-    server.close();
-  });
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
+  return { url: await serve((request, response) => void answer(request, response)), asked };
 }
 
 describe("the admin client", () => {

@@ -1,7 +1,7 @@
-import { createServer, type Server } from "node:http";
 import { array, assert, nat, property } from "fast-check";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { EventStreamParser, followStream, type StreamEvent } from "../../../src/client/admin/event-stream.ts";
+import { serve } from "../../support/serve.ts";
 
 function parse(...pieces: (string | Uint8Array)[]): StreamEvent[] {
   const events: StreamEvent[] = [];
@@ -54,24 +54,12 @@ describe("the event stream parser", () => {
 });
 
 describe("following a stream", () => {
-  let server: Server;
-  afterEach(() => {
-    server.closeAllConnections();
-    server.close();
-  });
-
-  async function serve(handle: Parameters<typeof createServer>[1]): Promise<string> {
-    server = createServer(handle as never);
-    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-    return `http://127.0.0.1:${(server.address() as { port: number }).port}/`;
-  }
-
   it("delivers events, resumes after the last one, and resolves when the server closes the stream", async () => {
     let asked: unknown;
-    const url = await serve(((request: { headers: Record<string, unknown> }, response: { end(text: string): void }) => {
+    const url = await serve((request, response) => {
       asked = request.headers["last-event-id"];
       response.end("data: one\n\n");
-    }) as never);
+    });
     const seen: string[] = [];
     await followStream({
       url,
@@ -83,17 +71,14 @@ describe("following a stream", () => {
   });
 
   it("resolves if the connection is refused, the answer is an error, or the signal aborts", async () => {
-    const url = await serve(((
-      request: { url: string },
-      response: { writeHead(code: number): { end(): void; write(text: string): void } },
-    ) => {
+    const url = await serve((request, response) => {
       if (request.url === "/error") response.writeHead(503).end();
       else response.writeHead(200).write("\n");
-    }) as never);
+    });
     const over = new AbortController();
     const options = { signal: over.signal, onEvent: () => {} };
     await followStream({ ...options, url: "http://127.0.0.1:1/" });
-    await followStream({ ...options, url: `${url}error` });
+    await followStream({ ...options, url: `${url}/error` });
     await followStream({ ...options, url, onOpen: () => over.abort() });
   });
 });

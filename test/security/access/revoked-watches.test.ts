@@ -52,9 +52,9 @@ it("the watches of a caller that loses a rule end over several turns, and get no
   expect(counts.ended).toBeLessThan(WATCHES / 10);
   watch("b/");
   for (const reader of service.readers) reader.take({ changes: [], next: { revision: 9, skip: 0 } });
-  await expect.poll(() => counts, { timeout: 20_000 }).toEqual({ taken: 1, ended: WATCHES });
+  await expect.poll(() => counts).toEqual({ taken: 1, ended: WATCHES });
 
   await allow();
   await files.refresh();
-  await expect.poll(() => counts.ended, { timeout: 20_000 }).toBe(WATCHES + 1);
+  await expect.poll(() => counts.ended).toBe(WATCHES + 1);
 });

@@ -45,6 +45,7 @@ export class EtcdProcess {
       "initial-advertise-peer-urls": peerUrl,
       "initial-cluster": `e1=${peerUrl}`,
       "unsafe-no-fsync": "true",
+      "bcrypt-cost": "4",
       ...moreFlags,
     };
     const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);

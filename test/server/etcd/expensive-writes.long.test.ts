@@ -1,9 +1,7 @@
-import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { withCluster } from "../../process/cluster.ts";
+import { type TestCluster, withCluster } from "../../process/cluster.ts";
 import { GrpcClient } from "./grpc-client.ts";
-
-type Cluster = Parameters<Parameters<typeof withCluster>[1]>[0];
+import { peakMib } from "../../cli/dev/harness.ts";
 
 const MEMORY_MIB = 512;
 const KIB = 1024;
@@ -27,11 +25,10 @@ function attack(send: (client: GrpcClient) => Promise<void>): Promise<void> {
   });
 }
 
-async function expectServing(cluster: Cluster): Promise<void> {
+async function expectServing(cluster: TestCluster): Promise<void> {
   for (const name of cluster.names) {
     await cluster.untilServing(name);
-    const status = readFileSync(`/proc/${cluster.node(name).pid}/status`, "utf8");
-    expect(Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1]) / KIB).toBeLessThan(MEMORY_MIB);
+    expect(peakMib(cluster.node(name).pid)).toBeLessThan(MEMORY_MIB);
   }
 }
 

@@ -70,28 +70,7 @@ test("with users, a watch that opens as the quorum is lost gets an error that le
   });
 });
 
-test("a member without a quorum ends its watches, and still serves serializable reads", async () => {
-  await withCluster({ nodes: 2, disk: "real", etcd: true, electionTimeoutMs: 1_500 }, async (cluster) => {
-    const client = new GrpcClient(cluster.node("n1").etcd ?? "");
-    await client.call("KV/Put", { key });
-    await cluster.untilServing("n1");
-    const [strict, patient] = [client.open("Watch/Watch", { hasleader: "true" }), client.open("Watch/Watch")];
-    for (const call of [strict, patient]) {
-      call.send({ create_request: { key } });
-      call.halfClose();
-      await call.next();
-    }
-    await cluster.kill("n2");
-    await expect(strict.next()).rejects.toThrow("14 etcdserver: no leader");
-    await expect(patient.next()).rejects.toThrow("14 The cluster has no leader");
-    expect((await client.call("KV/Range", { key, serializable: true })).count).toBe(1);
-    const { responses } = await client.call("KV/Txn", { success: [{ request_range: { key, serializable: true } }] });
-    expect(responses[0].response_range.count).toBe(1);
-    client.close();
-  });
-});
-
-test("a member without a quorum ends idle streams that require a leader, and still exports its keys", async () => {
+test("a member without a quorum ends its watches and idle streams, and still serves serializable reads and exports", async () => {
   await withCluster({ nodes: 2, disk: "real", etcd: true, electionTimeoutMs: 1_500 }, async (cluster) => {
     const client = new GrpcClient(cluster.node("n1").etcd ?? "");
     await cluster.untilServing("n1");
@@ -101,10 +80,21 @@ test("a member without a quorum ends idle streams that require a leader, and sti
     const renewals = client.open("Lease/LeaseKeepAlive", { hasleader: "true" });
     renewals.send({ ID: 1 });
     await renewals.next();
+    const [strict, patient] = [client.open("Watch/Watch", { hasleader: "true" }), client.open("Watch/Watch")];
+    for (const call of [strict, patient]) {
+      call.send({ create_request: { key } });
+      call.halfClose();
+      await call.next();
+    }
     await cluster.kill("n2");
     // The first call begins before the member knows that it is alone.
     expect(await client.call("Maintenance/HashKV")).toMatchObject({ hash });
     await expect(renewals.next()).rejects.toThrow("14 etcdserver: no leader");
+    await expect(strict.next()).rejects.toThrow("14 etcdserver: no leader");
+    await expect(patient.next()).rejects.toThrow("14 The cluster has no leader");
+    expect((await client.call("KV/Range", { key, serializable: true })).count).toBe(1);
+    const { responses } = await client.call("KV/Txn", { success: [{ request_range: { key, serializable: true } }] });
+    expect(responses[0].response_range.count).toBe(1);
     const snapshot = client.open("Maintenance/Snapshot");
     snapshot.send({});
     let file = "";

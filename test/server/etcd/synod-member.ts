@@ -1,6 +1,6 @@
-import { expect } from "vitest";
 import { findPorts } from "../../../src/cli/dev/ports.ts";
 import type { SeparateMembers } from "../../process/separate-members.ts";
+import { until } from "../../process/cluster.ts";
 
 /** Starts the member `a` with an etcd port, and returns the URL of that port. */
 export async function startWithEtcdPort(members: SeparateMembers, env: Record<string, string> = {}): Promise<string> {
@@ -11,7 +11,8 @@ export async function startWithEtcdPort(members: SeparateMembers, env: Record<st
 
 /** Resolves when the member at this etcd URL has a leader. */
 export async function untilHealthy(url: string): Promise<void> {
-  await expect
-    .poll(async () => (await fetch(`${url}/health`)).json(), { timeout: 120_000 })
-    .toMatchObject({ health: "true" });
+  await until(`${url} is healthy`, async () => {
+    const answer = await fetch(`${url}/health`).then((response) => response.text(), String);
+    return answer.includes('"health":"true"') ? null : answer;
+  });
 }

@@ -5,7 +5,7 @@ import { request } from "node:https";
 import type { Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { connect } from "node:tls";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
 import type { ApiOptions } from "../../../src/server/http/server.ts";
@@ -70,15 +70,21 @@ describe("a member's port", () => {
     ["sends a byte of HTTP now and then", "", "G"],
     ["sends a byte of TLS now and then", HALF_HELLO, "\0"],
   ])("closes a connection that %s", async (_, first, later) => {
-    const headersTimeoutMs = 300;
+    vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const headersTimeoutMs = 60_000;
     const { api, port } = await startTlsApi({ headersTimeoutMs });
-    const startedMs = performance.now();
-    const socket = await rawSocket(port);
-    socket.resume().write(first);
-    const drip = setInterval(() => socket.write(later), headersTimeoutMs * 0.9);
-    await once(socket, "close");
-    clearInterval(drip);
-    expect(performance.now() - startedMs).toBeLessThan(headersTimeoutMs * 5);
+    const [[accepted], socket] = await Promise.all([
+      once(api.server, "connection") as Promise<[Socket]>,
+      rawSocket(port),
+    ]);
+    for (const bytes of [first + later, later]) {
+      expect(accepted.destroyed).toBe(false);
+      socket.resume().write(bytes);
+      await eventually(() => accepted.destroyed || accepted.bytesRead === socket.bytesWritten, "the bytes arrive");
+      vi.advanceTimersByTime(headersTimeoutMs * 0.9);
+    }
+    expect(accepted.destroyed).toBe(true);
     await eventually(async () => (await connectionCount(api)) === 0, "the connection is closed");
   });
 

@@ -21,7 +21,7 @@ it("answers with a backup of the whole state, and then frees what it kept for it
   const { url, service } = await startApi({}, largeService());
   const reader = new BackupReader();
   const startMs = performance.now();
-  for await (const part of download({ url: new URL("/v1/backup", url), keys: null, timeoutMs: 5_000 }))
+  for await (const part of download({ url: new URL("/v1/backup", url), keys: null, timeoutMs: 60_000 }))
     reader.push(part);
   // The member paces the stream: 20 MiB take at least 625 ms on any machine.
   expect(performance.now() - startMs).toBeGreaterThan(600);

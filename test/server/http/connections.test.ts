@@ -85,10 +85,11 @@ describe("a member's port at its limit of connections", () => {
   });
 
   it("closes a connection that does not finish its headers in time", async () => {
-    const { port } = await startApi({ headersTimeoutMs: 200 });
-    const startedMs = performance.now();
-    await rawExchange(port, "GET /healthz HTTP/1.1\r\nHost: x\r\n");
-    expect(performance.now() - startedMs).toBeLessThan(5_000);
+    const { api, port } = await startApi({ headersTimeoutMs: 200 });
+    expect(api.server.headersTimeout).toBe(200);
+    const socket = await rawSocket(port);
+    socket.resume().write("GET /healthz HTTP/1.1\r\nHost: x\r\n");
+    await eventually(() => socket.closed, "the connection is closed");
   });
 
   it("closes a connection that pipelines requests without limit", async () => {

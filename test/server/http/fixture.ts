@@ -15,7 +15,7 @@ export interface Running {
 
 /** An API over a fake service on a free port, closed when the test ends. */
 export async function startApi(options: ApiOptions = {}, service = new FakeService(), port = 0): Promise<Running> {
-  const api = createApi(service, { closeGraceMs: 200, ...options });
+  const api = createApi(service, { closeGraceMs: 200, headersTimeoutMs: 60_000, ...options });
   const bound = await api.listen({ host: "127.0.0.1", port });
   onTestFinished(() => api.close());
   return { service, api, port: bound.port, url: `http://127.0.0.1:${bound.port}`, endpoint: `127.0.0.1:${bound.port}` };
@@ -54,9 +54,9 @@ export async function rawSocket(port: number): Promise<Socket> {
   return socket;
 }
 
-/** Waits for a condition that depends on real sockets. Fails after 5 s. */
+/** Waits for a condition that depends on real sockets. Fails before one of the server's timeouts can make it true. */
 export async function eventually(condition: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  const deadline = performance.now() + 5000;
+  const deadline = performance.now() + 25_000;
   while (!(await condition())) {
     if (performance.now() > deadline) throw new Error(`timed out waiting for: ${what}`);
     await new Promise<void>((resolve) => void setImmediate(resolve));

@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import WebSocket from "ws";
 import type { ErrorBody } from "../../../src/base/errors/synod-error.ts";
 import { ERRORS } from "../../../src/base/errors/table.ts";
@@ -168,11 +168,14 @@ describe("closing", () => {
     deaf.pause();
     const clientClosed = once(client, "close");
     const ends = [once(idle, "close"), once(half, "close")];
-    const started = performance.now();
-    await api.close();
-    expect(performance.now() - started).toBeLessThan(2000);
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const closed = api.close();
     expect((await clientClosed)[0]).toBe(1001);
     expect(await events.text()).toContain("retry: 1000");
+    await vi.advanceTimersByTimeAsync(300);
+    await closed;
+    vi.useRealTimers();
     await Promise.all(ends);
     deaf.terminate();
     await expect(fetch(`${url}/healthz`)).rejects.toThrow();

@@ -1,9 +1,9 @@
-import { expect, it, onTestFinished, vi } from "vitest";
-import { slot } from "../../../src/paxos/ids.ts";
+import { expect, it, onTestFinished } from "vitest";
 import { startNode } from "../../../src/server/process/start.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 import { FOLDER } from "../../storage/fixtures.ts";
 import { call, get, put } from "../../process/http.ts";
+import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 async function start(disk: SimulatedDisk) {
   const node = await startNode({
@@ -21,12 +21,7 @@ async function start(disk: SimulatedDisk) {
 async function folderOfOne(): Promise<SimulatedDisk> {
   const disk = new SimulatedDisk();
   const node = await start(disk);
-  const { id: memberId } = node.service.identity();
-  const voters = [{ id: memberId, name: "one", address: new URL(node.url).host }];
-  await node.service.bootstrap(
-    { cluster: "c".repeat(32), configuration: { voters, learners: [], removed: [] }, configurationSlot: slot(0) },
-    memberId,
-  );
+  await bootstrapAlone(node);
   expect((await put(node.url, "k", "v")).status).toBe(200);
   await node.stop();
   return disk;
@@ -77,7 +72,7 @@ it.each(["EIO", "EROFS"] as const)(
   async (code) => {
     const disk = await folderOfOne();
     const node = await start(disk);
-    await vi.waitFor(async () => expect((await put(node.url, "k", "before")).status).toBe(200), { timeout: 20_000 });
+    await expect.poll(() => put(node.url, "k", "before")).toMatchObject({ status: 200 });
     disk.failCode = code;
     disk.fail = ({ kind }) => kind === "write" || kind === "datasync";
     expect(await put(node.url, "k", "lost")).toMatchObject({ code: expect.stringMatching(/OUTCOME_UNKNOWN|FENCED/) });
@@ -87,7 +82,7 @@ it.each(["EIO", "EROFS"] as const)(
     await node.stop();
     disk.fail = () => false;
     const again = await start(disk);
-    await vi.waitFor(async () => expect((await put(again.url, "k", "after")).status).toBe(200), { timeout: 20_000 });
+    await expect.poll(() => put(again.url, "k", "after")).toMatchObject({ status: 200 });
   },
 );
 

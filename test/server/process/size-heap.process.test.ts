@@ -5,6 +5,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { heapFlags } from "../../../src/server/process/size-heap.ts";
 import { findOldNode, Program, Scratch } from "../../cli/dev/harness.ts";
 import { LAUNCHER, MAIN } from "../../support/paths.ts";
+import { listeningUrl, synod } from "../../process/separate-members.ts";
 
 const MEMBER = ["node", "--name", "a", "--data", "data", "--listen", "127.0.0.1:0"];
 const MIB = 1024 * 1024;
@@ -17,11 +18,16 @@ async function start(command: readonly string[], env: Record<string, string> = {
   const program = new Program(command, env, scratch.folder());
   scratch.onClean(async () => program.child.kill() && program.ended);
   await program.says(/"synod":"listening".*\n/);
-  const [, url = ""] = /"synod":"listening".*"url":"(.*?)"/.exec(program.output) ?? [];
-  const bootstrap = [process.execPath, LAUNCHER, "bootstrap", "--without-key", "--record", "record.json", url];
-  expect(await new Program(bootstrap, {}, scratch.folder()).ended).toBe(0);
+  return program;
+}
+
+async function quotaBytes(program: Program): Promise<number> {
+  const url = await listeningUrl(program);
+  expect((await synod(["bootstrap", "--without-key", "--record", "record.json", url], {}, scratch.folder())).code).toBe(
+    0,
+  );
   const metrics = await (await fetch(`${url}/metrics`)).text();
-  return { program, quotaBytes: Number(/^synod_state_quota_bytes\S* (\S+)$/m.exec(metrics)?.[1]) };
+  return Number(/^synod_state_quota_bytes\S* (\S+)$/m.exec(metrics)?.[1]);
 }
 
 describe("a member sizes its own heap", () => {
@@ -29,15 +35,15 @@ describe("a member sizes its own heap", () => {
     { how: "main.ts", entry: [process.execPath, MAIN] },
     { how: "the launcher", entry: [findOldNode() ?? process.execPath, LAUNCHER] },
   ])("with 16 GiB it has a quota of more than 8 GiB, if $how starts it", async ({ entry }) => {
-    const { program, quotaBytes } = await start([...entry, ...MEMBER, "--memory-mib=16384"]);
-    expect(quotaBytes).toBeGreaterThan(8 * GIB);
+    const program = await start([...entry, ...MEMBER, "--memory-mib=16384"]);
+    expect(await quotaBytes(program)).toBeGreaterThan(8 * GIB);
     // The output closes only when the member has ended, too.
     program.child.kill("SIGKILL");
     expect(await program.ended).toBe("SIGKILL");
   });
 
   it.runIf(process.platform === "linux")("it keeps its pid and the options of Node.js", async () => {
-    const { program } = await start([process.execPath, "--no-deprecation", MAIN, ...MEMBER, "--memory-mib", "512"]);
+    const program = await start([process.execPath, "--no-deprecation", MAIN, ...MEMBER, "--memory-mib", "512"]);
     expect(readFileSync(`/proc/${program.child.pid}/cmdline`, "utf8").split("\0")).toEqual(
       expect.arrayContaining([...heapFlags(512 * MIB, ""), "--no-deprecation"]),
     );
@@ -48,7 +54,7 @@ describe("a member sizes its own heap", () => {
   it.runIf(process.platform === "linux")(
     "it makes malloc return large buffers, unless the user has set that",
     async () => {
-      const { program } = await start([process.execPath, MAIN, ...MEMBER, "--memory-mib=512"], {
+      const program = await start([process.execPath, MAIN, ...MEMBER, "--memory-mib=512"], {
         MALLOC_TRIM_THRESHOLD_: "7",
       });
       expect(readFileSync(`/proc/${program.child.pid}/environ`, "utf8").split("\0")).toEqual(
@@ -59,12 +65,12 @@ describe("a member sizes its own heap", () => {
 
   it("a limit in NODE_OPTIONS wins, and the quota follows it", async () => {
     const env = { NODE_OPTIONS: "--max_old_space_size=300" };
-    const { quotaBytes } = await start([process.execPath, MAIN, ...MEMBER, "--memory-mib", "16384"], env);
-    expect(quotaBytes).toBeLessThan(400 * MIB);
+    const program = await start([process.execPath, MAIN, ...MEMBER, "--memory-mib", "16384"], env);
+    expect(await quotaBytes(program)).toBeLessThan(400 * MIB);
   });
 
   it.runIf(process.platform === "linux")("it does not start again under a profiler", async () => {
-    const { program } = await start([process.execPath, "--cpu-prof", MAIN, ...MEMBER, "--memory-mib", "512"]);
+    const program = await start([process.execPath, "--cpu-prof", MAIN, ...MEMBER, "--memory-mib", "512"]);
     expect(readFileSync(`/proc/${program.child.pid}/cmdline`, "utf8")).not.toContain("space-size");
   });
 

@@ -1,8 +1,8 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { startNode } from "../../../src/server/process/start.ts";
-import { slot } from "../../../src/paxos/ids.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
+import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 async function start() {
   const fileSystem = new SimulatedDisk().fileSystem();
@@ -15,10 +15,7 @@ async function start() {
     fileSystem,
     storage,
   });
-  const { id } = node.service.identity();
-  const configuration = { voters: [{ id, name: "one", address: new URL(node.url).host }], learners: [], removed: [] };
-  const record = { cluster: "c".repeat(32), configuration, configurationSlot: slot(0) };
-  return { node, bootstrap: () => node.service.bootstrap(record, id) };
+  return { node, bootstrap: () => bootstrapAlone(node) };
 }
 
 it("a process that is stopping refuses a bootstrap", async () => {
@@ -37,7 +34,7 @@ it("a process that stops during a bootstrap leaves no member running on its clos
 it("a leader without another voter does not wait for a successor", async () => {
   const { node, bootstrap } = await start();
   await bootstrap();
-  await expect.poll(() => node.service.health().ready, { timeout: 60_000 }).toBe(true);
+  await expect.poll(() => node.service.health().ready).toBe(true);
   expect(await Promise.race([node.service.handOver(), setImmediate("waits")])).toBeUndefined();
   await node.stop();
 });

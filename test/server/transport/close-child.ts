@@ -15,4 +15,5 @@ await linked(a, b);
 process.stdout.write("linked\n");
 a.transport.send(b.hello.memberId, bytes("x"), "urgent");
 await Promise.all([a.stop(), b.stop()]);
-process.stdout.write("closed\n");
+const timers = process.getActiveResourcesInfo().filter((kind) => kind === "Timeout");
+process.stdout.write(`closed with ${timers.length} timers\n`);

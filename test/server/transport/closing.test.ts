@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Member, bytes, idOf, linked, rawHello } from "./member.ts";
 import { RawPeer } from "./raw-peer.ts";
 
@@ -36,9 +36,11 @@ describe("close", () => {
     const raw = await RawPeer.greet(a, rawHello(2));
     raw.ws.pause();
     for (let sent = 0; sent < 30; sent++) a.transport.send(idOf(2), Buffer.alloc(500_000), "bulk");
-    const start = performance.now();
-    await Promise.all([a.transport.close(), a.transport.close()]);
-    expect(performance.now() - start).toBeLessThan(CLOSE_BOUND_MS);
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const closed = Promise.all([a.transport.close(), a.transport.close()]);
+    await vi.advanceTimersByTimeAsync(CLOSE_BOUND_MS);
+    await closed;
     expect(a.inbound.size).toBe(0);
     raw.ws.terminate();
     await a.stop();
@@ -63,7 +65,7 @@ describe("close", () => {
 
   it("leaves nothing that keeps the process alive", async () => {
     const child = fileURLToPath(new URL("close-child.ts", import.meta.url));
-    const { stdout } = await promisify(execFile)(process.execPath, [child], { timeout: 10_000 });
-    expect(stdout).toBe("linked\nclosed\n");
-  }, 15_000);
+    const { stdout } = await promisify(execFile)(process.execPath, [child]);
+    expect(stdout).toBe("linked\nclosed with 0 timers\n");
+  });
 });

@@ -280,7 +280,7 @@ describe("the checker on random histories", () => {
   });
 
   it.each([0, 0.005, 0.05])(
-    "decides 200,000 operations of 16 clients on 8 keys within seconds, with %d of the writes unknown",
+    "decides 200,000 operations of 16 clients on 8 keys in 100 steps each, with %d of the writes unknown",
     (unknownRate) => {
       const history = simulateHistory(new SeededRandom(7), {
         operations: 200_000,
@@ -289,10 +289,9 @@ describe("the checker on random histories", () => {
         unknownRate,
         deletes: true,
       });
-      const startMs = performance.now();
-      expect(checkHistory(history).verdict).toBe("ok");
-      expect(checkHistory(plantStaleRead(history) ?? []).verdict).toBe("violation");
-      expect(performance.now() - startMs).toBeLessThan(20_000);
+      const bounds = { ...DEFAULT_BOUNDS, maxSteps: 100 * history.length };
+      expect(checkHistory(history, bounds).verdict).toBe("ok");
+      expect(checkHistory(plantStaleRead(history) ?? [], bounds).verdict).toBe("violation");
     },
   );
 });

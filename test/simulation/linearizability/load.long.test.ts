@@ -3,12 +3,13 @@ import { afterEach, describe, expect, it } from "vitest";
 import { checkHistory } from "../../../src/simulation/linearizability/checker.ts";
 import { exchange } from "./http-exchange.ts";
 import { readEveryKey, runLoad } from "./load.ts";
-import { Agent, createServer, type RequestListener } from "node:http";
+import { Agent, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Operation, Request } from "../../../src/simulation/linearizability/operation.ts";
 import { type Anomaly, ReferenceServer } from "./reference-server.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { requireLinearizable, summarise } from "./summary.ts";
+import { serve } from "../../support/serve.ts";
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -38,7 +39,7 @@ async function historyOf({ seed, operations: count, anomaly, cutRate = 0, retrie
   const onOperation = (operation: Operation): void => {
     if (operations.push(operation) >= count) enough.abort();
   };
-  const options = { endpoints: () => urls, clients: 8, keys: 5, seed, onOperation, failPauseMs: 0 };
+  const options = { endpoints: () => urls, clients: 8, keys: 5, seed, onOperation, failPauseMs: 0, timeoutMs: 60_000 };
   await runLoad({ ...options, signal: enough.signal, retries });
   await readEveryKey(options);
   return operations;
@@ -94,22 +95,13 @@ describe("an exchange", () => {
   const read: Request = { op: "read", key: "k" };
   const cas: Request = { op: "cas", key: "k", value: "v", prevRevision: 3 };
 
-  async function serverThat(listener: RequestListener): Promise<string> {
-    const server = createServer(listener);
-    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-    cleanups.push(() => {
-      server.closeAllConnections();
-      return new Promise((resolve) => server.close(resolve));
-    });
-    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  }
   const error =
     (status: number, body: unknown): RequestListener =>
     (request, response) => {
       request.resume().on("end", () => response.writeHead(status).end(JSON.stringify(body)));
     };
-  const outcomeOf = async (url: string, request: Request): Promise<unknown> =>
-    (await exchange(url, request, { agent, timeoutMs: 300 })).outcome;
+  const outcomeOf = async (url: string, request: Request, timeoutMs = 60_000): Promise<unknown> =>
+    (await exchange(url, request, { agent, timeoutMs })).outcome;
 
   it("fails if the connection is refused, for writes and reads", async () => {
     const closed = createTcpServer();
@@ -121,20 +113,20 @@ describe("an exchange", () => {
   });
 
   it("is unknown for writes and failed for reads if the connection closes after the request", async () => {
-    const url = await serverThat((request) => request.socket.destroy());
+    const url = await serve((request) => request.socket.destroy());
     expect(await outcomeOf(url, write)).toMatchObject({ outcome: "unknown" });
     expect(await outcomeOf(url, { op: "delete", key: "k" })).toMatchObject({ outcome: "unknown" });
     expect(await outcomeOf(url, read)).toMatchObject({ outcome: "fail" });
   });
 
   it("is unknown for writes and failed for reads if it times out", async () => {
-    const url = await serverThat(() => undefined);
-    expect(await outcomeOf(url, cas)).toEqual({ outcome: "unknown", code: "timeout" });
-    expect(await outcomeOf(url, read)).toEqual({ outcome: "fail", code: "timeout" });
+    const url = await serve(() => undefined);
+    expect(await outcomeOf(url, cas, 300)).toEqual({ outcome: "unknown", code: "timeout" });
+    expect(await outcomeOf(url, read, 300)).toEqual({ outcome: "fail", code: "timeout" });
   });
 
   it("is unknown for writes if the answer is incomplete", async () => {
-    const url = await serverThat((_, response) => {
+    const url = await serve((_, response) => {
       response.writeHead(200, { "content-length": 100 });
       response.write("{", () => response.destroy());
     });
@@ -143,22 +135,22 @@ describe("an exchange", () => {
 
   it("takes from the error body whether the outcome is unknown", async () => {
     const code = "SYNOD_ERR_NO_LEADER";
-    expect(await outcomeOf(await serverThat(error(503, { code, outcomeUnknown: false })), write)).toEqual({
+    expect(await outcomeOf(await serve(error(503, { code, outcomeUnknown: false })), write)).toEqual({
       outcome: "fail",
       code,
     });
-    expect(await outcomeOf(await serverThat(error(504, { code, outcomeUnknown: true })), write)).toEqual({
+    expect(await outcomeOf(await serve(error(504, { code, outcomeUnknown: true })), write)).toEqual({
       outcome: "unknown",
       code,
     });
-    expect(await outcomeOf(await serverThat(error(504, { code, outcomeUnknown: true })), read)).toEqual({
+    expect(await outcomeOf(await serve(error(504, { code, outcomeUnknown: true })), read)).toEqual({
       outcome: "fail",
       code,
     });
   });
 
   it("is unknown for writes if the error has no code", async () => {
-    expect(await outcomeOf(await serverThat(error(502, "bad gateway")), write)).toEqual({
+    expect(await outcomeOf(await serve(error(502, "bad gateway")), write)).toEqual({
       outcome: "unknown",
       code: "http-502",
     });
@@ -166,14 +158,14 @@ describe("an exchange", () => {
 
   it("fails for an unknown path, and does not report an absent key", async () => {
     const code = "SYNOD_ERR_NO_ROUTE";
-    expect(await outcomeOf(await serverThat(error(404, { code, outcomeUnknown: false })), read)).toEqual({
+    expect(await outcomeOf(await serve(error(404, { code, outcomeUnknown: false })), read)).toEqual({
       outcome: "fail",
       code,
     });
   });
 
   it("rejects an acknowledgement without a revision", async () => {
-    const url = await serverThat(error(200, {}));
+    const url = await serve(error(200, {}));
     await expect(outcomeOf(url, write)).rejects.toThrow("no revision");
     await expect(outcomeOf(url, read)).rejects.toThrow("no revision");
   });

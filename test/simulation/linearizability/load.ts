@@ -69,7 +69,7 @@ export async function runLoad(options: LoadOptions): Promise<void> {
 export async function readEveryKey(
   options: Pick<LoadOptions, "endpoints" | "clients" | "keys" | "onOperation" | "prefix" | "timeoutMs">,
 ): Promise<void> {
-  const { keys, prefix = "", timeoutMs = 10_000 } = options;
+  const { keys, prefix = "", timeoutMs = 45_000 } = options;
   const agent = new Agent({ keepAlive: true });
   try {
     await Promise.all(

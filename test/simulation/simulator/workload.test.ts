@@ -7,7 +7,7 @@ import { simulate } from "../../../src/simulation/simulator/simulation.ts";
 /** It needs a second release, so only `upgrade.long.test.ts` has it. */
 const IN_UPGRADES = "upgradeStateVersion";
 
-it("a run with all kinds of clients chooses every command of the table", { timeout: 120_000 }, async () => {
+it("a run with all kinds of clients chooses every command of the table", async () => {
   const clients = { clients: 2, sessions: 1, coordinators: 8, tenants: 2 };
   const overrides = { ...clients, size: 3, faultPhaseMs: 5_000, climate: "fast" };
   const { reached } = await simulate({ seed: 4, drainPromises, overrides });

@@ -1,9 +1,6 @@
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { onTestFinished } from "vitest";
 import { type BackupFacts, backupBytes } from "../../../src/storage/backup/backup-format.ts";
 import { Machine, put } from "../../state/helpers.ts";
+import { serve } from "../../support/serve.ts";
 
 /** A backup of about 3 MB with four keys. One of them is `treasure`. */
 export function sampleBackup(more: Partial<BackupFacts> = {}): Buffer {
@@ -25,11 +22,9 @@ export function sampleBackup(more: Partial<BackupFacts> = {}): Buffer {
 
 /** Serves a backup like a member, and returns the flags to get it. With `stallAt`, sends only that many bytes. */
 export async function serveBackup(bytes: Buffer, stallAt?: number): Promise<string[]> {
-  const server = createServer((_, response) => {
+  const url = await serve((_, response) => {
     if (stallAt === undefined) response.end(bytes);
     else response.write(bytes.subarray(0, stallAt));
   });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => server.close().closeAllConnections());
-  return ["--endpoint", `http://127.0.0.1:${(server.address() as AddressInfo).port}`];
+  return ["--endpoint", url];
 }

@@ -72,7 +72,7 @@ it("reports a seed that runs out of memory, and how to replay it", async () => {
 it("stops a seed that exceeds its time limit, however slowly its thread starts, and prints its trace so far", async () => {
   const start = "  const beginMs = cpuMs();\n";
   const slowStart = {
-    file: "testing/simulator/command/thread.ts",
+    file: "simulation/simulator/command/thread.ts",
     replace: start,
     by: `${start}  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3_500);\n`,
   };
@@ -88,7 +88,7 @@ it("stops a seed that exceeds its time limit, however slowly its thread starts, 
 
 it("prints the operations of the clients that noticed a failure", async () => {
   const blind = {
-    file: "testing/simulator/clients.ts",
+    file: "simulation/simulator/clients.ts",
     replace: "  if (record === null) return",
     by: "  if (record !== undefined) return",
   };

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { withSlowSyncs } from "../../bench/slow/slow-disk.ts";
 import { SlowNetwork } from "../../bench/slow/slow-network.ts";
-import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "./cluster.ts";
+import { type TestCluster, until, withCluster } from "./cluster.ts";
 import { type Answer, type Call, call } from "./http.ts";
 import { whyNoStrace } from "./strace.ts";
 
@@ -9,7 +9,7 @@ import { whyNoStrace } from "./strace.ts";
 async function served(url: string, request: Call = {}): Promise<Answer | undefined> {
   let answer: Answer | undefined;
   await until(`${url} is served`, async () => {
-    answer = await call(url, { ...request, timeoutMs: STEP_TIMEOUT_MS });
+    answer = await call(url, request);
     return answer.status === 200 || answer.status === 404 ? null : answer.body;
   });
   return answer;

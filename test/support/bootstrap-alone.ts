@@ -1,0 +1,9 @@
+import { slot } from "../../src/paxos/ids.ts";
+import type { startNode } from "../../src/server/process/start.ts";
+
+/** Makes a member in this process the only voter of a new cluster. */
+export function bootstrapAlone({ service, url }: Awaited<ReturnType<typeof startNode>>): Promise<unknown> {
+  const { id, name } = service.identity();
+  const configuration = { voters: [{ id, name, address: new URL(url).host }], learners: [], removed: [] };
+  return service.bootstrap({ cluster: "c".repeat(32), configuration, configurationSlot: slot(0) }, id);
+}
