@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { PIECE_BYTES, toJson, toJsonPieces } from "../../../src/server/etcd/port/json-pieces.ts";
-import { encode, messageType } from "../../../src/server/etcd/proto/schema.ts";
+import { PIECE_BYTES, toJson, toJsonPieces } from "../../../../src/server/etcd/port/json-pieces.ts";
+import { encode, messageType } from "../../../../src/server/etcd/proto/schema.ts";
 
 const header = { revision: 7 };
 const record = (index: number, bytes = 5): object => ({

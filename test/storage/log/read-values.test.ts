@@ -1,8 +1,8 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { slot } from "../../src/paxos/ids.ts";
-import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
-import { accepted, Boot, chosen, learned, snapshotHandle, stream, text } from "./fixtures.ts";
+import { slot } from "../../../src/paxos/ids.ts";
+import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
+import { accepted, Boot, chosen, learned, snapshotHandle, stream, text } from "../fixtures.ts";
 
 const FIRST_SEGMENT = "/data/log/0000000001.log";
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
-import { saveFence } from "../../src/storage/folder/fence-file.ts";
-import { commitReset } from "../../src/storage/folder/folder-swap.ts";
-import { accepted, chosen, FOLDER, BOOTSTRAP, Boot, promised, snapshotHandle, stream, text } from "./fixtures.ts";
+import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
+import { saveFence } from "../../../src/storage/folder/fence-file.ts";
+import { commitReset } from "../../../src/storage/folder/folder-swap.ts";
+import { accepted, chosen, FOLDER, BOOTSTRAP, Boot, promised, snapshotHandle, stream, text } from "../fixtures.ts";
 
 /** A folder with everything that a member can store, and the id of that member. */
 async function usedFolder(fenced: boolean): Promise<{ disk: SimulatedDisk; memberId: string }> {

@@ -7,7 +7,7 @@ import { SecurityFiles } from "../../../src/security/access/security-files.ts";
 import type { WatchReader, WatchRequest } from "../../../src/api/service.ts";
 import { scheduler } from "../../../src/base/scheduler/scheduler.ts";
 import { keysWithPrefix } from "../../../src/state/key-range.ts";
-import { FakeService } from "../../server/http/fake-service.ts";
+import { FakeService } from "../http/fake-service.ts";
 
 const WATCHES = 200;
 const ignore = (): void => {};

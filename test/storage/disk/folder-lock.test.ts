@@ -2,10 +2,10 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { NodeFileSystem } from "../../src/storage/disk/file-system.ts";
-import { lockFolder } from "../../src/storage/disk/folder-lock.ts";
-import { openStorage } from "../../src/storage/open.ts";
-import { Recorder } from "./fixtures.ts";
+import { NodeFileSystem } from "../../../src/storage/disk/file-system.ts";
+import { lockFolder } from "../../../src/storage/disk/folder-lock.ts";
+import { openStorage } from "../../../src/storage/open.ts";
+import { Recorder } from "../fixtures.ts";
 
 let folder = "";
 beforeEach(() => {

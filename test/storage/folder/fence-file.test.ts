@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
-import { saveFence, readFence } from "../../src/storage/folder/fence-file.ts";
-import { FOLDER } from "./fixtures.ts";
+import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
+import { saveFence, readFence } from "../../../src/storage/folder/fence-file.ts";
+import { FOLDER } from "../fixtures.ts";
 
 it("keeps the first reason for a permanent fence, because later ones follow from it", async () => {
   const disk = new SimulatedDisk();

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
-import type { Condition, TransactionRequest } from "../../src/api/transaction-request.ts";
-import { encodeCommand } from "../../src/state/commands.ts";
-import { keyFromText, keyToText } from "../../src/state/key.ts";
-import { getQuery } from "../../src/state/queries.ts";
-import type { OperationResult } from "../../src/state/transactions/transaction.ts";
-import { inSession, listKeys, Machine, put, transaction, withKey } from "./helpers.ts";
+import type { Condition, TransactionRequest } from "../../../src/api/transaction-request.ts";
+import { encodeCommand } from "../../../src/state/commands.ts";
+import { keyFromText, keyToText } from "../../../src/state/key.ts";
+import { getQuery } from "../../../src/state/queries.ts";
+import type { OperationResult } from "../../../src/state/transactions/transaction.ts";
+import { inSession, listKeys, Machine, put, transaction, withKey } from "../helpers.ts";
 
 /** `a` was written twice, at revisions 2 and 3; `b` once, at 4, with lease 7. There is no `c`. */
 function filled(): Machine {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { claimOrdinalOf, ordinalOf } from "../../src/controller/resource/names.ts";
+import { claimOrdinalOf, ordinalOf } from "../../../src/controller/resource/names.ts";
 
 describe("the volume claim data-orders-0", () => {
   it("belongs to the cluster orders", () => {

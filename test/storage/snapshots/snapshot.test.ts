@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { accepted, chosen, entriesOf, FOLDER, Boot, snapshotHandle, stream } from "./fixtures.ts";
-import { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
-import { type Operation, SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
+import { accepted, chosen, entriesOf, FOLDER, Boot, snapshotHandle, stream } from "../fixtures.ts";
+import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
+import { type Operation, SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 
 const SNAPSHOTS = `${FOLDER}/snapshots`;
 

@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { COMMANDS, isClientCommand, isSafeToRetry, needsLogTime } from "../../src/state/command-table.ts";
-import { encodeCommand, NO_RETRY, validateCommand } from "../../src/state/commands.ts";
-import { growsState } from "../../src/state/growth.ts";
-import { keyFromText } from "../../src/state/key.ts";
-import { encodeOwner, NOBODY, type Owner, OWNER_CODE } from "../../src/state/owners/owner.ts";
-import { ANONYMOUS, withCaller } from "../../src/state/users/caller.ts";
-import { command as anyCommand } from "./arbitraries.ts";
-import { bytesOfSnapshot, del, inSession, listKeys, Machine, put, restore, transaction, withKey } from "./helpers.ts";
+import { COMMANDS, isClientCommand, isSafeToRetry, needsLogTime } from "../../../src/state/command-table.ts";
+import { encodeCommand, NO_RETRY, validateCommand } from "../../../src/state/commands.ts";
+import { growsState } from "../../../src/state/growth.ts";
+import { keyFromText } from "../../../src/state/key.ts";
+import { encodeOwner, NOBODY, type Owner, OWNER_CODE } from "../../../src/state/owners/owner.ts";
+import { ANONYMOUS, withCaller } from "../../../src/state/users/caller.ts";
+import { command as anyCommand } from "../arbitraries.ts";
+import { bytesOfSnapshot, del, inSession, listKeys, Machine, put, restore, transaction, withKey } from "../helpers.ts";
 
 const ANNA: Owner = { ...NOBODY, name: "anna", confined: true };
 const BEN: Owner = { ...NOBODY, name: "ben", confined: true };

@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { keyFromText, keyToText } from "../../src/state/key.ts";
-import { encodeCommand } from "../../src/state/commands.ts";
-import type { LeaseStatus, QueryResult } from "../../src/state/queries.ts";
-import type { LeaseId } from "../../src/state/records.ts";
-import { bytesOfSnapshot, contents, Machine, put, restore } from "./helpers.ts";
+import { keyFromText, keyToText } from "../../../src/state/key.ts";
+import { encodeCommand } from "../../../src/state/commands.ts";
+import type { LeaseStatus, QueryResult } from "../../../src/state/queries.ts";
+import type { LeaseId } from "../../../src/state/records.ts";
+import { bytesOfSnapshot, contents, Machine, put, restore } from "../helpers.ts";
 
 const NO_SUCH_LEASE = { type: "refused", code: "SYNOD_ERR_NO_SUCH_LEASE", revision: 0 };
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { SegmentAllocator } from "../../src/storage/log/segment-allocator.ts";
-import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
-import { FOLDER } from "./fixtures.ts";
+import { SegmentAllocator } from "../../../src/storage/log/segment-allocator.ts";
+import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
+import { FOLDER } from "../fixtures.ts";
 
 const MIB = 1024 * 1024;
 

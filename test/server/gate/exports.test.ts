@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { Gate } from "../../../src/server/gate/gate.ts";
 import { SecurityFiles } from "../../../src/security/access/security-files.ts";
-import { FakeService } from "../../server/http/fake-service.ts";
+import { FakeService } from "../http/fake-service.ts";
 
 const ignore = (): void => {};
 

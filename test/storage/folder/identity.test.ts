@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, it } from "vitest";
-import { FOLDER, BOOTSTRAP, Boot, Recorder } from "./fixtures.ts";
-import { addNextVersion } from "../support/next-release/next-version.ts";
-import { writeIdentity } from "../../src/storage/folder/identity-file.ts";
-import { openStorage } from "../../src/storage/open.ts";
-import { SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
+import { FOLDER, BOOTSTRAP, Boot, Recorder } from "../fixtures.ts";
+import { addNextVersion } from "../../support/next-release/next-version.ts";
+import { writeIdentity } from "../../../src/storage/folder/identity-file.ts";
+import { openStorage } from "../../../src/storage/open.ts";
+import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 
 it("creates a member id for each new folder and keeps it", async () => {
   const [one, two] = [new SimulatedDisk(), new SimulatedDisk()];

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { bytesOfSnapshot, del, inSession, Machine, put, restore, withKey } from "./helpers.ts";
+import { bytesOfSnapshot, del, inSession, Machine, put, restore, withKey } from "../helpers.ts";
 
 const MINUTE = 60_000;
 const refusedAs = (code: string, revision = 0): unknown => ({ type: "refused", code, revision });

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { readFlags, replayCommand } from "../../../src/simulation/simulator/command/flags.ts";
-import { shrink } from "../../../src/simulation/simulator/command/shrink.ts";
-import { drawPlan, FAULTS, type PlanOverrides } from "../../../src/simulation/simulator/plan.ts";
+import { readFlags, replayCommand } from "../../../../src/simulation/simulator/command/flags.ts";
+import { shrink } from "../../../../src/simulation/simulator/command/shrink.ts";
+import { drawPlan, FAULTS, type PlanOverrides } from "../../../../src/simulation/simulator/plan.ts";
 
 /** A seed with many members, clients and faults to leave out. */
 const SEED = Array.from({ length: 200 }, (_, seed) => seed).find((seed) => {

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { readFlags } from "../../../src/simulation/simulator/command/flags.ts";
+import { readFlags } from "../../../../src/simulation/simulator/command/flags.ts";
 
-const MAIN = fileURLToPath(new URL("../../../src/simulation/simulator/main.ts", import.meta.url));
+const MAIN = fileURLToPath(new URL("../../../../src/simulation/simulator/main.ts", import.meta.url));
 
 async function sim(parameters: string): Promise<{ failed: boolean; stderr: string }> {
   return new Promise((resolve) =>

@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from "vitest";
-import { SeparateMembers } from "../../process/separate-members.ts";
-import { EtcdProcess, findEtcd } from "./etcd-process.ts";
+import { SeparateMembers } from "../../../process/separate-members.ts";
+import { EtcdProcess, findEtcd } from "../etcd-process.ts";
 import { MALFORMED, WELL_FORMED } from "./gateway-bodies.ts";
-import { Gateway } from "./gateway.ts";
-import { startWithEtcdPort, untilHealthy } from "./synod-member.ts";
+import { Gateway } from "../gateway.ts";
+import { startWithEtcdPort, untilHealthy } from "../synod-member.ts";
 
 /** Sends all bodies. Returns those with an unexpected status, and the key `a` after each request. */
 async function send(url: string): Promise<{ unexpected: string[]; stored: unknown[] }> {

@@ -3,10 +3,10 @@ import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { DiskThread } from "../../src/storage/disk/disk-thread.ts";
-import type { DurableWriter } from "../../src/storage/interface.ts";
-import { NodeFileSystem } from "../../src/storage/disk/file-system.ts";
-import type { FileHandle } from "../../src/storage/interface.ts";
+import { DiskThread } from "../../../src/storage/disk/disk-thread.ts";
+import type { DurableWriter } from "../../../src/storage/interface.ts";
+import { NodeFileSystem } from "../../../src/storage/disk/file-system.ts";
+import type { FileHandle } from "../../../src/storage/interface.ts";
 
 const files = new NodeFileSystem();
 let folder = "";

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { METHODS } from "../../../src/server/etcd/router.ts";
-import { fromJson } from "../../../src/server/etcd/port/json.ts";
-import { Code } from "../../../src/server/grpc/call.ts";
-import { finish } from "../../../src/state/steps.ts";
+import { METHODS } from "../../../../src/server/etcd/router.ts";
+import { fromJson } from "../../../../src/server/etcd/port/json.ts";
+import { Code } from "../../../../src/server/grpc/call.ts";
+import { finish } from "../../../../src/state/steps.ts";
 import { type GatewayBody, MALFORMED, WELL_FORMED } from "./gateway-bodies.ts";
 
 function read({ path, body }: GatewayBody): void {

@@ -1,10 +1,10 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { buildTransaction, type Step, type TransactionRequest } from "../../src/api/transaction-request.ts";
-import { SynodError } from "../../src/base/errors/synod-error.ts";
-import { includesKey, ONE_KEY, oneKey } from "../../src/state/key-range.ts";
-import { checkTransaction } from "../../src/state/transactions/check.ts";
-import type { Operation, Transaction } from "../../src/state/transactions/transaction.ts";
+import { buildTransaction, type Step, type TransactionRequest } from "../../../src/api/transaction-request.ts";
+import { SynodError } from "../../../src/base/errors/synod-error.ts";
+import { includesKey, ONE_KEY, oneKey } from "../../../src/state/key-range.ts";
+import { checkTransaction } from "../../../src/state/transactions/check.ts";
+import type { Operation, Transaction } from "../../../src/state/transactions/transaction.ts";
 
 /** The code and the message of the refusal, or null if the transaction is valid. */
 function refusalOf(transaction: Transaction): { readonly code: string; readonly message: string } | null {

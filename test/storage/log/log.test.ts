@@ -10,8 +10,8 @@ import {
   snapshotHandle,
   stream,
   ballot,
-} from "./fixtures.ts";
-import { type Operation, SimulatedDisk } from "../../src/simulation/simulator/simulated-disk.ts";
+} from "../fixtures.ts";
+import { type Operation, SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 
 const logSync = ({ kind, path }: Operation): boolean => kind === "datasync" && path.endsWith("1.log");
 const logWrite = ({ kind, path }: Operation): boolean => kind === "write" && path.endsWith("1.log");

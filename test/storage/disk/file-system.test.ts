@@ -2,8 +2,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { NodeFileSystem } from "../../src/storage/disk/file-system.ts";
-import { VolatileFileSystem } from "../support/volatile-file-system.ts";
+import { NodeFileSystem } from "../../../src/storage/disk/file-system.ts";
+import { VolatileFileSystem } from "../../support/volatile-file-system.ts";
 
 let folder = "";
 

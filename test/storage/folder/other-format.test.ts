@@ -2,13 +2,13 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { FOLDER_FORMAT } from "../../src/base/codec/formats.ts";
-import { NodeFileSystem } from "../../src/storage/disk/file-system.ts";
-import { saveFence } from "../../src/storage/folder/fence-file.ts";
-import { commitNewContents, commitReset } from "../../src/storage/folder/folder-swap.ts";
-import { writeSealed } from "../../src/storage/folder/sealed-document.ts";
-import { openStorage } from "../../src/storage/open.ts";
-import { Recorder } from "./fixtures.ts";
+import { FOLDER_FORMAT } from "../../../src/base/codec/formats.ts";
+import { NodeFileSystem } from "../../../src/storage/disk/file-system.ts";
+import { saveFence } from "../../../src/storage/folder/fence-file.ts";
+import { commitNewContents, commitReset } from "../../../src/storage/folder/folder-swap.ts";
+import { writeSealed } from "../../../src/storage/folder/sealed-document.ts";
+import { openStorage } from "../../../src/storage/open.ts";
+import { Recorder } from "../fixtures.ts";
 
 const fileSystem = new NodeFileSystem();
 
