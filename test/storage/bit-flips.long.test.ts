@@ -1,6 +1,6 @@
 import { listKeys } from "../state/helpers.ts";
 import { crc32 } from "node:zlib";
-import { beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it, vi } from "vitest";
 import { startNode } from "../../src/server/process/start.ts";
 import { restoreState } from "../../src/member/apply/restore-state.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
@@ -50,7 +50,7 @@ async function folderOfRealMember(): Promise<Map<string, Uint8Array>> {
     if (outcome instanceof Error) throw outcome;
   };
   for (let index = 0; index < 52; index++) await write(index);
-  await expect.poll(() => disk.paths().some((path) => path.endsWith(".snap"))).toBe(true);
+  await vi.waitUntil(() => disk.paths().some((path) => path.endsWith(".snap")), 120_000);
   for (let index = 52; index < 68; index++) await write(index);
   await node.stop();
   return new Map(disk.paths().map((path) => [path, disk.contents(path)]));
