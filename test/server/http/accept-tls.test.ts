@@ -67,7 +67,7 @@ describe("a member's port", () => {
   it.each([
     ["sends nothing", "", ""],
     ["stops in the middle of the TLS handshake", HALF_HELLO, ""],
-    ["sends a byte of HTTP now and then", "", "G"],
+    ["sends a byte of HTTP now and then", "GET /", "a"],
     ["sends a byte of TLS now and then", HALF_HELLO, "\0"],
   ])("closes a connection that %s", async (_, first, later) => {
     vi.useFakeTimers({ toFake: ["setInterval", "clearInterval", "performance"] });
