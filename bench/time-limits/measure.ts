@@ -1,12 +1,6 @@
 import { measureStops } from "./stops.ts";
 import { measureTurns } from "./turns.ts";
 
-export interface Timed {
-  readonly what: string;
-  readonly ms: number;
-  readonly limitMs: number;
-}
-
 /** Prints each time beside its limit. Resolves with whether all limits were kept. */
 export async function checkTimeLimits(say: (line: string) => void): Promise<boolean> {
   let kept = true;

@@ -4,7 +4,7 @@ import { withCluster } from "../../test/process/cluster.ts";
 import { underLoad } from "../../test/process/load-run.ts";
 import { openEverything } from "../../test/process/open-connections.ts";
 import { SYNOD, synod } from "../../test/process/separate-members.ts";
-import type { Timed } from "./measure.ts";
+import type { Timed } from "./timed.ts";
 
 export async function* measureStops(): AsyncGenerator<Timed> {
   yield { what: "a leader stops under load, with open connections", ms: await stopLeader(), limitMs: 3_000 };

@@ -11,7 +11,7 @@ import { startWithEtcdPort } from "../../test/server/etcd/synod-member.ts";
 import { GATEWAY_BODIES, HTTP_BODIES } from "../../test/process/costly-bodies.ts";
 import { SeparateMembers } from "../../test/process/separate-members.ts";
 import { until } from "../../test/process/cluster.ts";
-import type { Timed } from "./measure.ts";
+import type { Timed } from "./timed.ts";
 
 const KEYS = Number(process.env["SYNOD_TURNS_KEYS"] ?? 20_000);
 /** The goal is 50 ms of CPU time. The rest allows for garbage collection, and for cores that others use too. */

@@ -3,7 +3,10 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Account } from "../../base/ledger/ledger.ts";
 import type { Service, Watch, WatchReader, WatchRequest } from "../../api/service.ts";
 
-/** A watch on a range of its own, with its entry in the index. test/base/ledger/watch-cost.process.long.test.ts measures it. */
+/**
+ * A watch on a range of its own, with its entry in the index. test/base/ledger/watch-cost.process.long.test.ts measures
+ * it.
+ */
 const WATCH_BYTES = 3_840;
 /** The watch has its keys, the name of its group has them too, and the index may need the key after them. */
 const COPIES_OF_KEYS = 3;

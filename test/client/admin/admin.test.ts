@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import { type IncomingMessage, type ServerResponse } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";

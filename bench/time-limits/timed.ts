@@ -1,0 +1,5 @@
+export interface Timed {
+  readonly what: string;
+  readonly ms: number;
+  readonly limitMs: number;
+}
