@@ -123,9 +123,7 @@ function readView(reader: ByteReader): MembersView {
   const done = reader.u8();
   if (done > 2) throw new DecodeError(`invalid state of a change: ${done}`);
   const chosenThrough = readSlot(reader);
-  const progress: MemberProgress[] = [];
-  const count = reader.count(MIN_PROGRESS_BYTES);
-  for (let index = 0; index < count; index++) progress.push(readProgress(reader));
+  const progress = reader.list(MIN_PROGRESS_BYTES, () => readProgress(reader));
   const problems = new Map<MemberId, Problem | null>();
   for (let left = reader.count(PROBLEM_BYTES); left > 0; left--)
     problems.set(readMemberId(reader), readProblem(reader));

@@ -55,9 +55,7 @@ export function ownerEnd(bytes: Uint8Array): number {
 export function ownerOf(bytes: Uint8Array): Owner {
   const reader = new ByteReader(new ByteReader(bytes.subarray(1)).bytes());
   const [name, confined, leases] = [reader.text(), reader.boolean(), reader.u53()];
-  const quotas: ByteQuota[] = [];
-  for (let left = reader.count(MIN_QUOTA_BYTES); left > 0; left--)
-    quotas.push({ prefix: reader.bytes(), maxBytes: reader.u53() });
+  const quotas = reader.list(MIN_QUOTA_BYTES, () => ({ prefix: reader.bytes(), maxBytes: reader.u53() }));
   reader.end();
   return { name, confined, maxLeases: leases === 0 ? null : leases - 1, quotas };
 }

@@ -48,8 +48,7 @@ function writeOperationResult(writer: ByteWriter, result: OperationResult): void
 export function readTransactionResult(reader: ByteReader): TransactionResult {
   const revision = reader.u53();
   const succeeded = reader.boolean();
-  const results: OperationResult[] = [];
-  for (let left = reader.count(MINIMUM_RESULT_BYTES); left > 0; left--) results.push(readOperationResult(reader));
+  const results = reader.list(MINIMUM_RESULT_BYTES, () => readOperationResult(reader));
   return { revision, succeeded, results };
 }
 

@@ -77,8 +77,7 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
 /** Reads the output of `writeTransaction`. Keys and values are views. Throws `DecodeError`. */
 export function readTransaction(reader: ByteReader, depth = 1): Transaction {
   if (depth > MAX_DEPTH) throw new DecodeError(`more than ${MAX_DEPTH} nested transactions`);
-  const compares: Compare[] = [];
-  for (let left = reader.count(MINIMUM_COMPARE_BYTES); left > 0; left--) compares.push(readCompare(reader));
+  const compares = reader.list(MINIMUM_COMPARE_BYTES, () => readCompare(reader));
   const success = readOperations(reader, depth);
   return { compares, success, failure: readOperations(reader, depth) };
 }
@@ -102,10 +101,7 @@ function readCompare(reader: ByteReader): Compare {
 }
 
 function readOperations(reader: ByteReader, depth: number): Operation[] {
-  const operations: Operation[] = [];
-  for (let left = reader.count(MINIMUM_OPERATION_BYTES); left > 0; left--)
-    operations.push(readOperation(reader, depth));
-  return operations;
+  return reader.list(MINIMUM_OPERATION_BYTES, () => readOperation(reader, depth));
 }
 
 function readOperation(reader: ByteReader, depth: number): Operation {

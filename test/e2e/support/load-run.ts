@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { type Operation, parseOperation } from "../../../src/simulation/linearizability/operation.ts";
+import type { Operation } from "../../../src/simulation/linearizability/operation.ts";
 import { HistoryFile } from "../../simulation/linearizability/history-file.ts";
 import { requireLinearizable, type Summary } from "../../simulation/linearizability/summary.ts";
 import { loadPod, loadProgram } from "../load/pod.ts";
@@ -10,6 +10,7 @@ import { apply, kubectl } from "./kubectl.ts";
 import type { PaxosUnderTest } from "./paxos-under-test.ts";
 import { until } from "./until.ts";
 import { type Gap, longestGap } from "./write-gap.ts";
+import { parseOperation } from "../../simulation/linearizability/history-line.ts";
 
 const FETCH_EVERY_MS = 500;
 /** How many times to ask the pod for its time. The fastest answer gives the most accurate offset between the clocks. */

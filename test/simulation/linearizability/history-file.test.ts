@@ -3,13 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { HistoryFile, readHistory } from "./history-file.ts";
-import {
-  formatOperation,
-  HistoryFormatError,
-  parseOperation,
-} from "../../../src/simulation/linearizability/operation.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { simulateHistory } from "./simulated-history.ts";
+import { HistoryFormatError, formatOperation, parseOperation } from "./history-line.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "synod-history-"));
 afterAll(() => rmSync(folder, { recursive: true }));

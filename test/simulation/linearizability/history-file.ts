@@ -2,12 +2,8 @@ import { createReadStream, createWriteStream, mkdirSync, rmSync, type WriteStrea
 import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { finished } from "node:stream/promises";
-import {
-  formatOperation,
-  HistoryFormatError,
-  type Operation,
-  parseOperation,
-} from "../../../src/simulation/linearizability/operation.ts";
+import type { Operation } from "../../../src/simulation/linearizability/operation.ts";
+import { HistoryFormatError, formatOperation, parseOperation } from "./history-line.ts";
 
 /** Default folder for histories. Not under version control. */
 export const HISTORY_FOLDER = ".history";

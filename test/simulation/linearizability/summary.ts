@@ -1,5 +1,6 @@
 import { checkHistory, type Verdict } from "../../../src/simulation/linearizability/checker.ts";
-import { formatOperation, type Operation } from "../../../src/simulation/linearizability/operation.ts";
+import type { Operation } from "../../../src/simulation/linearizability/operation.ts";
+import { formatOperation } from "./history-line.ts";
 
 /** Totals of a run, regardless of whether it was correct. */
 export interface Summary {
