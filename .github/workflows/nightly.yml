@@ -32,6 +32,8 @@ jobs:
             command: SYNOD_E2E_CLUSTER=kind SYNOD_STRESS=pods npm run test:e2e
           - name: simulator
             command: npm run sim -- --minutes 60
+          - name: time limits
+            command: npm run bench -- --time-limits
           - name: stress
             command: npm run stress -- --minutes 30
     runs-on: ubuntu-24.04

@@ -13,10 +13,10 @@ import { FOLDER } from "./fixtures.ts";
 import { bootstrapAlone } from "../support/bootstrap-alone.ts";
 
 const MEMBER = "one";
-const SEGMENT_BYTES = 5 * 1024;
+const SEGMENT_BYTES = 16 * 1024;
 /** Four of these values fill a segment, so that few bytes stay unused. A flip there would have no effect. */
-const VALUE_BYTES = 850;
-const MIN_FOLDER_BYTES = 64 * 1024;
+const VALUE_BYTES = 3_800;
+const MIN_FOLDER_BYTES = 256 * 1024;
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -33,7 +33,7 @@ async function folderOfRealMember(): Promise<Map<string, Uint8Array>> {
     logLevel: "silent",
     fileSystem: disk.fileSystem(),
     storage: { segmentBytes: SEGMENT_BYTES },
-    snapshotBytes: 45 * 1024,
+    snapshotBytes: 190 * 1024,
   });
   const { service } = node;
   await bootstrapAlone(node);

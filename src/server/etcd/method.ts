@@ -15,7 +15,7 @@ export const MAX_MESSAGE_BYTES = MAX_REQUEST_BYTES + 512 * 1024;
 /** The gRPC name, the path in the JSON gateway below `/v3/` (if any), and the types of request and response. */
 type Signature = readonly [name: string, gatewayPath: string | null, request: string, response: string];
 
-/** One method of etcd's API. `methods.ts` lists them all. */
+/** One method of etcd's API. `router.ts` lists them all. */
 export interface Method {
   readonly path: string;
   readonly gatewayPath: string | null;

@@ -1,0 +1,106 @@
+/** Slow tests that run together. All paths are glob patterns, separated by white space. */
+export interface Suite {
+  readonly name: string;
+  /** What the suite adds to a run on two cores. */
+  readonly minutes: number;
+  readonly tests: string;
+  /** A change of these files, or of the tests themselves, makes the suite run. */
+  readonly subject: string;
+}
+
+const long = (names: string): string => names.replaceAll(/\S+/g, "test/$&.long.test.ts");
+const e2e = (names: string): string => names.replaceAll(/\S+/g, "test/e2e/$&.e2e.test.ts");
+
+/** The suites that take turns. A test file that is not listed here always runs. */
+export const SUITES: readonly Suite[] = [
+  {
+    name: "planted bugs",
+    minutes: 4,
+    tests: long("simulation/plants/* simulation/simulator/{simulation,upgrade,streaming,command/*}"),
+    subject: "src/{base/codec,paxos,state,storage,member,simulation}/** test/simulation/plants/*",
+  },
+  {
+    name: "chart",
+    minutes: 4,
+    tests: `${long("chart/*")} ${e2e("chart kustomize ownership cluster-wide")}`,
+    subject: "{helm/synod,k8s,test/chart}/** src/controller/{cluster-job.ts,resource/*}",
+  },
+  {
+    name: "etcd's API",
+    minutes: 3,
+    tests: long("server/{etcd,grpc}/**/*"),
+    subject: "{src,test}/server/{etcd,grpc}/** src/{cli/import,state/users}/*",
+  },
+  {
+    name: "controller",
+    minutes: 5,
+    tests: e2e("first-start rolling scale quiet controllers leader"),
+    subject: "src/controller/** src/cli/view/* test/e2e/{support,cluster}/*",
+  },
+  {
+    name: "disks",
+    minutes: 3,
+    tests: long("storage/* process/{bit-flips,missing-sync,full-disk,data-folder,fenced-member,copies}"),
+    subject: "src/{base/codec,storage,member/snapshots}/** src/state/{snapshot*,restorer.ts}",
+  },
+  {
+    name: "page",
+    minutes: 1.5,
+    tests: long("page/*"),
+    subject: "{src,test}/page/* src/simulation/scenario/* src/cli/dev/live-* docs/{lessons,missions,talk}/*",
+  },
+  {
+    name: "security",
+    minutes: 2.5,
+    tests: `${long("security/**/* process/{keys,encrypted-links}")} ${e2e("secure")}`,
+    subject: "src/{security,server/gate,controller/credentials}/**",
+  },
+  {
+    name: "TLA+ model",
+    minutes: 6,
+    tests: long("docs/tla/*"),
+    subject: "docs/tla/*.{tla,cfg,ts}",
+  },
+  {
+    name: "membership and upgrades",
+    minutes: 3,
+    tests: `${long("process/{membership,upgrade,new-addresses,machines,catch-up}")} ${e2e("upgrade")}`,
+    subject: "src/{paxos,*/membership,server/transport,client/admin,client/bootstrap}/* src/base/codec/formats.ts",
+  },
+  {
+    name: "release",
+    minutes: 3,
+    tests: `${long("package/*")} ${e2e("release")}`,
+    subject: "scripts/release/* package.json build.mjs tsconfig*.json Dockerfile .dockerignore src/index.ts",
+  },
+  {
+    name: "stress",
+    minutes: 3,
+    tests: long("stress/* process/{floods,turns,client-memory,greedy-clients,memory}"),
+    subject: "test/stress/* src/{base/ledger,base/scheduler,server/http,state/transactions,member/writes}/*",
+  },
+  {
+    name: "examples and local cluster",
+    minutes: 3,
+    tests: `${long("examples/* cli/dev/* process/locks")} ${e2e("examples")}`,
+    subject: "examples/** src/{cli/dev,cli/run,client,client/coordination}/*",
+  },
+  {
+    name: "backups",
+    minutes: 2,
+    tests: `${long("storage/backup/* process/{backup,bootstrap-from-backup,recover}")} ${e2e("backup")}`,
+    subject: "src/**/*{backup,restore}* src/{*/backup,server/recovery}/* docs/backups.md",
+  },
+  {
+    name: "monitoring",
+    minutes: 1,
+    tests: `${long("monitoring/*")} ${e2e("monitoring")}`,
+    subject: "helm/**/{dashboards,rules,metrics}/* src/server/{metrics,health}/* src/controller/*{metrics,gauges}.ts",
+  },
+  {
+    name: "stress in pods",
+    minutes: 3,
+    tests: e2e("stress"),
+    subject: "src/member/memory/* src/server/process/size-heap.ts",
+  },
+];
