@@ -13,7 +13,8 @@ export function matches(file: string, patterns: string): boolean {
  * `turn` decides which of them comes first.
  */
 export function chooseSuites(changed: readonly string[], turn: number): Suite[] {
-  const chosen = SUITES.filter(({ tests, subject }) => changed.some((file) => matches(file, `${tests} ${subject}`)));
+  const code = changed.filter((file) => !matches(file, "{src,test}/**/README.md"));
+  const chosen = SUITES.filter(({ tests, subject }) => code.some((file) => matches(file, `${tests} ${subject}`)));
   const first = turn % SUITES.length;
   for (const suite of [...SUITES.slice(first), ...SUITES.slice(0, first)])
     if (!chosen.includes(suite) && minutesOf(chosen) + suite.minutes <= BUDGET_MINUTES) chosen.push(suite);

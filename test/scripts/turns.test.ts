@@ -28,7 +28,7 @@ it("every suite gets its turn, within the budget", () => {
 it.each(["subject", "tests"] as const)("a change of its %s runs a suite, whatever the budget", (kind) => {
   const changed = SUITES.flatMap((suite) =>
     filesOf(suite[kind])
-      .filter((path) => path.includes("."))
+      .filter((path) => /(?<!README)\.\w+$/.test(path))
       .slice(0, 1),
   );
   expect(chooseSuites(changed, 0)).toEqual(SUITES);

@@ -57,7 +57,7 @@ function leader(
       counts: { keys: 4, sessions: 3, idempotencyKeys: 2 },
       bytes: { current: 100, history: 20, store: 150, heap: 5 },
     },
-    memoryUse: { usedBytes: 160, quotaBytes: 1_000 },
+    memory: { own: { usedBytes: 160, quotaBytes: 1_000 } },
     timings: { syncMs: 2, electionTimeoutMs: 400, diskStallMs: 1_500 },
     timeouts: { latencyOf: () => null },
     queues: () => ({ writes: 1 }),
