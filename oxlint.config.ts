@@ -68,7 +68,7 @@ const IMPURE = `process setTimeout setInterval setImmediate queueMicrotask perfo
   globalThis global`.split(/\s+/);
 const ANY_PACKAGE = "^[^.]";
 
-/** What a folder must do without. `imports` is a regular expression, which cannot look ahead. */
+/** Imports and globals that a folder must not use. `imports` is a regular expression, which cannot look ahead. */
 interface Ban {
   readonly message: string;
   readonly imports?: string;

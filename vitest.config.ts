@@ -42,10 +42,11 @@ const HANGS_MS = 4 * 60_000;
 
 const timeouts = { testTimeout: HANGS_MS, hookTimeout: HANGS_MS, expect: { poll: { timeout: HANGS_MS / 2 } } };
 
-/** Starts the search for fresh seeds first. It keeps one core busy, while the other tests use the rest. */
-class FreshSeedsFirst extends BaseSequencer {
+/** Starts the longest files first, so that none of them runs alone at the end. */
+class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const rank = ({ moduleId }: TestSpecification): number => (moduleId.includes("fresh-seeds") ? 0 : 1);
+    const rank = ({ moduleId }: TestSpecification): number =>
+      /fresh-seeds|(plants|faults|bit-flips|page|installed)\.long/.test(moduleId) ? 0 : 1;
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b));
   }
 }
@@ -53,7 +54,7 @@ class FreshSeedsFirst extends BaseSequencer {
 // Tests on real processes share the machine with what they start, so they run after the others, two files at a time.
 export default defineConfig({
   test: {
-    sequence: { sequencer: FreshSeedsFirst },
+    sequence: { sequencer: LongestFirst },
     reporters: reports === undefined ? ["default"] : ["default", "json"],
     ...(reports === undefined ? {} : { outputFile: { json: join(reports, `${reportName}.json`) } }),
     projects: [

@@ -20,7 +20,7 @@ jobs:
       - run: sudo git config --system safe.directory '*'
       - run: >
           sudo env "PATH=$(npm run -s tools -- --path)" "KUBECONFIG=$HOME/.kube/config" "SYNOD_WEBHOOK_HOST=$(hostname
-          -I | cut -d ' ' -f 1)" npm run test:long
+          -I | cut -d ' ' -f 1)" SYNOD_USE_KUBECTL_CONTEXT=1 npm run test:long
 
   suite:
     name: ${{ matrix.name }}
@@ -29,7 +29,7 @@ jobs:
       matrix:
         include:
           - name: kind
-            command: SYNOD_E2E_CLUSTER=kind SYNOD_STRESS=pods npm run test:e2e
+            command: SYNOD_E2E_CLUSTER=kind npm run test:e2e
           - name: simulator
             command: npm run sim -- --minutes 60
           - name: time limits

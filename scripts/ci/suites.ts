@@ -1,7 +1,7 @@
 /** Slow tests that run together. All paths are glob patterns, separated by white space. */
 export interface Suite {
   readonly name: string;
-  /** What the suite adds to a run on two cores. */
+  /** The time that the suite adds to a run on two cores. */
   readonly minutes: number;
   readonly tests: string;
   /** A change of these files, or of the tests themselves, makes the suite run. */

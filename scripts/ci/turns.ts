@@ -1,7 +1,7 @@
 import { matchesGlob } from "node:path";
 import { type Suite, SUITES } from "./suites.ts";
 
-/** What remains of 35 minutes after a new cluster, `npm test` and the slow tests that always run. */
+/** The rest of 35 minutes after a new cluster, `npm test` and the slow tests that always run. */
 export const BUDGET_MINUTES = 13;
 
 export function matches(file: string, patterns: string): boolean {

@@ -20,7 +20,7 @@ const MAX_TICK_STEPS = 3;
 /** With fast disks, an ordinary election is over within this many election timeouts. */
 const ELECTION_TIMEOUTS = 2;
 
-/** What the components of one member share. Each field that changes has one writer. */
+/** The components of one member share this. Each field that changes has one writer. */
 export class Context {
   readonly self: MemberId;
   /** Without the initial state, which must leave memory once a snapshot has replaced it. */

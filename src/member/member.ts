@@ -368,7 +368,7 @@ export class Member {
     await this.#components.snapshots.stop();
   }
 
-  // What the process and the simulator may read. `Context` and the components explain each value.
+  // Values for the process and the simulator. `Context` and the components explain each value.
 
   get refusal(): SynodError | null {
     return this.#context.refusal;

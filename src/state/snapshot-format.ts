@@ -6,7 +6,7 @@ import type { FrozenTable, StateTable } from "./state-table.ts";
 
 /**
  * A snapshot is a stream of records. Each is a u32 length and that many bytes, of which the first is the record's kind.
- * The stream has one header, the records of each table in the order of `state-tables.ts`, and one end record. Chunk
+ * The stream has one header, the records of each table in the order of `all-tables.ts`, and one end record. Chunk
  * boundaries can fall anywhere.
  *
  *     header   kind u8, magic u32, version u32, slot u53, revision u53, log time u53, checksum u32, the ballot

@@ -2,7 +2,7 @@ import type { ByteReader } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 
 /**
- * One part of the replicated state, such as the keys or the sessions. `state-tables.ts` lists all of them. Whatever
+ * One part of the replicated state, such as the keys or the sessions. `all-tables.ts` lists all of them. Whatever
  * happens to a table must follow from the log alone, so that it is the same on every member.
  */
 export interface StateTable {

@@ -6,5 +6,7 @@ export function kubectl(args: readonly string[], input?: object | string): Answe
   return run("kubectl", ["--request-timeout=30s", ...args], text);
 }
 
-/** Whether the cluster of the current context answers. If not, the tests that need one are skipped. */
-export const HAS_CLUSTER = run("kubectl", ["--request-timeout=5s", "get", "--raw", "/readyz"]).ok;
+/** Whether tests may use the cluster of the current context. They replace its CRD, so the user must ask for it. */
+export const HAS_CLUSTER =
+  process.env["SYNOD_USE_KUBECTL_CONTEXT"] === "1" &&
+  run("kubectl", ["--request-timeout=5s", "get", "--raw", "/readyz"]).ok;

@@ -195,7 +195,11 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
     [{ repository: "localhost/synod", tag: "e2e" }, "load-image-synod-e2e-into-the-nodes", 60],
     [{ repository: "ghcr.io/team/synod" }, "pull-image-ghcr-io-team-synod-0-1-0", 240],
     [{ repository: "ghcr.io/synod", digest: `sha256:${"a".repeat(64)}` }, "pull-image-ghcr-io-synod-aaaaaaaaaaaa", 240],
-    [{ repository: `a.example/${"x".repeat(80)}`, timeoutSeconds: 900 }, `pull-image-${"x".repeat(29)}-0-1-0`, 900],
+    [
+      { repository: `a.example/${"x".repeat(80)}`, tag: "fixed", timeoutSeconds: 900 },
+      `pull-image-${"x".repeat(29)}-fixed`,
+      900,
+    ],
   ])("tries the image first, in a job whose name says what to do if it fails: %j", (image, name, seconds) => {
     const [job] = byKind(render({ values: { image } }), "Job").filter(
       ({ metadata }) => metadata.annotations?.["helm.sh/hook"] === "pre-install,pre-upgrade",

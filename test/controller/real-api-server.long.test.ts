@@ -25,7 +25,7 @@ import { systemClock } from "../../src/base/system/system-clock.ts";
 
 const NAMESPACE = `synod-loop-${randomBytes(4).toString("hex")}`;
 
-describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("the controller with a real API server (needs a cluster and helm)", () => {
+describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SYNOD_USE_KUBECTL_CONTEXT=1)", () => {
   let client: KubeClient;
   let sent: SentRequest[];
 

@@ -65,7 +65,7 @@ function printAlerts(): void {
 }
 
 const all = sources("src")
-  .filter((path) => !/^src\/(testing|scenario|errors)\//.test(path))
+  .filter((path) => !/^src\/(simulation|base\/errors)\//.test(path))
   .flatMap((path) =>
     textsIn(readFileSync(join(ROOT, path), "utf8")).map((text): Found => ({ ...text, place: `${path}:${text.line}` })),
   )
@@ -84,13 +84,14 @@ print(thrown);
 heading("Help of the command line");
 for (const command of commandsOf(buildProgram())) process.stdout.write(`${command.helpInformation()}\n`);
 heading("Output of the command line and of synod dev");
-print(within("cli/", "dev-cluster/", "bootstrap/"));
+print(within("cli/", "client/bootstrap/"));
 heading("Conditions and events of the controller");
 print(within("controller/"));
 heading("Metrics");
-print(within("metrics/"));
+print(within("server/metrics/"));
 heading("Other texts of members");
-print(within("node/", "api/", "storage/", "transport/", "auth/", "client/", "access/", "backup/", "etcd", "grpc/"));
+const others = within("member/", "server/", "api/", "storage/", "security/", "client/", "base/");
+print(others.filter(({ place }) => !/^src\/(server\/metrics|client\/bootstrap)\//.test(place)));
 heading("Log messages");
 print(logged);
 heading("Alerts");

@@ -59,7 +59,7 @@ export const CLIENTS: readonly Plant[] = [
     name: "restored-sessions-lose-their-order",
     rule: "20",
     mistake: "Sessions from a snapshot expire in the order of their ids instead of their last use.",
-    test: "state/exactly-once.test.ts",
+    test: "state/retries/exactly-once.test.ts",
     patches: [
       {
         file: "state/retries/session-table.ts",

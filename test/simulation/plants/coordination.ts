@@ -92,7 +92,7 @@ export const COORDINATION: readonly Plant[] = [
     rule: "25",
     mistake: "An entry that a deposed leader left behind sets log time after entries of its successor.",
     patches: [{ file: "state/state-machine.ts", replace: "if (order < 0) return TIME_ADVANCED;", by: "" }],
-    test: "state/leases.test.ts",
+    test: "state/leases/leases.test.ts",
   },
   {
     name: "lost-lease-refuses-other-renewals",

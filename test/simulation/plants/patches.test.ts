@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { patched } from "./patched.ts";
@@ -59,4 +59,8 @@ describe("docs/plants.md", () => {
     const page = readFileSync(join(ROOT, "docs/plants.md"), "utf8");
     expect(oneLine(page)).toContain(oneLine(traceList(readFindings())));
   });
+});
+
+it("the test that is to find a bug exists", () => {
+  expect(PLANTS.filter(({ test }) => test !== undefined && !existsSync(join(ROOT, "test", test)))).toEqual([]);
 });

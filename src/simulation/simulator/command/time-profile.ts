@@ -56,7 +56,7 @@ export class TimeProfile {
 
 /** Returns null for the profiler's own overhead. */
 function partOf({ functionName, url }: { readonly functionName: string; readonly url: string }): string | null {
-  const file = /\/src\/((?:testing\/)?[a-z-]+)\//.exec(url)?.[1];
+  const file = /\/src\/((?:(?:simulation|base|server)\/)?[a-z-]+)\//.exec(url)?.[1];
   if (file !== undefined) return `src/${file}`;
   if (functionName === "(garbage collector)") return "garbage collector";
   if (url === "node:inspector") return null;
