@@ -445,5 +445,5 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
 
 if (!HAS_CLUSTER || !HAS_HELM)
   process.stderr.write(
-    "Skipping the tests of the controller with a real API server: they need a Kubernetes cluster and helm.\n",
+    "Skipping the tests of the controller with a real API server: they need helm and SYNOD_USE_KUBECTL_CONTEXT=1.\n",
   );
