@@ -15,7 +15,7 @@ const e2e = (names: string): string => names.replaceAll(/\S+/g, "test/e2e/$&.e2e
 export const SUITES: readonly Suite[] = [
   {
     name: "planted bugs",
-    minutes: 4,
+    minutes: 5,
     tests: long("simulation/plants/* simulation/simulator/{simulation,upgrade,streaming,command/*}"),
     subject: "src/{base/codec,paxos,state,storage,member,simulation}/** test/simulation/plants/*",
   },
@@ -75,7 +75,7 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "stress",
-    minutes: 3,
+    minutes: 3.5,
     tests: long("stress/* process/{floods,turns,client-memory,greedy-clients,memory}"),
     subject: "test/stress/* src/{base/ledger,base/scheduler,server/http,state/transactions,member/writes}/*",
   },
