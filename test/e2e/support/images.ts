@@ -5,12 +5,14 @@ import { compiledPreload } from "../../support/next-release/compiled.ts";
 import { testCluster } from "../cluster/chosen.ts";
 import { REPOSITORY } from "./repository.ts";
 
+/** Names the namespaces and the images, so that people who share a cluster recognise theirs. */
+export const PREFIX = process.env["SYNOD_E2E_PREFIX"] ?? "e2e";
 /** The image under test. */
-export const IMAGE = "synod:e2e";
+export const IMAGE = `synod:${PREFIX}`;
 /** The same image under its full name. To Kubernetes it is another one, so a roll-out needs no second build. */
 export const SECOND_IMAGE = `docker.io/library/${IMAGE}`;
 /** The next release; see test/support/next-release. */
-export const NEXT_IMAGE = "localhost/synod:e2e-next";
+export const NEXT_IMAGE = `localhost/${IMAGE}-next`;
 export const MISSING_IMAGE = "localhost/synod-e2e-there-is-no-such-image:1";
 
 /** Uses the full name, because builders complete a short one in different ways. */

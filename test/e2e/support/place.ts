@@ -3,14 +3,13 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { HISTORY_FOLDER } from "../../simulation/linearizability/history-file.ts";
 import { Api } from "./api.ts";
+import { PREFIX } from "./images.ts";
 import { apply, kubectl } from "./kubectl.ts";
 import { run } from "./run-command.ts";
 import { View } from "./view.ts";
 
 /** If set, the namespaces of failed tests are kept for inspection. */
 const KEEP = process.env["SYNOD_E2E_KEEP"] !== undefined;
-/** Prefix of the namespaces, so that people who share a cluster recognise theirs. */
-const PREFIX = process.env["SYNOD_E2E_PREFIX"] ?? "e2e";
 
 /** The namespace of one test file. It allows only pods that meet the restricted Pod Security Standard. */
 export class Place {

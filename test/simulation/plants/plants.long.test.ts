@@ -4,14 +4,10 @@ import { MAX_SEEDS } from "./plant.ts";
 import { HARMLESS, PLANTS } from "./plants.ts";
 import { failingScenarios, failingTests, findSeed, readFindings } from "./search.ts";
 
-/** `2/8` runs every eighth planted bug, starting with the second. Each takes seconds to minutes in its own process. */
-const [PART = 1, PARTS = 1] = (process.env["SYNOD_PLANTED_BUGS"] ?? "1/1").split("/").map(Number);
-const bugs = PLANTS.filter((_, index) => index % PARTS === PART - 1);
-
 const findings = readFindings();
-const bySeed = bugs.filter(({ name }) => typeof findings[name]?.seed === "number");
-const byScenario = bugs.filter(({ name }) => findings[name]?.checker === "scenario");
-const byTest = bugs.filter(({ name }) => findings[name]?.checker === "test");
+const bySeed = PLANTS.filter(({ name }) => typeof findings[name]?.seed === "number");
+const byScenario = PLANTS.filter(({ name }) => findings[name]?.checker === "scenario");
+const byTest = PLANTS.filter(({ name }) => findings[name]?.checker === "test");
 /**
  * A recorded seed stops finding its bug when the simulator draws differently. Then the test searches again, which takes
  * this long.
