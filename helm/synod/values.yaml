@@ -48,6 +48,9 @@ crds:
 rbac:
   # Create the Roles and RoleBindings that the controller and the jobs need.
   create: true
+  # Let the controller read nodes, and publish the cluster's CA in the namespaces of cluster.security.access. Set it to
+  # false if you may not create a ClusterRole. controller.clusterWide always has these rights.
+  clusterRole: true
 
 serviceAccount:
   # Create a ServiceAccount for the controller. If false, set `name` to an existing one.
@@ -125,7 +128,7 @@ cluster:
 
   # The values below are fields of the PaxosCluster's spec.
 
-  # Number of members, 1 to 9. Null: 3 at first, and upgrades keep what `kubectl scale` has set.
+  # Number of members, 1 to 9, or 0 to stop. Null: 3 at first, and upgrades keep what `kubectl scale` has set.
   replicas: null
   # Image of the members. Defaults to `image` above.
   image: ""
@@ -144,6 +147,10 @@ cluster:
     limits: { memory: 512Mi }
   # Pause reconciliation: while true, the controller does not change this cluster.
   pause: null
+  # Replace a member whose Node was deleted, once the leader has missed it for this long. Null: never.
+  replaceAfterSeconds: null
+  # Serve clients outside Kubernetes: {type: LoadBalancer, loadBalancerSourceRanges: [10.0.0.0/8], annotations: {}}
+  service: {}
   # DNS domain of the Kubernetes cluster. Null: the controller detects it.
   clusterDomain: null
   # Heartbeat interval and election timeout in milliseconds: {heartbeatMs: 80, electionTimeoutMs: 400}

@@ -119,3 +119,10 @@ rules:
       - leases
     verbs:
       - list
+  - apiGroups:
+      - ''
+    resources:
+      - nodes
+    verbs:
+      - get
+      - list

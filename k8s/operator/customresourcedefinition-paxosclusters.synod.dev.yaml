@@ -73,14 +73,17 @@ spec:
             spec:
               description: The desired state of the cluster. The controller brings the cluster to this state, one safe step at a time.
               type: object
+              x-kubernetes-validations:
+                - rule: '!has(self.service) || !has(self.service.type) || self.service.type == ''ClusterIP'' || !has(self.security) || !has(self.security.clients) || self.security.clients == ''Require'''
+                  message: service.type must be ClusterIP while security.clients is Accept, because anybody outside could read and write all keys
               required:
                 - image
               properties:
                 replicas:
-                  description: 'The number of members. The cluster serves requests while more than half of them are up: 3 members tolerate the loss of one, and 5 the loss of two. An even number tolerates no more failures than the odd number below it.'
+                  description: 'The number of members. The cluster serves requests while more than half of them are up: 3 members tolerate the loss of one, and 5 the loss of two. An even number tolerates no more failures than the odd number below it. 0 stops the cluster, and keeps its data and its membership.'
                   type: integer
                   format: int32
-                  minimum: 1
+                  minimum: 0
                   maximum: 9
                   default: 3
                 image:
@@ -131,7 +134,7 @@ spec:
                         - rule: isQuantity(self) && quantity(self).compareTo(quantity(oldSelf)) >= 0
                           message: storage.size can only be increased, because volumes cannot shrink
                     storageClassName:
-                      description: The storage class of the volumes. By default, the cluster's default class. Cannot be changed later.
+                      description: The storage class of the volumes. By default, the cluster's default class. An empty text selects volumes without a class. Cannot be changed later.
                       type: string
                       maxLength: 253
                     whenScaled:
@@ -191,8 +194,14 @@ spec:
                   description: Whether to pause the controller for this cluster. While true, the controller does not scale, update, replace or repair anything. It still reports the status and the leader, and the members keep serving requests.
                   type: boolean
                   default: false
+                replaceAfterSeconds:
+                  description: Lets the controller replace a member whose Node was deleted, and whose pod cannot start elsewhere. The leader must not have heard from the member for this long, and the others must have a working majority. The controller deletes the member's volume claim, for one member at a time. By default, it never does.
+                  type: integer
+                  format: int32
+                  minimum: 10
+                  maximum: 2592000
                 affinity:
-                  description: Scheduling rules for the members, as in a pod.
+                  description: Scheduling rules for the members, as in a pod. By default, the members prefer different zones, and then different nodes. A podAntiAffinity replaces that default.
                   type: object
                   properties:
                     nodeAffinity:
@@ -758,13 +767,13 @@ spec:
                         type: integer
                         format: int64
                 nodeSelector:
-                  description: Labels that a node must have to run a member.
+                  description: Labels that a node must have to run a member, besides kubernetes.io/os=linux.
                   type: object
                   maxProperties: 64
                   additionalProperties:
                     type: string
                 topologySpreadConstraints:
-                  description: How to spread the members, as in a pod. By default, as evenly as possible over the nodes (kubernetes.io/hostname, ScheduleAnyway).
+                  description: How to spread the members, as in a pod. It replaces the default of affinity.
                   x-kubernetes-list-type: atomic
                   type: array
                   maxItems: 16
@@ -1299,6 +1308,36 @@ spec:
                   description: Any text, such as the current time. When it changes, the members are restarted one at a time, the leader last.
                   type: string
                   maxLength: 256
+                service:
+                  description: The Service NAME, through which clients reach any ready member.
+                  type: object
+                  properties:
+                    type:
+                      description: LoadBalancer and NodePort serve clients outside Kubernetes. The NetworkPolicy then admits every address, unless networkPolicy.clients is set. The members' certificate gets the load balancer's address. The default is ClusterIP.
+                      type: string
+                      enum:
+                        - ClusterIP
+                        - NodePort
+                        - LoadBalancer
+                    annotations:
+                      description: Annotations for the Service, such as the settings of a load balancer.
+                      type: object
+                      maxProperties: 64
+                      additionalProperties:
+                        type: string
+                    loadBalancerClass:
+                      description: The implementation of the load balancer, as in a Service.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    loadBalancerSourceRanges:
+                      description: The networks that the load balancer admits, such as 10.0.0.0/8. By default, all.
+                      x-kubernetes-list-type: atomic
+                      type: array
+                      maxItems: 64
+                      items:
+                        type: string
+                        maxLength: 64
                 networkPolicy:
                   description: Limits who may connect to the members, besides the members themselves, the controller and the chart's test. Needs a network plugin that enforces NetworkPolicies.
                   type: object
@@ -1866,8 +1905,14 @@ spec:
                       caughtUp:
                         description: Whether the member is up to date with the leader, except for the latest changes.
                         type: boolean
+                      node:
+                        description: The node on which the member runs, or last ran.
+                        type: string
+                      downSince:
+                        description: Since when the leader has missed the member. Absent while the member works.
+                        type: string
                 conditions:
-                  description: Ready, Quorate, Progressing, Degraded and Secure, and BackedUp if there is a schedule for backups.
+                  description: Ready, Quorate, Progressing, Degraded, Secure and Spread, and BackedUp if there is a schedule for backups.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -1882,7 +1927,7 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: Ready, Quorate, Progressing, Degraded, Secure or BackedUp.
+                        description: Ready, Quorate, Progressing, Degraded, Secure, Spread or BackedUp.
                         type: string
                       status:
                         description: Whether the condition holds.

@@ -33,6 +33,7 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
     Progressing: progressingOf(findings),
     Degraded: degradedOf(findings),
     Secure: secureOf(situation),
+    Spread: null,
     BackedUp: backedUp(situation, previousOf("BackedUp")),
   };
   return (Object.keys(verdicts) as ConditionType[]).flatMap((type) => {

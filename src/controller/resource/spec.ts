@@ -55,7 +55,8 @@ const storage = object(
       ),
     ),
     storageClassName: string(
-      "The storage class of the volumes. By default, the cluster's default class. Cannot be changed later.",
+      `The storage class of the volumes. By default, the cluster's default class. An empty text selects volumes without
+      a class. Cannot be changed later.`,
       { maxLength: 253 },
     ),
     whenScaled: oneOf(
@@ -143,6 +144,23 @@ const networkPolicy = object(
   },
   { default: { enabled: true } },
 );
+
+const service = object("The Service NAME, through which clients reach any ready member.", {
+  type: oneOf(
+    `LoadBalancer and NodePort serve clients outside Kubernetes. The NetworkPolicy then admits every address, unless
+    networkPolicy.clients is set. The members' certificate gets the load balancer's address. The default is ClusterIP.`,
+    ["ClusterIP", "NodePort", "LoadBalancer"],
+  ),
+  annotations: map("Annotations for the Service, such as the settings of a load balancer.", string(), {
+    maxProperties: 64,
+  }),
+  loadBalancerClass: string("The implementation of the load balancer, as in a Service.", OBJECT_NAME),
+  loadBalancerSourceRanges: list(
+    "The networks that the load balancer admits, such as 10.0.0.0/8. By default, all.",
+    string("", { maxLength: 64 }),
+    { maxItems: 64 },
+  ),
+});
 
 const etcd = object(
   `Serves etcd's v3 API on port 2379, to clients with a certificate. The members restart one at a time when you add or
@@ -312,8 +330,9 @@ export const spec = object(
     replicas: required(
       int32(
         `The number of members. The cluster serves requests while more than half of them are up: 3 members tolerate the
-        loss of one, and 5 the loss of two. An even number tolerates no more failures than the odd number below it.`,
-        { minimum: 1, maximum: MAX_MEMBERS, default: 3 },
+        loss of one, and 5 the loss of two. An even number tolerates no more failures than the odd number below it.
+        0 stops the cluster, and keeps its data and its membership.`,
+        { minimum: 0, maximum: MAX_MEMBERS, default: 3 },
       ),
     ),
     image: required(
@@ -340,16 +359,27 @@ export const spec = object(
       repair anything. It still reports the status and the leader, and the members keep serving requests.`,
       { default: false },
     ),
-    affinity: kubernetes<k8s.V1Affinity>("Affinity", "Scheduling rules for the members, as in a pod."),
+    replaceAfterSeconds: int32(
+      `Lets the controller replace a member whose Node was deleted, and whose pod cannot start elsewhere. The leader must
+      not have heard from the member for this long, and the others must have a working majority. The controller deletes
+      the member's volume claim, for one member at a time. By default, it never does.`,
+      { minimum: 10, maximum: 2_592_000 },
+    ),
+    affinity: kubernetes<k8s.V1Affinity>(
+      "Affinity",
+      `Scheduling rules for the members, as in a pod. By default, the members prefer different zones, and then different
+      nodes. A podAntiAffinity replaces that default.`,
+    ),
     tolerations: list(
       "Node taints that the members tolerate, as in a pod.",
       kubernetes<k8s.V1Toleration>("Toleration"),
       { maxItems: 64 },
     ),
-    nodeSelector: map("Labels that a node must have to run a member.", string(), { maxProperties: 64 }),
+    nodeSelector: map("Labels that a node must have to run a member, besides kubernetes.io/os=linux.", string(), {
+      maxProperties: 64,
+    }),
     topologySpreadConstraints: list(
-      `How to spread the members, as in a pod. By default, as evenly as possible over the nodes
-      (kubernetes.io/hostname, ScheduleAnyway).`,
+      "How to spread the members, as in a pod. It replaces the default of affinity.",
       kubernetes<k8s.V1TopologySpreadConstraint>("TopologySpreadConstraint"),
       { maxItems: 16 },
     ),
@@ -446,10 +476,21 @@ export const spec = object(
       "Any text, such as the current time. When it changes, the members are restarted one at a time, the leader last.",
       { maxLength: 256 },
     ),
+    service,
     networkPolicy,
     etcd,
     security,
     backup,
     restoreFrom,
+  },
+  {
+    rules: [
+      {
+        rule: `!has(self.service) || !has(self.service.type) || self.service.type == 'ClusterIP' ||
+        !has(self.security) || !has(self.security.clients) || self.security.clients == 'Require'`,
+        message: `service.type must be ClusterIP while security.clients is Accept, because anybody outside could read
+        and write all keys`,
+      },
+    ],
   },
 );

@@ -2,7 +2,7 @@
 import { boolean, int32, int64, list, object, oneOf, required, type Schema, string } from "./schema.ts";
 import { accessRule } from "./spec.ts";
 
-type ConditionType = "Ready" | "Quorate" | "Progressing" | "Degraded" | "Secure" | "BackedUp";
+type ConditionType = "Ready" | "Quorate" | "Progressing" | "Degraded" | "Secure" | "Spread" | "BackedUp";
 
 export const member = object("", {
   name: required(string("The member's pod.")),
@@ -14,10 +14,12 @@ export const member = object("", {
     oneOf("A voter counts towards the quorum. A learner is still copying the data.", ["voter", "learner"]),
   ),
   caughtUp: required(boolean("Whether the member is up to date with the leader, except for the latest changes.")),
+  node: string("The node on which the member runs, or last ran."),
+  downSince: string("Since when the leader has missed the member. Absent while the member works."),
 });
 
 export const condition = object("", {
-  type: required(string("Ready, Quorate, Progressing, Degraded, Secure or BackedUp.") as Schema<ConditionType>),
+  type: required(string("Ready, Quorate, Progressing, Degraded, Secure, Spread or BackedUp.") as Schema<ConditionType>),
   status: required(oneOf("Whether the condition holds.", ["True", "False", "Unknown"])),
   reason: required(string("The reason for the status, in CamelCase.")),
   message: required(string("What is happening or wrong, and the next step.")),
@@ -59,7 +61,7 @@ export const status = object(
     // While the controller replaces a member, two members have the same name.
     members: list("The members in the current Paxos configuration.", member, { key: "id" }),
     conditions: list(
-      "Ready, Quorate, Progressing, Degraded and Secure, and BackedUp if there is a schedule for backups.",
+      "Ready, Quorate, Progressing, Degraded, Secure and Spread, and BackedUp if there is a schedule for backups.",
       condition,
       { key: "type" },
     ),

@@ -76,7 +76,7 @@ spec:
   podAnnotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-  {{- range $key := list "resources" "timings" "memory" "networkPolicy" "security" "etcd" "backup" "restoreFrom" "podLabels" "podSecurityContext" "securityContext" "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" }}
+  {{- range $key := list "resources" "timings" "memory" "service" "networkPolicy" "security" "etcd" "backup" "restoreFrom" "podLabels" "podSecurityContext" "securityContext" "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" }}
   {{- with get $values $key }}
   {{ $key }}:
     {{- toYaml . | nindent 4 }}
@@ -91,7 +91,7 @@ spec:
   {{- range $key := list "extraEnv" "extraEnvFrom" "extraVolumes" "extraVolumeMounts" }}
   {{- include "synod.list" (dict "root" $ "name" $key "extra" (get $values $key)) | nindent 2 }}
   {{- end }}
-  {{- range $key := list "pause" "clusterDomain" "logLevel" "holdStateVersion" "restartedAt" "priorityClassName" }}
+  {{- range $key := list "pause" "replaceAfterSeconds" "clusterDomain" "logLevel" "holdStateVersion" "restartedAt" "priorityClassName" }}
   {{- $value := get $values $key }}
   {{- if not (or (kindIs "invalid" $value) (eq (toString $value) "")) }}
   {{ $key }}: {{ toJson $value }}

@@ -16,6 +16,9 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [list]
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [get, list]
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
