@@ -60,7 +60,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     client/bootstrap page`,
   cli: `base/errors ${TIME} base/input base/ledger paxos storage storage/backup ${KEYS} security/access api api/calls
     server/http server/etcd/snapshot server/health server/process server/recovery client client/bootstrap controller
-    cli/import cli/dev`,
+    simulation/linearizability cli/import cli/dev`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */

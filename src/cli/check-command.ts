@@ -3,9 +3,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { Command } from "commander";
 import { SynodClient } from "../client/client.ts";
 import { MemberClient } from "../api/calls/member-client.ts";
-import type { Members } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { describeHealth } from "./describe-health.ts";
+import { findingsIn } from "./describe-health.ts";
 import { chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { parseSeconds, toMs } from "./values.ts";
@@ -41,14 +40,6 @@ async function checkMembers(client: MemberClient, untilMs: number): Promise<void
       throw new SynodError("SYNOD_ERR_UNHEALTHY", `The cluster serves requests, but is not healthy. ${found}`);
     await pause(POLL_MS);
   }
-}
-
-/** A sentence for each voter that is not ready, and each learner that does not work. */
-function findingsIn({ members }: Members): string {
-  return members
-    .filter(({ role, health }) => (role === "voter" ? health?.ready : health?.works) !== true)
-    .map(({ name, health }) => `${name}: ${describeHealth(health)}.`)
-    .join(" ");
 }
 
 async function checkKey(url: string, waitMs: number): Promise<void> {

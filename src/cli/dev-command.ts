@@ -1,4 +1,3 @@
-import { createInterface } from "node:readline/promises";
 import { Command } from "commander";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { requestTo } from "./dev/link-token.ts";
@@ -8,6 +7,7 @@ import { readClusterFile } from "./endpoint.ts";
 import { type Call, exchange, requireOk } from "../api/calls/http-call.ts";
 import { logLevelOption } from "./options.ts";
 import { requireDurableFolders } from "./platform.ts";
+import { agrees } from "./question.ts";
 import { formatTable } from "./table.ts";
 import { DEFAULT_DEV_FOLDER, parseNodeCount } from "./values.ts";
 
@@ -112,14 +112,6 @@ async function up(flags: UpFlags): Promise<void> {
   }
 }
 
-/** Asks a question on the terminal. Without a terminal, or after Ctrl-C, the answer is no. */
-async function agrees(question: string, signal: AbortSignal): Promise<boolean> {
-  if (!process.stdin.isTTY || !process.stdout.isTTY) return false;
-  using lines = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await lines.question(`${question} [y/N] `, { signal }).catch(() => "");
-  return /^y(es)?$/i.test(answer.trim());
-}
-
 async function list({ data }: { data: string }): Promise<void> {
   const answer = await callManager(data, "GET", "/nodes");
   printNodes((JSON.parse(answer) as { nodes: LocalNode[] }).nodes);
@@ -140,7 +132,8 @@ async function remove(name: string, { data, force }: { data: string; force?: tru
   printNodes((JSON.parse(await callManager(data, "DELETE", path, CHANGE_MS)) as { nodes: LocalNode[] }).nodes);
 }
 
-async function callManager(
+/** Sends a request to the process of `synod dev`, and resolves with the body of its answer. */
+export async function callManager(
   folder: string,
   method: Call["method"],
   path: string,

@@ -6,13 +6,15 @@ export interface KubernetesFlags {
   /** The name of a PaxosCluster. */
   readonly kubernetes: string;
   readonly namespace?: string;
+  readonly context?: string;
   readonly serviceAccount?: string;
 }
 
 /** Adds the options that go with --kubernetes. */
 export function withKubernetesOptions(command: Command): Command {
   return command
-    .option("--namespace <name>", "namespace of that cluster (default: the current namespace)", parseKubernetesName)
+    .option("--context <name>", "context of the kubeconfig (default: the current context)")
+    .option("-n, --namespace <name>", "namespace of that cluster (default: the current namespace)", parseKubernetesName)
     .option(
       "--service-account <name>",
       "use a token of this ServiceAccount in that namespace (default: default)",
@@ -30,10 +32,11 @@ export function acceptKubernetes(program: Command, finished: AbortSignal | undef
   withKubernetesOptions(program).hook("preAction", async (_program, command) => {
     const { kubernetes, ...flags } = program.opts<Partial<KubernetesFlags>>();
     if (kubernetes === undefined) {
-      if ((flags.namespace ?? flags.serviceAccount) !== undefined)
-        program.error("error: --namespace and --service-account need --kubernetes before the command");
+      if ((flags.namespace ?? flags.context ?? flags.serviceAccount) !== undefined)
+        program.error("error: --namespace, --context and --service-account need --kubernetes before the command");
       return;
     }
+    if (command.options.some(({ long }) => long === "--kubernetes")) return handDown({ kubernetes, ...flags }, command);
     if (!takesEndpoint(command)) command.error(`error: '${command.name()}' does not work with --kubernetes`);
     if (["cli", "early"].includes(command.getOptionValueSource("endpoint") ?? ""))
       command.error("error: give either --kubernetes or --endpoint, not both");
@@ -42,4 +45,13 @@ export function acceptKubernetes(program: Command, finished: AbortSignal | undef
     finished?.addEventListener("abort", () => nodes.close());
     command.setOptionValueWithSource("endpoint", endpointsOf(nodes), "kubernetes");
   });
+}
+
+/** For a command that connects to the pods itself. */
+function handDown(flags: KubernetesFlags, command: Command): void {
+  for (const [name, value] of Object.entries(flags)) {
+    if (command.getOptionValue(name) !== undefined)
+      command.error("error: give an option either before or after the command, not both");
+    command.setOptionValue(name, value);
+  }
 }

@@ -2,6 +2,7 @@ import { Command } from "commander";
 import { VERSION } from "../server/process/version.ts";
 import { backupCommand } from "./backup-command.ts";
 import { bootstrapCommand } from "./bootstrap-command.ts";
+import { chaosCommand } from "./chaos/chaos-command.ts";
 import { checkCommand } from "./check-command.ts";
 import { applyClusterCommand, deleteClusterCommand } from "./cluster-commands.ts";
 import { compactCommand } from "./compact-command.ts";
@@ -53,6 +54,7 @@ export function buildProgram(finished?: AbortSignal): Command {
       usageCommand(),
       statusCommand(),
       checkCommand(),
+      chaosCommand(),
     ],
     "Develop on this machine:": [devCommand(), completionCommand()],
     "Run a cluster:": [

@@ -1,9 +1,10 @@
 import { Command } from "commander";
 import type { PeerStatus, Status } from "../api/service.ts";
+import type { Members } from "../api/types.ts";
 import { ballotName } from "./dev/dev-view.ts";
 import { explainLostVoters } from "../server/health/lost-voters.ts";
 import { fetchStatus, MemberClient } from "../api/calls/member-client.ts";
-import { chooseEndpoint } from "./endpoint.ts";
+import { chooseEndpoint, clientEndpoints } from "./endpoint.ts";
 import { describeHealth } from "./describe-health.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";
@@ -23,17 +24,43 @@ export function statusCommand(): Command {
 
 async function showStatus(flags: EndpointFlags & { readonly json?: true }): Promise<void> {
   const endpoint = await chooseEndpoint(flags.endpoint);
-  const status = await new MemberClient(endpoint, { timeoutMs: FIRST_MS }).status();
+  const client = new MemberClient(endpoint, { timeoutMs: FIRST_MS });
+  const status = await client.status();
   if (flags.json === true) return void process.stdout.write(`${JSON.stringify(status, null, 2)}\n`);
-  const others = await Promise.all(
-    status.peers.map(async (peer) => ({ peer, found: await fetchStatus(`http://${peer.address}`, OTHERS_MS) })),
+  const others = await askPeers(
+    status.peers,
+    clientEndpoints(flags.endpoint).filter((url) => url !== endpoint),
   );
-  const rows = others.map(({ peer: { name, address, link, refused }, found }) =>
-    statusRow(name, found, address, `no answer, link ${refused === null ? link : `refused: ${refused}`}`),
-  );
-  rows.push(statusRow(status.name, status, new URL(endpoint).host, ""));
+  const reports = others.some(({ peer, found }) => found === null && peer.link === "up")
+    ? await client.members().catch(() => null)
+    : null;
+  const rows = others.map(({ peer, found }) => statusRow(peer.name, found, peer.address, reportedRole(peer, reports)));
+  const { voters, learners } = status.configuration;
+  const own = [...voters, ...learners].find(({ id }) => id === status.id);
+  rows.push(statusRow(status.name, status, own?.address ?? new URL(endpoint).host, ""));
   rows.sort(([a = ""], [b = ""]) => a.localeCompare(b, "en", { numeric: true }));
   process.stdout.write(formatTable(HEAD, rows) + updateNote(status, others) + lostNote(status) + securityNote(status));
+}
+
+/** The members' own addresses may not work from here, as with a port-forward. So the user's endpoints come first. */
+async function askPeers(
+  peers: readonly PeerStatus[],
+  endpoints: readonly string[],
+): Promise<readonly { readonly peer: PeerStatus; readonly found: Status | null }[]> {
+  const ask = (urls: readonly string[]) => Promise.all(urls.map((url) => fetchStatus(url, OTHERS_MS)));
+  const answers = await ask(endpoints);
+  const answerOf = ({ id }: PeerStatus): Status | null => answers.find((answer) => answer?.id === id) ?? null;
+  const missing = peers.filter((peer) => answerOf(peer) === null).map(({ address }) => `http://${address}`);
+  answers.push(...(await ask(missing.filter((url) => !endpoints.includes(url)))));
+  return peers.map((peer) => ({ peer, found: answerOf(peer) }));
+}
+
+/** The role of a member that does not answer us, as the leader reports it. */
+function reportedRole({ id, link, refused }: PeerStatus, reports: Members | null): string {
+  const { health = null, leader, role } = reports?.members.find((member) => member.id === id) ?? {};
+  if (health === null) return `no answer, link ${refused === null ? link : `refused: ${refused}`}`;
+  const name = leader === true ? "leader" : role === "voter" ? "follower" : role;
+  return `${name}, ${describeHealth(health)} (reported)`;
 }
 
 /**

@@ -18,7 +18,7 @@ const RENEW_AFTER_MS = (TOKEN_SECONDS * 1_000) / 2;
  * there is no such cluster yet.
  */
 export async function connectToPods(flags: KubernetesFlags): Promise<PodNodes> {
-  const { config, namespace: current } = await connectionFromEnvironment();
+  const { config, namespace: current } = await connectionFromEnvironment(flags.context);
   const { kubernetes: name, namespace = current, serviceAccount = "default" } = flags;
   const client = new KubeClient(config);
   const connect = await client.get<V1ConfigMap>({ kind: "ConfigMap", namespace, name: namesOf(name).connectConfigMap });

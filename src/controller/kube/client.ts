@@ -164,6 +164,13 @@ export class KubeClient {
     return (await this.#call<{ status: { token: string } }>("POST", place, {}, request)).status.token;
   }
 
+  /** Deletes a pod if its disruption budget allows that, as `kubectl drain` does. */
+  async evict({ metadata: { namespace, name, uid } = {} }: KubernetesObject): Promise<void> {
+    const deleteOptions = { preconditions: { uid } };
+    const eviction = { apiVersion: "policy/v1", kind: "Eviction", metadata: { namespace, name }, deleteOptions };
+    await this.#call("POST", { kind: "Pod", namespace, name, subresource: "eviction" }, {}, eviction);
+  }
+
   create<T extends KubernetesObject>(object: T): Promise<T> {
     const { kind, namespace } = placeOf(object);
     this.#onRequest({ verb: "create", kind });

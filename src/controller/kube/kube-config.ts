@@ -12,9 +12,9 @@ export interface Connection {
 
 /**
  * Locates the API server, using the service account inside a pod, and otherwise `KUBECONFIG` or the kubeconfig file in
- * the home folder. Throws `SYNOD_ERR_BAD_REQUEST` if none of these can be read.
+ * the home folder. Throws `SYNOD_ERR_BAD_REQUEST` if none of these can be read, or if it lacks `context`.
  */
-export async function connectionFromEnvironment(): Promise<Connection> {
+export async function connectionFromEnvironment(context?: string): Promise<Connection> {
   const config = new KubeConfig();
   const inPod = process.env["KUBERNETES_SERVICE_HOST"] !== undefined && process.env["KUBECONFIG"] === undefined;
   try {
@@ -22,6 +22,11 @@ export async function connectionFromEnvironment(): Promise<Connection> {
     else config.loadFromDefault();
   } catch (error) {
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read the kubeconfig: ${(error as Error).message}`);
+  }
+  if (context !== undefined) {
+    if (config.getContextObject(context) === null)
+      throw new SynodError("SYNOD_ERR_BAD_REQUEST", `The kubeconfig has no context ${context}.`);
+    config.setCurrentContext(context);
   }
   const ofContext = config.getContextObject(config.getCurrentContext())?.namespace;
   const namespace = inPod ? (await readFile(NAMESPACE_FILE, "utf8")).trim() : (ofContext ?? "default");

@@ -33,7 +33,7 @@ export interface Place {
   readonly kind: Kind;
   readonly namespace?: string | undefined;
   readonly name?: string | undefined;
-  readonly subresource?: "status" | "token";
+  readonly subresource?: "status" | "token" | "eviction";
 }
 
 /** The API path of an object or a collection. */

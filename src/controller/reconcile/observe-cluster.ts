@@ -6,6 +6,7 @@ import type { KubeClient } from "../kube/client.ts";
 import { MemberCalls } from "../member-api/member-calls.ts";
 import type { Observed } from "../plan/observed.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+import type { Introduction } from "./introductions.ts";
 import type { KeyMemory } from "./key-memory.ts";
 import { observeMembers, type UrlOf } from "./observe-members.ts";
 import { observeObjects } from "./observe-objects.ts";
@@ -17,6 +18,7 @@ export interface Observation {
   /** Calls signed with the keys from the Secret, or with the last known ones if the Secret is gone. */
   readonly calls: MemberCalls;
   readonly credentials: Credentials;
+  readonly introductions: readonly Introduction[];
 }
 
 /** Reads the current state of one cluster, from the API server and from its members. */
@@ -40,7 +42,7 @@ export async function observe(
   const { uid } = cluster.metadata;
   if (keys !== null) keyMemory.remember(uid, keys);
   const calls = new MemberCalls(keys ?? keyMemory.of(uid));
-  const [stored, issuerKeys, members, reports, assignsUsers, backupRules] = await Promise.all([
+  const [stored, issuerKeys, { introductions, ...members }, reports, assignsUsers, backupRules] = await Promise.all([
     readCredentials(client, cluster, keySecret),
     tokenIssuer.keys(),
     observeMembers(calls, urlOf, objects),
@@ -63,5 +65,6 @@ export async function observe(
     },
     calls,
     credentials,
+    introductions,
   };
 }

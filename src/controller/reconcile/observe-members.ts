@@ -1,6 +1,7 @@
 import type { Members, Status } from "../../api/types.ts";
 import type { MemberCalls, PodAddress } from "../member-api/member-calls.ts";
 import type { Observed, ObservedConfiguration, ObservedMember, ObservedPod } from "../plan/observed.ts";
+import { type Introduction, introductionsAmong } from "./introductions.ts";
 
 /** The URL of the member in a pod that has an IP address. */
 export type UrlOf = (pod: PodAddress) => string;
@@ -19,12 +20,16 @@ export async function observeMembers(
   calls: MemberCalls,
   urlOf: UrlOf,
   { pods, bootstrap }: Pick<Observed, "pods" | "bootstrap">,
-): Promise<Pick<Observed, "members" | "configuration">> {
+): Promise<Pick<Observed, "members" | "configuration"> & { readonly introductions: readonly Introduction[] }> {
   const answers = (await Promise.all(pods.map((pod) => ask(calls, urlOf, pod)))).filter((answer) => answer !== null);
   const bootstrapped = answers.filter(
     ({ status }) => status.cluster !== null && (bootstrap === null || status.cluster === bootstrap.cluster),
   );
-  return { members: answers.map(describeMember), configuration: await askConfiguration(calls, bootstrapped) };
+  return {
+    members: answers.map(describeMember),
+    configuration: await askConfiguration(calls, bootstrapped),
+    introductions: introductionsAmong(bootstrapped),
+  };
 }
 
 async function ask(calls: MemberCalls, urlOf: UrlOf, pod: ObservedPod): Promise<Answer | null> {

@@ -10,6 +10,7 @@ import { withClusterDomain } from "../resource/names.ts";
 import { KIND, type PaxosCluster, type PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import { Actor } from "./act.ts";
 import { describeAction } from "./describe-action.ts";
+import { introduce } from "./introductions.ts";
 import { KeyMemory } from "./key-memory.ts";
 import type { LeaderConfigMap } from "./leader-config-map.ts";
 import { observe } from "./observe-cluster.ts";
@@ -82,10 +83,16 @@ export class Reconciler {
     const cluster = withClusterDomain(found, this.#options.clusterDomain ?? null);
     this.#uids.set(key, cluster.metadata.uid);
     if (await this.#leaveAlone(key, cluster)) return resyncMs;
-    const { observed: seen, ...secrets } = await observe(
+    const {
+      observed: seen,
+      introductions,
+      ...secrets
+    } = await observe(
       { client, urlOf, keyMemory: this.#keyMemory, tokenIssuer: this.#tokenIssuer, nowMs: clock.wallMs() },
       cluster,
     );
+    // The pass does not wait for this, because a member behind a partition takes seconds to answer.
+    if (cluster.spec.pause !== true) void introduce(secrets.calls, introductions);
     const earlier = this.#rejections.get(cluster.metadata.uid);
     const observed = { ...seen, rejection: earlier?.message ?? null };
     const planned = plan(observed);

@@ -3,6 +3,9 @@ import { parseJson } from "../../base/input/json.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 
+/** By then the configuration or DNS has the new address. The peer may move again, so an override must not last. */
+const OVERRIDE_MS = 60_000;
+
 /**
  * The current addresses of the peers. The configuration has an address for each, but members can come back at different
  * addresses, after new DHCP leases, for example.
@@ -11,7 +14,7 @@ export class PeerAddresses {
   readonly #peersFile: string | undefined;
   readonly #relocate: (address: string) => string;
   /** Address overrides, and the address in the configuration that each one replaces. */
-  readonly #moved = new Map<MemberId, { readonly from: string; readonly to: string }>();
+  readonly #moved = new Map<MemberId, { readonly from: string; readonly to: string; readonly untilMs: number }>();
 
   /**
    * `peersFile` maps member names to host:port, and takes precedence over all other sources for the names that it
@@ -22,9 +25,11 @@ export class PeerAddresses {
     this.#relocate = relocate;
   }
 
-  /** Uses `address` for `peer`, until the configuration has a new address for it. */
-  move(peer: MemberInfo, address: string): void {
-    this.#moved.set(peer.id, { from: peer.address, to: address });
+  /** Uses `address` for `peer` for a minute, or until the configuration changes it. Returns whether that is news. */
+  move(peer: MemberInfo, address: string): boolean {
+    const isNews = address !== (this.#movedTo(peer) ?? peer.address);
+    this.#moved.set(peer.id, { from: peer.address, to: address, untilMs: performance.now() + OVERRIDE_MS });
+    return isNews;
   }
 
   /** The current host:port of a peer. Reads the file again each time. */
@@ -34,7 +39,7 @@ export class PeerAddresses {
 
   #movedTo({ id, address }: MemberInfo): string | null {
     const moved = this.#moved.get(id);
-    return moved?.from === address ? moved.to : null;
+    return moved?.from === address && performance.now() < moved.untilMs ? moved.to : null;
   }
 
   async #listed(name: string): Promise<string | null> {

@@ -262,7 +262,9 @@ class Node {
       etcdUrl: () => this.#etcd?.url ?? null,
       begin: (bootstrap) => this.#beginMember(bootstrap),
       askMembers: async (peer) => fetchMembers(fetch, await this.#addresses.find(peer)),
-      movePeer: (peer, address) => this.#addresses.move(peer, address),
+      movePeer: (peer, address) => {
+        if (this.#addresses.move(peer, address)) this.#transport?.redial(peer.id);
+      },
       reset: () => this.#deleteData(),
     });
   }

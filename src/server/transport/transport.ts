@@ -349,6 +349,12 @@ export class Transport {
       this.#endChallenge(peer, "copied");
   }
 
+  /** Dials a peer that has a new address at once. A dial of its old address could take seconds to time out. */
+  redial(memberId: MemberId): void {
+    const peer = this.#peers.get(memberId);
+    if (peer?.link === null && peer.greeting === null) peer.dialer?.dialNow();
+  }
+
   /** Closes the link to a peer within two ping intervals, unless the peer responds. */
   probe(memberId: MemberId): void {
     this.#peers.get(memberId)?.link?.connection.probe();

@@ -37,3 +37,10 @@ export type Operation = Request &
     readonly invokeNs: number;
     readonly returnNs: number;
   };
+
+type AcknowledgedWrite = Operation & { readonly outcome: "ok"; readonly result: Extract<Result, { is: "written" }> };
+
+/** Whether the store confirmed that the operation changed its key. */
+export function isAcknowledgedWrite(operation: Operation): operation is AcknowledgedWrite {
+  return operation.outcome === "ok" && operation.result.is === "written";
+}

@@ -11,6 +11,7 @@ const MOUNT = "/e2e";
 const FILES = [
   ...["main.ts", "worker.ts", "epochs.ts", "record.ts", "settings.ts"].map((name) => join(import.meta.dirname, name)),
   ...[
+    "src/cli/chaos/operations.ts",
     "src/simulation/scenario/seeded-random.ts",
     "src/simulation/linearizability/last-seen.ts",
     "test/simulation/linearizability/now.ts",

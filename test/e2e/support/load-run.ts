@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import type { Operation } from "../../../src/simulation/linearizability/operation.ts";
+import { isAcknowledgedWrite, type Operation } from "../../../src/simulation/linearizability/operation.ts";
 import { HistoryFile } from "../../simulation/linearizability/history-file.ts";
 import { requireLinearizable, type Summary } from "../../simulation/linearizability/summary.ts";
 import { loadPod, loadProgram } from "../load/pod.ts";
@@ -9,7 +9,7 @@ import { withCredentials } from "./client-pod.ts";
 import { apply, kubectl } from "./kubectl.ts";
 import type { PaxosUnderTest } from "./paxos-under-test.ts";
 import { until } from "./until.ts";
-import { type Gap, longestGap } from "./write-gap.ts";
+import { type Gap, longestGap } from "../../../src/simulation/linearizability/write-gap.ts";
 import { parseOperation } from "../../simulation/linearizability/history-line.ts";
 
 const FETCH_EVERY_MS = 500;
@@ -191,8 +191,4 @@ export class LoadRun {
     await file.close();
     return file.path;
   }
-}
-
-function isAcknowledgedWrite(it: Operation): boolean {
-  return it.op !== "read" && it.outcome === "ok" && it.result.is === "written";
 }

@@ -1,5 +1,6 @@
 import { checkHistory, type Verdict } from "../../../src/simulation/linearizability/checker.ts";
-import type { Operation } from "../../../src/simulation/linearizability/operation.ts";
+import { isAcknowledgedWrite, type Operation } from "../../../src/simulation/linearizability/operation.ts";
+import { longestGap } from "../../../src/simulation/linearizability/write-gap.ts";
 import { formatOperation } from "./history-line.ts";
 
 /** Totals of a run, regardless of whether it was correct. */
@@ -15,9 +16,6 @@ export interface Summary {
   /** How often each error code occurred. */
   readonly codes: ReadonlyMap<string, number>;
 }
-
-const isAcknowledgedWrite = (it: Operation): boolean =>
-  it.op !== "read" && it.outcome === "ok" && it.result.is === "written";
 
 export function summarise(operations: readonly Operation[]): Summary {
   const counts = { ok: 0, fail: 0, unknown: 0 };
@@ -36,19 +34,9 @@ export function summarise(operations: readonly Operation[]): Summary {
     operations: operations.length,
     ...counts,
     writes: returns.length,
-    longestGapMs: longestGapMs(returns, beginNs, endNs),
+    longestGapMs: longestGap(returns, beginNs, endNs).lengthMs,
     codes,
   };
-}
-
-function longestGapMs(returns: readonly number[], beginNs: number, endNs: number): number {
-  let longestNs = 0;
-  let lastNs = beginNs;
-  for (const returnNs of [...returns].sort((a, b) => a - b).concat(endNs)) {
-    longestNs = Math.max(longestNs, returnNs - lastNs);
-    lastNs = returnNs;
-  }
-  return longestNs / 1e6;
 }
 
 /** Formats the summary as lines of text. */

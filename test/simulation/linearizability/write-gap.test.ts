@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { longestGap } from "./write-gap.ts";
+import { longestGap } from "../../../src/simulation/linearizability/write-gap.ts";
 
 const ms = (...times: readonly number[]): number[] => times.map((time) => time * 1e6);
 const gap = (acknowledged: readonly number[], from: number, to: number): number =>

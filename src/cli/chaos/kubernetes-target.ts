@@ -1,0 +1,121 @@
+import type { V1Node, V1Pod } from "@kubernetes/client-node";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+import { pause } from "../../base/time/clock.ts";
+import { isOutcome } from "../../controller/kube/kube-error.ts";
+import type { Place } from "../../controller/kube/resources.ts";
+import { DATA_CLAIM } from "../../controller/resource/names.ts";
+import { KIND, type PaxosCluster } from "../../controller/resource/paxos-cluster.ts";
+import type { LocalNode } from "../dev/local-node.ts";
+import type { PodNodes } from "../view/pod-nodes.ts";
+import type { Method, Target } from "./target.ts";
+
+/** How long a drained node stays cordoned. The member stops meanwhile, and its next pod looks for another node. */
+const CORDON_MS = 10_000;
+
+/** A PaxosCluster, with the rights of the kubeconfig's user. */
+export class KubernetesTarget implements Target {
+  readonly description: string;
+  readonly #pods: PodNodes;
+
+  constructor(pods: PodNodes) {
+    this.#pods = pods;
+    this.description = `the cluster ${pods.cluster} in the namespace ${pods.namespace}, context ${pods.context}`;
+  }
+
+  nameFault(method: Method, whom: string): string {
+    return {
+      stop: `delete ${whom}`,
+      kill: `delete ${whom} by force`,
+      wipe: `delete ${whom} with its volume`,
+      drain: `drain the node of ${whom}`,
+    }[method];
+  }
+
+  nodes(): readonly LocalNode[] {
+    return this.#pods.list();
+  }
+
+  async boots(): Promise<ReadonlyMap<string, string>> {
+    const bootOf = ({ metadata, status }: V1Pod): string =>
+      `${metadata?.uid} ${status?.containerStatuses?.map(({ restartCount }) => restartCount).join()}`;
+    return new Map((await this.#pods.refresh()).filter(runs).map((pod) => [nameOf(pod), bootOf(pod)]));
+  }
+
+  async findings(): Promise<readonly string[]> {
+    const { client, namespace, cluster: name } = this.#pods;
+    const pods = await this.#pods.refresh();
+    const cluster = await client.get<PaxosCluster>({ kind: KIND, namespace, name });
+    if (cluster === null) return ["The PaxosCluster does not exist."];
+    const findings = findingsOf(cluster, pods);
+    return findings.length > 0 ? findings : (await Promise.all(pods.map((pod) => this.#obstaclesOf(pod)))).flat();
+  }
+
+  /** Why a pod would not come back as it was. The conditions would not tell if the controller is down. */
+  async #obstaclesOf(pod: V1Pod): Promise<readonly string[]> {
+    const { client } = this.#pods;
+    const claim = await client.get(this.#claimOf(nameOf(pod)));
+    if (claim === null || claim.metadata?.deletionTimestamp !== undefined)
+      return [`The volume of ${nameOf(pod)} is being deleted.`];
+    const node = await client.get<V1Node>(nodeOf(pod)).catch((error: unknown) => {
+      if (!isOutcome(error, "forbidden")) throw error;
+    });
+    return node?.spec?.unschedulable === true ? [`The node ${pod.spec?.nodeName} of ${nameOf(pod)} is cordoned.`] : [];
+  }
+
+  async takeDown(member: string, method: Method, hurry: AbortSignal): Promise<void> {
+    if (method === "drain") return this.#drain(this.#pods.pod(member), hurry);
+    // The claim comes first, or the next pod could still use it.
+    if (method === "wipe") await this.#pods.client.delete(this.#claimOf(member));
+    await this.#pods.act(member, method === "kill" ? "kill" : "stop");
+  }
+
+  /** Unlike `kubectl drain`, this leaves all other pods on the node. */
+  async #drain(pod: V1Pod, hurry: AbortSignal): Promise<void> {
+    const { client } = this.#pods;
+    const node = nodeOf(pod);
+    const cordon = (unschedulable: boolean): Promise<unknown> =>
+      client.patch(node, { spec: { unschedulable } }).catch((error: Error) => {
+        if (unschedulable && isOutcome(error, "forbidden")) throw error;
+        throw new SynodError("SYNOD_ERR_KUBERNETES", `${error.message}. Run \`kubectl uncordon ${node.name}\`.`);
+      });
+    await cordon(true);
+    try {
+      await client.evict(pod);
+      await pause(systemClock, CORDON_MS, hurry);
+    } finally {
+      await cordon(false);
+    }
+  }
+
+  #claimOf(pod: string): Place {
+    return { kind: "PersistentVolumeClaim", namespace: this.#pods.namespace, name: `${DATA_CLAIM}-${pod}` };
+  }
+
+  [Symbol.dispose](): void {
+    this.#pods.close();
+  }
+}
+
+function findingsOf({ metadata, spec, status }: PaxosCluster, pods: readonly V1Pod[]): readonly string[] {
+  if (spec.pause === true) return ["The PaxosCluster is paused."];
+  if (status?.observedGeneration !== metadata.generation) return ["The controller has not seen the latest spec."];
+  const isReady = (pod: V1Pod): boolean =>
+    runs(pod) && pod.status?.conditions?.find(({ type }) => type === "Ready")?.status === "True";
+  const troubles = (status.conditions ?? []).filter(
+    ({ type, status }) => (type === "Degraded" || type === "Progressing") && status === "True",
+  );
+  return [
+    ...(pods.length === spec.replicas ? [] : [`There are ${pods.length} pods, not ${spec.replicas}.`]),
+    ...pods.filter((pod) => !isReady(pod)).map((pod) => `${nameOf(pod)} is not ready.`),
+    ...new Set(troubles.map(({ message }) => message)),
+  ];
+}
+
+function runs({ metadata, status }: V1Pod): boolean {
+  const started = status?.containerStatuses?.every(({ state }) => state?.running !== undefined) === true;
+  return started && metadata?.deletionTimestamp === undefined;
+}
+
+const nameOf = (pod: V1Pod): string => pod.metadata?.name ?? "";
+const nodeOf = (pod: V1Pod): Place => ({ kind: "Node", name: pod.spec?.nodeName });

@@ -1,0 +1,47 @@
+// The end-to-end tests mount this file into a pod, so it imports only types.
+import type { SynodError } from "../../base/errors/synod-error.ts";
+import type { PutOptions, SynodClient } from "../../client/client.ts";
+import type { Outcome, Request, Result } from "../../simulation/linearizability/operation.ts";
+
+/**
+ * A read, a write, a compare-and-set or, rarely, a delete. `draw` is a random number from [0, 1), and `prevRevision`
+ * the revision of the key that the client saw last.
+ */
+export function drawRequest(draw: number, key: string, value: string, prevRevision: number): Request {
+  if (draw < 0.35) return { op: "read", key };
+  if (draw < 0.65) return { op: "write", key, value };
+  if (draw < 0.96) return { op: "cas", key, value, prevRevision };
+  return draw < 0.98 && prevRevision > 0 ? { op: "cad", key, prevRevision } : { op: "delete", key };
+}
+
+/**
+ * Sends a request. A read without an answer counts as failed, since it has no effect. A write counts as failed only if
+ * the error rules out that it was executed.
+ */
+export function perform(client: SynodClient, request: Request, options: PutOptions): Promise<Outcome> {
+  return send(client, request, options).then(
+    (result) => ({ outcome: "ok", result }),
+    (error: SynodError) => {
+      if (error.kind === undefined) throw error;
+      if (error.code === "SYNOD_ERR_PRECONDITION" && "prevRevision" in request)
+        return { outcome: "ok", result: { is: "refused" } };
+      return { outcome: request.op !== "read" && error.kind.outcomeUnknown ? "unknown" : "fail", code: error.code };
+    },
+  );
+}
+
+async function send(client: SynodClient, request: Request, given: PutOptions): Promise<Result> {
+  if (request.op === "read") {
+    const found = await client.get(request.key);
+    return found === null ? { is: "absent" } : { is: "value", value: textOf(found.value), revision: found.modRevision };
+  }
+  const options = { ...given, ...("prevRevision" in request && { prevRevision: request.prevRevision }) };
+  if ("value" in request) return { is: "written", ...(await client.put(request.key, request.value, options)) };
+  const { lease: _lease, ...deleteOptions } = options;
+  const { deleted, revision } = await client.delete(request.key, deleteOptions);
+  return deleted ? { is: "written", revision } : { is: "absent" };
+}
+
+export function textOf(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString("utf8");
+}

@@ -1,0 +1,66 @@
+import type { Checks } from "./checks.ts";
+import type { Leader } from "./leaders.ts";
+import { formatMs } from "./time.ts";
+
+export interface FaultRecord {
+  readonly name: string;
+  readonly members: readonly string[];
+  readonly atMs: number;
+  /** When the cluster was at full strength again. Null if the run ended before. */
+  recoveredAtMs: number | null;
+  /** The longest time in between without an acknowledged write. */
+  pauseMs: number;
+}
+
+/** Why a run ended early. */
+export interface Ending {
+  readonly verdict: "failed" | "undecided" | "interrupted";
+  readonly reason: string;
+}
+
+export type Verdict = "passed" | Ending["verdict"];
+
+/** The output of `--json`. Points in time are milliseconds since 1970. */
+export interface Result {
+  readonly verdict: Verdict;
+  /** Why the run ended early, or null. */
+  readonly reason: string | null;
+  readonly cluster: string;
+  /** The release that the members run. */
+  readonly version: string;
+  readonly members: readonly string[];
+  readonly startedAtMs: number;
+  readonly endedAtMs: number;
+  /** The number of acknowledged writes. */
+  readonly acknowledged: number;
+  readonly longestPauseMs: number;
+  /** The number of requests that ended with each error code, after the client's retries. */
+  readonly errors: Readonly<Record<string, number>>;
+  readonly checks: Checks;
+  readonly faults: readonly FaultRecord[];
+  /** The first one led at the start. */
+  readonly leaders: readonly Leader[];
+}
+
+export const EXIT_CODES: Readonly<Record<Verdict, number>> = { passed: 0, undecided: 1, failed: 30, interrupted: 130 };
+
+/** A violation counts however the run ended. Only a complete run with all checks decided can pass. */
+export function verdictOf(checks: Checks, ending: Ending | null): Verdict {
+  const counts = Object.values(checks).map(({ violations }) => violations);
+  if (counts.some((count) => count !== null && count > 0)) return "failed";
+  return ending?.verdict ?? (counts.includes(null) ? "undecided" : "passed");
+}
+
+export function verdictLine({ verdict, faults, acknowledged, checks, longestPauseMs }: Result): string {
+  const [lost, illegal] = [checks.durable.violations, checks.linearizable.violations];
+  const parts = [
+    `${faults.length} ${faults.length === 1 ? "fault" : "faults"}`,
+    `${formatCount(acknowledged)} writes acknowledged`,
+    lost === null ? "losses unknown" : `${formatCount(lost)} lost`,
+    illegal === null ? "linearizability unknown" : illegal === 0 ? "linearizable" : "NOT linearizable",
+    `longest pause ${formatMs(longestPauseMs)}`,
+  ];
+  return `${verdict.toUpperCase()}: ${parts.join(", ")}`;
+}
+
+export const formatCount = (count: number): string => count.toLocaleString("en");

@@ -1,0 +1,211 @@
+import type { Members, Status } from "../../api/types.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+import { pause } from "../../base/time/clock.ts";
+import { longestGap } from "../../simulation/linearizability/write-gap.ts";
+import { ballotName } from "../dev/dev-view.ts";
+import type { Screen } from "../dev/screen.ts";
+import { printable } from "../table.ts";
+import { toMs } from "../values.ts";
+import { checkAll } from "./checks.ts";
+import { type Fault, victimsOf } from "./faults.ts";
+import { type ChaosFlags, MAX_SECONDS } from "./flags.ts";
+import { followLeaders, type Leader } from "./leaders.ts";
+import type { Load } from "./load.ts";
+import { type Ending, type FaultRecord, formatCount, type Result, verdictOf } from "./result.ts";
+import { fullStrength, type Target } from "./target.ts";
+import { formatElapsed, formatMs, msOf, nowMs, nsOf } from "./time.ts";
+
+/** The pause between two looks at the cluster. It is the resolution of the recovery times. */
+const POLL_MS = 250;
+/** The load runs this long at full strength around each fault, so that the report shows what is normal. */
+const CALM_MS = 2_000;
+/** Often enough for the pause on the screen to look like a stopwatch. */
+const DRAW_MS = 100;
+
+export interface RunParts {
+  readonly flags: ChaosFlags;
+  readonly target: Target;
+  readonly load: Load;
+  readonly screen: Screen;
+  /** The leader's status at the start. */
+  readonly status: Status;
+  /** Aborted by Ctrl-C. */
+  readonly interrupt: AbortSignal;
+}
+
+/** The faults of one run, and what followed them. */
+export class Run {
+  readonly #parts: RunParts;
+  readonly #startedAtMs = nowMs();
+  readonly #faults: FaultRecord[] = [];
+  readonly #leaders: Leader[] = [];
+  /** Why the cluster is not at full strength, or null. */
+  #weakness: string | null = null;
+
+  constructor(parts: RunParts) {
+    this.#parts = parts;
+  }
+
+  /** Repeats `round` as long as the flags say, or watches. Then stops the load, and judges it. */
+  async complete(round: readonly Fault[]): Promise<Result> {
+    const { flags, target, status, screen } = this.#parts;
+    const over = new AbortController();
+    this.#elected({ name: status.name, ballot: ballotName(status.ballot), atMs: this.#startedAtMs });
+    void followLeaders(
+      () => target.nodes(),
+      status.ballot,
+      (leader) => this.#elected(leader),
+      over.signal,
+    );
+    const drawing = setInterval(() => this.#draw(), DRAW_MS);
+    const ending = await (flags.watch === true ? this.#watch() : this.#inject(round))
+      .catch((error: unknown): Ending => {
+        if (!(error instanceof SynodError)) throw error;
+        return { verdict: "undecided", reason: `${error.code}: ${error.message}` };
+      })
+      .finally(() => {
+        over.abort();
+        clearInterval(drawing);
+        screen.setBlock([]);
+      });
+    this.#say("checking the history");
+    return this.#judge(ending);
+  }
+
+  async #inject(round: readonly Fault[]): Promise<Ending | null> {
+    const { flags, target, interrupt } = this.#parts;
+    const count = flags.faults ?? (flags.duration === undefined ? round.length : Infinity);
+    for (let done = 0; ; done++) {
+      await pause(systemClock, CALM_MS, interrupt);
+      const before = await this.#untilFullStrength();
+      if ("verdict" in before) return before;
+      if (done >= count || (done > 0 && this.#timeIsUp)) return null;
+      const fault = round[done % round.length] as Fault;
+      const victims = victimsOf(fault, before.members, Math.random());
+      this.#begin(target.nameFault(fault.method, fault.whom), victims, nowMs());
+      const downs = victims.map((name) => target.takeDown(name, fault.method, interrupt));
+      // An error for one member must not end the run while another is still held down.
+      await Promise.allSettled(downs);
+      await Promise.all(downs);
+      const after = await this.#untilFullStrength();
+      if ("verdict" in after) return after;
+    }
+  }
+
+  async #watch(): Promise<Ending | null> {
+    const { flags, target, interrupt } = this.#parts;
+    let boots = await target.boots();
+    let seenAtMs = nowMs();
+    this.#say("watching: take a member down now, and press Ctrl-C for the verdict");
+    while (!interrupt.aborted && !this.#timeIsUp && this.#faults.length < (flags.faults ?? Infinity)) {
+      await pause(systemClock, POLL_MS, interrupt);
+      const [before, askedAtMs] = [boots, nowMs()];
+      boots = await target.boots().catch(() => before);
+      const down = [...before.keys()].filter((name) => boots.get(name) !== before.get(name));
+      if (down.length > 0) this.#begin("went down", down, seenAtMs);
+      seenAtMs = askedAtMs;
+      if (this.#weakness !== null) await this.#look();
+    }
+    const end = await this.#untilFullStrength();
+    // Ctrl-C is the usual way to end a watch.
+    return "verdict" in end && this.#weakness !== null ? end : null;
+  }
+
+  get #timeIsUp(): boolean {
+    return nowMs() - this.#startedAtMs >= toMs(this.#parts.flags.duration ?? MAX_SECONDS);
+  }
+
+  async #untilFullStrength(): Promise<Members | Ending> {
+    const { flags, interrupt } = this.#parts;
+    for (const untilMs = nowMs() + toMs(flags.timeout); ; await pause(systemClock, POLL_MS, interrupt)) {
+      const members = await this.#look();
+      if (interrupt.aborted)
+        return { verdict: "interrupted", reason: `The run was interrupted. ${this.#weakness ?? ""}`.trim() };
+      if (members !== null) return members;
+      if (nowMs() >= untilMs)
+        return { verdict: "failed", reason: `The cluster did not recover in ${flags.timeout} s. ${this.#weakness}` };
+    }
+  }
+
+  /** The members, if the cluster is at full strength and acknowledges writes. That ends all faults so far. */
+  async #look(): Promise<Members | null> {
+    const sinceMs = Math.max(nowMs() - CALM_MS, this.#faults.at(-1)?.atMs ?? 0);
+    const strength = await fullStrength(this.#parts.target);
+    if (typeof strength === "string" || this.#lastWriteMs <= sinceMs) {
+      this.#weakness = typeof strength === "string" ? strength : "No write is acknowledged.";
+      return null;
+    }
+    this.#weakness = null;
+    const [atMs, open] = [nowMs(), this.#measureOpenFaults()];
+    for (const fault of open) fault.recoveredAtMs = atMs;
+    if (open[0] !== undefined)
+      this.#say(`full strength after ${formatMs(atMs - open[0].atMs)}; writes paused for ${formatMs(open[0].pauseMs)}`);
+    return strength;
+  }
+
+  #measureOpenFaults(): readonly FaultRecord[] {
+    const open = this.#faults.filter(({ recoveredAtMs }) => recoveredAtMs === null);
+    for (const fault of open) fault.pauseMs = this.#longestPauseMs(fault.atMs);
+    return open;
+  }
+
+  #longestPauseMs(sinceMs: number): number {
+    return Math.round(longestGap(this.#parts.load.acknowledgedNs, nsOf(sinceMs), nsOf(nowMs())).lengthMs);
+  }
+
+  get #lastWriteMs(): number {
+    return Math.max(this.#startedAtMs, msOf(this.#parts.load.acknowledgedNs.at(-1) ?? 0));
+  }
+
+  #begin(name: string, members: readonly string[], atMs: number): void {
+    this.#faults.push({ name, members, atMs, recoveredAtMs: null, pauseMs: 0 });
+    this.#weakness = `Waiting for ${members.join(", ")}.`;
+    this.#say(`fault ${this.#faults.length}, ${name}: ${members.join(", ")}`);
+  }
+
+  #elected(leader: Leader): void {
+    this.#leaders.push(leader);
+    this.#say(`${leader.name} leads with ballot ${leader.ballot}`);
+  }
+
+  #say(text: string): void {
+    this.#parts.screen.print([`${formatElapsed(nowMs() - this.#startedAtMs).padStart(5)}  ${text}`]);
+  }
+
+  #draw(): void {
+    const { name, ballot, atMs } = this.#leaders.at(-1) as Leader;
+    const isDown = this.#faults.some((it) => it.recoveredAtMs === null && it.atMs > atMs && it.members.includes(name));
+    const writes = formatCount(this.#parts.load.acknowledgedNs.length);
+    const paused = formatMs(nowMs() - this.#lastWriteMs);
+    const line = `leader ${isDown ? "-" : name}   ballot ${ballot}   writes ${writes}   pause ${paused}`;
+    this.#parts.screen.setBlock(["", line, printable(this.#weakness ?? "The cluster is at full strength.")]);
+  }
+
+  async #judge(ending: Ending | null): Promise<Result> {
+    const { load, target, status } = this.#parts;
+    const endedAtMs = nowMs();
+    this.#measureOpenFaults();
+    // The clients need some time to connect. That is no pause of the cluster.
+    const longestPauseMs = this.#longestPauseMs(Math.max(this.#startedAtMs, msOf(load.acknowledgedNs[0] ?? 0)));
+    const checks = checkAll(await load.finish());
+    const errors: Record<string, number> = {};
+    for (const it of load.operations) if (it.outcome !== "ok") errors[it.code] = (errors[it.code] ?? 0) + 1;
+    const names = new Set([...status.configuration.voters, ...target.nodes()].map(({ name }) => name));
+    return {
+      verdict: verdictOf(checks, ending),
+      reason: ending?.reason ?? null,
+      cluster: target.description,
+      version: status.version,
+      members: [...names].sort(),
+      startedAtMs: this.#startedAtMs,
+      endedAtMs,
+      acknowledged: load.acknowledgedNs.length,
+      longestPauseMs,
+      errors,
+      checks,
+      faults: this.#faults,
+      leaders: this.#leaders,
+    };
+  }
+}
