@@ -29,7 +29,10 @@ export function planRelease(version: string, env: NodeJS.ProcessEnv): Plan {
   if (env["GITHUB_REF_TYPE"] === "tag" && tag !== `v${version}`) {
     throw new Error(`The tag is ${tag}, but package.json has the version ${version}.`);
   }
-  const npmScope = env["NPM_SCOPE"]?.replace(/^@/, "") || null;
+  const npmScope = env["NPM_SCOPE"]?.replace(/^@/, "").toLowerCase() || null;
+  if (npmScope !== null && !/^[\w.-]+$/.test(npmScope)) {
+    throw new Error(`NPM_SCOPE must be a name such as "team", but it is "${env["NPM_SCOPE"]}".`);
+  }
   if (!repository) return { version, source: null, registry: "localhost", imageName: "synod", npmScope };
   // Registries refuse capital letters.
   const [, owner, imageName] = /^([\w-]+)\/([\w.-]+)$/.exec(repository.toLowerCase()) ?? [];

@@ -21,6 +21,11 @@ it("a release refuses a tag of another version", () => {
   expect(() => planRelease("1.2.3", tag)).toThrow("The tag is v1.2.4, but package.json has the version 1.2.3.");
 });
 
+it("a release takes only a scope that npm accepts", () => {
+  expect(planRelease("1.2.3", { NPM_SCOPE: "@Team" }).npmScope).toBe("team");
+  expect(() => planRelease("1.2.3", { NPM_SCOPE: "@team/synod" })).toThrow("NPM_SCOPE must be a name");
+});
+
 it("a release neither clears nor publishes a folder with other files", () =>
   inTemporaryFolder(async (folder) => {
     writeFileSync(join(folder, "diary"), "");
