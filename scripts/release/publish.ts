@@ -26,19 +26,25 @@ export async function publish(folder: string): Promise<void> {
   for (const name of Object.keys(PACKAGES)) await pushPackage(plan, name, join(folder, packageFile(plan, name)));
 }
 
+const manifestOf = (place: string): Promise<string> => run("skopeo", ["inspect", "--raw", place]);
+
 function pushImage(plan: Plan, folder: string): Promise<string> {
   return inTemporaryFolder(async (scratch) => {
     const digest = join(scratch, "digest");
-    const places = [`oci-archive:${join(folder, imageFile(plan))}`, `docker://${imageReference(plan)}`];
-    await run("skopeo", ["copy", "--all", "--preserve-digests", `--digestfile=${digest}`, ...places]);
+    const [from, to] = [`oci-archive:${join(folder, imageFile(plan))}`, `docker://${imageReference(plan)}`];
+    // Each build has other bytes, and the registry would let them replace those of the release.
+    const published = await manifestOf(to).catch(() => null);
+    if (published !== null && published !== (await manifestOf(from))) {
+      throw new Error(`Another build has published ${imageReference(plan)}. Nothing was changed. Use a new version.`);
+    }
+    await run("skopeo", ["copy", "--all", "--preserve-digests", `--digestfile=${digest}`, from, to]);
     return (await readFile(digest, "utf8")).replace("sha256:", "").trim();
   });
 }
 
 async function pushChart(plan: Plan, folder: string): Promise<string> {
   await run("helm", ["push", join(folder, chartFile(plan)), `oci://${chartRegistry(plan)}`]);
-  const manifest = await run("skopeo", ["inspect", "--raw", `docker://${chartRegistry(plan)}/synod:${plan.version}`]);
-  return hash("sha256", manifest);
+  return hash("sha256", await manifestOf(`docker://${chartRegistry(plan)}/synod:${plan.version}`));
 }
 
 /** Does nothing if npm has these bytes already, so that a job that failed later can run again. */

@@ -1,7 +1,7 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { inTemporaryFolder } from "../../scripts/programs.ts";
+import { inTemporaryFolder, ROOT, run } from "../../scripts/programs.ts";
 import { build } from "../../scripts/release/build.ts";
 import { imageReference, planRelease, releaseNotes } from "../../scripts/release/plan.ts";
 import { publish } from "../../scripts/release/publish.ts";
@@ -33,3 +33,24 @@ it("a release neither clears nor publishes a folder with other files", () =>
     await expect(publish(folder)).rejects.toThrow("has no finished build");
     expect(readdirSync(folder)).toEqual(["diary"]);
   }));
+
+/** Runs a step on a finished build, with shell scripts in place of the programs. */
+function runStep(step: string, programs: Record<string, string>): Promise<string> {
+  return inTemporaryFolder((cwd) => {
+    writeFileSync(join(cwd, "release.json"), JSON.stringify(planRelease("1.2.3", FORK)));
+    writeFileSync(join(cwd, "SHA256SUMS"), "");
+    for (const [name, script] of Object.entries({ sha256sum: "", ...programs }))
+      writeFileSync(join(cwd, name), `#!/bin/sh\n${script}`, { mode: 0o755 });
+    const env = { PATH: cwd, SYNOD_TOOLS: cwd };
+    return run(process.execPath, [join(ROOT, "scripts/release/main.ts"), step, "--folder=."], { cwd, env });
+  });
+}
+
+it.each([
+  ["uploads a new image", "exit 1", "upload began"],
+  ["uploads the same image again", "echo ours", "upload began"],
+  ["keeps the image of another build", "echo theirs", "Another build has published ghcr.io/team/fork:1.2.3"],
+])("a release %s", async (_, registry, message) => {
+  const skopeo = `case $3 in docker:*) ${registry};; oci-archive:*) echo ours;; *) echo upload began; exit 1;; esac`;
+  await expect(runStep("--publish", { skopeo })).rejects.toThrow(message);
+});
