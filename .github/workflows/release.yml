@@ -61,7 +61,7 @@ jobs:
   install:
     needs: publish
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 50
     permissions:
       attestations: read
       contents: read

@@ -4,6 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { inTemporaryFolder, run } from "../programs.ts";
 import { imageReference, type Plan } from "./plan.ts";
 
@@ -11,6 +12,16 @@ const WRITE = `import { SynodClient } from "synod";
 await using client = new SynodClient({ endpoints: [process.argv[2]] });
 await client.put("greeting", "hello");
 `;
+
+/** npm scans a new version for some minutes before it offers it. Returns the source to install it from. */
+export async function waitForNpm(spec: string): Promise<string> {
+  for (let minute = 0; minute < 30; minute++) {
+    if (await run("npm", ["view", spec, "version"]).catch(() => "")) break;
+    console.log(`npm does not offer ${spec} yet.`);
+    await sleep(60_000);
+  }
+  return `npm:${spec}`;
+}
 
 /** Installs the package in a new project and starts a cluster. The library writes a key, and the command reads it. */
 export function tryPackage(plan: Plan, source: string): Promise<void> {

@@ -4,7 +4,7 @@ import { exitWith, ROOT, run } from "../programs.ts";
 import { addToolsToPath } from "../tools/path.ts";
 import { build, readBuild } from "./build.ts";
 import { OWN_ARCHITECTURE } from "./image.ts";
-import { tryChart, tryPackage } from "./install.ts";
+import { tryChart, tryPackage, waitForNpm } from "./install.ts";
 import { chartFile, chartRegistry, imageReference, packageFile, packageName, PACKAGES } from "./plan.ts";
 import { publish } from "./publish.ts";
 
@@ -36,8 +36,8 @@ async function verify(folder: string): Promise<void> {
 
 async function install(folder: string): Promise<void> {
   const plan = await readBuild(folder);
-  const fromNpm = `npm:${packageName(plan, "synod")}@${plan.version}`;
-  await tryPackage(plan, plan.npmScope === null ? join(folder, packageFile(plan, "synod")) : fromNpm);
+  const spec = `${packageName(plan, "synod")}@${plan.version}`;
+  await tryPackage(plan, plan.npmScope === null ? join(folder, packageFile(plan, "synod")) : await waitForNpm(spec));
   console.log("The npm package works.");
   await tryChart(plan, `oci://${chartRegistry(plan)}/synod`, "synod-release");
   console.log("The chart and the image work. They still run in the namespace synod-release.");
