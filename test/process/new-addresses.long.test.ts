@@ -1,4 +1,7 @@
 import { describe, expect, it } from "vitest";
+import { MemberClient } from "../../src/api/calls/member-client.ts";
+import type { MemberCalls } from "../../src/controller/member-api/member-calls.ts";
+import { introduce, introductionsAmong } from "../../src/controller/reconcile/introductions.ts";
 import { SeparateMembers, synod } from "./separate-members.ts";
 
 const NAMES = ["a", "b", "c"];
@@ -39,6 +42,28 @@ describe("members that all come back at other addresses", () => {
       await members.start(NAMES, { ports: [...ports.slice(1), ...ports.slice(0, 1)] });
       expect((await synod(["member", "move", ...members.urls])).output).toMatch(/leader/);
       expect(await synod(read)).toMatchObject({ code: 0, output: "again" });
+    }));
+
+  it("find each other once the controller introduces them, and `synod status` shows them as healthy", () =>
+    SeparateMembers.use(async (members) => {
+      await members.start(NAMES);
+      await members.bootstrap();
+      await members.stop();
+      const urls = await members.start(NAMES);
+      const changes = (url: string): MemberClient => new MemberClient(url, { timeoutMs: 10_000 });
+      const missing = async () =>
+        introductionsAmong(await Promise.all(urls.map(async (url) => ({ url, status: await changes(url).status() }))));
+      await expect.poll(missing, { timeout: 30_000 }).toHaveLength(3);
+      await introduce({ changes } as MemberCalls, await missing());
+      expect(await synod(["check", "--endpoint", urls.join()])).toMatchObject({ code: 0 });
+      await expect.poll(missing, { timeout: 30_000 }).toEqual([]);
+
+      // The addresses in the configuration lead nowhere, as for a user outside of Kubernetes.
+      const status = async (endpoint = ""): Promise<string> => (await synod(["status", "--endpoint", endpoint])).output;
+      expect((await status(urls.join())).match(/^\w +(leader|follower) .* 2\/2 /gm)).toHaveLength(3);
+      expect((await status(urls[0])).match(/^[bc] +(leader|follower), ready \(reported\)/gm)).toHaveLength(2);
+      await members.stop(["c"]);
+      await expect.poll(() => status(urls[0]), { timeout: 30_000 }).toMatch(/^c +no answer/m);
     }));
 
   it("refuse URLs of members that belong to no cluster", () =>

@@ -2,6 +2,7 @@ import type { KubeConfig, V1Pod } from "@kubernetes/client-node";
 import { EventEmitter } from "node:events";
 import { pause } from "../../base/time/clock.ts";
 import { KubeClient } from "../../controller/kube/client.ts";
+import { isOutcome } from "../../controller/kube/kube-error.ts";
 import { PodTunnel } from "../../controller/kube/pod-tunnel.ts";
 import { selectorText } from "../../controller/manifests/labels.ts";
 import { MEMBER_PORT } from "../../controller/resource/names.ts";
@@ -50,6 +51,13 @@ export class PodNodes extends EventEmitter<{ change: [] }> {
         "SYNOD_ERR_BAD_REQUEST",
         `The cluster ${this.namespace}/${this.cluster} has no pods. See \`kubectl get synod -A\`.`,
       );
+    // A tunnel that is forbidden only closes. This request fails in any case, but says why.
+    const place = { kind: "Pod", namespace: this.namespace, name: this.list()[0]?.name } as const;
+    await this.client.get({ ...place, subresource: "portforward" }).catch((error: unknown) => {
+      if (!isOutcome(error, "forbidden")) return;
+      this.close();
+      throw error;
+    });
     void this.#follow();
   }
 

@@ -6,15 +6,17 @@ import { parseKubernetesName } from "../values.ts";
 export function viewCommand(): Command {
   const command = new Command("view")
     .description("watch a cluster on Kubernetes in a browser, with the rights of your kubeconfig")
-    .requiredOption("--kubernetes <name>", "name of the PaxosCluster", parseKubernetesName);
+    .option("--kubernetes <name>", "name of the PaxosCluster", parseKubernetesName);
   return withKubernetesOptions(command).action(view);
 }
 
-async function view(flags: KubernetesFlags): Promise<void> {
+async function view({ kubernetes, ...flags }: Partial<KubernetesFlags>, command: Command): Promise<void> {
+  // The option may also stand before the command, so commander cannot require it.
+  if (kubernetes === undefined) command.error("error: required option '--kubernetes <name>' not specified");
   const { connectToPods } = await import("./connect-to-pods.ts");
   const { serveLive } = await import("../dev/live-server.ts");
   const { POD_ACTIONS } = await import("./pod-nodes.ts");
-  const nodes = await connectToPods(flags);
+  const nodes = await connectToPods({ ...flags, kubernetes });
   const server = await serveLive(nodes, {
     actionsOf: ({ state }) => (state === "running" ? POD_ACTIONS : []),
     addRoutes: (app) => {

@@ -4,6 +4,7 @@ import { GROUP, KIND, PLURAL, VERSION } from "../resource/paxos-cluster.ts";
 const RESOURCES = {
   [KIND]: { apiVersion: `${GROUP}/${VERSION}`, plural: PLURAL },
   StatefulSet: { apiVersion: "apps/v1", plural: "statefulsets" },
+  Node: { apiVersion: "v1", plural: "nodes" },
   Pod: { apiVersion: "v1", plural: "pods" },
   PersistentVolumeClaim: { apiVersion: "v1", plural: "persistentvolumeclaims" },
   Service: { apiVersion: "v1", plural: "services" },
@@ -33,7 +34,7 @@ export interface Place {
   readonly kind: Kind;
   readonly namespace?: string | undefined;
   readonly name?: string | undefined;
-  readonly subresource?: "status" | "token" | "eviction";
+  readonly subresource?: "status" | "token" | "eviction" | "portforward";
 }
 
 /** The API path of an object or a collection. */
