@@ -1,4 +1,5 @@
 import type { PeerAddress, Status } from "../../api/types.ts";
+import type { MemberId } from "../../paxos/ids.ts";
 import type { MemberCalls } from "../member-api/member-calls.ts";
 
 /** The member at `url` has no link to these peers, although they run. */
@@ -14,7 +15,7 @@ export function introductionsAmong(
     const missed = new Set(status.peers.filter(({ link }) => link !== "up").map(({ id }) => id));
     const peers = members
       .filter((other) => missed.has(other.status.id) && other.status.fence === null)
-      .map((other) => ({ id: other.status.id, address: new URL(other.url).host }));
+      .map((other) => ({ id: other.status.id as MemberId, address: new URL(other.url).host }));
     return peers.length === 0 || status.fence !== null ? [] : { url, peers };
   });
 }

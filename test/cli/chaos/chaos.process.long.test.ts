@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Result } from "../../../src/cli/chaos/result.ts";
-import { accessibilityProblems, HAS_BROWSER, useBrowser } from "../../page/browser.ts";
+import { axeFindings, HAS_BROWSER, useBrowser } from "../../page/browser.ts";
 import { SYNOD, synod } from "../../process/separate-members.ts";
 import { clusterFile, Program, Scratch } from "../dev/harness.ts";
 
@@ -66,7 +66,7 @@ describe("synod chaos on a sound cluster", () => {
       const { page, errors } = await open(pathToFileURL(file).href, { width: 360, height: 800 });
       expect(await page.locator("svg .fault").count()).toBe(6);
       expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(360);
-      expect([...errors, ...(await accessibilityProblems(page))]).toEqual([]);
+      expect([...errors, ...(await axeFindings(page))]).toEqual([]);
     });
   });
 
