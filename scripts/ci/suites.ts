@@ -86,6 +86,12 @@ export const SUITES: readonly Suite[] = [
     subject: "examples/** src/{cli/dev,cli/run,client,client/coordination}/*",
   },
   {
+    name: "local chaos",
+    minutes: 2,
+    tests: long("cli/chaos/*"),
+    subject: "src/{cli/chaos,simulation/linearizability}/*",
+  },
+  {
     name: "backups",
     minutes: 2,
     tests: `${long("storage/backup/* process/{backup,bootstrap-from-backup,recover}")} ${e2e("backup")}`,

@@ -18,23 +18,29 @@ export interface Leader {
   readonly ballot: string;
   /** When the news arrived. The member's own clock may differ from ours. */
   readonly atMs: number;
+  /** When it stepped down. Absent if it did not say so. */
+  untilMs?: number;
 }
 
-/** Calls `onLeader` for each leader with a higher ballot than the one before, until `signal` is aborted. */
+/** Calls `onLeader` for the owner of `first`, and for each leader with a higher ballot, until `signal` is aborted. */
 export async function followLeaders(
   nodes: () => readonly LocalNode[],
   first: NamedBallot,
   onLeader: (leader: Leader) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  let last = first;
+  const announce = (ballot: NamedBallot): NamedBallot & { readonly leader: Leader } => {
+    const leader = { name: ballot.memberName ?? ballot.memberId, ballot: ballotName(ballot), atMs: nowMs() };
+    onLeader(leader);
+    return { ...ballot, leader };
+  };
+  let last = announce(first);
   const onEvent = ({ data }: { readonly data: string }): void => {
-    const event = JSON.parse(data) as ServiceEvent;
-    if (event.type !== "leaderReady") return;
-    const ballot = event["ballot"] as NamedBallot;
-    if (ballot.round === last.round ? ballot.memberId <= last.memberId : ballot.round < last.round) return;
-    last = ballot;
-    onLeader({ name: event.memberName, ballot: ballotName(ballot), atMs: nowMs() });
+    const { type, ballot } = JSON.parse(data) as ServiceEvent & { readonly ballot: NamedBallot };
+    if (type === "steppedDown" && ballotName(ballot) === last.leader.ballot) last.leader.untilMs ??= nowMs();
+    if (type !== "leaderReady") return;
+    if (ballot.round === last.round ? ballot.memberId > last.memberId : ballot.round > last.round)
+      last = announce(ballot);
   };
   const open = new Set<string>();
   for (; !signal.aborted; await pause(systemClock, RECONNECT_MS, signal)) {

@@ -16,7 +16,7 @@ p, dt, th { color: var(--dim) } p { margin: .4rem 0 }
 .undecided, .interrupted { color: light-dark(#8a5a00, #f2c04d) }
 dl { display: grid; grid-template-columns: repeat(auto-fit, minmax(150px, 1fr)); gap: .75rem; margin: 1.5rem 0 }
 dl div { border: 1px solid var(--line); border-radius: 8px; padding: .6rem .9rem }
-dd { margin: 0; font-size: 1.6rem; font-weight: 600 }
+dt { font-size: 13px } dd { margin: 0; font-size: 1.6rem; font-weight: 600 }
 .wide { overflow-x: auto } pre { white-space: pre-wrap; overflow-wrap: anywhere; font-size: 12px }
 table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nums }
 th, td { text-align: left; vertical-align: top; padding: .4rem 1rem .4rem 0; border-bottom: 1px solid var(--line) }
@@ -25,6 +25,7 @@ svg { display: block; font-size: 12px; fill: var(--dim) } .middle { text-anchor:
 .leader { --colour: light-dark(#2458d3, #7ea6ff) } .follower { --colour: var(--line) }
 .down { --colour: light-dark(#f6b97e, #a5602a) } .error { --colour: var(--bad) } .fault { --colour: var(--ink) }
 .median { --colour: light-dark(#17807e, #55cfc9) } .slowest { --colour: light-dark(#a9d8d6, #2b5f5f) }
+.pause { --colour: light-dark(#fbdcdc, #4d2428) }
 rect, circle, path { fill: var(--colour) } g text { fill: var(--paper); font-weight: 600 }
 .fault path { stroke: var(--dim); stroke-dasharray: 2 4 }
 .legend { display: flex; flex-wrap: wrap; gap: 0 1.2rem; font-size: 13px }
@@ -36,6 +37,7 @@ const LEGEND = {
   down: "down or recovering",
   median: "median latency",
   slowest: "slowest request",
+  pause: "no writes",
   error: "failed request",
 };
 
@@ -75,7 +77,7 @@ function figures({ faults, acknowledged, checks: { durable, linearizable }, long
     markup`<div><dt>${name}</dt><dd class="${verdict}">${verdict === "undecided" ? "unknown" : value}</dd></div>`;
   return markup`<dl>${[
     figure("Faults", formatCount(faults.length)),
-    figure("Acknowledged", `${formatCount(acknowledged)} writes`),
+    figure("Acknowledged writes", formatCount(acknowledged)),
     figure("Lost", formatCount(durable.violations ?? 0), outcomeOf(durable)),
     figure("Linearizable", linearizable.violations === 0 ? "yes" : "no", outcomeOf(linearizable)),
     figure("Longest pause", formatMs(longestPauseMs)),

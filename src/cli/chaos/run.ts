@@ -3,7 +3,6 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { pause } from "../../base/time/clock.ts";
 import { longestGap } from "../../simulation/linearizability/write-gap.ts";
-import { ballotName } from "../dev/dev-view.ts";
 import type { Screen } from "../dev/screen.ts";
 import { printable } from "../table.ts";
 import { toMs } from "../values.ts";
@@ -51,7 +50,6 @@ export class Run {
   async complete(round: readonly Fault[]): Promise<Result> {
     const { flags, target, status, screen } = this.#parts;
     const over = new AbortController();
-    this.#elected({ name: status.name, ballot: ballotName(status.ballot), atMs: this.#startedAtMs });
     void followLeaders(
       () => target.nodes(),
       status.ballot,
@@ -174,11 +172,11 @@ export class Run {
   }
 
   #draw(): void {
-    const { name, ballot, atMs } = this.#leaders.at(-1) as Leader;
+    const { name, ballot, atMs, untilMs } = this.#leaders.at(-1) as Leader;
     const isDown = this.#faults.some((it) => it.recoveredAtMs === null && it.atMs > atMs && it.members.includes(name));
     const writes = formatCount(this.#parts.load.acknowledgedNs.length);
     const paused = formatMs(nowMs() - this.#lastWriteMs);
-    const line = `leader ${isDown ? "-" : name}   ballot ${ballot}   writes ${writes}   pause ${paused}`;
+    const line = `leader ${isDown || untilMs !== undefined ? "-" : name}   ballot ${ballot}   writes ${writes}   pause ${paused}`;
     this.#parts.screen.setBlock(["", line, printable(this.#weakness ?? "The cluster is at full strength.")]);
   }
 

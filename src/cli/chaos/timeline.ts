@@ -1,4 +1,4 @@
-import type { Operation } from "../../simulation/linearizability/operation.ts";
+import { isAcknowledgedWrite, type Operation } from "../../simulation/linearizability/operation.ts";
 import { type Html, markup } from "./html.ts";
 import type { Result } from "./result.ts";
 import { formatElapsed, formatMs, msOf } from "./time.ts";
@@ -14,6 +14,8 @@ const CHARACTER = 7;
 const SCALE_MS = [1, 10, 100, 1_000, 10_000];
 /** The steps that the time axis may have. */
 const TICKS_S = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1_200];
+/** Shorter pauses are not marked, because the clients rest between their requests. */
+const MARKED_PAUSE_MS = 500;
 
 /** Maps a point in time to its place. */
 type Scale = (atMs: number) => number;
@@ -35,6 +37,7 @@ export function renderTimeline(result: Result, operations: readonly Operation[])
       aria-label="Faults, leaders and latencies over time. The table below lists the faults.">
     ${label(18, "fault")}
     ${members.map((member, index) => lane(result, member, TOP + index * LANE, x))}
+    ${pauses(operations, endedAtMs, bottom, x)}
     ${latencies(operations, bottom, width, x)}
     ${markers}
     ${ticks.map(
@@ -57,13 +60,29 @@ function lane({ startedAtMs, endedAtMs, leaders, faults }: Result, member: strin
       <rect width="${width}" height="${LANE - 6}" rx="3"/><text x="6" y="16">${text}</text></g>`;
   };
   const own = faults.filter(({ members }) => members.includes(member));
-  const reigns = leaders.flatMap(({ name, ballot, atMs }, index) => {
+  const reigns = leaders.flatMap(({ name, ballot, atMs, untilMs = endedAtMs }, index) => {
     if (name !== member) return [];
-    const endMs = Math.min(leaders[index + 1]?.atMs ?? endedAtMs, own.find((it) => it.atMs > atMs)?.atMs ?? endedAtMs);
+    const endMs = Math.min(
+      untilMs,
+      leaders[index + 1]?.atMs ?? untilMs,
+      own.find((it) => it.atMs > atMs)?.atMs ?? untilMs,
+    );
     return bar("leader", atMs, endMs, `ballot ${ballot}`, ballot, String(Number.parseInt(ballot)));
   });
   const downs = own.map(({ atMs, recoveredAtMs }) => bar("down", atMs, recoveredAtMs ?? endedAtMs));
   return markup`${label(y + 16, member)}${bar("follower", startedAtMs, endedAtMs)}${downs}${reigns}`;
+}
+
+function pauses(operations: readonly Operation[], endedAtMs: number, bottom: number, x: Scale): readonly Html[] {
+  const times = operations.filter(isAcknowledgedWrite).map(({ returnNs }) => Math.min(endedAtMs, msOf(returnNs)));
+  const height = (SCALE_MS.length - 0.5) * DECADE;
+  return times.flatMap((fromMs, index) => {
+    const toMs = times[index + 1] ?? endedAtMs;
+    if (toMs - fromMs < MARKED_PAUSE_MS) return [];
+    const [width, text] = [x(toMs) - x(fromMs), formatMs(toMs - fromMs)];
+    return markup`<rect class="pause" x="${x(fromMs)}" y="${bottom - height}" width="${width}" height="${height}"/>
+      <text class="middle" x="${x(fromMs) + width / 2}" y="${bottom - 35}">${width > 5 * CHARACTER ? text : ""}</text>`;
+  });
 }
 
 /** One bar for the requests that began at that time, so the size of the file does not depend on their number. */

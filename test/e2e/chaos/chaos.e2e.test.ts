@@ -4,7 +4,7 @@ import { fitting, inSeededOrder } from "./choose.ts";
 import { FAULTS } from "./faults.ts";
 import { reportTable } from "./report.ts";
 
-/** The seed chooses faults until they fill these minutes. `npm run chaos` runs all of them. */
+/** The seed chooses faults until they fill these minutes. With 30, all of them run. */
 const SEED = Number(process.env["SYNOD_E2E_SEED"] ?? Date.now() % 1_000_000);
 const MINUTES = Number(process.env["SYNOD_E2E_CHAOS_MINUTES"] ?? 8);
 

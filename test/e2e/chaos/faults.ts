@@ -6,12 +6,10 @@ import { IMAGE_FAULTS } from "./image-faults.ts";
 import { NETWORK_FAULTS } from "./network-faults.ts";
 import { OBJECT_FAULTS } from "./object-faults.ts";
 import { PART_FAULTS } from "./part-faults.ts";
-import { POD_FAULTS } from "./pod-faults.ts";
 import { SCALE_FAULTS } from "./scale-faults.ts";
 
-/** All faults. */
+/** The faults that `synod chaos` does not have. */
 export const FAULTS: readonly Fault[] = [
-  ...POD_FAULTS,
   ...DRAIN_FAULTS,
   ...SCALE_FAULTS,
   ...NETWORK_FAULTS,
