@@ -109,6 +109,8 @@ export interface Status {
   /** Name of the leader that this member follows, which can be itself. Null if it knows none. */
   readonly leader: string | null;
   readonly ballot: NamedBallot;
+  /** The elections in the log up to `applied`, including the first. A leader that is elected again counts again. */
+  readonly leaderChanges: number;
   /** Highest slot that this member knows to be chosen. */
   readonly chosen: number;
   readonly applied: number;

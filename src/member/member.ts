@@ -382,6 +382,10 @@ export class Member {
     return this.#context.applier.slot;
   }
 
+  get leaderChanges(): number {
+    return this.#context.applier.leaderChanges;
+  }
+
   get replaying(): boolean {
     return this.#context.replaying;
   }

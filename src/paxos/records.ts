@@ -1,4 +1,4 @@
-import type { Ballot } from "./ballot.ts";
+import { type Ballot, compareBallots } from "./ballot.ts";
 import type { Configuration } from "./configuration.ts";
 import type { Slot } from "./ids.ts";
 import type { ValueBytes } from "./messages.ts";
@@ -28,8 +28,7 @@ export type LogRecord =
   | { readonly type: "probe" };
 
 /**
- * Describes a snapshot (rule 20, verified snapshot). The core uses everything except `checksum`, which is for the state
- * machine.
+ * Describes a snapshot (rule 20, verified snapshot). The core uses everything except `leaderChanges` and `checksum`.
  */
 export interface SnapshotHandle {
   readonly slot: Slot;
@@ -41,6 +40,8 @@ export interface SnapshotHandle {
   readonly configurationSlot: Slot;
   /** The highest ballot of all barriers applied up to `slot` (rule 10, leadership from the log). */
   readonly leaderBallot: Ballot;
+  /** How many barriers have raised `leaderBallot`. Each stands for one election, including the first. */
+  readonly leaderChanges: number;
   /**
    * The promise of the member that took the snapshot. A member that installs the snapshot promises this ballot too, as
    * it does whenever it learns that a slot is chosen (rule 16, configuration in the log).
@@ -71,4 +72,13 @@ export interface RecoveredState {
   readonly entries: readonly RecoveredEntry[];
   /** Every slot up to this one is chosen, and is held in the snapshot or in `entries`. */
   readonly chosenThrough: Slot;
+}
+
+type Leaders = Pick<SnapshotHandle, "leaderBallot" | "leaderChanges">;
+
+/** Applies a barrier. One that is chosen after a higher one changes nothing, because its leader never served. */
+export function afterBarrier({ leaderBallot, leaderChanges }: Leaders, ballot: Ballot): Leaders {
+  return compareBallots(ballot, leaderBallot) > 0
+    ? { leaderBallot: ballot, leaderChanges: leaderChanges + 1 }
+    : { leaderBallot, leaderChanges };
 }

@@ -38,6 +38,7 @@ export function snapshotHandle(at: number, size = 3): SnapshotHandle {
     configuration: scenarioConfiguration(size),
     configurationSlot: slot(0),
     leaderBallot: ballot(1, 1),
+    leaderChanges: 1,
     promised: ballot(1, 1),
     cluster: "c".repeat(32),
     checksum: 0,

@@ -39,6 +39,7 @@ export function snapshotHandle(at: number): SnapshotHandle {
     configuration,
     configurationSlot: slot(0),
     leaderBallot: ballot(1),
+    leaderChanges: 1,
     promised: ballot(1),
     cluster,
     checksum: at * 7,

@@ -1,8 +1,8 @@
 import { assert } from "../../base/codec/assert.ts";
-import { type Ballot, maxBallot, ZERO_BALLOT } from "../../paxos/ballot.ts";
+import { type Ballot, ZERO_BALLOT } from "../../paxos/ballot.ts";
 import type { Slot } from "../../paxos/ids.ts";
 import type { ChosenEntry } from "../../paxos/interface.ts";
-import type { SnapshotHandle } from "../../paxos/records.ts";
+import { afterBarrier, type SnapshotHandle } from "../../paxos/records.ts";
 import { decodeValue } from "../../paxos/value.ts";
 import { COMMANDS } from "../../state/command-table.ts";
 import type { Result } from "../../state/results.ts";
@@ -65,6 +65,7 @@ export class Applier {
       configuration: start.bootstrap.configuration,
       configurationSlot: start.bootstrap.configurationSlot,
       leaderBallot: ZERO_BALLOT,
+      leaderChanges: 0,
       cluster: start.bootstrap.cluster,
     };
   }
@@ -79,6 +80,10 @@ export class Applier {
 
   get leaderBallot(): Ballot {
     return this.#handle.leaderBallot;
+  }
+
+  get leaderChanges(): number {
+    return this.#handle.leaderChanges;
   }
 
   /** The size of the entries that are not applied yet. */
@@ -150,7 +155,7 @@ export class Applier {
     assert(slot === this.#handle.slot + 1, "entries are applied in slot order");
     const decoded = this.#partial === null ? decodeValue(value) : null;
     if (decoded?.kind === "barrier") {
-      this.#handle = { ...this.#handle, leaderBallot: maxBallot(this.#handle.leaderBallot, decoded.ballot) };
+      this.#handle = { ...this.#handle, ...afterBarrier(this.#handle, decoded.ballot) };
     } else if (decoded?.kind === "configuration" && slot > this.#handle.configurationSlot) {
       this.#handle = { ...this.#handle, configuration: decoded.configuration, configurationSlot: slot };
     } else if (decoded?.kind === "commands") {
@@ -222,8 +227,8 @@ export class Applier {
     this.#waitingBytes = this.#queue.reduce((sum, { value }) => sum + value.length, 0);
     this.#partial = null;
     this.#state = state;
-    const { slot, configuration, configurationSlot, leaderBallot, cluster } = handle;
-    this.#handle = { slot, configuration, configurationSlot, leaderBallot, cluster };
+    const { slot, configuration, configurationSlot, leaderBallot, leaderChanges, cluster } = handle;
+    this.#handle = { slot, configuration, configurationSlot, leaderBallot, leaderChanges, cluster };
     this.#paused = false;
     this.#replacing = false;
   }

@@ -250,6 +250,7 @@ function readAnswer(reader: ByteReader): ForwardedAnswer {
 function writeHandle(writer: ByteWriter, handle: SnapshotHandle): ByteWriter {
   writeConfiguration(writer.u53(handle.slot), handle.configuration).u53(handle.configurationSlot);
   return writeBallot(writeBallot(writer, handle.leaderBallot), handle.promised)
+    .u53(handle.leaderChanges)
     .text(handle.cluster)
     .u32(handle.checksum);
 }
@@ -261,6 +262,7 @@ function readHandle(reader: ByteReader): SnapshotHandle {
     configurationSlot: readSlot(reader),
     leaderBallot: readBallot(reader),
     promised: readBallot(reader),
+    leaderChanges: reader.u53(),
     cluster: reader.text(),
     checksum: reader.u32(),
   };

@@ -71,7 +71,7 @@ export async function writeSoleMember(
     // Even a state that has applied no commands needs a snapshot, which records the numbers that must not be reused.
     const slot = Math.max(start.slot, 1) as Slot;
     const handle = { slot, leaderBallot, promised, cluster, configuration, configurationSlot: BOOTSTRAPPED };
-    await storage.writeSnapshot({ ...handle, checksum: state.checksum }, asyncChunks(state));
+    await storage.writeSnapshot({ ...handle, leaderChanges: 0, checksum: state.checksum }, asyncChunks(state));
     return { cluster, memberId };
   } finally {
     await storage.close();

@@ -236,6 +236,7 @@ export class MemberService implements Service {
       role: this.fence !== null ? "fenced" : (core?.role ?? "learner"),
       leader: core === undefined || core.leader === null ? null : memberName(configuration, core.leader),
       ballot: nameBallot(configuration, core?.ballot ?? ZERO_BALLOT),
+      leaderChanges: this.#member?.leaderChanges ?? 0,
       chosen: core?.chosenThrough ?? 0,
       applied: this.#member?.appliedSlot ?? 0,
       revision: this.replaying ? null : (this.#member?.state.revision ?? 0),

@@ -1,9 +1,9 @@
 import { assert } from "../../base/codec/assert.ts";
 import { crc32 } from "../../base/codec/crc32.ts";
-import { type Ballot, maxBallot, ZERO_BALLOT } from "../../paxos/ballot.ts";
+import { type Ballot, ZERO_BALLOT } from "../../paxos/ballot.ts";
 import type { Slot } from "../../paxos/ids.ts";
 import type { ChosenEntry } from "../../paxos/interface.ts";
-import type { SnapshotHandle } from "../../paxos/records.ts";
+import { afterBarrier, type SnapshotHandle } from "../../paxos/records.ts";
 import { decodeValue } from "../../paxos/value.ts";
 import type { ConfigurationInForce } from "./decisions.ts";
 import { commandTexts } from "./names.ts";
@@ -31,6 +31,7 @@ export class Replica {
       ...known,
       slot: 0 as Slot,
       leaderBallot: ZERO_BALLOT,
+      leaderChanges: 0,
       promised: ZERO_BALLOT,
       cluster: CLUSTER,
       checksum: 0,
@@ -60,16 +61,15 @@ export class Replica {
   apply({ slot, value }: ChosenEntry): void {
     assert(slot === this.#handle.slot + 1, `slot ${slot} is applied after slot ${this.#handle.slot}`);
     const decoded = decodeValue(value);
-    const { promised } = this.#handle;
-    let { leaderBallot, configuration, configurationSlot, checksum } = this.#handle;
-    if (decoded.kind === "barrier") leaderBallot = maxBallot(leaderBallot, decoded.ballot);
+    let { configuration, configurationSlot, checksum } = this.#handle;
+    const leaders = decoded.kind === "barrier" ? afterBarrier(this.#handle, decoded.ballot) : {};
     if (decoded.kind === "configuration" && slot > configurationSlot)
       [configuration, configurationSlot] = [decoded.configuration, slot];
     for (const text of commandTexts(value)) {
       this.#commands.push(text);
       checksum = crc32(encoder.encode(`${text}\n`), checksum);
     }
-    this.#handle = { slot, configuration, configurationSlot, leaderBallot, promised, cluster: CLUSTER, checksum };
+    this.#handle = { ...this.#handle, ...leaders, slot, configuration, configurationSlot, checksum };
   }
 
   /** A snapshot that records the given promised ballot. Default: the promise that the replica started with. */

@@ -29,10 +29,9 @@ export interface SnapshotHeader {
 export function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
   const { handle, size } = header;
   const writer = new ByteWriter().u53(size).u53(handle.slot).u53(handle.configurationSlot);
-  writeConfiguration(
-    writeBallot(writeBallot(writer, handle.leaderBallot), handle.promised).text(handle.cluster).u53(handle.checksum),
-    handle.configuration,
-  );
+  writeBallot(writer, handle.leaderBallot).u53(handle.leaderChanges);
+  writeBallot(writer, handle.promised).text(handle.cluster).u53(handle.checksum);
+  writeConfiguration(writer, handle.configuration);
   const body = writer.view();
   const bytes = new ByteWriter().u32(MAGIC).u32(VERSION).u32(body.length).raw(body);
   return bytes.u32(crc32(bytes.view())).take();
@@ -71,11 +70,13 @@ function readBody(body: ByteReader): SnapshotHeader {
   const slot = readSlot(body);
   const configurationSlot = readSlot(body);
   const leaderBallot = readBallot(body);
+  const leaderChanges = body.u53();
   const promised = readBallot(body);
   const cluster = body.text();
   const checksum = body.u53();
   const configuration = readConfiguration(body);
-  return { handle: { slot, configuration, configurationSlot, leaderBallot, promised, cluster, checksum }, size };
+  const handle = { slot, configuration, configurationSlot, leaderBallot, leaderChanges, promised, cluster, checksum };
+  return { handle, size };
 }
 
 /** The position of chunk `index` in the file. */

@@ -23,6 +23,7 @@ const status: Status = {
   leader: "n2",
   ballot,
   chosen: 120,
+  leaderChanges: 1,
   applied: 119,
   revision: 42,
   health: { works: true, ready: true, reason: "ok" },

@@ -85,6 +85,7 @@ function status(): object {
     leader: null,
     ballot: { round: 1, memberName: name, memberId: identity.id },
     chosen: 7,
+    leaderChanges: 1,
     applied: 7,
     revision: 3,
     configuration: { voters: [], learners: [], removed: [] },

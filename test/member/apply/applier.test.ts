@@ -123,6 +123,7 @@ describe("the header of the applied state", () => {
       configuration: BOOTSTRAPPED,
       configurationSlot: 0,
       leaderBallot: ZERO_BALLOT,
+      leaderChanges: 0,
       cluster: "c",
       checksum: 0,
     };
@@ -144,8 +145,22 @@ describe("the header of the applied state", () => {
       configuration: four,
       configurationSlot: 2,
       leaderBallot: ballot(5),
+      leaderChanges: 1,
     });
     expect(world.applier.leaderBallot).toEqual(ballot(5));
+  });
+
+  it("counts the same leader changes from the log, after a restart, and after it installs a snapshot", () => {
+    const barriers = [1, 5, 4, 9].map((round): Value => ({ kind: "barrier", ballot: ballot(round) }));
+    const { handle, state } = snapshotAfter(barriers.slice(0, 2));
+    const [replayed, restarted, installed] = [new ApplierWorld(), new ApplierWorld(state, handle), new ApplierWorld()];
+    replayed.push(1, barriers.slice(0, 2));
+    installed.applier.install(handle, state);
+    for (const world of [replayed, restarted, installed]) {
+      world.push(3, barriers.slice(2));
+      world.runToEnd();
+      expect(world.applier.leaderChanges).toBe(3);
+    }
   });
 
   it("starts as the one of the snapshot", () => {

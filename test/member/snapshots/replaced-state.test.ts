@@ -18,6 +18,7 @@ const HANDLE: SnapshotHandle = {
   configuration: scenarioConfiguration(3),
   configurationSlot: slot(0),
   leaderBallot: ZERO_BALLOT,
+  leaderChanges: 0,
   promised: ZERO_BALLOT,
   cluster: "c".repeat(32),
   checksum: machine.state.checksum,

@@ -39,6 +39,7 @@ function stateAt(at: number): { state: StateMachine; snapshot: StoredSnapshot } 
     configuration,
     configurationSlot: slot(0),
     leaderBallot: ZERO_BALLOT,
+    leaderChanges: 0,
     promised: ZERO_BALLOT,
     cluster: "c".repeat(32),
     checksum: state.checksum,

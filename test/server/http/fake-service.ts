@@ -172,6 +172,7 @@ export class FakeService implements Service {
       leader: "m1",
       ballot: { round: 1, memberName: "m1", memberId: MEMBER_ID },
       chosen: this.state.slot,
+      leaderChanges: 1,
       applied: this.state.slot,
       revision,
       health: this.ready,

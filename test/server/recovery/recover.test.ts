@@ -67,6 +67,7 @@ async function oldFolder(fileSystem: FileSystem, path: string): Promise<void> {
     ...bootstrap,
     slot: slot(2),
     leaderBallot: ballot(3),
+    leaderChanges: 1,
     promised: ballot(3),
     checksum: state.checksum,
   };

@@ -212,8 +212,8 @@ export const LEADERSHIP: readonly Plant[] = [
       },
       {
         file: "member/apply/applier.ts",
-        replace: "    this.#handle = { slot, configuration, configurationSlot, leaderBallot, cluster };",
-        by: "    this.#handle = { slot, configuration, configurationSlot, leaderBallot: { ...leaderBallot, round: 0 }, cluster };",
+        replace: "    this.#handle = { slot, configuration, configurationSlot, leaderBallot, leaderChanges, cluster };",
+        by: "    this.#handle = { slot, configuration, configurationSlot, leaderBallot: { ...leaderBallot, round: 0 }, leaderChanges, cluster };",
       },
     ],
   },

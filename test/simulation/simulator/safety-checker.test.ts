@@ -15,6 +15,7 @@ const HANDLE = {
   configuration: CONFIGURATION,
   configurationSlot: slot(0),
   leaderBallot: ballot(1, 1),
+  leaderChanges: 1,
   promised: ballot(2, 1),
   cluster: "c".repeat(32),
   checksum: 0,
