@@ -1,4 +1,7 @@
-import { describe, expect, it } from "vitest";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { MemberClient } from "../../src/api/calls/member-client.ts";
 import type { MemberCalls } from "../../src/controller/member-api/member-calls.ts";
 import { introduce, introductionsAmong } from "../../src/controller/reconcile/introductions.ts";
@@ -11,6 +14,17 @@ async function listedAt(url: string): Promise<Record<string, string>> {
   const { output } = await synod(["member", "list", "--endpoint", url]);
   const rows = output.split("\n").slice(1, 1 + NAMES.length);
   return Object.fromEntries(rows.map((row) => row.split(/ {2,}/)).map((cells) => [cells[0], cells.at(-1)]));
+}
+
+/** A port-forward to a member. As outside of Kubernetes, the addresses in its answers lead nowhere. */
+async function fromOutside(url: string): Promise<string> {
+  const server = createServer(async (request, response) => {
+    const answer = await fetch(url + request.url).catch(() => new Response("", { status: 502 }));
+    response.writeHead(answer.status).end((await answer.text()).replaceAll(/127\.0\.0\.1:\d+/g, "127.0.0.1:2"));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 describe("members that all come back at other addresses", () => {
@@ -58,12 +72,12 @@ describe("members that all come back at other addresses", () => {
       expect(await synod(["check", "--endpoint", urls.join()])).toMatchObject({ code: 0 });
       await expect.poll(missing, { timeout: 30_000 }).toEqual([]);
 
-      // The addresses in the configuration lead nowhere, as for a user outside of Kubernetes.
+      const outside = await Promise.all(urls.map(fromOutside));
       const status = async (endpoint = ""): Promise<string> => (await synod(["status", "--endpoint", endpoint])).output;
-      expect((await status(urls.join())).match(/^\w +(leader|follower) .* 2\/2 /gm)).toHaveLength(3);
-      expect((await status(urls[0])).match(/^[bc] +(leader|follower), ready \(reported\)/gm)).toHaveLength(2);
+      expect((await status(outside.join())).match(/^\w +(leader|follower) .* 2\/2 /gm)).toHaveLength(3);
+      expect(await status(outside[0])).toMatch(/(^[bc] +(leader|follower), ready \(reported\).*\n){2}/m);
       await members.stop(["c"]);
-      await expect.poll(() => status(urls[0]), { timeout: 30_000 }).toMatch(/^c +no answer/m);
+      await expect.poll(() => status(outside[0]), { timeout: 30_000 }).toMatch(/^c +no answer/m);
     }));
 
   it("refuse URLs of members that belong to no cluster", () =>

@@ -3,9 +3,6 @@ import { parseJson } from "../../base/input/json.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 
-/** By then the configuration or DNS has the new address. The peer may move again, so an override must not last. */
-const OVERRIDE_MS = 60_000;
-
 /**
  * The current addresses of the peers. The configuration has an address for each, but members can come back at different
  * addresses, after new DHCP leases, for example.
@@ -14,7 +11,7 @@ export class PeerAddresses {
   readonly #peersFile: string | undefined;
   readonly #relocate: (address: string) => string;
   /** Address overrides, and the address in the configuration that each one replaces. */
-  readonly #moved = new Map<MemberId, { readonly from: string; readonly to: string; readonly untilMs: number }>();
+  readonly #moved = new Map<MemberId, { readonly from: string; readonly to: string }>();
 
   /**
    * `peersFile` maps member names to host:port, and takes precedence over all other sources for the names that it
@@ -25,11 +22,16 @@ export class PeerAddresses {
     this.#relocate = relocate;
   }
 
-  /** Uses `address` for `peer` for a minute, or until the configuration changes it. Returns whether that is news. */
+  /** Uses `address` for `peer` until it has a link, or another configured address. Returns whether that is news. */
   move(peer: MemberInfo, address: string): boolean {
     const isNews = address !== (this.#movedTo(peer) ?? peer.address);
-    this.#moved.set(peer.id, { from: peer.address, to: address, untilMs: performance.now() + OVERRIDE_MS });
+    this.#moved.set(peer.id, { from: peer.address, to: address });
     return isNews;
+  }
+
+  /** The override has done its work. It would be wrong once the peer moves again, as a pod does at each restart. */
+  linked(peer: MemberId): void {
+    this.#moved.delete(peer);
   }
 
   /** The current host:port of a peer. Reads the file again each time. */
@@ -39,7 +41,7 @@ export class PeerAddresses {
 
   #movedTo({ id, address }: MemberInfo): string | null {
     const moved = this.#moved.get(id);
-    return moved?.from === address && performance.now() < moved.untilMs ? moved.to : null;
+    return moved?.from === address ? moved.to : null;
   }
 
   async #listed(name: string): Promise<string | null> {

@@ -67,6 +67,7 @@ export function createTransport(parts: {
       },
       onLinkUp: (peer, hello) => {
         log.info({ peer: hello.memberName }, "link up");
+        addresses.linked(peer);
         member.linkUp(peer, Math.min(hello.version, codec.newest));
       },
       onLinkDown: (peer, reason) => {
