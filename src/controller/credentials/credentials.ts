@@ -16,6 +16,8 @@ export interface Credentials {
   readonly observed: ObservedCredentials;
   /** The files for the members' Secret, besides the cluster key. */
   readonly keyFiles: Files;
+  /** The files for clients. Null until the cluster's own objects have them. */
+  readonly connect: Files | null;
   /** The writes that are due, in order. */
   readonly writes: readonly Write[];
 }
@@ -62,7 +64,7 @@ export async function prepareCredentials(
       ...(access.tokenKeys === undefined ? [NO_TOKEN_KEYS] : []),
     ],
   };
-  return { observed, keyFiles, writes };
+  return { observed, keyFiles, writes, connect: issued === null || writes.length > 0 ? null : issued.connect };
 }
 
 /** Stops at the first failure, because each write relies on those before it. */
@@ -89,13 +91,14 @@ async function prepareCertificates(cluster: PaxosCluster, stored: StoredCredenti
   const { pem, externalCa, problems } = await serverCertificate(cluster, ca, files, nowMs);
   const trusted = { [CA_FILE]: bundleOf(ca) + externalCa };
   const url = `https://${clientHost(cluster)}:${MEMBER_PORT}`;
+  const connect = { ...trusted, url, audience: audienceOf(name, namespace) };
   const trust: Write[] = [
     { to: stored.ca, files: caFiles(ca) },
-    { to: stored.connect, files: { ...trusted, url, audience: audienceOf(name, namespace) } },
+    { to: stored.connect, files: connect },
   ];
   const clients: Write[] = [];
   for (const [client, to] of stored.etcdClients)
     clients.push({ to, files: { ...trusted, ...(await clientCertificate(client, ca, to.files, nowMs)) } });
   const keyFiles = { [TLS_FILE]: pem, [CA_FILE]: bundleOf(ca), [EXTERNAL_CA_FILE]: externalCa };
-  return { trust, keyFiles, clients, problems };
+  return { trust, connect, keyFiles, clients, problems };
 }

@@ -1,4 +1,5 @@
 import { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
 import { CA_FILE, TLS_FILE } from "../../security/access/access-file.ts";
 import { issueClientCertificate, issueServerCertificate } from "../../security/certificates/issue.ts";
 import { type CertifiedKey, certificatesIn, joinPem, splitPem } from "../../security/certificates/pem.ts";
@@ -73,6 +74,10 @@ function keep(pair: CertifiedKey | null, isGood: (certificate: X509Certificate) 
   return pair !== null && isGood(new X509Certificate(pair.cert)) ? pair : null;
 }
 
-function hasNames({ subjectAltName = "" }: X509Certificate, names: readonly string[]): boolean {
-  return subjectAltName.replaceAll(/DNS:|IP Address:/g, "") === names.join(", ");
+/** An IPv6 address has several notations, so it cannot be compared as text. */
+function hasNames(certificate: X509Certificate, names: readonly string[]): boolean {
+  const listed = (certificate.subjectAltName ?? "").split(", ");
+  const has = (name: string): boolean =>
+    isIP(name) === 0 ? listed.includes(`DNS:${name}`) : certificate.checkIP(name) !== undefined;
+  return listed.length === names.length && names.every(has);
 }

@@ -94,6 +94,6 @@ export function nameOf({ kind, metadata }: Stored): string {
   return `${kind}/${metadata.name}`;
 }
 
-function contains(all: Files = {}, some: Files = {}): boolean {
+export function contains(all: Files = {}, some: Files = {}): boolean {
   return Object.entries(some).every(([name, text]) => (all[name] ?? "") === text);
 }

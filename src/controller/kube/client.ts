@@ -126,9 +126,13 @@ export class KubeClient {
 
   /**
    * All objects of a kind, in one namespace or in all. Read in pages. Fails with `gone` if the list expires between two
-   * pages.
+   * pages. `trim` drops unneeded fields after each page, to save memory.
    */
-  async list<T extends KubernetesObject>(place: Place, query: ListQuery = {}): Promise<ObjectList<T>> {
+  async list<T extends KubernetesObject>(
+    place: Place,
+    query: ListQuery = {},
+    trim = (object: T): T => object,
+  ): Promise<ObjectList<T>> {
     this.#onRequest({ verb: "list", kind: place.kind });
     const items: T[] = [];
     let next = "";
@@ -142,7 +146,7 @@ export class KubeClient {
         items: T[];
         metadata?: { resourceVersion?: string; continue?: string };
       }>("GET", place, parameters);
-      items.push(...some);
+      items.push(...some.map(trim));
       next = metadata?.continue ?? "";
       if (next === "") return { items, resourceVersion: metadata?.resourceVersion ?? "" };
     }

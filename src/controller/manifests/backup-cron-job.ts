@@ -27,6 +27,8 @@ export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1Cr
     metadata: ownedMetadata(cluster, names.backupCronJob),
     spec: {
       schedule,
+      // Leave the field alone otherwise, so that a person can suspend the backups too.
+      ...(spec.replicas === 0 ? { suspend: true } : {}),
       concurrencyPolicy: "Forbid",
       startingDeadlineSeconds: LATE_SECONDS,
       jobTemplate: {

@@ -2,7 +2,7 @@ import type { KubernetesObject } from "@kubernetes/client-node";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { backupCronJob } from "./backup-cron-job.ts";
 import { withFingerprint } from "./fingerprint.ts";
-import { networkPolicy } from "./network-policy.ts";
+import { backupNetworkPolicy, networkPolicy } from "./network-policy.ts";
 import { podDisruptionBudget } from "./pod-disruption-budget.ts";
 import { backupServiceAccount, serviceAccount } from "./service-account.ts";
 import { clientService, leaderService, membersService } from "./services.ts";
@@ -27,6 +27,7 @@ export function desiredObjects(
     clientService(cluster),
     leaderService(cluster),
     networkPolicy(cluster),
+    backupNetworkPolicy(cluster),
     podDisruptionBudget(cluster, replicas),
     backupCronJob(cluster, given.assignsUsers),
     statefulSet(cluster, replicas, given),

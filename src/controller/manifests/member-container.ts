@@ -15,6 +15,8 @@ const STARTUP_SECONDS = 600;
 /** The member's container. It complies with the restricted Pod Security Standard. */
 export function memberContainer(cluster: PaxosCluster): V1Container {
   const { spec } = cluster;
+  // Members allow every IP address, so a new one need not restart them.
+  const hosts = (spec.security?.allowedHosts ?? []).filter((host) => !/^[\d.]+$|:/.test(host));
   return {
     name: CONTAINER,
     ...imageOf(cluster),
@@ -30,9 +32,7 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
       ...(spec.holdStateVersion === undefined
         ? []
         : [{ name: "SYNOD_HOLD_STATE_VERSION", value: String(spec.holdStateVersion) }]),
-      ...((spec.security?.allowedHosts ?? []).length === 0
-        ? []
-        : [{ name: "SYNOD_ALLOW_HOST", value: spec.security?.allowedHosts?.join(",") ?? "" }]),
+      ...(hosts.length === 0 ? [] : [{ name: "SYNOD_ALLOW_HOST", value: hosts.join(",") }]),
       ...(spec.extraEnv ?? []),
     ],
     ...(spec.extraEnvFrom === undefined ? {} : { envFrom: [...spec.extraEnvFrom] }),

@@ -1,10 +1,11 @@
 import type {
   KubernetesObject,
+  V1NetworkPolicyEgressRule,
   V1NetworkPolicyPeer,
   V1NetworkPolicyPort,
   V1NetworkPolicySpec,
 } from "@kubernetes/client-node";
-import { clientRules } from "../resource/access.ts";
+import { clientNamespacesOf } from "../resource/access.ts";
 import { ETCD_PORT, MEMBER_PORT, NAME_LABEL, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { backupLabels, controllerLabels, memberLabels, testLabels } from "./labels.ts";
@@ -50,24 +51,50 @@ export function networkPolicy(cluster: PaxosCluster): NetworkPolicyObject | null
         toMembers([controller(), chartTest(), ...backups(cluster)]),
         ...clientsAndMonitoring(cluster),
       ],
-      egress: [
-        { to: [peers], ports: [{ protocol: "TCP", port: MEMBER_PORT }] },
-        // No peer is given, because a node-local DNS cache runs outside the pod network.
-        {
-          ports: DNS_PORTS.flatMap((port) => [
-            { protocol: "UDP", port },
-            { protocol: "TCP", port },
-          ]),
-        },
-      ],
+      egress: egressToMembers(cluster),
     },
   };
 }
 
+/**
+ * Lets the pods that save and restore backups work in a namespace that denies all traffic. A policy cannot name a
+ * bucket or the cloud's identity service, so pods with a bucket may open any TCP connection.
+ */
+export function backupNetworkPolicy(cluster: PaxosCluster): NetworkPolicyObject | null {
+  const { metadata, spec } = cluster;
+  if (spec.networkPolicy?.enabled === false || (spec.backup ?? spec.restoreFrom) === undefined) return null;
+  const toBucket = (spec.backup?.s3 ?? spec.restoreFrom?.s3) === undefined ? [] : [{ ports: [{ protocol: "TCP" }] }];
+  return {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "NetworkPolicy",
+    metadata: ownedMetadata(cluster, namesOf(metadata.name).backupNetworkPolicy),
+    spec: {
+      podSelector: { matchLabels: backupLabels(metadata.name) },
+      policyTypes: ["Ingress", "Egress"],
+      ingress: [],
+      egress: [...egressToMembers(cluster), ...toBucket],
+    },
+  };
+}
+
+function egressToMembers({ metadata }: PaxosCluster): V1NetworkPolicyEgressRule[] {
+  return [
+    {
+      to: [{ podSelector: { matchLabels: memberLabels(metadata.name) } }],
+      ports: [{ protocol: "TCP", port: MEMBER_PORT }],
+    },
+    // No peer is given, because a node-local DNS cache runs outside the pod network.
+    { ports: DNS_PORTS.flatMap((port) => ["UDP", "TCP"].map((protocol) => ({ protocol, port }))) },
+  ];
+}
+
 /** An empty list creates no rule, because a rule without peers would allow everybody. */
 function clientsAndMonitoring(cluster: PaxosCluster): IngressRule[] {
-  const { networkPolicy, security, etcd } = cluster.spec;
+  const { networkPolicy, security, etcd, service } = cluster.spec;
   const { clients, monitoring = [PROMETHEUS] } = networkPolicy ?? {};
+  // Outside clients arrive with their own address, a node's or the load balancer's. No peer matches all of these.
+  if (clients === undefined && (service?.type ?? "ClusterIP") !== "ClusterIP")
+    return [toMembers([]), ...(etcd === undefined ? [] : [toMembers([], ETCD_PORT)])];
   // No access rule covers clients without a token, and etcd clients have their Secrets in the cluster's namespace.
   const own = [cluster.metadata.namespace];
   return [
@@ -79,8 +106,7 @@ function clientsAndMonitoring(cluster: PaxosCluster): IngressRule[] {
 
 /** The namespaces named in the access rules, plus `more`. A policy cannot select pods by their ServiceAccount. */
 function clientNamespaces(cluster: PaxosCluster, more: readonly string[]): V1NetworkPolicyPeer[] {
-  const named = clientRules(cluster).flatMap((rule) => ("namespace" in rule ? [rule.namespace] : []));
-  return [...new Set([...more, ...named])].map((namespace) =>
+  return [...new Set([...more, ...clientNamespacesOf(cluster)])].map((namespace) =>
     namespace === cluster.metadata.namespace
       ? { podSelector: {} }
       : { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } } },

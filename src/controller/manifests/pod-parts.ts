@@ -57,7 +57,7 @@ export function whereImageRuns({ spec }: PaxosCluster): Partial<V1PodSpec> {
   const { tolerations, nodeSelector, imagePullSecrets } = spec;
   return {
     ...(tolerations === undefined ? {} : { tolerations: [...tolerations] }),
-    ...(nodeSelector === undefined ? {} : { nodeSelector }),
+    nodeSelector: { "kubernetes.io/os": "linux", ...nodeSelector },
     ...(imagePullSecrets === undefined ? {} : { imagePullSecrets: [...imagePullSecrets] }),
   };
 }

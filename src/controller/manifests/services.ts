@@ -29,12 +29,23 @@ export function membersService(cluster: PaxosCluster): V1Service {
 
 /** The Service for clients. It selects any ready member; members forward requests to the leader. */
 export function clientService(cluster: PaxosCluster): V1Service {
-  const { metadata } = cluster;
+  const { metadata, spec } = cluster;
+  const { type = "ClusterIP", annotations, loadBalancerClass, loadBalancerSourceRanges = [] } = spec.service ?? {};
+  const owned = ownedMetadata(cluster, namesOf(metadata.name).client);
+  const balancer = {
+    ...(loadBalancerClass === undefined ? {} : { loadBalancerClass }),
+    loadBalancerSourceRanges: [...loadBalancerSourceRanges],
+  };
   return {
     apiVersion: "v1",
     kind: "Service",
-    metadata: ownedMetadata(cluster, namesOf(metadata.name).client),
-    spec: { type: "ClusterIP", selector: memberLabels(metadata.name), ports: portsOf(cluster) },
+    metadata: { ...owned, annotations: { ...owned.annotations, ...annotations } },
+    spec: {
+      type,
+      ...(type === "LoadBalancer" ? balancer : {}),
+      selector: memberLabels(metadata.name),
+      ports: portsOf(cluster),
+    },
   };
 }
 

@@ -5,7 +5,8 @@ import { memberLabels } from "./labels.ts";
 import { memberContainer } from "./member-container.ts";
 import { OUTSIDE_MESHES } from "./outside-meshes.ts";
 import { ownedMetadata } from "./owner.ts";
-import { keyVolume, podSecurity, whereImageRuns } from "./pod-parts.ts";
+import { placement } from "./placement.ts";
+import { keyVolume, podSecurity } from "./pod-parts.ts";
 
 /** Holds `spec.restartedAt`. A new value changes the pod template and therefore triggers a rolling restart. */
 const RESTARTED_ANNOTATION = "synod.dev/restarted-at";
@@ -90,22 +91,6 @@ function podSpec(cluster: PaxosCluster, assignsUsers: boolean): V1PodSpec {
     containers: [memberContainer(cluster)],
     volumes: [keyVolume(cluster), ...(spec.extraVolumes ?? [])],
     ...placement(cluster),
-  };
-}
-
-function placement(cluster: PaxosCluster): Partial<V1PodSpec> {
-  const { metadata, spec } = cluster;
-  const { affinity, priorityClassName } = spec;
-  const spread = spec.topologySpreadConstraints ?? [
-    { maxSkew: 1, topologyKey: "kubernetes.io/hostname", whenUnsatisfiable: "ScheduleAnyway" },
-  ];
-  // Without a selector, the constraint would match no pods and have no effect.
-  const members = { labelSelector: { matchLabels: memberLabels(metadata.name) } };
-  return {
-    topologySpreadConstraints: spread.map((constraint) => ({ ...members, ...constraint })),
-    ...(affinity === undefined ? {} : { affinity }),
-    ...(priorityClassName === undefined ? {} : { priorityClassName }),
-    ...whereImageRuns(cluster),
   };
 }
 

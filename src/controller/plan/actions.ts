@@ -87,6 +87,10 @@ export type Action =
    * outdated.
    */
   | { readonly type: "deleteClaim"; readonly name: string; readonly uid: string }
+  /** Deletes the claim of a member whose node is gone. Refused if a fresh read shows the node, or a scheduled pod. */
+  | { readonly type: "abandonClaim"; readonly ordinal: number; readonly uid: string; readonly node: string }
+  /** Writes the node of the claim's pod into an annotation of the claim. */
+  | { readonly type: "recordNode"; readonly name: string; readonly node: string }
   /** Makes Kubernetes retry the creation of missing pods; `at` is the current time (RFC 3339). */
   | { readonly type: "touchStatefulSet"; readonly at: string }
   /** Makes Kubernetes schedule the pod that uses the claim; `at` is the current time (RFC 3339). */

@@ -6,7 +6,8 @@ import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
 import type { ObservedMember } from "./observed.ts";
 import { secureOf } from "./security.ts";
 import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
-import type { Reason, Verdict } from "./step.ts";
+import { spreadOf } from "./spread.ts";
+import { type Reason, STOPPED, type Verdict } from "./step.ts";
 import { rfc3339 } from "./time.ts";
 
 /** The results of a plan that the conditions report. */
@@ -28,19 +29,23 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
     status?.conditions?.find((condition) => condition.type === type);
   const quorate = quorateOf(situation);
   const verdicts: Readonly<Record<ConditionType, Verdict | null>> = {
-    Ready: readyOf(situation, quorate),
+    // Helm 4 and Flux would wait for ever for a stopped cluster whose Ready is false.
+    Ready: situation.desired === 0 ? null : readyOf(situation, quorate),
     Quorate: quorate,
     Progressing: progressingOf(findings),
     Degraded: degradedOf(findings),
     Secure: secureOf(situation),
-    Spread: null,
+    Spread: spreadOf(situation.observed),
     BackedUp: backedUp(situation, previousOf("BackedUp")),
   };
   return (Object.keys(verdicts) as ConditionType[]).flatMap((type) => {
     const previous = previousOf(type);
     const verdict = verdicts[type];
     if (verdict === null) return [];
-    const lastTransitionTime = previous?.status === verdict.status ? previous.lastTransitionTime : rfc3339(nowMs);
+    // The time of a stop does not count as an outage.
+    const started = previous?.reason === STOPPED.reason && verdict.reason !== STOPPED.reason;
+    const lastTransitionTime =
+      previous?.status === verdict.status && !started ? previous.lastTransitionTime : rfc3339(nowMs);
     return {
       type,
       status: verdict.status,
@@ -52,7 +57,8 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
   });
 }
 
-function quorateOf({ clusterId, configuration, members }: Situation): Verdict {
+function quorateOf({ clusterId, configuration, members, desired }: Situation): Verdict {
+  if (desired === 0 && members.size === 0) return STOPPED;
   if (clusterId === null)
     return { status: "False", reason: "NotBootstrapped", message: "The cluster is not bootstrapped yet." };
   if (configuration === null && members.size === 0) {

@@ -133,13 +133,18 @@ function recreate(live: KubernetesObject | null): Action[] {
 }
 
 /**
- * Deletes the cluster's disruption budget, network policy and scheduled backups when they are no longer wanted. Objects
- * with the same names but other owners are left alone.
+ * Deletes the cluster's disruption budget, network policies and scheduled backups when they are no longer wanted.
+ * Objects with the same names but other owners are left alone.
  */
 function deleteUnwanted(situation: Situation, desired: readonly KubernetesObject[]): Action[] {
-  const { podDisruptionBudget, networkPolicy, backupCronJob } = namesOf(situation.name);
+  const { podDisruptionBudget, networkPolicy, backupNetworkPolicy, backupCronJob } = namesOf(situation.name);
   const wanted = new Set(desired.map(objectKey));
-  return [`PodDisruptionBudget/${podDisruptionBudget}`, `NetworkPolicy/${networkPolicy}`, `CronJob/${backupCronJob}`]
+  return [
+    `PodDisruptionBudget/${podDisruptionBudget}`,
+    `NetworkPolicy/${networkPolicy}`,
+    `NetworkPolicy/${backupNetworkPolicy}`,
+    `CronJob/${backupCronJob}`,
+  ]
     .filter((key) => !wanted.has(key))
     .flatMap((key) => {
       const live = situation.observed.objects.get(key);

@@ -1,4 +1,4 @@
-import type { KubernetesObject } from "@kubernetes/client-node";
+import type { KubernetesObject, V1Taint } from "@kubernetes/client-node";
 import type { AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Health } from "../../api/types.ts";
 import type { SecurityStatus } from "../../security/access/status.ts";
@@ -9,6 +9,8 @@ export interface ObservedPod {
   readonly name: string;
   readonly uid: string;
   readonly ip: string | null;
+  /** Null until the pod is scheduled. */
+  readonly node: string | null;
   /** Whether the member's container is running. */
   readonly running: boolean;
   /** The readiness probe succeeds: the member works, votes, and can serve a linearizable read. */
@@ -41,6 +43,8 @@ export interface ObservedClaim {
   readonly name: string;
   readonly uid: string;
   readonly terminating: boolean;
+  /** The node on which the claim's pod last ran, or null if that is unknown. */
+  readonly node: string | null;
   /** Whether the claim is bound to a volume. */
   readonly bound: boolean;
   /** When the controller last made Kubernetes retry scheduling the claim's pod, or null if it never has. */
@@ -54,6 +58,14 @@ export interface ObservedClaim {
   readonly askedFor: { readonly size: string; readonly atMs: number } | null;
   /** Whether Kubernetes deletes the claim together with the PaxosCluster. */
   readonly owned: boolean;
+}
+
+export interface ObservedNode {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly taints: readonly V1Taint[];
+  readonly ready: boolean;
+  readonly cordoned: boolean;
 }
 
 /** The member process in a pod, as it describes itself when asked directly. */
@@ -85,6 +97,8 @@ export interface ConfiguredMember {
   /** The leader heard from the member recently, and the member works. Null when no leader responded. */
   readonly live: boolean | null;
   readonly caughtUp: boolean | null;
+  /** Milliseconds since the leader heard from it. Null if this leader never has. */
+  readonly heardMs: number | null;
 }
 
 /** The Paxos configuration in force, read from the members themselves and never from a cache. */
@@ -160,6 +174,11 @@ export interface Observed {
   readonly pods: readonly ObservedPod[];
   /** Always freshly listed, because an empty list means that the cluster's data is gone. */
   readonly claims: readonly ObservedClaim[];
+  /**
+   * The nodes by name, or null if the controller may not read them. The nodes of the pods and claims are freshly read,
+   * so a missing one was deleted. Other nodes are included only if the members are crowded, and can be a minute old.
+   */
+  readonly nodes: ReadonlyMap<string, ObservedNode> | null;
   /** Only the members that responded. */
   readonly members: readonly ObservedMember[];
   readonly configuration: ObservedConfiguration | null;

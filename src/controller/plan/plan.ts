@@ -3,8 +3,10 @@ import type { Action, Notice, Plan } from "./actions.ts";
 import { changeAddress } from "./addresses.ts";
 import { confirmBootstrap, planBootstrap, restoreBootstrap } from "./bootstrap.ts";
 import { replaceOutdatedPod, restartFenced } from "./broken-pods.ts";
+import { doomedPods } from "./doomed-volumes.ts";
 import { removeStaleLearner, retryInterruptedJoin } from "./joining.ts";
 import { awaitKey, planKeys } from "./keys.ts";
+import { abandonLostVolume } from "./lost-nodes.ts";
 import { type ObjectsPlan, planObjects } from "./objects.ts";
 import type { Observed } from "./observed.ts";
 import { problemsOf } from "./problems.ts";
@@ -16,6 +18,7 @@ import { awaitCredentials, planCredentials } from "./security.ts";
 import { ordinalsBelow, type Situation, situationOf } from "./situation.ts";
 import { planStatus } from "./status.ts";
 import { AWAIT_MS, type Reason, type Step, wait } from "./step.ts";
+import { awaitStop } from "./stop.ts";
 import { planOwners, planVolumes } from "./volumes.ts";
 
 /**
@@ -47,10 +50,14 @@ const PARTS: readonly ((situation: Situation) => Step | null)[] = [
   planReset,
   removeStaleLearner,
   planReplacement,
+  abandonLostVolume,
   changeAddress,
   planScaleDown,
   planScaleUp,
 ];
+
+/** The parts that lead to the deletion of a pod. */
+const DELETING_PODS = new Set([replaceOutdatedPod, restartFenced, planScaleDown, planRollout]);
 
 /**
  * Decides what to do next to bring a cluster in line with its spec. A pure function of one observation.
@@ -135,6 +142,8 @@ function planAll(situation: Situation): Plan {
  */
 function stepsOf(situation: Situation, { statefulSetUsable, templateUnchanged }: ObjectsPlan): readonly Step[] {
   if (!statefulSetUsable || situation.observed.statefulSet === null) return [];
+  if (situation.desired === 0) return awaitStop(situation);
+  const doomed = doomedPods(situation).length > 0;
   const steps: Step[] = [];
   const rollout = templateUnchanged ? [planRollout] : [];
   const members =
@@ -142,7 +151,7 @@ function stepsOf(situation: Situation, { statefulSetUsable, templateUnchanged }:
       ? []
       : [...PARTS, ...rollout, resetUnlisted, awaitKey, awaitCredentials, awaitReadyPods];
   for (const part of [...(templateUnchanged ? [replaceOutdatedPod] : []), ...members]) {
-    const step = part(situation);
+    const step = doomed && DELETING_PODS.has(part) ? null : part(situation);
     if (step !== null) steps.push(step);
     if (step !== null && step.actions.length > 0) break;
   }

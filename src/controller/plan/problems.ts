@@ -3,7 +3,10 @@ import { majorityOf } from "../../paxos/configuration.ts";
 import { faultOf } from "../resource/access.ts";
 import { namesOf, podName } from "../resource/names.ts";
 import { podOrdinalOf, votersOf } from "./configured-members.ts";
+import { doomedVolumes } from "./doomed-volumes.ts";
 import { explainFailure } from "./explain-failure.ts";
+import { nodeProblems } from "./lost-nodes.ts";
+import { strandedMembers } from "./nodes.ts";
 import type { ObservedPod } from "./observed.ts";
 import { claimedOrdinals } from "./replicas.ts";
 import {
@@ -41,9 +44,11 @@ const FAILED = new Set([
 /** Problems that need human intervention, most serious first. */
 export function problemsOf(situation: Situation): readonly Reason[] {
   return [
+    doomedVolumes(situation),
     ...unusableObjects(situation),
     lostCluster(situation),
     ...foreignVolumes(situation),
+    ...nodeProblems(situation),
     ...fencedMembers(situation),
     ...sickMembers(situation),
     ...missingPods(situation),
@@ -265,8 +270,9 @@ function failingPods(situation: Situation): readonly Reason[] {
     desired,
     pods,
   } = situation;
+  const stranded = new Set(strandedMembers(situation).map(({ ordinal }) => ordinal));
   const failing = byOrdinal([...pods.values()])
-    .filter(({ ordinal, terminating }) => ordinal < desired && !terminating)
+    .filter(({ ordinal, terminating }) => ordinal < desired && !terminating && !stranded.has(ordinal))
     .flatMap((pod) => {
       const why = failure(situation, pod, nowMs);
       const stopped =

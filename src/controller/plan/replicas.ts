@@ -1,12 +1,20 @@
 import { MAX_MEMBERS } from "../../paxos/configuration.ts";
 import { podOrdinalOf } from "./configured-members.ts";
+import { doomedPods } from "./doomed-volumes.ts";
 import { isInitialMember, ordinalsBelow, type Situation } from "./situation.ts";
 
-/**
- * The number of pods for the StatefulSet: enough for the desired size and for every configured member (rule 16a, change
- * done). It goes down only when a leader reports a configuration without pending changes.
- */
+/** The number of pods for the StatefulSet. It does not go down while the deletion of a pod could lose a volume. */
 export function statefulSetReplicas(situation: Situation): number {
+  const { desired, observed } = situation;
+  const kept = doomedPods(situation).length === 0 ? [] : observed.pods.filter(({ terminating }) => !terminating);
+  return Math.max(desired === 0 ? 0 : neededReplicas(situation), ...kept.map(({ ordinal }) => ordinal + 1));
+}
+
+/**
+ * Enough pods for the desired size and for every configured member (rule 16a, change done). It goes down only when a
+ * leader reports a configuration without pending changes.
+ */
+function neededReplicas(situation: Situation): number {
   const {
     observed: { statefulSet },
     desired,
@@ -24,8 +32,8 @@ export function statefulSetReplicas(situation: Situation): number {
 
 /**
  * Whether a pod must start on every volume, because only the volumes record who the members are. This is the case
- * before bootstrap, when the StatefulSet is recreated on retained volumes, and when every responding member has lost
- * its data.
+ * before bootstrap, after a stop, when the StatefulSet is recreated on retained volumes, and when every responding
+ * member has lost its data.
  */
 function needsAllVolumes(situation: Situation): boolean {
   const {
@@ -37,7 +45,7 @@ function needsAllVolumes(situation: Situation): boolean {
   } = situation;
   if (clusterId === null) return true;
   if (configuration !== null) return false;
-  if (statefulSet === null) return true;
+  if (statefulSet === null || statefulSet.replicas === 0) return true;
   return ordinalsBelow(Math.max(desired, statefulSet.replicas)).every((ordinal) => {
     const member = members.get(ordinal);
     return member !== undefined && member.cluster === null && !isInitialMember(situation, member.id);

@@ -12,15 +12,17 @@ const RETRY_MS = 10_000;
 /**
  * Makes Kubernetes retry the creation of a missing pod at once. Creating a pod fails while a pod of the same name from
  * an earlier StatefulSet is still terminating. Kubernetes then retries with a back-off of up to several minutes, and
- * does not notice when the old pod is gone. Any change to the StatefulSet triggers a retry, so this sets an
- * annotation.
+ * does not notice when the old pod is gone. Any change to the StatefulSet triggers a retry, so this sets an annotation.
+ * Kubernetes does not notice either when the claim of a pending pod is deleted.
  */
 export function retryPodCreation({ observed, pods, name }: Situation): readonly Action[] {
-  const { nowMs, statefulSet, objects } = observed;
+  const { nowMs, statefulSet, objects, claims } = observed;
   if (
     statefulSet === null ||
     !statefulSet.specObserved ||
-    ordinalsBelow(statefulSet.replicas).every((ordinal) => pods.has(ordinal))
+    ordinalsBelow(statefulSet.replicas).every(
+      (ordinal) => pods.has(ordinal) && claims.some((claim) => claim.ordinal === ordinal),
+    )
   )
     return [];
   const live = objects.get(objectKey({ kind: "StatefulSet", metadata: { name: namesOf(name).statefulSet } }));

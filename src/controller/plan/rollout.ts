@@ -2,7 +2,7 @@ import { majorityOf } from "../../paxos/configuration.ts";
 import { isLive, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, ObservedConfiguration, ObservedPod } from "./observed.ts";
 import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
-import { act, type Step, wait } from "./step.ts";
+import { act, type Step, STOPPED, wait } from "./step.ts";
 import { parseRfc3339 } from "./time.ts";
 
 /** After this long without a majority, replacing an unready member cannot make things worse. */
@@ -131,7 +131,7 @@ function podsBelow({ pods }: Situation, count: number): readonly ObservedPod[] |
 /** How long the Quorate condition has been False, in milliseconds; 0 otherwise. */
 function quorumLostMs({ observed: { cluster, nowMs } }: Situation): number {
   const quorate = cluster.status?.conditions?.find(({ type }) => type === "Quorate");
-  if (quorate?.status !== "False") return 0;
+  if (quorate?.status !== "False" || quorate.reason === STOPPED.reason) return 0;
   return Math.max(0, nowMs - (parseRfc3339(quorate.lastTransitionTime) ?? nowMs));
 }
 

@@ -7,7 +7,7 @@ import { parseRfc3339 } from "./time.ts";
 export interface Situation {
   readonly observed: Observed;
   readonly name: string;
-  /** The desired number of members. Always taken from the resource, never from the live objects. */
+  /** The desired number of members. Always taken from the resource, never from the live objects. 0 means stop. */
   readonly desired: number;
   /** The id of this Paxos cluster; null while it is not bootstrapped or not known. */
   readonly clusterId: string | null;
@@ -59,6 +59,7 @@ function clusterIdOf(
 ): string | null {
   const known = bootstrap?.cluster ?? cluster.status?.clusterId;
   if (known !== undefined) return known;
+  if (desired === 0) return null;
   const reported = new Set([...members.values()].map((member) => member.cluster).filter((id) => id !== null));
   const [only = null] = reported;
   return reported.size === 1 && ordinalsBelow(desired).every((ordinal) => members.has(ordinal)) ? only : null;

@@ -2,10 +2,13 @@ import { selectorText } from "../manifests/labels.ts";
 import type { MemberStatusEntry, PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import { lastBackupAt } from "./backups.ts";
 import { conditionsOf, type Findings, readyVoters } from "./conditions.ts";
+import { isLive, podOrdinalOf } from "./configured-members.ts";
 import { equalJson } from "./equal-json.ts";
+import { nodeOf } from "./nodes.ts";
 import type { ObservedConfiguration } from "./observed.ts";
 import { restoredAccess } from "./restore.ts";
 import type { Situation } from "./situation.ts";
+import { rfc3339 } from "./time.ts";
 
 /**
  * The new status of the resource, or null if the current one is right. `clusterId` is null when the cluster no longer
@@ -30,6 +33,7 @@ function statusOf(situation: Situation, findings: Findings, clusterId: string | 
     name,
   } = situation;
   const ready = readyVoters(situation);
+  const members = membersOf(situation);
   const backupAt = lastBackupAt(situation);
   const restored = restoredAccess(situation.observed);
   const rotatedAt =
@@ -46,7 +50,7 @@ function statusOf(situation: Situation, findings: Findings, clusterId: string | 
     ...(clusterId === null ? {} : { clusterId }),
     ...leaderOf(configuration),
     ready: `${ready}/${desired}`,
-    ...(configuration === null ? {} : { members: membersOf(configuration, cluster.status?.members ?? []) }),
+    ...(members === undefined ? {} : { members }),
     conditions: conditionsOf(situation, findings),
     ...(restored === undefined ? {} : { restoredAccess: restored }),
     ...(backupAt === undefined ? {} : { lastBackupAt: backupAt }),
@@ -59,15 +63,27 @@ function leaderOf(configuration: ObservedConfiguration | null): Pick<PaxosCluste
   return leader === null ? {} : { leader: leader.name, ballot: `${leader.ballot.round}.${leader.name}` };
 }
 
-/** Only a leader knows who has caught up. While no leader responds, the previous status is kept. */
-function membersOf(
-  { members }: ObservedConfiguration,
-  previous: readonly MemberStatusEntry[],
-): readonly MemberStatusEntry[] {
-  return members.map(({ name, id, role, caughtUp, leader }) => ({
-    name,
-    id,
-    role,
-    caughtUp: leader || (caughtUp ?? previous.find((entry) => entry.id === id)?.caughtUp ?? false),
-  }));
+/** Only a leader knows who is up and has caught up. While no leader responds, the previous status is kept. */
+function membersOf({
+  observed,
+  configuration,
+  desired,
+  name: cluster,
+}: Situation): readonly MemberStatusEntry[] | undefined {
+  const previous = observed.cluster.status?.members;
+  if (desired === 0) return previous?.map(({ downSince: _, ...entry }) => entry);
+  return configuration?.members.map((member) => {
+    const { name, id, role, caughtUp, leader, live } = member;
+    const before = previous?.find((entry) => entry.id === id);
+    const node = nodeOf(observed, podOrdinalOf(cluster, member));
+    const downSince = before?.downSince ?? (live === false ? rfc3339(observed.nowMs) : null);
+    return {
+      name,
+      id,
+      role,
+      caughtUp: leader || (caughtUp ?? before?.caughtUp ?? false),
+      ...(node === null ? {} : { node }),
+      ...(downSince === null || isLive(member) ? {} : { downSince }),
+    };
+  });
 }

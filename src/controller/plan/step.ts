@@ -30,6 +30,12 @@ const AFTER_STEP_MS = 100;
 /** Delay before the next pass while a step waits for members. */
 export const AWAIT_MS = 500;
 
+export const STOPPED: Verdict = {
+  status: "False",
+  reason: "Stopped",
+  message: "spec.replicas is 0. The volumes and the membership are kept. Set it to the earlier number to start again.",
+};
+
 const NOTHING: Step = { actions: [], progress: null, problem: null, againMs: null };
 
 export function act(actions: readonly Action[], reason: string, message: string): Step {

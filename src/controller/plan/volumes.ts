@@ -21,6 +21,7 @@ export function planVolumes(situation: Situation): readonly Action[] {
   } = situation.observed;
   return [
     ...planOwners(situation),
+    ...recordNodes(situation),
     ...unused(situation),
     ...tooSmall(situation)
       .filter((claim) => mayAsk(situation, claim))
@@ -34,6 +35,13 @@ export function planOwners({ observed: { cluster, claims } }: Situation): readon
   return claims
     .filter((claim) => !claim.terminating && claim.owned !== owned)
     .map(({ name }) => ({ type: "ownClaim", name, owned }));
+}
+
+function recordNodes({ observed: { claims }, pods }: Situation): readonly Action[] {
+  return claims.flatMap(({ ordinal, name, terminating, node: recorded }) => {
+    const node = pods.get(ordinal)?.node ?? null;
+    return node === null || node === recorded || terminating ? [] : [{ type: "recordNode", name, node }];
+  });
 }
 
 /** Whether any volume is smaller than requested. Either it is about to grow, or its storage class forbids expansion. */
@@ -82,7 +90,8 @@ function unused(situation: Situation): Action[] {
     stable,
     desired,
   } = situation;
-  if (cluster.spec.storage.whenScaled !== "Delete" || stable === null || statefulSet === null) return [];
+  if (cluster.spec.storage.whenScaled !== "Delete" || desired === 0 || stable === null || statefulSet === null)
+    return [];
   const first = Math.max(desired, statefulSet.replicas);
   return claims
     .filter(

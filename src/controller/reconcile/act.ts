@@ -12,9 +12,11 @@ import type { MemberCalls } from "../member-api/member-calls.ts";
 import type { Action } from "../plan/actions.ts";
 import type { Observed } from "../plan/observed.ts";
 import {
+  claimName,
   claimOrdinalOf,
   KEY_ANNOTATION,
   namesOf,
+  NODE_ANNOTATION,
   POD_RETRY_ANNOTATION,
   podName,
   REQUESTED_SIZE_ANNOTATION,
@@ -93,6 +95,10 @@ export class Actor {
           { kind: "PersistentVolumeClaim", namespace: this.#namespace, name: action.name },
           { uid: action.uid },
         );
+      case "abandonClaim":
+        return this.#abandonClaim(action);
+      case "recordNode":
+        return this.#patchClaim(action.name, () => ({ metadata: { annotations: { [NODE_ANNOTATION]: action.node } } }));
       case "touchStatefulSet":
         return this.#touchStatefulSet(action);
       case "touchClaim":
@@ -289,6 +295,18 @@ export class Actor {
     if (claim === null || claim.metadata?.uid !== uid) throw outdated(name);
     assertHeld();
     await client.patch(place, change(claim));
+  }
+
+  async #abandonClaim({ ordinal, uid, node }: Of<"abandonClaim">): Promise<void> {
+    const { client, assertHeld } = this.#options;
+    const [namespace, name] = [this.#namespace, claimName(this.#name, ordinal)];
+    const [returned, pod] = await Promise.all([
+      client.get({ kind: "Node", name: node }),
+      client.get<V1Pod>({ kind: "Pod", namespace, name: podName(this.#name, ordinal) }),
+    ]);
+    if (returned !== null || pod === null || pod.spec?.nodeName !== undefined) throw outdated(name);
+    assertHeld();
+    await client.delete({ kind: "PersistentVolumeClaim", namespace, name }, { uid });
   }
 
   async #ownClaim({ name, owned }: Of<"ownClaim">): Promise<void> {

@@ -54,6 +54,7 @@ function describe(action: Action, observed: Observed): Description | null {
       return event("ChangedAddress", `${podName(action.ordinal)} is now at ${action.address}`);
     case "createBootstrap":
     case "announceKey":
+    case "recordNode":
     case "protect":
     case "labelLeader":
       return null;
@@ -83,8 +84,13 @@ function describe(action: Action, observed: Observed): Description | null {
       return event("DeletedPod", `Deleted the pod ${action.name}; Kubernetes creates a new one`);
     case "deleteClaim":
       return event("DeletedVolume", `Deleted the claim ${action.name}, because its member has left the cluster`);
+    case "abandonClaim":
+      return event(
+        "AbandonedVolume",
+        `Deleted the claim of ${podName(action.ordinal)}, because its node ${action.node} is gone. A new member replaces it.`,
+      );
     case "touchStatefulSet":
-      return event("RetriedPodCreation", "A pod is missing. Made Kubernetes retry its creation.");
+      return event("RetriedPodCreation", "A pod or its claim is missing. Made Kubernetes retry its creation.");
     case "touchClaim":
       return event(
         "RetriedScheduling",

@@ -5,10 +5,12 @@ import type { TokenIssuer } from "../credentials/token-issuer.ts";
 import type { KubeClient } from "../kube/client.ts";
 import { MemberCalls } from "../member-api/member-calls.ts";
 import type { Observed } from "../plan/observed.ts";
+import { namesOf, withLoadBalancer } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Introduction } from "./introductions.ts";
 import type { KeyMemory } from "./key-memory.ts";
 import { observeMembers, type UrlOf } from "./observe-members.ts";
+import type { NodeReader } from "./observe-nodes.ts";
 import { observeObjects } from "./observe-objects.ts";
 import { observeReports } from "./observe-reports.ts";
 import { observeBackupRules } from "./observe-restore.ts";
@@ -28,28 +30,33 @@ export async function observe(
     urlOf,
     keyMemory,
     tokenIssuer,
+    nodeReader,
     nowMs,
   }: {
     readonly client: Pick<KubeClient, "get" | "list" | "assignsUsers">;
     readonly urlOf: UrlOf;
     readonly keyMemory: KeyMemory;
     readonly tokenIssuer: TokenIssuer;
+    readonly nodeReader: NodeReader;
     readonly nowMs: number;
   },
-  cluster: PaxosCluster,
+  resource: PaxosCluster,
 ): Promise<Observation> {
-  const { keys, keySecret, ...objects } = await observeObjects(client, cluster);
+  const { keys, keySecret, ...objects } = await observeObjects(client, resource);
+  const cluster = withLoadBalancer(resource, objects.objects.get(`Service/${namesOf(resource.metadata.name).client}`));
   const { uid } = cluster.metadata;
   if (keys !== null) keyMemory.remember(uid, keys);
   const calls = new MemberCalls(keys ?? keyMemory.of(uid));
-  const [stored, issuerKeys, { introductions, ...members }, reports, assignsUsers, backupRules] = await Promise.all([
-    readCredentials(client, cluster, keySecret),
-    tokenIssuer.keys(),
-    observeMembers(calls, urlOf, objects),
-    observeReports(client, cluster, objects, nowMs),
-    client.assignsUsers(),
-    observeBackupRules(client, cluster, objects),
-  ]);
+  const [stored, issuerKeys, { introductions, ...members }, reports, assignsUsers, backupRules, nodes] =
+    await Promise.all([
+      readCredentials(client, cluster, keySecret),
+      tokenIssuer.keys(),
+      observeMembers(calls, urlOf, objects),
+      observeReports(client, cluster, objects, nowMs),
+      client.assignsUsers(),
+      observeBackupRules(client, cluster, objects),
+      nodeReader.read({ ...objects, cluster, nowMs }),
+    ]);
   const access = desiredAccess(cluster, stored.key.files, issuerKeys);
   const credentials = await prepareCredentials(cluster, stored, access, nowMs);
   return {
@@ -59,6 +66,7 @@ export async function observe(
       nowMs,
       ...objects,
       ...members,
+      nodes,
       reports,
       assignsUsers,
       backupRules,

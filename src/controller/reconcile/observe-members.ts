@@ -98,6 +98,7 @@ function describeConfiguration(reported: Members, serving: readonly Answer[]): O
     // The leader judges membership changes by the same rule.
     live: fromLeader ? member.health?.works === true : null,
     caughtUp: member.caughtUp,
+    heardMs: member.heardMs,
   }));
   return {
     cluster: serving[0]?.status.cluster ?? "",

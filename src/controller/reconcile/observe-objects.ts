@@ -20,6 +20,7 @@ import {
   claimOrdinalOf,
   KEY_ANNOTATION,
   namesOf,
+  NODE_ANNOTATION,
   ordinalOf,
   REQUESTED_SIZE_ANNOTATION,
   ROLE_LABEL,
@@ -31,6 +32,9 @@ import { observeSecret, readAnnouncement, readKeys } from "./key-secret.ts";
 
 /** Part of the scheduler's message about a pod whose volume was not bound when it last tried. */
 const UNBOUND_VOLUME = "unbound immediate PersistentVolumeClaims";
+
+/** The scheduler's annotation on a claim whose volume waited for its first pod. */
+const SELECTED_NODE = "volume.kubernetes.io/selected-node";
 
 /** Maximum length of a quoted line. */
 const MAX_CHARS = 500;
@@ -111,6 +115,7 @@ function managedObjects({ metadata, spec }: PaxosCluster): readonly (readonly [K
     ["Service", names.leader],
     ["PodDisruptionBudget", names.podDisruptionBudget],
     ["NetworkPolicy", names.networkPolicy],
+    ["NetworkPolicy", names.backupNetworkPolicy],
     ["ServiceAccount", names.serviceAccount],
     ...((spec.backup ?? spec.restoreFrom) === undefined
       ? []
@@ -141,6 +146,7 @@ export function observePod(cluster: string, { metadata, spec, status }: V1Pod): 
       name: metadata.name ?? "",
       uid: metadata.uid,
       ip: status?.podIP ?? null,
+      node: spec?.nodeName ?? null,
       running,
       terminating,
       ready:
@@ -200,6 +206,7 @@ function observeClaim(
       name: metadata.name ?? "",
       uid: metadata.uid,
       terminating: metadata.deletionTimestamp !== undefined,
+      node: metadata.annotations?.[NODE_ANNOTATION] ?? metadata.annotations?.[SELECTED_NODE] ?? null,
       bound: status?.phase === "Bound",
       schedulingRetriedMs: Date.parse(metadata.annotations?.[SCHEDULING_RETRY_ANNOTATION] ?? "") || null,
       size: spec?.resources?.requests?.["storage"] ?? "0",

@@ -1,4 +1,5 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { shareConnect } from "../credentials/share-connect.ts";
 import { TokenIssuer } from "../credentials/token-issuer.ts";
 import type { KubeClient } from "../kube/client.ts";
 import type { Clock } from "../../base/time/clock.ts";
@@ -15,6 +16,7 @@ import { KeyMemory } from "./key-memory.ts";
 import type { LeaderConfigMap } from "./leader-config-map.ts";
 import { observe } from "./observe-cluster.ts";
 import type { UrlOf } from "./observe-members.ts";
+import { NodeReader } from "./observe-nodes.ts";
 import { NoticeMemory } from "./notice-memory.ts";
 
 /** Identifies a cluster: "namespace/name". */
@@ -53,6 +55,7 @@ export class Reconciler {
   readonly #options: ReconcilerOptions;
   readonly #keyMemory = new KeyMemory();
   readonly #tokenIssuer: TokenIssuer;
+  readonly #nodeReader: NodeReader;
   readonly #notices = new NoticeMemory();
   /** The API server's message for the last action that it rejected permanently, and the spec's generation, by uid. */
   readonly #rejections = new Map<string, { readonly message: string; readonly generation: number | undefined }>();
@@ -64,6 +67,7 @@ export class Reconciler {
   constructor(options: ReconcilerOptions) {
     this.#options = options;
     this.#tokenIssuer = new TokenIssuer(options.client, options.clock);
+    this.#nodeReader = new NodeReader(options.client);
   }
 
   /** Whether another controller managed the cluster during the last pass. */
@@ -88,7 +92,14 @@ export class Reconciler {
       introductions,
       ...secrets
     } = await observe(
-      { client, urlOf, keyMemory: this.#keyMemory, tokenIssuer: this.#tokenIssuer, nowMs: clock.wallMs() },
+      {
+        client,
+        urlOf,
+        keyMemory: this.#keyMemory,
+        tokenIssuer: this.#tokenIssuer,
+        nodeReader: this.#nodeReader,
+        nowMs: clock.wallMs(),
+      },
       cluster,
     );
     // The pass does not wait for this, because a member behind a partition takes seconds to answer.
@@ -96,7 +107,7 @@ export class Reconciler {
     const earlier = this.#rejections.get(cluster.metadata.uid);
     const observed = { ...seen, rejection: earlier?.message ?? null };
     const planned = plan(observed);
-    this.#report(cluster, planned.notices);
+    const notices = [...planned.notices];
     const failures = await runAll([
       // The leader comes first, because a ballot that the status already shows does not count as an election.
       () => this.#publishLeader(observed),
@@ -110,7 +121,9 @@ export class Reconciler {
             observed,
           ),
         ),
+      async () => void notices.push(...(await shareConnect(client, cluster, secrets.credentials.connect, assertHeld))),
     ]);
+    this.#report(cluster, notices);
     const rejected = this.#rejections.get(cluster.metadata.uid);
     // The status still describes the previous spec, so run again soon. After many failures, the back-off would delay
     // the next pass by half a minute.

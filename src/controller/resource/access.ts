@@ -36,6 +36,11 @@ export function clientRules(cluster: PaxosCluster): readonly AccessRule[] {
   );
 }
 
+/** The namespaces that the rules for clients name. */
+export function clientNamespacesOf(cluster: PaxosCluster): readonly string[] {
+  return [...new Set(clientRules(cluster).flatMap((rule) => ("namespace" in rule ? [rule.namespace] : [])))];
+}
+
 /** The rules that members enforce: those for clients, and one for the scheduled backups. */
 export function accessRules(cluster: PaxosCluster): readonly AccessRule[] {
   const { name, namespace } = cluster.metadata;

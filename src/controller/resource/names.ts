@@ -1,3 +1,4 @@
+import type { V1Service } from "@kubernetes/client-node";
 import { MAX_MEMBERS } from "../../paxos/configuration.ts";
 import type { PaxosCluster } from "./paxos-cluster.ts";
 
@@ -42,6 +43,11 @@ export const SCHEDULING_RETRY_ANNOTATION = "synod.dev/scheduling-retried-at";
 /** On a claim: the size that the controller last requested for it, and when. */
 export const REQUESTED_SIZE_ANNOTATION = "synod.dev/size-requested";
 
+/** On a claim: the node on which its pod last ran. A pod that waits for a node no longer shows that. */
+export const NODE_ANNOTATION = "synod.dev/node";
+
+export const ZONE_LABEL = "topology.kubernetes.io/zone";
+
 export interface ClusterNames {
   /** The StatefulSet has the cluster's name, so its pods are NAME-0, NAME-1, … */
   readonly statefulSet: string;
@@ -65,6 +71,8 @@ export interface ClusterNames {
   readonly backupCronJob: string;
   /** The identity of the pods that save and restore backups. */
   readonly backupServiceAccount: string;
+  /** The NetworkPolicy of those pods. Its name has a dot, so it cannot be the name of another cluster's policy. */
+  readonly backupNetworkPolicy: string;
   /** The job that restores a backup before the cluster starts. */
   readonly restoreJob: string;
 }
@@ -85,8 +93,14 @@ export function namesOf(cluster: string): ClusterNames {
     serviceAccount: `${cluster}-member`,
     backupServiceAccount: `${cluster}-backup`,
     backupCronJob: `${cluster}-backup`,
+    backupNetworkPolicy: `${cluster}.backup`,
     restoreJob: `${cluster}-restore`,
   };
+}
+
+/** The name of the connect ConfigMap in other namespaces. No two clusters share it, so none can replace another's CA. */
+export function sharedConnectName(cluster: string, namespace: string): string {
+  return `${namesOf(cluster).connectConfigMap}.${namespace}`;
 }
 
 export function etcdClientSecret(cluster: string, client: string): string {
@@ -125,6 +139,18 @@ const USUAL_DOMAIN = "cluster.local";
 export function withClusterDomain(cluster: PaxosCluster, found: string | null): PaxosCluster {
   if (found === null || cluster.spec.clusterDomain !== undefined) return cluster;
   return { ...cluster, spec: { ...cluster.spec, clusterDomain: found } };
+}
+
+/** Adds the addresses of the client Service's load balancer to the allowed hosts, and so to the certificate. */
+export function withLoadBalancer(cluster: PaxosCluster, service: V1Service | undefined): PaxosCluster {
+  const { spec } = cluster;
+  if (spec.service?.type !== "LoadBalancer") return cluster;
+  const addresses = (service?.status?.loadBalancer?.ingress ?? []).flatMap(({ hostname, ip }) => [hostname, ip]);
+  const hosts = new Set([
+    ...(spec.security?.allowedHosts ?? []),
+    ...addresses.filter((one) => one !== undefined).sort(),
+  ]);
+  return { ...cluster, spec: { ...spec, security: { ...spec.security, allowedHosts: [...hosts] } } };
 }
 
 /** A member's DNS address, which stays the same when its pod is recreated. */

@@ -122,9 +122,25 @@ describe("the StatefulSet", () => {
     expect(container).toMatchObject({ resources, imagePullPolicy });
     expect(template.metadata?.annotations).toMatchObject({ ...podAnnotations, "prometheus.io/scrape": "true" });
     expect(podOf({ restartedAt: "now" }).template).not.toEqual(podOf().template);
-    expect(podOf().pod.topologySpreadConstraints).toMatchObject([
-      { topologyKey: "kubernetes.io/hostname", whenUnsatisfiable: "ScheduleAnyway" },
-    ]);
+  });
+
+  it("prefers other zones and then other nodes, unless the resource spreads the members itself", () => {
+    const apart = (spec: Partial<PaxosClusterSpec>) => podOf(spec).pod.affinity?.podAntiAffinity;
+    const labelSelector = { matchLabels: STABLE };
+    expect(apart({ affinity: { nodeAffinity: {} } })).toEqual({
+      preferredDuringSchedulingIgnoredDuringExecution: [
+        { weight: 100, podAffinityTerm: { labelSelector, topologyKey: "topology.kubernetes.io/zone" } },
+        { weight: 30, podAffinityTerm: { labelSelector, topologyKey: "kubernetes.io/hostname" } },
+      ],
+    });
+    expect(apart({ affinity: { podAntiAffinity: {} } })).toEqual({});
+    expect(apart({ topologySpreadConstraints: [] })).toBeUndefined();
+  });
+
+  it("keeps members and backups off Windows nodes", () => {
+    const spec = { nodeSelector: { disk: "ssd" }, backup: { schedule: "@daily", claimName: "backups" } };
+    for (const pod of [podOf(spec).pod, backupCronJob(resource(spec))?.spec?.jobTemplate.spec?.template.spec])
+      expect(pod?.nodeSelector).toEqual({ disk: "ssd", "kubernetes.io/os": "linux" });
   });
 
   it("spreads the members, unless the resource selects other pods", () => {

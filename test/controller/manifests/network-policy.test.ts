@@ -1,7 +1,11 @@
 import type { V1NetworkPolicyPeer } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
 import { backupLabels, controllerLabels, memberLabels, testLabels } from "../../../src/controller/manifests/labels.ts";
-import { networkPolicy, type NetworkPolicyObject } from "../../../src/controller/manifests/network-policy.ts";
+import {
+  backupNetworkPolicy,
+  networkPolicy,
+  type NetworkPolicyObject,
+} from "../../../src/controller/manifests/network-policy.ts";
 import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import { resource } from "../plan/resource.ts";
 
@@ -151,5 +155,34 @@ describe("the network policy", () => {
 
   it("does not exist if it is disabled", () => {
     expect(networkPolicy(resource({ networkPolicy: { enabled: false } }))).toBeNull();
+  });
+});
+
+describe("a Service for clients outside", () => {
+  const openPorts = (spec: Partial<PaxosClusterSpec>): unknown =>
+    networkPolicy(resource(spec))
+      ?.spec.ingress.flatMap(({ from, ports }) => (from.length === 0 ? ports : []))
+      .map(({ port }) => port);
+
+  it("opens the members' ports to every address, unless the resource lists its clients", () => {
+    expect(openPorts({ service: { type: "LoadBalancer" }, etcd: { clients: ["a"] } })).toEqual([7400, 2379]);
+    expect(openPorts({ service: { type: "NodePort" }, networkPolicy: { clients: [] } })).toEqual([]);
+    expect(openPorts({ service: {} })).toEqual([]);
+  });
+});
+
+describe("the policy of the backup pods", () => {
+  const toMembersAndDns = networkPolicy(resource())?.spec.egress ?? [];
+
+  it("lets them reach the members and DNS, and other hosts only for a bucket", () => {
+    expect(backupNetworkPolicy(resource())).toBeNull();
+    expect(backupNetworkPolicy(resource({ backup: { schedule: "@daily", claimName: "b" } }))?.spec).toMatchObject({
+      podSelector: { matchLabels: backupLabels("demo") },
+      egress: toMembersAndDns,
+    });
+    expect(backupNetworkPolicy(resource({ restoreFrom: { s3: { bucket: "b" } } }))?.spec.egress).toEqual([
+      ...toMembersAndDns,
+      { ports: [{ protocol: "TCP" }] },
+    ]);
   });
 });

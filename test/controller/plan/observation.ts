@@ -6,6 +6,7 @@ import type {
   ObservedClaim,
   ObservedConfiguration,
   ObservedMember,
+  ObservedNode,
   ObservedPod,
   ConfiguredMember,
 } from "../../../src/controller/plan/observed.ts";
@@ -38,6 +39,7 @@ export function pod(ordinal: number, changes: Partial<ObservedPod> = {}): Observ
     name: podName("demo", ordinal),
     uid: `pod-${ordinal}`,
     ip: "10.0.0.1",
+    node: `node-${ordinal}`,
     running: true,
     ready: true,
     terminating: false,
@@ -59,6 +61,7 @@ export function claim(ordinal: number, changes: Partial<ObservedClaim> = {}): Ob
     name: `data-demo-${ordinal}`,
     uid: `claim-${ordinal}`,
     terminating: false,
+    node: `node-${ordinal}`,
     bound: true,
     schedulingRetriedMs: null,
     size: "1Gi",
@@ -66,6 +69,22 @@ export function claim(ordinal: number, changes: Partial<ObservedClaim> = {}): Ob
     owned: false,
     ...changes,
   };
+}
+
+/** Healthy nodes from node-0 on, one for each letter of `zones`. A dash means no zone, and a null change deletes one. */
+export function nodes(
+  zones: string,
+  changes: Readonly<Record<number, Partial<ObservedNode> | null>> = {},
+): Map<string, ObservedNode> {
+  const all = [...zones].map((zone, number) => ({
+    name: `node-${number}`,
+    labels: { "kubernetes.io/os": "linux", ...(zone === "-" ? {} : { "topology.kubernetes.io/zone": zone }) },
+    taints: [],
+    ready: true,
+    cordoned: false,
+    ...changes[number],
+  }));
+  return new Map(all.filter((_, number) => changes[number] !== null).map((node) => [node.name, node]));
 }
 
 /** The original member of a pod. Its id is "i" plus the ordinal. */
@@ -100,6 +119,7 @@ export function voter(ordinal: number, changes: Partial<ConfiguredMember> = {}):
     leader: ordinal === 0,
     live: true,
     caughtUp: true,
+    heardMs: null,
     ...changes,
   };
 }
@@ -153,6 +173,7 @@ export function observe({ spec, status, replicas: given }: Scene, changes: Parti
     statefulSet: { uid: "uid of StatefulSet/demo", replicas, updateRevision: "r1", specObserved: true },
     pods: ordinals.map((ordinal) => pod(ordinal)),
     claims: ordinals.map((ordinal) => claim(ordinal)),
+    nodes: nodes("abcdefghijkl"),
     members: ordinals.map((ordinal) => member(ordinal)),
     configuration: configuration(ordinals.map((ordinal) => voter(ordinal))),
     bootstrap: {
@@ -213,6 +234,10 @@ function short(action: Action): string {
     case "deleteClaim":
     case "touchClaim":
       return `${action.type} ${action.name}`;
+    case "abandonClaim":
+      return `abandonClaim ${action.ordinal}`;
+    case "recordNode":
+      return `recordNode ${action.name} ${action.node}`;
     case "touchStatefulSet":
       return "touchStatefulSet";
     case "resizeClaim":
@@ -246,4 +271,15 @@ export function condition(observed: Observed, type: string): string {
   const { status } = plan(observed);
   const found = (status ?? observed.cluster.status)?.conditions?.find((candidate) => candidate.type === type);
   return `${found?.status} ${found?.reason}`;
+}
+
+/** The message of a planned condition. */
+export function message(observed: Observed, type: string): string | undefined {
+  return plan(observed).status?.conditions?.find((candidate) => candidate.type === type)?.message;
+}
+
+/** The same observation some time later, with the status that the controller wrote for it. */
+export function later(observed: Observed, seconds: number): Observed {
+  const status = plan(observed).status ?? observed.cluster.status ?? {};
+  return { ...observed, cluster: { ...observed.cluster, status }, nowMs: observed.nowMs + seconds * 1_000 };
 }

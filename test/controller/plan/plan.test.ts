@@ -23,6 +23,7 @@ describe("a healthy cluster", () => {
       "Progressing False",
       "Degraded False",
       "Secure True",
+      "Spread True",
     ]);
     const again = {
       ...observed,

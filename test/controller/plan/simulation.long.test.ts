@@ -6,7 +6,7 @@ import { ordinalOf, podName } from "../../../src/controller/resource/names.ts";
 import { resource } from "./resource.ts";
 import { World } from "./world.ts";
 import { perform, Refused } from "./world-actions.ts";
-import { configure, FAULTS } from "./world-faults.ts";
+import { configure, deleteDoomedPods, FAULTS, mendNodes } from "./world-faults.ts";
 
 /** `SYNOD_PLAN_RUNS` sets the number of runs, `SYNOD_PLAN_SEED` the first seed. */
 const RUNS = Number(process.env["SYNOD_PLAN_RUNS"] ?? 80);
@@ -24,6 +24,7 @@ const MEMBER_STEPS: readonly Action["type"][] = [
   "transferLeadership",
   "resetMember",
   "deletePod",
+  "abandonClaim",
   "createBootstrap",
 ];
 
@@ -95,7 +96,13 @@ function isSettled(world: World): boolean {
 }
 
 function calmDown(world: World): void {
-  configure(world, { image: "synod:good", pause: false });
+  configure(world, {
+    image: "synod:good",
+    pause: false,
+    replicas: world.cluster.spec.replicas || world.random.pick([1, 3, 5]),
+  });
+  mendNodes(world);
+  deleteDoomedPods(world);
   for (let tick = 0; tick < CALM_TICKS; tick++) {
     world.tick();
     world.checkData();
@@ -111,10 +118,14 @@ describe("repeated plans and actions in a simulated Kubernetes cluster", () => {
     "bring a cluster to its spec after any faults, one membership action at a time and without losing writes: seeds from %i",
     (first) => {
       for (let seed = first; seed < first + BATCH; seed++) {
-        const world = new World(seed, resource({ replicas: seed % 2 === 0 ? 3 : 5 }));
+        const world = new World(
+          seed,
+          resource({ replicas: seed % 2 === 0 ? 3 : 5, ...(seed % 3 === 0 ? {} : { replaceAfterSeconds: 10 }) }),
+        );
         trouble(world);
         calmDown(world);
         expect(world.violations, `seed ${seed}`).toEqual([]);
+        expect(world.groups.size, `seed ${seed} has bootstrapped one cluster`).toBe(1);
         expect(isSettled(world), `seed ${seed} has settled: ${describeWorld(world)}`).toBe(true);
         const { actions, status, notices } = plan(world.observe());
         expect({ actions, status, notices }, `seed ${seed} needs no further action`).toEqual({

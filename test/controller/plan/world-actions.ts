@@ -45,6 +45,9 @@ export function perform(world: World, action: Action): void {
       return deletePod(world, action);
     case "deleteClaim":
       return deleteClaim(world, action);
+    case "abandonClaim":
+      return abandonClaim(world, action);
+    case "recordNode":
     case "touchStatefulSet":
     case "touchClaim":
     case "writeCredentials":
@@ -92,12 +95,21 @@ function apply(world: World, object: KubernetesObject): void {
 function checkReplicas(world: World, replicas: number): void {
   const { group, name, statefulSet } = world;
   if (world.stale || group === null || replicas >= (statefulSet?.spec.replicas ?? 0)) return;
+  if ([...world.pods.values()].some(({ ordinal, terminating }) => ordinal >= replicas && !terminating))
+    checkNoneDoomed(world);
+  if (replicas === 0 && world.cluster.spec.replicas === 0) return;
   const cut = group.members.filter((member) => (ordinalOf(name, member.name) ?? -1) >= replicas);
   if (cut.length > 0)
     world.violations.push(
       `replicas ${replicas} removes the pods of the members ${cut.map((member) => member.name).join(", ")}`,
     );
   if (group.pending) world.violations.push("pods are removed while a change is pending");
+}
+
+function checkNoneDoomed({ pods, claims, stale, violations }: World): void {
+  const holders = [...pods.values()].filter(({ node, terminating }) => node !== null && !terminating);
+  if (!stale && holders.some(({ ordinal }) => claims.get(ordinal)?.terminating))
+    violations.push("a pod is deleted while only a pod keeps a volume from being deleted");
 }
 
 function removeStatefulSet(world: World, uid: string): void {
@@ -198,6 +210,7 @@ function change(world: World, configuration: number, members: GroupMember[], gon
     if (!world.stale) world.violations.push("a planned change leaves no live majority");
     refuse("no live quorum");
   }
+  if (world.cluster.spec.replicas === 0 && !world.stale) world.violations.push("a stop changes the membership");
   group.members = members;
   group.removed = [...group.removed, ...gone].slice(-8);
   group.slot += 1;
@@ -275,6 +288,7 @@ function deletePod(world: World, { name, uid }: Action & { type: "deletePod" }):
   const pod = podNamed(world, name);
   if (pod === undefined || pod.uid !== uid) refuse("another pod");
   const { group } = world;
+  checkNoneDoomed(world);
   const hadQuorum = group !== null && world.hasQuorum(group);
   const voters = group?.members.filter(({ voter }) => voter).length ?? 0;
   pod.terminating = true;
@@ -291,6 +305,21 @@ function deleteClaim(world: World, { name, uid }: Action & { type: "deleteClaim"
   if (world.group?.members.some(({ id }) => id === claim.volume?.memberId) === true)
     world.violations.push(`the volume of member ${name} is deleted`);
   claim.terminating = true;
+}
+
+function abandonClaim(world: World, { ordinal, uid, node }: Action & { type: "abandonClaim" }): void {
+  const { group, cluster, violations } = world;
+  const claim = world.claims.get(ordinal);
+  if (claim?.uid !== uid) refuse("another claim");
+  if (world.brokenNodes.get(node) !== "deleted" || world.pods.get(ordinal)?.node !== null) refuse("it may come back");
+  claim.terminating = true;
+  if (world.stale) return;
+  const member = group?.members.find(({ id }) => id === claim.volume?.memberId);
+  const silentMs = world.nowMs - (world.heardAtMs.get(member?.id ?? "") ?? 0);
+  if (silentMs < (cluster.spec.replaceAfterSeconds ?? Infinity) * 1_000)
+    violations.push(`volume ${ordinal} is abandoned too early`);
+  if (group === null || group.pending || !world.hasQuorum(group))
+    violations.push(`volume ${ordinal} is abandoned without a working majority`);
 }
 
 function changeClaim(world: World, name: string, fields: { size?: string; owned?: boolean }): void {

@@ -1,5 +1,5 @@
 import type { PaxosCluster, PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
-import { BAD_IMAGES, type Group, type Pod, type GroupMember, type World } from "./world.ts";
+import { BAD_IMAGES, type Claim, type Group, type Pod, type GroupMember, type World } from "./world.ts";
 
 type Fault = (world: World) => void;
 
@@ -47,7 +47,49 @@ export const FAULTS: readonly Fault[] = [
   recreateResource,
   stopPod,
   stopPod,
+  stop,
+  breakNodes,
+  breakNodes,
+  breakNodes,
+  mendNodes,
+  mendNodes,
+  allowReplacement,
+  deleteClaimOnly,
 ];
+
+function stop(world: World): void {
+  configure(world, { replicas: 0 });
+}
+
+/** Any number of nodes may break, even a majority, because they keep their volumes. */
+function breakNodes(world: World): void {
+  for (const { node, ordinal } of world.claims.values()) {
+    if (node === null || !world.random.chance(0.3)) continue;
+    const state = world.random.pick(["down", "drained", "deleted", "deleted"] as const);
+    world.brokenNodes.set(node, state);
+    Object.assign(world.pods.get(ordinal) ?? {}, { running: false }, state === "down" ? {} : { terminating: true });
+  }
+}
+
+export function mendNodes(world: World): void {
+  world.brokenNodes.clear();
+}
+
+function allowReplacement(world: World): void {
+  configure(world, { replaceAfterSeconds: world.random.pick([10, 30]) });
+}
+
+/** The volume stays until its pod is deleted. */
+function deleteClaimOnly(world: World): void {
+  const claim = world.random.pickIfAny([...world.claims.values()]);
+  const votes = world.group?.members.some(({ id, voter }) => voter && id === claim?.volume?.memberId) === true;
+  if (claim !== undefined && votes && mayLose(world, claim.volume?.memberId ?? "")) claim.terminating = true;
+}
+
+/** Follows the advice of the condition Degraded. */
+export function deleteDoomedPods({ pods, claims }: World): void {
+  for (const pod of pods.values()) if (claims.get(pod.ordinal)?.terminating === true) pod.terminating = true;
+}
 
 function scale(world: World): void {
   configure(world, { replicas: world.random.pick([1, 2, 3, 3, 3, 4, 5, 5, 7, 9]) });
@@ -82,6 +124,9 @@ function mayLose(world: World, memberId: string): boolean {
 
 /** The lost volume must not be the only one with the latest write while a change reduces the majority. */
 function canSpareOne(world: World, group: Group, voters: readonly GroupMember[]): boolean {
+  const threatened = ({ terminating, node }: Claim): boolean =>
+    terminating || world.brokenNodes.get(node ?? "") === "deleted";
+  if ([...world.claims.values()].some(threatened)) return false;
   if (group.pending || voters.length < 3 || voters.some((member) => !world.isIntact(member))) return false;
   const holders = [...world.claims.values()].filter(
     ({ volume }) => voters.some(({ id }) => id === volume?.memberId) && (volume?.data ?? 0) >= group.written,

@@ -31,6 +31,8 @@ export interface Claim {
   terminating: boolean;
   owned: boolean;
   size: string;
+  /** The node that the volume is local to. Null until a pod with the claim is scheduled. */
+  node: string | null;
   /** Null until a pod has used the claim. */
   volume: Volume | null;
 }
@@ -41,6 +43,7 @@ export interface Pod {
   readonly revision: string;
   readonly image: string;
   readonly createdMs: number;
+  node: string | null;
   running: boolean;
   ready: boolean;
   terminating: boolean;
@@ -86,6 +89,10 @@ export class World {
   specObserved = false;
   claims = new Map<number, Claim>();
   pods = new Map<number, Pod>();
+  /** Each volume gets a node of its own. A deleted node may register again, with its volume. */
+  brokenNodes = new Map<string, "down" | "drained" | "deleted">();
+  /** When each member last took part. */
+  heardAtMs = new Map<string, number>();
   groups = new Map<string, Group>();
   bootstrap: ObservedBootstrap | null = null;
   secret: ObservedSecret | null = null;
@@ -166,7 +173,7 @@ export class World {
     this.#runStatefulSet();
     for (const pod of [...this.pods.values()]) if (this.random.chance(0.7)) this.#runPod(pod);
     for (const claim of [...this.claims.values()])
-      if (claim.terminating && !this.pods.has(claim.ordinal)) this.claims.delete(claim.ordinal);
+      if (claim.terminating && (this.pods.get(claim.ordinal)?.node ?? null) === null) this.claims.delete(claim.ordinal);
     for (const group of this.groups.values()) this.#runGroup(group);
     for (const pod of this.pods.values()) pod.ready = this.#isReady(pod);
   }
@@ -186,8 +193,7 @@ export class World {
     const { replicas = 0 } = set.spec;
     for (const pod of this.pods.values()) if (pod.ordinal >= replicas) pod.terminating = true;
     for (let ordinal = 0; ordinal < replicas; ordinal++) {
-      if (this.pods.has(ordinal) || this.claims.get(ordinal)?.terminating === true || !this.random.chance(0.7))
-        continue;
+      if (this.claims.get(ordinal)?.terminating === true || !this.random.chance(0.7)) continue;
       if (!this.claims.has(ordinal)) {
         const size = set.spec.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.["storage"] ?? "";
         this.claims.set(ordinal, {
@@ -196,15 +202,18 @@ export class World {
           terminating: false,
           owned: false,
           size,
+          node: null,
           volume: null,
         });
       }
+      if (this.pods.has(ordinal)) continue;
       this.pods.set(ordinal, {
         uid: this.id("pod"),
         ordinal,
         revision: this.revision,
         image: set.spec.template.spec?.containers[0]?.image ?? "",
         createdMs: this.nowMs,
+        node: null,
         running: false,
         ready: false,
         terminating: false,
@@ -216,8 +225,12 @@ export class World {
   }
 
   #runPod(pod: Pod): void {
+    if (this.brokenNodes.get(pod.node ?? "") === "down") return;
     if (pod.terminating) return void this.pods.delete(pod.ordinal);
     const claim = this.claims.get(pod.ordinal);
+    if (claim?.terminating === false && !this.brokenNodes.has(claim.node ?? ""))
+      pod.node = claim.node ??= this.id("node");
+    if (pod.node === null) return;
     if (
       !pod.running &&
       claim !== undefined &&
@@ -243,6 +256,7 @@ export class World {
   }
 
   #runGroup(group: Group): void {
+    for (const { id } of group.members) if (this.isLive(group, id)) this.heardAtMs.set(id, this.nowMs);
     const led =
       group.leader !== null &&
       this.hasQuorum(group) &&
@@ -342,7 +356,8 @@ export class World {
               specObserved: this.specObserved,
             },
       pods: [...this.pods.values()].map((pod) => this.#observePod(pod)),
-      claims: [...this.claims.values()].map(({ uid, ordinal, terminating, size, owned }) => ({
+      claims: [...this.claims.values()].map(({ uid, ordinal, terminating, size, owned, node }) => ({
+        node,
         uid,
         ordinal,
         name: `data-${this.name}-${ordinal}`,
@@ -353,6 +368,7 @@ export class World {
         size,
         owned,
       })),
+      nodes: this.#observeNodes(),
       members: [...this.pods.values()]
         .filter((pod) => pod.running && this.random.chance(answers))
         .map((pod) => this.#observeMember(pod)),
@@ -368,7 +384,19 @@ export class World {
     };
   }
 
+  #observeNodes(): Observed["nodes"] {
+    const names = [...this.claims.values()].flatMap(({ node }) => node ?? []);
+    return new Map(
+      names.flatMap((name) => {
+        const state = this.brokenNodes.get(name);
+        const node = { name, labels: {}, taints: [], ready: state !== "down", cordoned: state === "drained" };
+        return state === "deleted" ? [] : [[name, node] as const];
+      }),
+    );
+  }
+
   #observePod({
+    node,
     uid,
     ordinal,
     running,
@@ -384,6 +412,7 @@ export class World {
       ordinal,
       name: podName(this.name, ordinal),
       uid,
+      node,
       ip: running ? "10.1.0.1" : null,
       running,
       ready,
@@ -396,11 +425,9 @@ export class World {
       explanation: null,
       waiting: running
         ? null
-        : image === "missing"
-          ? "ImagePullBackOff"
-          : image === "crashing"
-            ? "CrashLoopBackOff"
-            : "ContainerCreating",
+        : node === null
+          ? "Unschedulable"
+          : ({ missing: "ImagePullBackOff", crashing: "CrashLoopBackOff" }[image] ?? "ContainerCreating"),
       unscheduledForVolume: false,
     };
   }
@@ -448,6 +475,7 @@ export class World {
         leader: id === group.leader,
         live: fromLeader ? this.isLive(group, id) : null,
         caughtUp: fromLeader ? caughtUp : null,
+        heardMs: this.heardAtMs.has(id) ? this.nowMs - (this.heardAtMs.get(id) ?? 0) : null,
       })),
       leader: leader === undefined ? null : { name: leader.name, ballot: { round: group.round, memberId: leader.id } },
     };

@@ -54,6 +54,37 @@ describe("the credentials of a cluster", () => {
     expect(signers()).toEqual([true]);
   });
 
+  it("cover the addresses of the load balancer, and are issued only once for them", async () => {
+    setSpec({ service: { type: "LoadBalancer" } });
+    const status = { loadBalancer: { ingress: [{ ip: "2001:db8::a" }, { ip: "192.0.2.1", hostname: "lb.test" }] } };
+    const services = `${CORE}/services`;
+    fixture.server.put(services, { ...fixture.server.get(services, "x"), status } as KubernetesObject);
+    await pass();
+    const issued = served();
+    expect([issued.checkIP("2001:db8::a"), issued.checkIP("192.0.2.1"), issued.checkHost("lb.test")]).not.toContain(
+      undefined,
+    );
+    const set = fixture.server.get(`${APPS}/statefulsets`, "x") as V1StatefulSet;
+    expect(set.spec?.template.spec?.containers[0]?.env).toContainEqual({ name: "SYNOD_ALLOW_HOST", value: "lb.test" });
+    await pass();
+    expect(served().serialNumber).toBe(issued.serialNumber);
+  });
+
+  it("reach the namespaces of the rules and follow a new CA there, even if one namespace refuses them", async () => {
+    const rules = ["closed", "shop"].map((namespace) => ({ namespace, may: "read" }) as const);
+    fixture.server.fault = ({ path }) => (path.includes("/closed/") ? { status: 403 } : null);
+    for (const security of [{ access: rules }, { access: rules, caRotatedAt: "now" }]) {
+      setSpec({ security });
+      await pass();
+      await pass();
+      const shared = fixture.server.get("/api/v1/namespaces/shop/configmaps", "x-connect.n");
+      expect(shared?.["data"]).toEqual(fixture.server.get(MAPS, "x-connect")?.["data"]);
+    }
+    await pass();
+    expect(fixture.server.writes.filter(({ path }) => path.includes("/shop/"))).toHaveLength(2);
+    expect(fixture.events.find(({ reason }) => reason === "ConnectNotShared")?.message).toContain("namespace closed");
+  });
+
   it("accept plain clients only while the spec says so", async () => {
     for (const [security, expected] of [
       [{ clients: "Accept" }, ["Accept", false]],

@@ -1,0 +1,30 @@
+import { claimName } from "../resource/names.ts";
+import type { ObservedPod } from "./observed.ts";
+import type { Situation } from "./situation.ts";
+import type { Reason } from "./step.ts";
+
+/**
+ * The pods whose claims somebody has deleted. Kubernetes keeps such a volume only for as long as its pod exists. While
+ * there is one, the controller deletes no pod and removes none from the StatefulSet.
+ */
+export function doomedPods({ observed: { claims, pods } }: Situation): readonly ObservedPod[] {
+  return pods.filter(
+    ({ ordinal, node, terminating }) =>
+      node !== null && !terminating && claims.some((claim) => claim.ordinal === ordinal && claim.terminating),
+  );
+}
+
+export function doomedVolumes(situation: Situation): Reason | null {
+  const { name, desired } = situation;
+  const pods = doomedPods(situation);
+  if (pods.length === 0) return null;
+  const grow = desired < 3 ? "Set spec.replicas to at least 3. " : "";
+  return {
+    reason: "VolumesBeingDeleted",
+    message:
+      `Somebody deleted the claims ${pods.map(({ ordinal }) => claimName(name, ordinal)).join(", ")}. Each volume is ` +
+      `lost when its pod is deleted, so the controller deletes no pod. Save a backup now. ${grow}Then delete these pods ` +
+      `one at a time, each only while all other members are ready voters: ${pods.map((pod) => pod.name).join(", ")}. ` +
+      "Each pod gets a new volume and copies the data.",
+  };
+}

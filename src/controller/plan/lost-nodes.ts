@@ -1,0 +1,68 @@
+import { claimName, podName } from "../resource/names.ts";
+import { isLive, podOrdinalOf } from "./configured-members.ts";
+import { canSpare, downMs, type Stranded, strandedMembers } from "./nodes.ts";
+import type { Situation } from "./situation.ts";
+import { act, type Reason, type Step } from "./step.ts";
+
+/**
+ * With `spec.replaceAfterSeconds`, deletes the claim of a member whose node is gone. Its pod then starts elsewhere on
+ * an empty volume, and `planReplacement` does the rest (rule 13, lost disk, new member).
+ */
+export function abandonLostVolume(situation: Situation): Step | null {
+  const { name, pods, observed } = situation;
+  const { replaceAfterSeconds } = observed.cluster.spec;
+  const stranded = strandedMembers(situation);
+  if (replaceAfterSeconds === undefined || mayBeReplacing(situation, stranded)) return null;
+  const lost = stranded.find(
+    ({ ordinal, reason }) =>
+      reason === "NodeGone" &&
+      pods.get(ordinal)?.node === null &&
+      downMs(situation, ordinal) >= replaceAfterSeconds * 1_000 &&
+      canSpare(situation, ordinal),
+  );
+  const claim = observed.claims.find(({ ordinal }) => ordinal === lost?.ordinal);
+  if (lost === undefined || claim === undefined || claim.terminating) return null;
+  const { ordinal, node } = lost;
+  return act(
+    [{ type: "abandonClaim", ordinal, uid: claim.uid, node }],
+    "ReplacingMember",
+    `Replacing ${podName(name, ordinal)}, because its node ${node} is gone.`,
+  );
+}
+
+/** After the deletion of its claim, a voter is no longer stranded. It stays dead until its successor votes. */
+function mayBeReplacing({ configuration, name, desired }: Situation, stranded: readonly Stranded[]): boolean {
+  return (configuration?.members ?? []).some((member) => {
+    const at = podOrdinalOf(name, member) ?? Infinity;
+    return at < desired && !isLive(member) && stranded.every(({ ordinal }) => ordinal !== at);
+  });
+}
+
+/** Names the node of each stranded member, and the next step. */
+export function nodeProblems(situation: Situation): readonly Reason[] {
+  return strandedMembers(situation).map((stranded) => ({
+    reason: stranded.reason,
+    message: `${whatHappened(situation, stranded)} ${howToReplace(situation, stranded)}`,
+  }));
+}
+
+function whatHappened({ name }: Situation, { ordinal, node, reason }: Stranded): string {
+  const pod = podName(name, ordinal);
+  return {
+    NodeGone: `The node ${node} of ${pod} was deleted, and the pod has not started elsewhere.`,
+    NodeNotReady: `The node ${node} of ${pod} is not ready. Bring it back, and the member rejoins by itself.`,
+    NodeDrained: `The node ${node} of ${pod} is drained, and no other node takes the pod. Run "kubectl uncordon ${node}" when the node is back.`,
+    NodeSuspected: `${pod} does not answer. It last ran on the node ${node}. Check "kubectl get node ${node}", the node's network and "kubectl describe pod ${pod}".`,
+  }[reason];
+}
+
+function howToReplace(situation: Situation, { ordinal, node, reason }: Stranded): string {
+  const { cluster, nodes } = situation.observed;
+  const { name, namespace } = cluster.metadata;
+  if (!canSpare(situation, ordinal)) return "Keep its volume, because the other members cannot replace it now.";
+  const first = reason === "NodeGone" ? "" : `If the node will not return, run "kubectl delete node ${node}". `;
+  const { replaceAfterSeconds: seconds } = cluster.spec;
+  return seconds === undefined || nodes === null
+    ? `${first}If the pod then stays pending, "kubectl delete pvc ${claimName(name, ordinal)} -n ${namespace}" replaces the member.`
+    : `${first}The controller replaces one such member at a time, after ${seconds} s of silence.`;
+}

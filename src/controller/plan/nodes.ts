@@ -1,0 +1,67 @@
+import { majorityOf } from "../../paxos/configuration.ts";
+import { podName } from "../resource/names.ts";
+import { isLive, votersOf } from "./configured-members.ts";
+import type { ConfiguredMember, Observed } from "./observed.ts";
+import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
+import { parseRfc3339 } from "./time.ts";
+
+/** A member that is silent for this long is reported. Kubernetes needs about 50 s to notice a dead node. */
+const SILENT_MS = 10_000;
+
+/** A member that its node keeps from working. "NodeSuspected": Kubernetes has not confirmed it to the controller. */
+export interface Stranded {
+  readonly ordinal: number;
+  readonly node: string;
+  readonly reason: "NodeGone" | "NodeNotReady" | "NodeDrained" | "NodeSuspected";
+}
+
+/** The node on which a member runs, or last ran with its volume. */
+export function nodeOf({ pods, claims }: Pick<Observed, "pods" | "claims">, ordinal: number | null): string | null {
+  const claim = claims.find((each) => each.ordinal === ordinal && each.bound);
+  return pods.find((pod) => pod.ordinal === ordinal)?.node ?? claim?.node ?? null;
+}
+
+export function strandedMembers(situation: Situation): readonly Stranded[] {
+  return ordinalsBelow(situation.desired).flatMap((ordinal) => {
+    const node = nodeOf(situation.observed, ordinal);
+    const reason = node === null ? null : whyStranded(situation, ordinal, node);
+    return node === null || reason === null ? [] : [{ ordinal, node, reason }];
+  });
+}
+
+function whyStranded(situation: Situation, ordinal: number, name: string): Stranded["reason"] | null {
+  const { nodes, members } = situation.observed;
+  const pod = situation.pods.get(ordinal);
+  // Until the scheduler has given up, the volume may follow the pod to another node.
+  if (pod === undefined || (pod.node === null && pod.waiting !== "Unschedulable")) return null;
+  const silent = members.every(({ podUid }) => podUid !== pod.uid) && downMs(situation, ordinal) >= SILENT_MS;
+  if (nodes === null) return silent && (pod.node === null || pod.running) ? "NodeSuspected" : null;
+  const node = nodes.get(name);
+  if (node === undefined) return "NodeGone";
+  if (!node.ready) return "NodeNotReady";
+  if (node.cordoned && pod.node === null) return "NodeDrained";
+  return silent && pod.ready ? "NodeSuspected" : null;
+}
+
+/** How long the leaders have heard from no member of this pod, in milliseconds. 0 if that is unknown. */
+export function downMs(situation: Situation, ordinal: number): number {
+  const { configuration, observed } = situation;
+  const configured = configuration?.fromLeader === true ? configuredAt(situation, configuration, ordinal) : [];
+  return configured.length === 0 ? 0 : Math.min(...configured.map((member) => silenceOf(observed, member)));
+}
+
+/** A new leader does not know how long a member has been silent, so the status remembers it. */
+function silenceOf({ cluster, nowMs }: Observed, member: ConfiguredMember): number {
+  const since = cluster.status?.members?.find(({ id }) => id === member.id)?.downSince ?? "";
+  return isLive(member) ? 0 : Math.min(member.heardMs ?? Infinity, nowMs - (parseRfc3339(since) ?? nowMs));
+}
+
+/** Whether a majority of the voters works and has the data without this pod, and no other volume is being deleted. */
+export function canSpare({ stable, name, observed }: Situation, ordinal: number): boolean {
+  if (stable === null || observed.claims.some((claim) => claim.terminating && claim.ordinal !== ordinal)) return false;
+  const voters = votersOf(stable);
+  const others = voters.filter(
+    (voter) => voter.name !== podName(name, ordinal) && voter.live === true && voter.caughtUp === true,
+  );
+  return others.length >= majorityOf(voters.length);
+}

@@ -1,0 +1,75 @@
+import { majorityOf } from "../../paxos/configuration.ts";
+import { podName, ZONE_LABEL } from "../resource/names.ts";
+import { eligibleNodes } from "./eligible-nodes.ts";
+import { nodeOf } from "./nodes.ts";
+import type { Observed } from "./observed.ts";
+import { ordinalsBelow } from "./situation.ts";
+import type { Verdict } from "./step.ts";
+
+type Layout = Pick<Observed, "cluster" | "pods" | "claims" | "nodes">;
+
+/** A zone or a node whose loss would take the quorum. */
+interface WeakSpot {
+  readonly kind: "zone" | "node";
+  readonly name: string;
+  readonly pods: readonly string[];
+  /** Whether there are enough zones or nodes to survive the loss of any one. */
+  readonly avoidable: boolean;
+}
+
+/** The condition Spread. It is false only if a better placement exists. Null for a stopped cluster. */
+export function spreadOf(layout: Layout): Verdict | null {
+  const { replicas } = layout.cluster.spec;
+  if (replicas === 0) return null;
+  if (ordinalsBelow(replicas).some((ordinal) => nodeOf(layout, ordinal) === null))
+    return { status: "Unknown", reason: "NotScheduled", message: "Some members have no node yet." };
+  const spots = weakSpots(layout);
+  const spot = spots.find(({ avoidable }) => avoidable) ?? spots.at(-1);
+  const risk =
+    spot === undefined
+      ? ""
+      : `The loss of the ${spot.kind} ${spot.name} would take the quorum: it holds ${spot.pods.join(", ")}. `;
+  if (layout.nodes === null) {
+    const message = `${risk}The controller may not read nodes. The chart's value rbac.clusterRole allows it.`;
+    return { status: "Unknown", reason: "NodesUnreadable", message };
+  }
+  if (spot === undefined)
+    return {
+      status: "True",
+      reason: "MembersSpread",
+      message: "The quorum survives the loss of any one zone or node.",
+    };
+  if (!spot.avoidable) {
+    const message = `${risk}There are too few ${replicas < 3 ? "member" : spot.kind}s to avoid that.`;
+    return { status: "True", reason: "NoBetterPlacement", message };
+  }
+  return {
+    status: "False",
+    reason: spot.kind === "zone" ? "ZoneHoldsQuorum" : "NodeHoldsQuorum",
+    message: `${risk}Move ${spot.pods.at(-1)} to another ${spot.kind}. See "Move a member" in docs/kubernetes/nodes.md.`,
+  };
+}
+
+/** Whether the condition depends on the nodes that run no member. */
+export function isCrowded(layout: Layout): boolean {
+  return weakSpots(layout).some(({ pods }) => pods.length > 1);
+}
+
+function weakSpots(layout: Layout): readonly WeakSpot[] {
+  const { metadata, spec } = layout.cluster;
+  const spare = spec.replicas - majorityOf(spec.replicas);
+  const eligible = eligibleNodes(layout);
+  return (["zone", "node"] as const).flatMap((kind) => {
+    const placeOf = (node: string | null): string | null =>
+      kind === "node" ? node : (layout.nodes?.get(node ?? "")?.labels[ZONE_LABEL] ?? null);
+    const taken = Map.groupBy(ordinalsBelow(spec.replicas), (ordinal) => placeOf(nodeOf(layout, ordinal)));
+    const places = new Set(
+      [...taken.keys(), ...eligible.map(({ name }) => placeOf(name))].filter((one) => one !== null),
+    );
+    const avoidable = places.size * spare >= spec.replicas;
+    return [...taken].flatMap(([name, ordinals]) => {
+      const pods = ordinals.map((ordinal) => podName(metadata.name, ordinal));
+      return name !== null && pods.length > spare ? [{ kind, name, pods, avoidable }] : [];
+    });
+  });
+}

@@ -1,0 +1,105 @@
+import { describe, expect, it } from "vitest";
+import type { ConfiguredMember, Observed, ObservedPod } from "../../../src/controller/plan/observed.ts";
+import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
+import {
+  claim,
+  condition,
+  configuration,
+  later,
+  message,
+  nodes,
+  observe,
+  planned,
+  pod,
+  replaced,
+  voter,
+  without,
+} from "./observation.ts";
+
+const PENDING = { node: null, running: false, ready: false, waiting: "Unschedulable" };
+const DEAD = { live: false, caughtUp: false };
+const ALLOWED = { replaceAfterSeconds: 60 };
+
+/** A cluster in which the nodes of these members were deleted, and their pods find no other. */
+function lost(spec: Partial<PaxosClusterSpec>, ...ordinals: readonly number[]): Observed {
+  const healthy = observe({ spec });
+  return {
+    ...healthy,
+    nodes: nodes("abcde", Object.fromEntries(ordinals.map((ordinal) => [ordinal, null]))),
+    pods: replaced(healthy.pods, ...ordinals.map((ordinal) => pod(ordinal, PENDING))),
+    members: without(healthy.members, ...ordinals),
+    configuration: configuration(
+      healthy.pods.map(({ ordinal }) => voter(ordinal, ordinals.includes(ordinal) ? DEAD : {})),
+    ),
+  };
+}
+
+const lastPod = (changes: Partial<ObservedPod>) => ({ pods: [pod(0), pod(1), pod(2, changes)] });
+const followers = (one: Partial<ConfiguredMember>, two: Partial<ConfiguredMember>, pending = false) => ({
+  configuration: configuration([voter(0), voter(1, one), voter(2, two)], { pending }),
+});
+const DOWN = { nodes: nodes("abc", { 2: { ready: false } }) };
+const CORDONED = { nodes: nodes("abc", { 2: { cordoned: true } }) };
+
+describe("the condition Degraded", () => {
+  it.each<[string, Partial<Observed>, string, string]>([
+    ["was deleted", {}, "NodeGone", "kubectl delete pvc data-demo-2 -n prod"],
+    ["is dead", { ...DOWN, ...lastPod({ ready: false }) }, "NodeNotReady", "kubectl delete node node-2"],
+    ["is dead, after the eviction", { ...DOWN, ...lastPod({ terminating: true }) }, "NodeNotReady", "Bring it back"],
+    ["is drained", CORDONED, "NodeDrained", "kubectl uncordon node-2"],
+    ["still looks ready", { nodes: nodes("abc"), ...lastPod({}) }, "NodeSuspected", "kubectl get node node-2"],
+    ["is drained and unreadable", { nodes: null }, "NodeSuspected", "kubectl get node node-2"],
+    ["is dead and unreadable", { nodes: null, ...lastPod({ ready: false }) }, "NodeSuspected", "kubectl get node"],
+  ])("names a node that %s, and the next step", (_, changes, reason, step) => {
+    const observed = later({ ...lost({}, 2), ...changes }, 10);
+    const text = later(observed, 0).cluster.status?.conditions?.find(({ type }) => type === "Degraded")?.message;
+    expect(condition(observed, "Degraded")).toBe(`True ${reason}`);
+    expect(text).toContain("node node-2");
+    expect(text).toContain(step);
+  });
+
+  it("ignores a cordoned node whose member runs", () => {
+    expect(condition(observe({}, CORDONED), "Degraded")).toBe("False AsExpected");
+  });
+
+  it("advises no deletion while the others have no majority", () => {
+    expect(message(lost({}, 1, 2), "Degraded")).toContain("Keep its volume");
+    expect(message(lost({}, 1, 2), "Degraded")).not.toContain("kubectl delete");
+  });
+});
+
+describe("the volume of a member whose node is gone", () => {
+  it("is abandoned after spec.replaceAfterSeconds, and never by default", () => {
+    expect(planned(later(lost(ALLOWED, 2), 59))).toEqual([]);
+    expect(planned(later(later(lost(ALLOWED, 2), 59), 1))).toEqual(["abandonClaim 2"]);
+    expect(planned(later(lost({}, 2), 1e7))).toEqual([]);
+  });
+
+  it.each<[string, Partial<Observed>]>([
+    ["the node only is not ready", DOWN],
+    ["the node only is drained", CORDONED],
+    ["the controller may not read nodes", { nodes: null }],
+    ["the pod is still bound to the node", lastPod({ ready: false })],
+    ["the scheduler has not tried the pod yet", lastPod({ ...PENDING, waiting: null })],
+    ["the member still works", followers({}, {})],
+    ["the leader has heard from it since", followers({}, { ...DEAD, heardMs: 59_000 })],
+    ["another member is dead", followers(DEAD, DEAD)],
+    ["another member lags", followers({ caughtUp: false }, DEAD)],
+    ["a change is pending", followers({}, DEAD, true)],
+    ["another volume is being deleted", { claims: [claim(0), claim(1, { terminating: true }), claim(2)] }],
+  ])("is kept if %s", (_, changes) => {
+    expect(planned({ ...later(lost(ALLOWED, 2), 600), ...changes })).toEqual([]);
+  });
+
+  it("is kept until the replacement of another member is done", () => {
+    const two = later(lost({ ...ALLOWED, replicas: 5 }, 3, 4), 60);
+    expect(planned(two)).toEqual(["abandonClaim 3"]);
+    expect(planned({ ...two, claims: replaced(two.claims, claim(3, { terminating: true })) })).toEqual([]);
+    expect(planned({ ...two, claims: without(two.claims, 3) })).toEqual(["touchStatefulSet"]);
+    const moved = {
+      claims: replaced(two.claims, claim(3, { node: "node-0" })),
+      pods: replaced(two.pods, pod(3, { node: "node-0", ready: false })),
+    };
+    expect(planned({ ...two, ...moved })).toEqual([]);
+  });
+});

@@ -1,0 +1,79 @@
+import type { V1StatefulSet } from "@kubernetes/client-node";
+import { describe, expect, it } from "vitest";
+import { backupCronJob } from "../../../src/controller/manifests/backup-cron-job.ts";
+import type { Observed } from "../../../src/controller/plan/observed.ts";
+import { plan } from "../../../src/controller/plan/plan.ts";
+import { claim, CLUSTER, condition, later, member, message, observe, planned, pod } from "./observation.ts";
+import { resource } from "./resource.ts";
+
+const STOP = { replicas: 0, storage: { size: "1Gi", whenScaled: "Delete" } } as const;
+
+function podCount(observed: Observed): number | undefined {
+  const objects = plan(observed).actions.flatMap((action) => (action.type === "apply" ? [action.object] : []));
+  return (objects.find(({ kind }) => kind === "StatefulSet") as V1StatefulSet | undefined)?.spec?.replicas;
+}
+
+describe("spec.replicas: 0", () => {
+  const {
+    cluster: { status },
+    claims,
+  } = later(observe({}), 0);
+  const stopped = observe({ spec: STOP, status }, { claims, configuration: null });
+
+  it("removes the pods, but no member", () => {
+    const running = observe({ spec: STOP, replicas: 3 });
+    expect(planned(running)).toEqual(["apply StatefulSet/demo", "deleteObject PodDisruptionBudget/demo"]);
+    expect(podCount(running)).toBe(0);
+    expect(condition(running, "Progressing")).toBe("True Stopping");
+  });
+
+  it("keeps the volumes and the members, and has no condition Ready for Helm to wait for", () => {
+    expect(plan(stopped)).toMatchObject({
+      actions: [],
+      notices: [],
+      status: { clusterId: CLUSTER, members: status?.members },
+    });
+    expect(condition(stopped, "Quorate")).toBe("False Stopped");
+    expect(message(stopped, "Ready")).toBeUndefined();
+  });
+
+  it("suspends the backups", () => {
+    const job = backupCronJob(resource({ ...STOP, backup: { schedule: "@daily", claimName: "b" } }));
+    expect(job?.spec?.suspend).toBe(true);
+  });
+
+  it("bootstraps nothing", () => {
+    expect(planned(observe({ spec: STOP }, { bootstrap: null, configuration: null }))).toEqual([]);
+  });
+
+  it("ends with a pod on every volume, even if fewer members are wanted", () => {
+    const { cluster, ...rest } = later(stopped, 86_400);
+    const started = { ...rest, cluster: { ...cluster, spec: { ...cluster.spec, replicas: 1 } } };
+    expect(podCount(started)).toBe(3);
+    expect(condition(started, "Degraded")).toBe("False AsExpected");
+  });
+});
+
+describe("claims that were deleted under running pods", () => {
+  const claims = [0, 1, 2].map((ordinal) => claim(ordinal, { terminating: true }));
+  const fence = { kind: "disk", reason: "EIO." } as const;
+
+  it("are reported at once, with the way out", () => {
+    expect(condition(observe({}, { claims }), "Degraded")).toBe("True VolumesBeingDeleted");
+    expect(message(observe({}, { claims }), "Degraded")).toContain("one at a time");
+  });
+
+  it.each([
+    ["a rolling update", observe({}, { pods: [pod(0), pod(1), pod(2, { revision: "r0" })] })],
+    [
+      "the update of a crashed pod",
+      observe({}, { pods: [pod(0), pod(1), pod(2, { revision: "r0", running: false })] }),
+    ],
+    ["the restart of a fenced member", observe({}, { members: [member(0), member(1), member(2, { fence })] })],
+    ["scaling down", observe({ spec: { replicas: 1 }, replicas: 3 })],
+    ["a stop", observe({ spec: STOP, replicas: 3 })],
+  ])("hold up %s", (_, observed) => {
+    expect(planned(observed)).not.toEqual([]);
+    expect(planned({ ...observed, claims })).toEqual([]);
+  });
+});
