@@ -38,6 +38,12 @@ export const SUITES: readonly Suite[] = [
     subject: "src/controller/** src/cli/view/* test/e2e/{support,cluster}/*",
   },
   {
+    name: "nodes",
+    minutes: 3,
+    tests: e2e("nodes"),
+    subject: "src/controller/*/{*nodes,spread,placement}.ts src/client/connect*.ts test/e2e/cluster/*",
+  },
+  {
     name: "disks",
     minutes: 3,
     tests: long("storage/* process/{bit-flips,missing-sync,full-disk,data-folder,fenced-member,copies}"),

@@ -26,6 +26,8 @@ const FULL_BATCH_BYTES = 256 * 1024;
 const BATCH_BYTES = 4096;
 /** For TCP, TLS and the upgrade: three round trips and no sync. */
 const DEFAULT_HANDSHAKE_TIMEOUT_MS = 2000;
+/** A ping may stay unanswered for this many probes. With only one, finding a silent member could take twice as long. */
+export const PROBES_PER_PING = 5;
 const MAX_ID = 0xffffffff;
 
 const NORMAL = 1000;
@@ -88,6 +90,7 @@ export class ClientConnection {
   #stream: Socket | null = null;
   /** How many bytes had arrived when the last probe sent its ping; null if it sent none. */
   #pingedAtBytes: number | null = null;
+  #probesSincePing = 0;
   /** Set when the member announced that it is stopping. It has not executed the requests that it left unanswered. */
   #stopping: SynodError | null = null;
   #denial: SynodError | null = null;
@@ -179,16 +182,20 @@ export class ClientConnection {
 
   /**
    * Detects a member that has vanished without closing the connection. Call this at regular intervals. With requests or
-   * watches open it sends a ping, and drops the connection if no byte has arrived by the next call. On a slow link, a
-   * large reply and the pong behind it can take longer than that.
+   * watches open it sends a ping, and drops the connection if no byte has arrived after `PROBES_PER_PING` calls. On a
+   * slow link, a large reply and the pong behind it can take longer than that.
    */
   probe(): void {
     if (!this.isOpen) return;
     const { bytesRead } = this.#stream as Socket;
-    if (bytesRead === this.#pingedAtBytes) return this.cut("the member stopped responding");
-    const isIdle = this.#pending.size === 0 && this.#watches.size === 0;
-    this.#pingedAtBytes = isIdle ? null : bytesRead;
-    if (!isIdle) this.#socket.ping();
+    this.#probesSincePing += 1;
+    const isDue = this.#probesSincePing >= PROBES_PER_PING;
+    if (bytesRead === this.#pingedAtBytes) {
+      if (isDue) this.cut("the member stopped responding");
+    } else if (this.#pending.size > 0 || (this.#watches.size > 0 && isDue)) {
+      [this.#pingedAtBytes, this.#probesSincePing] = [bytesRead, 0];
+      this.#socket.ping();
+    }
   }
 
   /** Refuses new requests, ends all watches, and closes once all outstanding requests are answered. */

@@ -113,7 +113,7 @@ describe.skipIf(others.length > 0)(
         ["delete", "paxosclusters.synod.dev"],
         ["create", "rolebindings.rbac.authorization.k8s.io"],
         ["create", "serviceaccounts/token"],
-        ["get", "nodes"],
+        ["patch", "nodes"],
         ["list", "namespaces"],
         ["patch", "customresourcedefinitions.apiextensions.k8s.io"],
         ["get", "leases.coordination.k8s.io"],

@@ -1,5 +1,6 @@
 import { beforeAll, describe, expect, test } from "vitest";
 import { Keys } from "./support/keys.ts";
+import { nodeNames, pinnedTo } from "./support/nodes.ts";
 import { Release } from "./support/release.ts";
 import { scene } from "./support/scene.ts";
 import { freeze } from "./support/signals.ts";
@@ -7,12 +8,16 @@ import { until } from "./support/until.ts";
 
 const SCALE_BOUND_MS = 120_000;
 
-describe("growing and shrinking", () => {
+describe("growing, shrinking and stopping on a single node", () => {
   const here = scene("scale");
   let release: Release;
 
   beforeAll(async () => {
-    release = await Release.apply(here().place, { cluster: { replicas: 1 } });
+    const [node = ""] = await nodeNames();
+    release = await Release.apply(here().place, {
+      rbac: { clusterRole: false },
+      cluster: { replicas: 1, ...pinnedTo(node) },
+    });
     await release.cluster.untilFullStrength(SCALE_BOUND_MS);
   });
 
@@ -38,6 +43,23 @@ describe("growing and shrinking", () => {
     const second = memberIds();
     expect(second.filter((id) => first.includes(id))).toEqual([first[0]]);
     expect(await keys.get("size")).toBe("one");
+  });
+
+  test("3, 0, 3: keeps the data and the members", async () => {
+    const { cluster } = release;
+    const before = memberIds();
+    await cluster.scale(0);
+    await cluster.view.until("the cluster has stopped", SCALE_BOUND_MS, () =>
+      cluster.resource.status?.replicas === 0 ? null : `it has ${cluster.pods.length} pods`,
+    );
+    expect(cluster.condition("Quorate")?.reason).toBe("Stopped");
+    await scale(3);
+    expect(memberIds()).toEqual(before);
+    expect(await new Keys(cluster).get("size")).toBe("one");
+  });
+
+  test("needs no right to read nodes", () => {
+    expect(release.cluster.condition("Spread")?.reason).toBe("NodesUnreadable");
   });
 
   test("5 to 3: refuses while members 0 and 1 are down, and continues when they are back", async () => {

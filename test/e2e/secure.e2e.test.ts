@@ -73,10 +73,11 @@ describe("a cluster without any security settings", () => {
     ({ cluster } = release);
     await cluster.untilFullStrength(START_BOUND_MS);
     elsewhere = await Place.make("secure-other");
-    const metadata = { name: "synod-connect", namespace: elsewhere.namespace };
-    await apply({ apiVersion: "v1", kind: "ConfigMap", metadata, data: connect() });
+    // The rule gives that namespace the ConfigMap which its pod mounts.
+    await allow([{ namespace: elsewhere.namespace, may: "read" }]);
     const start = (where: Place): Promise<Exec> => startClientPod(where, IMAGE, cluster);
     [neighbor, stranger] = await Promise.all([start(place), start(elsewhere)]);
+    await allow(null);
     return () => elsewhere.remove(false);
   });
 
@@ -110,15 +111,23 @@ describe("a cluster without any security settings", () => {
     await expect(synod("--service-account", "nobody", "kv", "get", "a")).rejects.toThrow('"nobody" not found');
   });
 
-  test("serves etcdctl with the Secret of an etcd client, within that client's rules", async ({ skip }) => {
+  test("serves etcdctl through a load balancer with the Secret of an etcd client, within that client's rules", async ({
+    skip,
+  }) => {
     needs("pod addresses", skip);
     const folder = await mkdtemp(join(tmpdir(), "synod-e2e-etcd-"));
     onTestFinished(() => rm(folder, { recursive: true }));
     for (const [name, text] of Object.entries(secret("synod-etcd-patroni"))) await writeFile(join(folder, name), text);
-    // This machine cannot resolve the Service's name, so the certificate needs its address.
+    const service = { type: "LoadBalancer", loadBalancerSourceRanges: ["0.0.0.0/0"] };
+    await expect(cluster.patchSpec({ service, security: { clients: "Accept" } })).rejects.toThrow("must be ClusterIP");
+    await cluster.patchSpec({ service });
+    onTestFinished(() => cluster.patchSpec({ service: null }));
+    await cluster.untilFullStrength(CHANGE_BOUND_MS);
+    // The test plays the cloud, and reports an address that this machine reaches.
     const address = cluster.view.services.named("synod")?.spec?.clusterIP;
-    await cluster.patchSpec({ security: { allowedHosts: [address] } });
-    await cluster.untilFullStrength(START_BOUND_MS);
+    const status = JSON.stringify({ status: { loadBalancer: { ingress: [{ ip: address, ipMode: "Proxy" }] } } });
+    await cluster.kubectl("patch", "service/synod", "--subresource=status", "--type=merge", "-p", status);
+    await untilServed("that address", (pem) => certificatesIn(pem)[0]?.checkIP(address ?? "") !== undefined);
     const anonymous = [`--endpoints=https://${address}:2379`, `--cacert=${folder}/ca.crt`];
     const patroni = [...anonymous, `--cert=${folder}/tls.crt`, `--key=${folder}/tls.key`, "--command-timeout=30s"];
     expect(await run("etcdctl", [...patroni, "get", "a"])).toBe("a\n1\n");

@@ -176,7 +176,7 @@ export interface Observed {
   readonly claims: readonly ObservedClaim[];
   /**
    * The nodes by name, or null if the controller may not read them. The nodes of the pods and claims are freshly read,
-   * so a missing one was deleted. Other nodes are included only if the members are crowded, and can be a minute old.
+   * so a missing one was deleted. Other nodes are included only if the members are crowded, and can be older.
    */
   readonly nodes: ReadonlyMap<string, ObservedNode> | null;
   /** Only the members that responded. */

@@ -4,8 +4,8 @@ import { isOutcome } from "../kube/kube-error.ts";
 import type { Observed, ObservedNode } from "../plan/observed.ts";
 import { isCrowded } from "../plan/spread.ts";
 
-/** How long all clusters share one list of the nodes. The list can be large, and only a condition depends on it. */
-const LIST_MS = 60_000;
+/** All clusters share one list of the nodes, for this long per node. So a large list is read rarely. */
+const LIST_PER_NODE_MS = 500;
 
 /** Reads the nodes for `Observed.nodes`. */
 export class NodeReader {
@@ -29,7 +29,7 @@ export class NodeReader {
   }
 
   async #list(atMs: number): Promise<readonly V1Node[]> {
-    if (this.#listed === null || Math.abs(atMs - this.#listed.atMs) >= LIST_MS)
+    if (this.#listed === null || Math.abs(atMs - this.#listed.atMs) >= this.#listed.nodes.length * LIST_PER_NODE_MS)
       this.#listed = { atMs, nodes: (await this.#client.list({ kind: "Node" }, {}, trimmed)).items };
     return this.#listed.nodes;
   }

@@ -1,5 +1,4 @@
 import { DISK_FAULTS } from "./disk-faults.ts";
-import { DRAIN_FAULTS } from "./drain-faults.ts";
 import type { Fault } from "./fault.ts";
 import { FREEZE_FAULTS } from "./freeze-faults.ts";
 import { IMAGE_FAULTS } from "./image-faults.ts";
@@ -10,7 +9,6 @@ import { SCALE_FAULTS } from "./scale-faults.ts";
 
 /** The faults that `synod chaos` does not have. */
 export const FAULTS: readonly Fault[] = [
-  ...DRAIN_FAULTS,
   ...SCALE_FAULTS,
   ...NETWORK_FAULTS,
   ...FREEZE_FAULTS,

@@ -1,5 +1,6 @@
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { ZONE_LABEL } from "../../../src/controller/resource/names.ts";
 import { kubectl } from "../support/kubectl.ts";
 import { run } from "../support/run-command.ts";
 import { SLOW, type TestCluster } from "./test-cluster.ts";
@@ -45,10 +46,15 @@ export const kindCluster: TestCluster = {
     if (component !== "apiserver") await onNode(component.kubeletOf, "systemctl", "start", "kubelet");
     else await onNode(CONTROL_PLANE, "mv", HIDDEN_MANIFEST, MANIFEST);
   },
+  stopNode: async (node) => void (await run("docker", ["kill", node])),
+  bootNode: async (node) => void (await run("docker", ["start", node])),
 };
 
 async function create(): Promise<void> {
-  const nodes = ["control-plane", "worker", "worker"].map((role) => ({ role }));
+  const nodes = ["control-plane", "worker", "worker"].map((role, index) => ({
+    role,
+    labels: { [ZONE_LABEL]: `zone-${"abc"[index]}` },
+  }));
   const config = JSON.stringify({ apiVersion: "kind.x-k8s.io/v1alpha4", kind: "Cluster", nodes });
   await kind(["create", "cluster", "--config", "-", "--kubeconfig", KUBECONFIG], config);
   const system = (args: readonly string[], input = ""): Promise<string> =>

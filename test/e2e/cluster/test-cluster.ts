@@ -14,7 +14,7 @@ export type Component = "apiserver" | { readonly kubeletOf: string };
 export interface TestCluster {
   /** The reason for each ability that this cluster lacks. A test that needs one is skipped with that reason. */
   readonly lacks: Readonly<Partial<Record<Ability, string>>>;
-  /** Starts the cluster unless it runs. Resolves with the path of its kubeconfig. */
+  /** Starts three nodes in three zones, unless the cluster runs. Resolves with the path of its kubeconfig. */
   up(): Promise<string>;
   /** Builds the Dockerfile of a folder, and loads the image into every node. Calls must not overlap. */
   buildImage(image: string, folder: string): Promise<void>;
@@ -25,6 +25,10 @@ export interface TestCluster {
   /** Stops a component until `start` is called. */
   stop(component: Component): Promise<void>;
   start(component: Component): Promise<void>;
+  /** Cuts the power of a node. The first node by name must stay up, because it may run the control plane. */
+  stopNode(node: string): Promise<void>;
+  /** Boots a stopped node. It registers again if its Node was deleted. */
+  bootNode(node: string): Promise<void>;
 }
 
 /** Options for a command that may have to download or build a lot. */

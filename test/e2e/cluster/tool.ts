@@ -7,7 +7,7 @@ export function toolCluster(tool: string): TestCluster {
   return {
     lacks: {},
     async up() {
-      await call("up");
+      await run(tool, ["up"], { ...SLOW, env: { CLUSTER_NODES: "3" } });
       const kubeconfig = /KUBECONFIG=(\S+)/.exec(await run(tool, ["env"]))?.[1];
       if (kubeconfig === undefined) throw new Error(`"${tool} env" prints no KUBECONFIG.`);
       return kubeconfig;
@@ -17,6 +17,8 @@ export function toolCluster(tool: string): TestCluster {
     onNode: (_node, program, ...args) => run(program, args),
     stop: (component) => call("stop", nameOf(component)),
     start: (component) => call("start", nameOf(component)),
+    stopNode: (node) => call("node-stop", node),
+    bootNode: (node) => call("node-start", node),
   };
 }
 

@@ -33,13 +33,20 @@ export function loadProgram(name: string, namespace: string): V1ConfigMap {
 }
 
 /** A pod that runs the program with the published image. */
-export function loadPod(name: string, namespace: string, cpu: string, settings: LoadSettings): V1Pod {
+export function loadPod(
+  name: string,
+  namespace: string,
+  cpu: string,
+  settings: LoadSettings,
+  nodeName?: string,
+): V1Pod {
   const items = [...FILES.map((path) => ({ key: keyOf(path), path })), { key: "package.json", path: "package.json" }];
   return {
     apiVersion: "v1",
     kind: "Pod",
     metadata: { name, namespace, labels: { "app.kubernetes.io/name": "synod-e2e-load" } },
     spec: {
+      ...(nodeName === undefined ? {} : { nodeName }),
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       terminationGracePeriodSeconds: 1,

@@ -4,6 +4,7 @@ import {
   CREDENTIALS_MOUNT,
   credentialsVolume,
 } from "../../../src/controller/manifests/credentials-volume.ts";
+import { sharedConnectName } from "../../../src/controller/resource/names.ts";
 import { apply } from "./kubectl.ts";
 import type { Place } from "./place.ts";
 
@@ -20,9 +21,12 @@ export function withCredentials(pod: V1Pod, { name, namespace }: ClusterName): V
     env: [...env, CREDENTIALS_ENV],
     volumeMounts: [...volumeMounts, CREDENTIALS_MOUNT],
   }));
+  const volume = credentialsVolume(name, namespace);
+  const configMap = volume.projected?.sources?.[0]?.configMap ?? {};
+  if (pod.metadata?.namespace !== namespace) configMap.name = sharedConnectName(name, namespace);
   return {
     ...pod,
-    spec: { ...pod.spec, containers: mounted, volumes: [...volumes, credentialsVolume(name, namespace)] },
+    spec: { ...pod.spec, containers: mounted, volumes: [...volumes, volume] },
   };
 }
 

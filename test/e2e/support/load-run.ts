@@ -23,6 +23,8 @@ export interface LoadRunOptions {
   readonly plain?: boolean;
   /** The pod's CPU request. The default leaves room for other tests. A run that measures pauses needs more. */
   readonly cpu?: string;
+  /** The node of the pod. By default, the scheduler chooses it. */
+  readonly node?: string;
   readonly workers?: number;
   readonly thinkMs?: number;
   readonly pinned?: boolean;
@@ -54,7 +56,7 @@ export class LoadRun {
     const { namespace } = cluster;
     const endpoints = cluster.addresses(cluster.resource.spec.replicas);
     const settings: LoadSettings = { endpoints, seed, workers, keys: 5, thinkMs, pinned, prefix: `${name}-${seed}-` };
-    const pod = loadPod(name, namespace, cpu, settings);
+    const pod = loadPod(name, namespace, cpu, settings, options.node);
     await apply(loadProgram(name, namespace), plain ? pod : withCredentials(pod, cluster));
     await kubectl(["-n", namespace, "wait", `pod/${name}`, "--for=condition=Ready", "--timeout=60s"], {
       timeoutMs: 70_000,

@@ -2,6 +2,7 @@ import type { V1Pod } from "@kubernetes/client-node";
 import type { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { defaultFetch } from "../../../src/security/credentials/fetch-with.ts";
 import { type Call, send } from "../../../src/api/calls/http-call.ts";
+import { MemberClient } from "../../../src/api/calls/member-client.ts";
 import type { Members, Status } from "../../../src/api/types.ts";
 import { ringOf } from "../../../src/controller/member-api/cluster-keys.ts";
 import { readKeys } from "../../../src/controller/reconcile/key-secret.ts";
@@ -190,6 +191,14 @@ export class PaxosUnderTest {
       return leader === "" ? "nobody leads" : null;
     });
     return leader;
+  }
+
+  async makeLeader(pod: string): Promise<void> {
+    const { id, role } = await this.ask<Status>(pod, "/v1/status");
+    if (role === "leader") return;
+    await withMemberUrl(this.pod(pod), (url) =>
+      new MemberClient(url, { timeoutMs: 30_000, fetch: defaultFetch(this.keys) }).transferLeadership(id),
+    );
   }
 
   async followers(): Promise<readonly string[]> {
