@@ -88,7 +88,7 @@ export class ClientConnection {
   #closed = false;
   #retired = false;
   #stream: Socket | null = null;
-  /** How many bytes had arrived when the last probe sent its ping; null if it sent none. */
+  /** How many bytes had arrived when the last ping was sent; null before the first. */
   #pingedAtBytes: number | null = null;
   #probesSincePing = 0;
   /** Set when the member announced that it is stopping. It has not executed the requests that it left unanswered. */

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { WebSocketServer, type WebSocket } from "ws";
-import { ClientConnection } from "../../src/client/connection.ts";
+import { ClientConnection, PROBES_PER_PING } from "../../src/client/connection.ts";
 import { parseUrl } from "../../src/cli/values.ts";
 import { endpointUrl } from "../../src/client/endpoint.ts";
 import { MAX_OUTSTANDING } from "../../src/api/protocol.ts";
@@ -138,7 +138,8 @@ describe("a client connection", () => {
     }
     expect(connection.isOpen).toBe(true);
     sockets[0]?.pause();
-    connection.probe();
+    for (let probe = 0; probe < PROBES_PER_PING; probe++) connection.probe();
+    expect(connection.isOpen).toBe(true);
     connection.probe();
     expect(await closed).toContain("stopped responding");
   });
@@ -151,7 +152,7 @@ describe("a client connection", () => {
     await eventually(() => sockets.length === 1, "the request arrives");
     const member = sockets[0] as WebSocket;
     member.pause();
-    for (let round = 1; round <= 3; round++) {
+    for (let round = 1; round <= PROBES_PER_PING; round++) {
       connection.probe();
       await new Promise((sent) => member.send(Buffer.alloc(1_000), { fin: false }, sent));
       // A round trip on another connection gives these bytes the time to arrive.

@@ -143,7 +143,7 @@ describe("starting a cluster, and starting it again", () => {
       spec: {
         capacity: { storage: "1Gi" },
         accessModes: ["ReadWriteOnce"],
-        storageClassName: "rooted",
+        storageClassName: "",
         claimRef: { namespace: place.namespace, name: claim },
         hostPath: { path: `/tmp/${volume}`, type: "DirectoryOrCreate" },
       },
@@ -153,7 +153,7 @@ describe("starting a cluster, and starting it again", () => {
         apiVersion: "synod.dev/v1alpha1",
         kind: "PaxosCluster",
         metadata: { name, namespace: place.namespace },
-        spec: { replicas: 1, image: IMAGE, storage: { storageClassName: "rooted" } },
+        spec: { replicas: 1, image: IMAGE, storage: { storageClassName: "" } },
       });
       await place.view.until("the condition Degraded names the folder and the user", 60_000, () => {
         const conditions = place.view.clusters.named(name)?.status?.conditions ?? [];

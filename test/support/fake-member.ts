@@ -174,6 +174,7 @@ export class FakeMember {
       ballot: this.#ballot(),
       fenced: fence?.reason ?? null,
       configuration: { voters, learners: [] },
+      peers: [],
     };
   }
 
