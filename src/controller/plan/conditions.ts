@@ -29,7 +29,7 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
     status?.conditions?.find((condition) => condition.type === type);
   const quorate = quorateOf(situation);
   const verdicts: Readonly<Record<ConditionType, Verdict | null>> = {
-    // Helm 4 and Flux would wait for ever for a stopped cluster whose Ready is false.
+    // A stopped cluster has no Ready, because Helm 4 and Flux wait until it is true.
     Ready: situation.desired === 0 ? null : readyOf(situation, quorate),
     Quorate: quorate,
     Progressing: progressingOf(findings),

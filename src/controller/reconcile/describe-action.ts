@@ -82,6 +82,18 @@ function describe(action: Action, observed: Observed): Description | null {
       return event("ResetMember", `${podName(action.ordinal)} deletes its data and comes back as a new member`);
     case "deletePod":
       return event("DeletedPod", `Deleted the pod ${action.name}; Kubernetes creates a new one`);
+    case "touchStatefulSet":
+      return event("RetriedPodCreation", "A pod or its claim is missing. Made Kubernetes retry its creation.");
+    default:
+      return describeClaimAction(action, podName);
+  }
+}
+
+function describeClaimAction(
+  action: Extract<Action, { type: `${string}Claim` }>,
+  podName: (ordinal: number) => string,
+): Description {
+  switch (action.type) {
     case "deleteClaim":
       return event("DeletedVolume", `Deleted the claim ${action.name}, because its member has left the cluster`);
     case "abandonClaim":
@@ -89,8 +101,6 @@ function describe(action: Action, observed: Observed): Description | null {
         "AbandonedVolume",
         `Deleted the claim of ${podName(action.ordinal)}, because its node ${action.node} is gone. A new member replaces it.`,
       );
-    case "touchStatefulSet":
-      return event("RetriedPodCreation", "A pod or its claim is missing. Made Kubernetes retry its creation.");
     case "touchClaim":
       return event(
         "RetriedScheduling",

@@ -47,7 +47,12 @@ describe("the description of an update", () => {
       "spec.template.spec.containers[synod].resources.limits.memory 1Gi → 2Gi",
     ],
     ["a new field", {}, { priorityClassName: "high" }, "spec.template.spec.priorityClassName high"],
-    ["a new map", {}, { nodeSelector: { disk: "ssd" } }, "spec.template.spec.nodeSelector added"],
+    [
+      "a new map",
+      {},
+      { affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [] } } },
+      "spec.template.spec.affinity.nodeAffinity added",
+    ],
     ["a list of another length", {}, { timings: { heartbeatMs: 50 } }, "spec.template.spec.containers[synod].args"],
     [
       "a name with dots",
@@ -62,15 +67,15 @@ describe("the description of an update", () => {
 
   it("names the removed fields that the controller had set", () => {
     const podSpec = {
-      "f:nodeSelector": {},
+      "f:priorityClassName": {},
       "f:containers": {
         'k:{"name":"synod"}': { ".": {}, "f:image": {}, "f:tty": {} },
         'k:{"name":"old"}': { ".": {} },
       },
     };
     const managed = { "f:spec": { "f:replicas": {}, "f:template": { "f:spec": podSpec } } };
-    expect(update({ nodeSelector: { disk: "ssd" } }, {}, managed)).toBe(
-      "spec.template.spec.nodeSelector removed, spec.template.spec.containers[synod].tty removed, spec.template.spec.containers[old] removed",
+    expect(update({ priorityClassName: "high" }, {}, managed)).toBe(
+      "spec.template.spec.priorityClassName removed, spec.template.spec.containers[synod].tty removed, spec.template.spec.containers[old] removed",
     );
   });
 
