@@ -61,8 +61,12 @@ async function measurePauses(cluster: PaxosUnderTest): Promise<void> {
 
 async function measurePublishing({ cluster, controller }: Release): Promise<void> {
   const kill = (pod: string): Promise<void> => cluster.delete("pod", pod, "--force", "--grace-period=0");
-  report("From an election to the leader ConfigMap", (await changeLeader(cluster, kill)).publishMs, 1_000);
-  await cluster.untilFullStrength(START_BOUND_MS);
+  const times: number[] = [];
+  for (let round = 0; round < ROUNDS; round++) {
+    times.push((await changeLeader(cluster, kill)).publishMs);
+    await cluster.untilFullStrength(START_BOUND_MS);
+  }
+  report(`From an election to the leader ConfigMap, median of ${times.map(Math.round).join(", ")}`, median(times), 200);
   const active = await controller.active();
   const { publishMs } = await changeLeader(cluster, (leader) => Promise.all([active, leader].map(kill)));
   report("The same, when the active controller dies too", publishMs, 6_000);

@@ -1,13 +1,8 @@
 // Prints the README's commands for Kubernetes as a shell script, with those for minikube in place of those for kind.
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { ROOT } from "./programs.ts";
+import { README, readmeCommands } from "./readme.ts";
 
-const readme = readFileSync(join(ROOT, "README.md"), "utf8");
-const block = /^\*\*On Kubernetes\*\*.*?```sh\n(.*?)\n```/ms.exec(readme)?.[1];
-const minikube = /^\| minikube +\| `(.+?)`/m.exec(readme)?.[1];
-if (block === undefined || minikube === undefined) {
-  throw new Error('README.md must have commands below "**On Kubernetes**", and a table row for minikube.');
-}
+const block = readmeCommands("On Kubernetes").join("\n");
+const minikube = /^\| minikube +\| `(.+?)`/m.exec(README)?.[1];
+if (minikube === undefined) throw new Error("README.md must have a table row for minikube.");
 // `set -e` ignores a failure on the left of `&&`.
 console.log(`set -ex\n${block.replace(/^kind .*$/m, minikube).replaceAll(" && ", "\n")}`);

@@ -56,3 +56,17 @@ jobs:
       - run: node scripts/minikube-commands.ts > "$RUNNER_TEMP/readme.sh"
       - run: bash "$RUNNER_TEMP/readme.sh"
       - run: helm test synod
+
+  # This job has never run. It uses the runner's Docker and Chrome.
+  grafana:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      - uses: ./.github/actions/setup
+        with: { tools: helm kind kubectl }
+      - run: node scripts/grafana/main.ts
+      - if: always()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with: { name: dashboards, path: .history/grafana, include-hidden-files: true }

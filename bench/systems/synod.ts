@@ -156,9 +156,8 @@ export class SynodSystem implements System {
     return sumMetric(this.urls(), "synod_fdatasync_seconds_count");
   }
 
-  async elections(): Promise<number> {
-    const started = await sumMetric(this.urls(), "synod_elections_started_total");
-    return started + (await sumMetric(this.urls(), "synod_leader_changes_total"));
+  elections(): Promise<number> {
+    return sumMetric(this.urls(), "synod_elections_started_total");
   }
 
   leader(): Promise<string> {

@@ -1,11 +1,7 @@
 import { dashboard } from "./dashboard.ts";
 import { bars, figure, heat, lines, states, table } from "./panel.ts";
+import { CLUSTER_VARIABLES, counted, ELECTION_MARKS, OF, rate } from "./queries.ts";
 
-/** Selects the series of the chosen clusters. */
-const OF = 'namespace=~"$namespace", app_kubernetes_io_instance=~"$cluster"';
-
-const rate = (metric: string, labels = OF): string => `rate(${metric}{${labels}}[$__rate_interval])`;
-const increase = (metric: string): string => `increase(${metric}{${OF}}[$__rate_interval])`;
 const quantile = (q: number, metric: string, by: string): string =>
   `histogram_quantile(${q}, sum by (${by}) (${rate(`${metric}_bucket`)}))`;
 /** Restricts a metric that every Node.js process exports to cluster members. */
@@ -27,16 +23,11 @@ const LINK = [
 const overview = {
   title: "Overview",
   height: 4,
-  width: 4,
+  width: [4, 4, 5, 5, 6],
   panels: [
     figure(
-      "Leader",
-      { expr: `max by (pod) (synod_is_leader{${OF}}) == 1`, legend: "{{pod}}" },
-      { name: true, description: "The current leader." },
-    ),
-    figure(
       "Ready members",
-      { expr: `sum(synod_ready{${OF}})`, legend: "ready" },
+      { expr: `sum(max by (pod) (synod_ready{${OF}})) or vector(0)`, legend: "ready" },
       { description: "Members that are ready to receive requests." },
     ),
     figure(
@@ -46,7 +37,7 @@ const overview = {
     ),
     figure(
       "Connected voters",
-      { expr: `max(synod_reachable_voters{${OF}})`, legend: "reachable" },
+      { expr: `max(synod_reachable_voters{${OF}}) or vector(0)`, legend: "reachable" },
       { description: "As seen by the best-connected member. Writes fail if there are fewer than a quorum." },
     ),
     figure(
@@ -67,25 +58,19 @@ const leadership = {
   height: 8,
   width: 12,
   panels: [
-    states("Leader over time", [{ expr: `max by (pod) (synod_is_leader{${OF}})`, legend: "{{pod}}" }], YES_NO, {
-      description: "Which member was the leader at what time.",
-    }),
     table(
       "Members",
-      `max by (pod, role, version) ((synod_role{${OF}} == 1) * on (namespace, pod) group_left (version) synod_build_info{${OF}})`,
+      `max by (pod, role, version) ((synod_role{${OF}} == 1) * on (job, instance, pod) group_left (version) synod_build_info{${OF}})`,
       ["pod", "role", "version"],
       { description: "Current role and version of each member." },
     ),
-    lines("Ballots", [{ expr: `max by (pod) (synod_ballot_round{${OF}})`, legend: "{{pod}}" }], {
-      description: "Round of the highest ballot that each member has seen. Each campaign increases it by one.",
-    }),
     bars(
-      "Elections",
+      "Campaigns",
       [
-        { expr: `sum(${increase("synod_prevotes_started_total")})`, legend: "pre-votes" },
-        { expr: `sum(${increase("synod_elections_started_total")})`, legend: "started" },
-        { expr: `sum(${increase("synod_elections_won_total")})`, legend: "won" },
-        { expr: `sum(${increase("synod_elections_lost_total")})`, legend: "lost" },
+        { expr: `sum(${counted("synod_prevotes_started_total")})`, legend: "pre-votes" },
+        { expr: `sum(${counted("synod_elections_started_total")})`, legend: "started" },
+        { expr: `sum(${counted("synod_elections_won_total")})`, legend: "won" },
+        { expr: `sum(${counted("synod_elections_lost_total")})`, legend: "lost" },
       ],
       {
         description:
@@ -94,7 +79,7 @@ const leadership = {
     ),
     bars(
       "Leaders that stepped down",
-      [{ expr: `sum by (reason) (${increase("synod_stepdowns_total")})`, legend: "{{reason}}" }],
+      [{ expr: `sum by (reason) (${counted("synod_stepdowns_total")})`, legend: "{{reason}}" }],
       { description: "By reason. A leader that crashes is not counted." },
     ),
     states("Ready", [{ expr: `max by (pod) (synod_ready{${OF}})`, legend: "{{pod}}" }], YES_NO, {
@@ -117,8 +102,8 @@ const latency = {
       ],
       { unit: "s", description: "Time from proposing a slot until it is chosen, at the leader." },
     ),
-    heat("Distribution of commit times", `sum by (le) (${increase("synod_commit_seconds_bucket")})`, {
-      description: "Number of chosen slots by commit time.",
+    heat("Distribution of commit times", `sum by (le) (${rate("synod_commit_seconds_bucket")})`, {
+      description: "Chosen slots per second, by commit time.",
     }),
     lines(
       "Sync time, 99th percentile",
@@ -174,7 +159,7 @@ const throughput = {
       unit: "Bps",
       description: "Bytes written to the log and synced.",
     }),
-    lines("Queues", [{ expr: `sum by (pod, queue) (synod_queue_items{${OF}})`, legend: "{{pod}} {{queue}}" }], {
+    lines("Queues", [{ expr: `max by (pod, queue) (synod_queue_items{${OF}})`, legend: "{{pod}} {{queue}}" }], {
       description: "Items in each member's bounded queues. Requests that find a queue full are rejected as busy.",
     }),
   ],
@@ -193,7 +178,7 @@ const replication = {
       [{ expr: `max by (pod) (synod_chosen_slot{${OF}} - synod_applied_slot{${OF}})`, legend: "{{pod}}" }],
       { description: "Slots that each member knows to be chosen but has not applied yet." },
     ),
-    lines("Not chosen yet", [{ expr: `sum by (pod) (synod_unchosen_bytes{${OF}})`, legend: "{{pod}}" }], {
+    lines("Not chosen yet", [{ expr: `max by (pod) (synod_unchosen_bytes{${OF}})`, legend: "{{pod}}" }], {
       unit: "bytes",
       description: "Bytes that the leader has proposed and no quorum has acknowledged yet.",
     }),
@@ -212,19 +197,19 @@ const replication = {
     ),
     lines(
       "Waiting to be sent",
-      [{ expr: `sum by (pod, peer) (synod_peer_queued_bytes{${OF}})`, legend: "{{pod}} to {{peer}}" }],
+      [{ expr: `max by (pod, peer) (synod_peer_queued_bytes{${OF}})`, legend: "{{pod}} to {{peer}}" }],
       { unit: "bytes", description: "Bytes queued because the peer or the network is slower than the sender." },
     ),
     bars(
       "New connections",
-      [{ expr: `sum by (pod, peer) (${increase("synod_peer_connects_total")})`, legend: "{{pod}} to {{peer}}" }],
+      [{ expr: `sum by (pod, peer) (${counted("synod_peer_connects_total")})`, legend: "{{pod}} to {{peer}}" }],
       { description: "Repeated new connections to the same peer mean that they keep breaking." },
     ),
     bars(
       "Dropped messages",
       [
         {
-          expr: `sum by (pod, peer) (${increase("synod_peer_dropped_messages_total")})`,
+          expr: `sum by (pod, peer) (${counted("synod_peer_dropped_messages_total")})`,
           legend: "{{pod}} to {{peer}}",
         },
       ],
@@ -363,21 +348,8 @@ const processes = {
 export const CLUSTER_DASHBOARD = dashboard({
   uid: "synod-cluster",
   title: "Synod / Cluster",
-  description: "A Paxos cluster: its leader, latency, throughput and the health of its members.",
-  variables: [
-    { name: "namespace", label: "Namespace", query: "label_values(synod_is_leader, namespace)" },
-    {
-      name: "cluster",
-      label: "Cluster",
-      query: 'label_values(synod_is_leader{namespace=~"$namespace"}, app_kubernetes_io_instance)',
-    },
-  ],
-  annotations: [
-    {
-      name: "Election won",
-      expr: `max by (pod) (increase(synod_elections_won_total{${OF}}[1m])) > 0`,
-      text: "{{pod}}",
-    },
-  ],
+  description: "A Paxos cluster: its latency, throughput and the health of its members.",
+  variables: CLUSTER_VARIABLES,
+  annotations: [ELECTION_MARKS],
   sections: [overview, leadership, latency, throughput, replication, storage, memory, coordination, processes],
 });

@@ -1,13 +1,12 @@
 import { dashboard } from "./dashboard.ts";
-import { bars, figure, heat, lines, states, table } from "./panel.ts";
+import { bars, figure, heat, lines, nameplate, states, table } from "./panel.ts";
+import { counted, rate } from "./queries.ts";
 
-/** Selects the series of the controllers in the chosen namespaces. */
-const OF = 'namespace=~"$namespace"';
+/** Selects the series of the controllers in the chosen namespace, which need not be that of a cluster. */
+const OF = 'namespace="$controller"';
 
-const rate = (metric: string): string => `rate(${metric}{${OF}}[$__rate_interval])`;
-const increase = (metric: string): string => `increase(${metric}{${OF}}[$__rate_interval])`;
 const duration = (q: number): string =>
-  `histogram_quantile(${q}, sum by (le) (${rate("synod_controller_reconcile_seconds_bucket")}))`;
+  `histogram_quantile(${q}, sum by (le) (${rate("synod_controller_reconcile_seconds_bucket", OF)}))`;
 /** Restricts a metric that every Node.js process exports to controllers. */
 const ofControllers = (series: string): string =>
   `${series} and on (namespace, pod) synod_controller_lease_held{${OF}}`;
@@ -20,12 +19,12 @@ const YES_NO = [
 const overview = {
   title: "Overview",
   height: 4,
-  width: 4,
+  width: 6,
   panels: [
-    figure(
+    nameplate(
       "Active controller",
-      { expr: `max by (pod) (synod_controller_lease_held{${OF}}) == 1`, legend: "{{pod}}" },
-      { name: true, description: "The controller that holds the Lease." },
+      `topk(1, max by (pod) (timestamp(synod_controller_lease_held{${OF}}) and synod_controller_lease_held{${OF}} == 1))`,
+      { description: "The controller that holds the Lease." },
     ),
     figure(
       "Clusters",
@@ -34,23 +33,13 @@ const overview = {
     ),
     figure(
       "Queued clusters",
-      { expr: `sum(synod_controller_queue_depth{${OF}})`, legend: "waiting" },
+      { expr: `max(synod_controller_queue_depth{${OF}})`, legend: "waiting" },
       { description: "Clusters waiting to be reconciled." },
     ),
     figure(
       "Followed members",
-      { expr: `sum(synod_controller_event_streams{${OF}})`, legend: "streams" },
+      { expr: `max(synod_controller_event_streams{${OF}})`, legend: "streams" },
       { description: "Members whose event streams are connected. They report new leaders." },
-    ),
-    figure(
-      "Errors, last hour",
-      { expr: `sum(increase(synod_controller_errors_total{${OF}}[1h]))`, legend: "errors" },
-      { description: "Errors of all components." },
-    ),
-    figure(
-      "Leader changes, last hour",
-      { expr: `sum(increase(synod_controller_leader_changes_total{${OF}}[1h]))`, legend: "changes" },
-      { description: "In all clusters." },
     ),
   ],
 };
@@ -69,35 +58,44 @@ const work = {
     lines(
       "Queue",
       [
-        { expr: `sum by (pod) (synod_controller_queue_depth{${OF}})`, legend: "{{pod}} waiting" },
-        { expr: `sum by (pod) (synod_controller_working{${OF}})`, legend: "{{pod}} in progress" },
+        { expr: `max by (pod) (synod_controller_queue_depth{${OF}})`, legend: "{{pod}} waiting" },
+        { expr: `max by (pod) (synod_controller_working{${OF}})`, legend: "{{pod}} in progress" },
       ],
       { description: "Clusters that are waiting or being reconciled." },
     ),
     lines(
       "Reconciliations",
-      [{ expr: `sum by (outcome) (${rate("synod_controller_reconciles_total")})`, legend: "{{outcome}}" }],
+      [{ expr: `sum by (outcome) (${rate("synod_controller_reconciles_total", OF)})`, legend: "{{outcome}}" }],
       { unit: "ops", description: "By outcome." },
     ),
-    bars("Errors", [{ expr: `sum by (where) (${increase("synod_controller_errors_total")})`, legend: "{{where}}" }], {
-      description: "By component.",
-    }),
+    bars(
+      "Errors",
+      [{ expr: `sum by (where) (${counted("synod_controller_errors_total", OF)})`, legend: "{{where}}" }],
+      {
+        description: "By component.",
+      },
+    ),
     bars(
       "Actions",
       [
         {
-          expr: `sum by (action, outcome) (${increase("synod_controller_actions_total")})`,
+          expr: `sum by (action, outcome) (${counted("synod_controller_actions_total", OF)})`,
           legend: "{{action}} {{outcome}}",
         },
       ],
       { description: "Changes to clusters and their objects. A healthy cluster needs none." },
     ),
-    lines("Event streams", [{ expr: `sum by (pod) (synod_controller_event_streams{${OF}})`, legend: "{{pod}}" }], {
+    lines("Event streams", [{ expr: `max by (pod) (synod_controller_event_streams{${OF}})`, legend: "{{pod}}" }], {
       description: "Connected event streams of members.",
     }),
     lines(
       "Requests to the API server",
-      [{ expr: `sum by (verb, kind) (${rate("synod_controller_api_requests_total")})`, legend: "{{verb}} {{kind}}" }],
+      [
+        {
+          expr: `sum by (verb, kind) (${rate("synod_controller_api_requests_total", OF)})`,
+          legend: "{{verb}} {{kind}}",
+        },
+      ],
       {
         unit: "reqps",
         description: "A healthy cluster causes occasional reads. The only regular writes renew the Lease.",
@@ -113,9 +111,9 @@ const work = {
     ),
     heat(
       "Distribution of reconciliation times",
-      `sum by (le) (${increase("synod_controller_reconcile_seconds_bucket")})`,
+      `sum by (le) (${rate("synod_controller_reconcile_seconds_bucket", OF)})`,
       {
-        description: "Number of reconciliations by duration.",
+        description: "Reconciliations per second, by duration.",
       },
     ),
   ],
@@ -124,7 +122,7 @@ const work = {
 const clusters = {
   title: "Clusters",
   height: 8,
-  width: 12,
+  width: 8,
   panels: [
     table(
       "Members",
@@ -148,9 +146,6 @@ const clusters = {
       ["paxos_namespace", "paxos_cluster", "Value"],
       { description: "When the last scheduled backup of each cluster succeeded.", unit: "dateTimeAsIso" },
     ),
-    bars("Leader changes", [{ expr: `sum(${increase("synod_controller_leader_changes_total")})`, legend: "changes" }], {
-      description: "New leaders published in the leader ConfigMaps.",
-    }),
   ],
 };
 
@@ -161,7 +156,12 @@ const processes = {
   panels: [
     lines(
       "CPU",
-      [{ expr: ofControllers(`max by (namespace, pod) (${rate("process_cpu_seconds_total")})`), legend: "{{pod}}" }],
+      [
+        {
+          expr: ofControllers(`max by (namespace, pod) (${rate("process_cpu_seconds_total", OF)})`),
+          legend: "{{pod}}",
+        },
+      ],
       { unit: "percentunit", description: "CPU cores used." },
     ),
     lines(
@@ -186,7 +186,9 @@ export const CONTROLLER_DASHBOARD = dashboard({
   uid: "synod-controller",
   title: "Synod / Controller",
   description: "The controller: its queue, reconciliations and errors, and the clusters it manages.",
-  variables: [{ name: "namespace", label: "Namespace", query: "label_values(synod_controller_lease_held, namespace)" }],
+  variables: [
+    { name: "controller", label: "Namespace", query: "label_values(synod_controller_lease_held, namespace)" },
+  ],
   annotations: [],
   sections: [overview, work, clusters, processes],
 });

@@ -1,13 +1,15 @@
 import * as grafana from "@grafana/grafana-foundation-sdk/dashboard";
 import * as prometheus from "@grafana/grafana-foundation-sdk/prometheus";
-import { DATA_SOURCE, type Panel } from "./panel.ts";
+import { DATA_SOURCE, MIN_STEP, type Panel } from "./panel.ts";
 
-/** A row of the dashboard. Its panels have the same size and wrap after 24 columns. */
+/** A row of the dashboard. Its panels wrap after 24 columns. */
 export interface Section {
-  readonly title: string;
+  /** Without a title, the row has no header. */
+  readonly title?: string;
   /** In grid units. */
   readonly height: number;
-  readonly width: number;
+  /** One width for all panels, or one for each. */
+  readonly width: number | readonly number[];
   readonly panels: readonly Panel[];
 }
 
@@ -28,6 +30,9 @@ export interface DashboardParts {
   readonly uid: string;
   readonly title: string;
   readonly description: string;
+  readonly refresh?: string;
+  /** The start of the time range. */
+  readonly from?: string;
   readonly variables: readonly Variable[];
   readonly annotations: readonly Annotation[];
   readonly sections: readonly Section[];
@@ -37,44 +42,52 @@ export interface DashboardParts {
  * Builds a dashboard in Grafana's classic model, which can be imported from a file. Grafana's own types make sure that
  * it knows every field.
  */
-export function dashboard({ uid, title, description, variables, annotations, sections }: DashboardParts): object {
+export function dashboard(parts: DashboardParts): object {
+  const { uid, title, description, refresh = "30s", from = "now-1h", variables, annotations, sections } = parts;
   const builder = new grafana.DashboardBuilder(title)
     .uid(uid)
     .description(description)
     .tags(["synod", "paxos"])
     .tooltip(grafana.DashboardCursorSync.Crosshair)
-    .refresh("30s")
-    .time({ from: "now-1h", to: "now" })
+    .link(linksToOthers())
+    .refresh(refresh)
+    .time({ from, to: "now" })
     .timezone("browser")
     .variables([dataSourceVariable(), ...variables.map(variableOf)])
     .annotations(annotations.map(annotationOf));
   let id = 0;
   for (const { title: row, height, width, panels } of sections) {
-    builder.withRow(new grafana.RowBuilder(row).id((id += 1)));
-    for (const panel of panels)
+    if (row !== undefined) builder.withRow(new grafana.RowBuilder(row).id((id += 1)));
+    for (const [index, panel] of panels.entries())
       builder.withPanel(
         panel
           .id((id += 1))
           .height(height)
-          .span(width),
+          .span(typeof width === "number" ? width : (width[index] as number)),
       );
   }
   return builder.build();
+}
+
+function linksToOthers(): grafana.DashboardLinkBuilder {
+  return new grafana.DashboardLinkBuilder("Synod")
+    .type(grafana.DashboardLinkType.Dashboards)
+    .tags(["synod"])
+    .includeVars(true)
+    .keepTime(true);
 }
 
 function dataSourceVariable(): grafana.DatasourceVariableBuilder {
   return new grafana.DatasourceVariableBuilder("datasource").label("Data source").type("prometheus").multi(false);
 }
 
-/** "All" matches `.*`, so that series without the label are included. */
+/** There is no choice "All", because a sum of two clusters describes neither. */
 function variableOf({ name, label, query }: Variable): grafana.QueryVariableBuilder {
   return new grafana.QueryVariableBuilder(name)
     .label(label)
     .datasource(DATA_SOURCE)
     .query({ qryType: 5, query, refId: "PrometheusVariableQueryEditor-VariableQuery" })
-    .includeAll(true)
-    .allValue(".*")
-    .current({ text: "All", value: "$__all" })
+    .includeAll(false)
     .multi(false)
     .refresh(grafana.VariableRefresh.OnTimeRangeChanged)
     .sort(grafana.VariableSort.AlphabeticalAsc);
@@ -89,5 +102,5 @@ function annotationOf({ name, expr, text }: Annotation): grafana.AnnotationQuery
     .iconColor("orange")
     .titleFormat(name)
     .textFormat(text)
-    .target(new prometheus.DataqueryBuilder().refId("Anno").expr(expr).interval("15s"));
+    .target(new prometheus.DataqueryBuilder().refId("Anno").expr(expr).interval(MIN_STEP));
 }

@@ -29,14 +29,19 @@ interface Look {
 /** The data source that is chosen at the top of the dashboard. */
 export const DATA_SOURCE: common.DataSourceRef = Object.freeze({ type: "prometheus", uid: "${datasource}" });
 
+/** Without this, Grafana takes the scrape interval of the data source. That is often 30 s, and hides a restart. */
+export const MIN_STEP = "5s";
+
 function queryOf({ expr, legend }: Query, index = 0): prometheus.DataqueryBuilder {
-  return new prometheus.DataqueryBuilder()
+  const query = new prometheus.DataqueryBuilder()
     .datasource(DATA_SOURCE)
     .editorMode(prometheus.QueryEditorMode.Code)
     .expr(expr)
     .legendFormat(legend)
     .range()
     .refId(String.fromCharCode(65 + index));
+  // Grafana derives the window of a rate from the step, and that window must span several scrapes.
+  return expr.includes("$__rate_interval") ? query : query.interval(MIN_STEP);
 }
 
 function quietLegend(): common.VizLegendOptionsBuilder {
@@ -77,38 +82,64 @@ export function lines(title: string, queries: readonly Query[], look: Look): Pan
     .spanNulls(false);
 }
 
+/** A line chart of values that jump. */
+export function steps(title: string, queries: readonly Query[], look: Look): Panel {
+  return overTime(title, queries, look).lineInterpolation(common.LineInterpolation.StepAfter).lineWidth(2);
+}
+
 /** Stacked bars over time, for rare events. */
 export function bars(title: string, queries: readonly Query[], look: Look): Panel {
   return overTime(title, queries, look)
     .drawStyle(common.GraphDrawStyle.Bars)
     .lineWidth(0)
     .fillOpacity(80)
+    .decimals(0)
+    .maxDataPoints(120)
     .stacking(new common.StackingConfigBuilder().mode(common.StackingMode.Normal).group("A"));
 }
 
-/** The latest value as a large number. With `name`, the name of the series instead. */
-export function figure(
-  title: string,
-  query: Query,
-  { unit = "short", description, name = false }: Look & { readonly name?: boolean },
-): Panel {
+/** A tile asks only for the present. With a range, it would keep the last value of a pod that is gone. */
+function tile(title: string, query: Query, { unit = "short", description }: Look): stat.PanelBuilder {
   return new stat.PanelBuilder()
     .title(title)
     .description(description)
     .datasource(DATA_SOURCE)
-    .withTarget(queryOf(query))
+    .withTarget(queryOf(query).instant())
     .unit(unit)
     .colorScheme(colorOfText())
     .colorMode(common.BigValueColorMode.Value)
     .graphMode(common.BigValueGraphMode.None)
-    .textMode(name ? common.BigValueTextMode.Name : common.BigValueTextMode.Value)
-    .reduceOptions(new common.ReduceDataOptionsBuilder().calcs(["lastNotNull"]).fields("").values(false));
+    .textMode(common.BigValueTextMode.Value)
+    .reduceOptions(new common.ReduceDataOptionsBuilder().calcs(["last"]).fields("").values(false));
+}
+
+/** The current value as a large number. */
+export const figure: (title: string, query: Query, look: Look) => Panel = tile;
+
+/** The name of the pod that `expr` selects, or "none" in red. The pod's value must not be 0. */
+export function nameplate(title: string, expr: string, look: Look): Panel {
+  const query = { expr: `${expr} or on () label_replace(vector(0), "pod", "none", "", "")`, legend: "{{pod}}" };
+  return tile(title, query, look)
+    .textMode(common.BigValueTextMode.Name)
+    .mappings(mappingsOf([{ value: 0, text: "none", color: "red" }]));
+}
+
+/** The current state, on a background of its colour. */
+export function light(title: string, query: Query, shown: readonly State[], look: Look): Panel {
+  return tile(title, query, look).colorMode(common.BigValueColorMode.Background).mappings(mappingsOf(shown));
 }
 
 export interface State {
   readonly value: number;
   readonly text: string;
   readonly color: string;
+}
+
+function mappingsOf(shown: readonly State[]): dashboard.ValueMapping[] {
+  const options = Object.fromEntries(
+    shown.map(({ value, text, color }, index) => [String(value), { text, color, index }]),
+  );
+  return [{ type: dashboard.MappingType.ValueToText, options }];
 }
 
 /** The state of each series over time. */
@@ -118,16 +149,13 @@ export function states(
   shown: readonly State[],
   { description }: Look,
 ): Panel {
-  const options = Object.fromEntries(
-    shown.map(({ value, text, color }, index) => [String(value), { text, color, index }]),
-  );
   return new stateTimeline.PanelBuilder()
     .title(title)
     .description(description)
     .datasource(DATA_SOURCE)
     .targets(queries.map(queryOf))
     .colorScheme(colorOfText())
-    .mappings([{ type: dashboard.MappingType.ValueToText, options }])
+    .mappings(mappingsOf(shown))
     .fillOpacity(80)
     .lineWidth(0)
     .mergeValues(true)

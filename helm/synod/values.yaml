@@ -201,7 +201,7 @@ cluster:
   topologySpreadConstraints: []
 
 metrics:
-  # Add prometheus.io/scrape, /port and /path annotations to the pods of the controller and the members.
+  # Add prometheus.io/scrape, /port and /path annotations to the pods, unless a monitor is enabled.
   scrapeAnnotations: true
   # For the Prometheus operator: enable PodMonitors or ServiceMonitors, not both.
   podMonitor:

@@ -9,10 +9,12 @@ import { LeaseElection, type LeaseTimes } from "./kube/lease-election.ts";
 import { isOutcome } from "./kube/kube-error.ts";
 import { WorkQueue } from "./kube/work-queue.ts";
 import { EventStreams } from "./member-api/event-streams.ts";
+import type { WonElection } from "./member-api/leader-info.ts";
 import { podUrl } from "./member-api/member-calls.ts";
 import { ControllerMetrics, type ErrorSource } from "./metrics.ts";
 import type { Plan } from "./plan/actions.ts";
 import type { Observed } from "./plan/observed.ts";
+import { electionEvent } from "./reconcile/election-event.ts";
 import { fetchKeyRing } from "./reconcile/key-secret.ts";
 import { LeaderConfigMap } from "./reconcile/leader-config-map.ts";
 import { LeaderPublisher, type WatchedPod } from "./reconcile/leader-publisher.ts";
@@ -20,7 +22,6 @@ import { OtherControllers } from "./reconcile/other-controllers.ts";
 import type { UrlOf } from "./reconcile/observe-members.ts";
 import { keyOf, Reconciler, regardingOf, splitKey } from "./reconcile/reconciler.ts";
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "./resource/names.ts";
-import type { PaxosCluster } from "./resource/paxos-cluster.ts";
 import { Informers } from "./informers.ts";
 import { systemClock } from "../base/system/system-clock.ts";
 
@@ -84,9 +85,7 @@ export class Controller {
       onError: this.#failed("lease"),
     });
     const assertHeld = (): void => this.#assertHeld();
-    const leaderConfigMap = new LeaderConfigMap(client, assertHeld, (cluster, { leader, ballot }) =>
-      this.#reportElection(cluster, `${leader} was elected leader with the ballot ${ballot}.`),
-    );
+    const leaderConfigMap = new LeaderConfigMap(client, assertHeld, () => this.#metrics.leaderChanged());
     const others = new OtherControllers({ client, clock, own: lease });
     this.#reconciler = new Reconciler({
       client,
@@ -121,12 +120,13 @@ export class Controller {
       keysOf: ({ key }) => fetchKeyRing(client, splitKey(key)),
       onChange: ({ key }) => this.#queue.add(key),
       onLeader: (pod, info) => void this.#leaders.publish(pod, info),
+      onElection: ({ key }, election) => this.#reportElection(key, election),
     });
     this.#leaders = new LeaderPublisher({
       client,
       configMap: leaderConfigMap,
       wallMs: () => clock.wallMs(),
-      mayWrite: (key) => this.#lease.held && !this.#reconciler.leavesAlone(key),
+      mayWrite: (key) => this.#mayWrite(key),
       clusterOf: (key) => this.#informers.cluster(key),
       podsOf: (key) => this.#informers.pods(key),
       onChange: (key) => this.#queue.add(key),
@@ -176,6 +176,7 @@ export class Controller {
     this.#queue.start();
     for (const { metadata } of this.#informers.clusters()) this.#queue.add(keyOf(metadata));
     for (const { pod, info } of this.#streams.latestLeaders()) void this.#leaders.publish(pod, info);
+    for (const { pod, election } of this.#streams.latestElections()) this.#reportElection(pod.key, election);
   }
 
   #end(): void {
@@ -212,9 +213,14 @@ export class Controller {
     else this.#streams.follow(pod);
   }
 
-  #reportElection(cluster: PaxosCluster, message: string): void {
-    this.#metrics.leaderChanged();
-    this.#recorder.record(regardingOf(cluster), { type: "Normal", reason: "LeaderElected", action: "Elect", message });
+  #mayWrite(key: string): boolean {
+    return this.#lease.held && !this.#reconciler.leavesAlone(key);
+  }
+
+  #reportElection(key: string, election: WonElection): void {
+    const cluster = this.#informers.cluster(key);
+    if (cluster !== undefined && this.#mayWrite(key))
+      this.#recorder.record(regardingOf(cluster), electionEvent(election));
   }
 
   #failed(where: ErrorSource): (error: unknown) => void {

@@ -2,6 +2,7 @@ import { assert } from "../base/codec/assert.ts";
 import type { Watch, WatchReader, WatchRequest } from "../api/service.ts";
 import type { Health } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
+import { ballotsEqual } from "../paxos/ballot.ts";
 import { isMember, type MemberInfo } from "../paxos/configuration.ts";
 import type { CoreStatus, PaxosCore } from "../paxos/core.ts";
 import type { MemberId, Slot } from "../paxos/ids.ts";
@@ -384,6 +385,12 @@ export class Member {
 
   get leaderChanges(): number {
     return this.#context.applier.leaderChanges;
+  }
+
+  /** Whether this member is in contact with a leader, and has applied that leader's barrier. */
+  get knowsLatestElection(): boolean {
+    const { inContact, ballot } = this.status();
+    return inContact && ballotsEqual(ballot, this.#context.applier.leaderBallot);
   }
 
   get replaying(): boolean {

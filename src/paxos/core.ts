@@ -543,7 +543,8 @@ export class PaxosCore {
     assert(ballotsEqual(phaseOne.ballot, this.#acceptor.promised), "a candidate's ballot is its highest promise");
     this.#phaseOne = null;
     const adopted = phaseOne.adopt();
-    this.#outbox.emit({ type: "electionWon", ballot: phaseOne.ballot, fromSlot: adopted.firstSlot });
+    const { reason } = this.#election;
+    this.#outbox.emit({ type: "electionWon", ballot: phaseOne.ballot, fromSlot: adopted.firstSlot, reason });
     this.#election.won();
     this.#forwardedReads.abandon();
     const parts = {

@@ -3,6 +3,7 @@ import { type Ballot, compareBallots } from "./ballot.ts";
 import { isQuorum } from "./configuration.ts";
 import type { Context } from "./context.ts";
 import type { MemberId } from "./ids.ts";
+import type { ElectionReason } from "./interface.ts";
 import type { PreVoteReply } from "./messages.ts";
 
 /**
@@ -38,6 +39,9 @@ export class Election {
   readonly #context: Context;
   /** The leader that this member follows, or its own id if it is the leader. */
   #leader: MemberId | null = null;
+  /** Unlike `#leader`, this stays when the leader is lost. */
+  #lastLeader: MemberId | null = null;
+  #reason: ElectionReason = "start";
   /** When the leader last sent something, or this member restarted. Null: there is no leader to protect. */
   #heardAtMs: number | null;
   /** The link to the leader closed after its last message. */
@@ -101,6 +105,11 @@ export class Election {
       : this.#candidate.memberId;
   }
 
+  /** Why this member last asked for pre-votes. It is only for display. */
+  get reason(): ElectionReason {
+    return this.#reason;
+  }
+
   get preVoting(): boolean {
     return this.#preVotes.length > 0;
   }
@@ -119,6 +128,7 @@ export class Election {
    * follows the leader but keeps looking for a better one.
    */
   noteLeader(leader: MemberId, { chosenStalled }: StallState): void {
+    this.#lastLeader = leader;
     this.#leader = leader;
     this.#heardAtMs = this.#context.nowMs;
     this.#leaderLinkClosed = false;
@@ -164,6 +174,7 @@ export class Election {
 
   /** Called when this member becomes the leader. */
   won(): void {
+    this.#lastLeader = this.#context.self;
     this.#leader = this.#context.self;
     this.#heardAtMs = null;
     this.#leaderLinkClosed = false;
@@ -272,12 +283,20 @@ export class Election {
     // The leader stays in place meanwhile and can answer reads, so there is no hurry.
     if (invitation === null && this.inContactWithLeader) this.#waitElectionTimeout();
     else if (invitation === null) this.#waitRetry();
+    this.#reason = invitation === null ? this.#whyLeaderless() : "handover";
     outbox.emit({ type: "preVoteStarted" });
     if (this.#hasPreVotes(round)) return true;
     for (const { id } of configuration.voters) {
       if (!round.granted.has(id)) outbox.send(id, { type: "preVote", nonce });
     }
     return false;
+  }
+
+  #whyLeaderless(): ElectionReason {
+    if (this.#lastLeader === null) return "start";
+    if (this.#lastLeader === this.#context.self) return "steppedDown";
+    if (this.#leaderLinkClosed) return "leaderDisconnected";
+    return this.inContactWithLeader ? "leaderStuck" : "leaderSilent";
   }
 
   /** Returns true if a quorum supports a campaign. A reply counts only for its own round. One round wins at most. */

@@ -175,13 +175,26 @@ export type ReadOutcome =
   /** No leader confirmed the read. Ask again. */
   | { readonly readId: number; readonly ok: false };
 
+/** Why a member campaigns, as that member sees it. */
+export type ElectionReason =
+  /** It has had no leader since it started. */
+  | "start"
+  /** The leader asked it to take over. */
+  | "handover"
+  | "leaderDisconnected"
+  | "leaderSilent"
+  /** The leader is in contact, but cannot get writes chosen. */
+  | "leaderStuck"
+  /** It was the last leader itself. */
+  | "steppedDown";
+
 /** Events for display and metrics. No protocol logic depends on them. */
 export type PaxosEvent =
   | { readonly type: "preVoteStarted" }
   | { readonly type: "campaignStarted"; readonly ballot: Ballot }
   | { readonly type: "promiseGiven"; readonly ballot: Ballot }
   | { readonly type: "promiseReceived"; readonly ballot: Ballot; readonly from: MemberId }
-  | { readonly type: "electionWon"; readonly ballot: Ballot; readonly fromSlot: Slot }
+  | { readonly type: "electionWon"; readonly ballot: Ballot; readonly fromSlot: Slot; readonly reason: ElectionReason }
   | { readonly type: "electionLost"; readonly ballot: Ballot; readonly reason: "higherBallot" | "timeout" | "removed" }
   /** The leader's barrier is chosen. The leader serves requests from now on. */
   | { readonly type: "leaderReady"; readonly ballot: Ballot }

@@ -361,6 +361,8 @@ describe.skipIf(!HAS_HELM)("monitoring (needs helm)", () => {
     expect(scraped({})).toEqual(["7480", "7400", "true"]);
     // The controller would add the annotations to the members, unless the PaxosCluster has its own.
     expect(scraped({ metrics: { scrapeAnnotations: false } })).toEqual([undefined, undefined, "false"]);
+    for (const monitor of ["podMonitor", "serviceMonitor"])
+      expect(scraped({ metrics: { [monitor]: { enabled: true } } }), monitor).toEqual([undefined, undefined, "false"]);
   });
 
   it("monitors the controller and the members in all managed namespaces", () => {
@@ -393,7 +395,7 @@ describe.skipIf(!HAS_HELM)("monitoring (needs helm)", () => {
       ({ metadata }) => metadata.labels?.["grafana_dashboard"] === "1",
     );
     expect(dashboards.map(({ metadata }) => metadata.name).sort()).toEqual(
-      files("dashboards", ".json").map((name) => `synod-dashboard-${name}`),
+      files("dashboards", ".json").map((name) => name.replace("synod-", "synod-dashboard-")),
     );
     for (const { data } of dashboards)
       for (const text of Object.values(data as Record<string, string>)) JSON.parse(text);

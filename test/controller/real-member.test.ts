@@ -36,11 +36,28 @@ function follow({ client }: Fixture, url: string): Promise<{ readonly info: Prom
       urlOf: () => url,
       keysOf: () => fetchKeyRing(client, { namespace: "n", name: "x" }),
       onChange: () => resolve({ info: info.promise }),
+      onElection: () => {},
       onLeader: (_, leader) => info.resolve(leader),
     });
     onTestFinished(() => streams.stop());
     streams.follow({ key: "n/x", name: "x-0", uid: "u", ip: "127.0.0.1" });
   });
+}
+
+async function startController({ server }: Fixture, node: RunningNode, identity: string): Promise<Controller> {
+  const controller = new Controller({
+    config: server.config,
+    namespace: "n",
+    lease: { namespace: "n", name: "synod" },
+    identity,
+    listen: { host: "127.0.0.1", port: 0 },
+    log: pino({ level: "silent" }),
+    plan,
+    urlOf: () => node.url,
+  });
+  onTestFinished(() => controller.stop());
+  await controller.start();
+  return controller;
 }
 
 it("the controller understands the leader events of a real member, and reports the election once", async () => {
@@ -50,19 +67,8 @@ it("the controller understands the leader events of a real member, and reports t
   await fixture.reconciler().pass("n/x");
   const node = await startMember(fixture);
   const early = await follow(fixture, node.url);
-  const controller = new Controller({
-    config: server.config,
-    namespace: "n",
-    lease: { namespace: "n", name: "synod" },
-    identity: "a",
-    listen: { host: "127.0.0.1", port: 0 },
-    log: pino({ level: "silent" }),
-    plan,
-    urlOf: () => node.url,
-  });
-  onTestFinished(() => controller.stop());
   fixture.runPods();
-  await controller.start();
+  const controller = await startController(fixture, node, "a");
 
   const changed = await early.info;
   const { cluster, id, ballot, configuration } = node.service.status();
@@ -73,7 +79,18 @@ it("the controller understands the leader events of a real member, and reports t
   const elections = (): readonly StoredObject[] =>
     [...server.objects.values()].filter((object) => object["reason"] === "LeaderElected");
   await server.until(() => elections().length > 0 && fixture.cluster.status?.leader === "x-0");
-  expect(elections()).toMatchObject([{ note: `x-0 was elected leader with the ballot ${ballot.round}.x-0.` }]);
+  const note = `x-0 was elected leader with the ballot ${ballot.round}.x-0, because it found no leader after its start.`;
+  expect(elections()).toMatchObject([{ note }]);
   const metrics = await (await fetch(new URL("/metrics", controller.url))).text();
   expect(metrics).toContain("synod_controller_leader_changes_total 1\n");
+
+  // A controller that starts after the election reports it under the same name, and with its true time.
+  await controller.stop();
+  const [first] = elections();
+  for (const [path, object] of server.objects) if (object === first) server.objects.delete(path);
+  await startController(fixture, node, "b");
+  await server.until(() => elections().length > 0);
+  expect(elections()).toMatchObject([
+    { metadata: { name: first?.metadata.name }, eventTime: first?.["eventTime"], note, reportingInstance: "b" },
+  ]);
 });

@@ -1,19 +1,21 @@
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { loadAllYaml, loadYaml } from "@kubernetes/client-node";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { readDashboard } from "../monitoring/dashboards.ts";
+import { inTemporaryFolder } from "../../scripts/programs.ts";
+import type { Result } from "../../src/cli/chaos/result.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
 import { findTool } from "../../scripts/tools/path.ts";
 import { labelsOf, namesOfFiring, Shown } from "../monitoring/shown-dashboard.ts";
 import { testCluster } from "./cluster/chosen.ts";
-import { CHART, helm, imageValues, KUBE_VERSION } from "./support/helm.ts";
 import { IMAGE } from "./support/images.ts";
 import { apply } from "./support/kubectl.ts";
 import { LoadRun } from "./support/load-run.ts";
+import { PaxosUnderTest } from "./support/paxos-under-test.ts";
 import { Release } from "./support/release.ts";
+import { REPOSITORY } from "./support/repository.ts";
+import { run } from "./support/run-command.ts";
 import { scene } from "./support/scene.ts";
+import { documentedScrape, monitorsIn, rendered, scrapeOf } from "./support/scrapes.ts";
 import { until } from "./support/until.ts";
 
 const START_BOUND_MS = 120_000;
@@ -23,95 +25,19 @@ const PROMETHEUS = findTool("prometheus");
 /** Prometheus runs on this machine, and has to reach the pods. */
 const WHY_NOT = PROMETHEUS === null ? "prometheus is not installed" : testCluster.lacks["pod addresses"];
 
-type Scrape = Readonly<Record<string, unknown>>;
-
-/** The scrape configuration from docs/metrics.md, changed for a Prometheus outside the cluster. */
-function documentedScrape(namespace: string): Scrape {
-  const text = readFileSync(join(import.meta.dirname, "../../docs/metrics.md"), "utf8");
-  const [scrape] = loadYaml<readonly Scrape[]>(/```yaml\n([^`]+)```/.exec(text)?.[1] ?? "");
-  return { ...scrape, kubernetes_sd_configs: [discovery("pod", namespace)] };
+function runChaos({ name, namespace }: PaxosUnderTest): Promise<Result> {
+  const command = [join(REPOSITORY, "bin/synod.mjs"), "chaos", "--kubernetes", name, "--namespace", namespace];
+  return inTemporaryFolder(async (folder) => {
+    const options = ["--yes", "--faults", "4", "--outage", "--json", "--report", join(folder, "report.html")];
+    return JSON.parse(await run(process.execPath, [...command, ...options], { timeoutMs: 240_000 })) as Result;
+  });
 }
 
-function discovery(role: string, namespace: string): Scrape {
-  return { role, kubeconfig_file: process.env["KUBECONFIG"], namespaces: { names: [namespace] } };
-}
-
-interface Relabeling {
-  readonly sourceLabels: readonly string[];
-  readonly action: string;
-  readonly regex: string;
-}
-
-/** The fields of PodMonitors and ServiceMonitors that the chart uses. */
-interface Monitor extends Manifest {
-  readonly spec: {
-    readonly selector: { readonly matchLabels: Readonly<Record<string, string>> };
-    readonly podTargetLabels?: readonly string[];
-    readonly targetLabels?: readonly string[];
-    readonly podMetricsEndpoints?: readonly Endpoint[];
-    readonly endpoints?: readonly Endpoint[];
-  };
-}
-
-interface Endpoint {
-  readonly port: string;
-  readonly path: string;
-  readonly relabelings?: readonly Relabeling[];
-}
-
-interface Manifest {
-  readonly kind: string;
-  readonly metadata: { readonly name: string };
-}
-
-const meta = (label: string): string => label.replaceAll(/[^a-zA-Z0-9_]/g, "_");
-
-/**
- * The scrape configuration that the Prometheus operator would generate for a monitor. It keeps only the metric `up`.
- */
-function scrapeOf({ kind, metadata, spec }: Monitor, namespace: string): Scrape {
-  const pods = kind === "PodMonitor";
-  const [endpoint] = spec.podMetricsEndpoints ?? spec.endpoints ?? [];
-  const labelled = `__meta_kubernetes_${pods ? "pod" : "service"}_label_`;
-  const targetLabels = spec.podTargetLabels ?? spec.targetLabels ?? [];
-  return {
-    job_name: `${kind}/${metadata.name}`,
-    metrics_path: endpoint?.path,
-    kubernetes_sd_configs: [discovery(pods ? "pod" : "endpointslice", namespace)],
-    relabel_configs: [
-      { source_labels: ["__meta_kubernetes_pod_phase"], regex: "(Failed|Succeeded)", action: "drop" },
-      ...Object.entries(spec.selector.matchLabels).map(([label, value]) => ({
-        source_labels: [labelled + meta(label)],
-        regex: value,
-        action: "keep",
-      })),
-      {
-        source_labels: [`__meta_kubernetes_${pods ? "pod_container" : "endpointslice"}_port_name`],
-        regex: endpoint?.port,
-        action: "keep",
-      },
-      { source_labels: ["__meta_kubernetes_namespace"], target_label: "namespace" },
-      { source_labels: ["__meta_kubernetes_pod_name"], target_label: "pod" },
-      ...targetLabels.map((label) => ({
-        source_labels: [labelled + meta(label)],
-        target_label: meta(label),
-        regex: "(.+)",
-      })),
-      ...(endpoint?.relabelings ?? []).map(({ sourceLabels, ...rest }) => ({ source_labels: sourceLabels, ...rest })),
-    ],
-    metric_relabel_configs: [{ source_labels: ["__name__"], regex: ".*", action: "drop" }],
-  };
-}
-
-/** The chart's objects with PodMonitors or ServiceMonitors enabled. */
-async function rendered(by: "podMonitor" | "serviceMonitor", namespace: string): Promise<Manifest[]> {
-  const args = ["template", "synod", CHART, "-n", namespace, "--kube-version", KUBE_VERSION];
-  const values = { ...imageValues(IMAGE), controller: { replicas: 2 }, metrics: { [by]: { enabled: true } } };
-  return (loadAllYaml(await helm(args, values)) as (Manifest | null)[]).filter((object) => object !== null);
-}
-
-function monitorsIn(objects: readonly Manifest[]): Monitor[] {
-  return objects.filter(({ kind }) => kind.endsWith("Monitor")) as Monitor[];
+function untilTile(shown: Shown, title: string, wanted: string | undefined, atMs?: number): Promise<number> {
+  return until(`"${title}" says ${wanted}`, SHOWN_BOUND_MS, async () => {
+    const text = await shown.tile(title, atMs);
+    return text === wanted ? null : text;
+  });
 }
 
 describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${WHY_NOT})`, () => {
@@ -119,15 +45,31 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
   let release: Release;
   let prometheus: Prometheus;
   let load: LoadRun;
-  let ofCluster: Shown;
-  let ofController: Shown;
+  /** A second cluster in the same namespace. */
+  let other: PaxosUnderTest;
+  let details: Shown[];
+
+  function open(dashboard: string, cluster = release.cluster.name): Shown {
+    const { namespace } = here().place;
+    return new Shown(prometheus, dashboard, { namespace, cluster, controller: namespace });
+  }
 
   beforeAll(async () => {
     const { place } = here();
     // The dashboard has the time of the last backup, if there is a schedule.
     const backup = { schedule: "0 0 1 1 *", claimName: "backups" };
-    const values = { controller: { replicas: 2 }, cluster: { backup } };
+    // A busy machine does not reach this timeout, so only faults cause elections.
+    const timings = { electionTimeoutMs: 3_000 };
+    const values = { controller: { replicas: 2 }, cluster: { backup, timings } };
     release = await Release.apply(place, values);
+    other = new PaxosUnderTest(place.api, place.view, place.namespace, "other");
+    const metadata = { name: other.name, namespace: place.namespace };
+    await apply({
+      apiVersion: "synod.dev/v1alpha1",
+      kind: "PaxosCluster",
+      metadata,
+      spec: { replicas: 1, image: IMAGE, timings },
+    });
     const services = await rendered("serviceMonitor", place.namespace);
     // ServiceMonitors need these Services. The monitors themselves are not applied: the cluster may lack their CRD.
     await apply(...services.filter(({ kind }) => kind === "Service"));
@@ -138,13 +80,8 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
       ...monitors.map((monitor) => scrapeOf(monitor, place.namespace)),
     ];
     prometheus = await Prometheus.start(PROMETHEUS as string, scrapes, RULE_FILES);
-    ofCluster = new Shown(prometheus, readDashboard("cluster.json"), {
-      namespace: place.namespace,
-      cluster: release.cluster.name,
-    });
-    ofController = new Shown(prometheus, readDashboard("controller.json"), { namespace: place.namespace, cluster: "" });
-    await release.cluster.untilFullStrength(START_BOUND_MS);
-    load = await LoadRun.start(release.cluster, { seed: 7, workers: 3, thinkMs: 20 });
+    details = [open("cluster"), open("controller")];
+    await Promise.all([release.cluster, other].map((cluster) => cluster.untilFullStrength(START_BOUND_MS)));
   });
 
   afterAll(async () => {
@@ -159,7 +96,11 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
 
   test("finds every pod exactly once, by each way to scrape, and no alert fires", async () => {
     const { cluster, controller } = release;
-    const pods = [...cluster.pods.map(({ metadata }) => metadata?.name ?? ""), ...controller.podNames].sort();
+    const pods = [
+      ...cluster.pods.map(({ metadata }) => metadata?.name ?? ""),
+      "other-0",
+      ...controller.podNames,
+    ].sort();
     for (const jobs of ["pods", "PodMonitor/.*", "ServiceMonitor/.*"]) {
       await until(`${jobs} finds all`, SHOWN_BOUND_MS, async () => {
         const found = labelsOf(await prometheus.query(`up{job=~"${jobs}"} == 1`), "pod");
@@ -174,28 +115,61 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
     await untilFiring([]);
   });
 
-  test("shows a killed leader in the alerts, on the dashboard and in the leader ConfigMap", async () => {
-    const { cluster } = release;
-    const old = await cluster.leader();
-    expect(labelsOf(await ofCluster.panel("Leader"), "pod")).toEqual([old]);
-    await cluster.delete("pod", old, "--force", "--grace-period=0");
-    await until("the alert for the member", SHOWN_BOUND_MS, async () => {
-      const firing = namesOfFiring(await prometheus.firing());
-      return firing.includes(`SynodMemberDown/${old}`) ? null : firing.join(", ");
+  describe("after `synod chaos`", () => {
+    let shown: Shown;
+    let beside: Shown;
+    let happened: Result;
+
+    beforeAll(async () => {
+      [shown, beside] = [open("elections"), open("elections", other.name)];
+      await untilTile(shown, "Elections", "0");
+      happened = await runChaos(release.cluster);
+      await untilTile(shown, "Leader", happened.leaders.at(-1)?.name);
+      await untilTile(shown, "Quorum", "all voters (green)");
     });
-    await until("dashboard and ConfigMap show the same new leader", SHOWN_BOUND_MS, async () => {
-      const published = cluster.published["leader"] ?? "none";
-      const leaders = labelsOf(await ofCluster.panel("Leader"), "pod");
-      return leaders.join() === published && published !== old
-        ? null
-        : `they show ${leaders.join(", ")} and ${published}`;
+
+    test("the dashboard has never shown two leaders, nor a leader or a ballot that did not exist", async () => {
+      const tile = await shown.history("Leader");
+      expect(new Set(tile.map(({ atMs }) => atMs)).size).toBe(tile.length);
+      const chart = (await shown.history("Leaders over time")).filter(({ text }) => text === "leader");
+      expect(new Set(chart.map(({ atMs }) => atMs)).size).toBe(chart.length);
+      const ballots = new Set(tile.filter(({ text }) => text !== "none").map(({ value, text }) => `${value}.${text}`));
+      expect(happened.leaders.map(({ ballot }) => ballot)).toEqual(expect.arrayContaining([...ballots]));
+      expect(ballots.size).toBeGreaterThan(1);
+      await untilTile(shown, "Ballot", happened.leaders.at(-1)?.ballot.split(".")[0]);
     });
-    await until("the election is marked", SHOWN_BOUND_MS, async () => {
-      const blank = await ofCluster.blankSoFar();
-      return blank.includes("Election won") ? "it is not" : null;
+
+    test("it has the exact number of elections, and whole numbers of messages", async () => {
+      await untilTile(shown, "Elections", String(happened.leaders.length - 1));
+      const messages = (await shown.history("Prepares, promises and rejections")).filter(({ value }) => value !== 0);
+      expect(labelsOf(messages, "type")).toEqual(expect.arrayContaining(["prepare", "promise"]));
+      expect(messages.filter(({ value }) => !Number.isInteger(value) || value < 0)).toEqual([]);
     });
-    await cluster.untilFullStrength(START_BOUND_MS);
-    await untilFiring([]);
+
+    test("it shows each deleted pod as down, and a pause", async () => {
+      const down = (await shown.history("Leaders over time")).filter(({ text }) => text === "down");
+      expect(labelsOf(down, "pod")).toEqual(expect.arrayContaining(happened.faults.flatMap(({ members }) => members)));
+      expect(Number(await shown.tile("Longest pause"))).toBeGreaterThan(0);
+      expect(await shown.blank()).toEqual([]);
+    });
+
+    test("the dashboard of the other cluster shows nothing of it", async () => {
+      await untilTile(beside, "Leader", "other-0");
+      expect(await beside.tile("Elections")).toBe("0");
+      expect(await beside.tile("Longest pause")).toBe("0");
+      expect(new Set(labelsOf(await beside.history("Leaders over time"), "pod"))).toEqual(new Set(["other-0"]));
+    });
+
+    test("`kubectl describe` lists each election once, with its ballot and its reason", async () => {
+      const { cluster } = release;
+      await until("the Events", SHOWN_BOUND_MS, async () => {
+        const text = await cluster.kubectl("describe", "synod", cluster.name);
+        for (const { name, ballot } of happened.leaders)
+          expect(text.split(`${name} was elected leader with the ballot ${ballot}, because `), text).toHaveLength(2);
+        expect(text).toContain(`${happened.leaders[1]?.ballot}, because the previous leader handed over.`);
+        return null;
+      });
+    });
   });
 
   test("alerts about missing members while the cluster grows", async () => {
@@ -205,10 +179,11 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
     await untilFiring([]);
   });
 
-  test("has had data for every query of both dashboards", async () => {
-    for (const shown of [ofCluster, ofController]) {
-      await until("every query has had data", SHOWN_BOUND_MS, async () => {
-        const blank = await shown.blankSoFar();
+  test("has data for every query of the linked dashboards", async () => {
+    load = await LoadRun.start(release.cluster, { seed: 7, workers: 3, thinkMs: 20 });
+    for (const shown of details) {
+      await until("every query has data", SHOWN_BOUND_MS, async () => {
+        const blank = await shown.blank();
         return blank.length === 0 ? null : blank.join(", ");
       });
     }
@@ -222,5 +197,28 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
     await place.kubectl("scale", "deployment", "-l", "app.kubernetes.io/component=controller", "--replicas=2");
     await untilFiring([]);
     await load.end();
+  });
+
+  test("turns red within two scrapes without a quorum, and keeps no value when all pods are gone", async () => {
+    const { cluster } = release;
+    const shown = open("elections");
+    await untilTile(shown, "Quorum", "all voters (green)");
+    await cluster.kubectl("create", "quota", "no-new-pods", "--hard=pods=0");
+    await cluster.kubectl("wait", "quota/no-new-pods", "--for=jsonpath={.status.hard.pods}=0");
+    const survivor = await cluster.leader();
+    await cluster.kubectl("delete", "pod", ...(await cluster.followers()));
+    const lostAtMs = Date.now();
+    const scrapesMs = async (): Promise<number[]> => {
+      const points = await prometheus.range(`timestamp(up{job="pods", pod="${survivor}"})`, lostAtMs, 100);
+      return [...new Set(points.map(({ value }) => Math.ceil(value * 1_000)))].filter((atMs) => atMs > lostAtMs);
+    };
+    await until("two scrapes", SHOWN_BOUND_MS, async () => ((await scrapesMs()).length < 2 ? "fewer" : null));
+    await untilTile(shown, "Quorum", "no quorum (red)", (await scrapesMs())[1]);
+
+    await cluster.kubectl("delete", "pod", survivor);
+    await untilFiring(["SynodMembersNotAsDesired", "SynodNoQuorum"]);
+    const tiles = await Promise.all(["Leader", "Ballot", "Quorum"].map((title) => shown.tile(title)));
+    expect(tiles).toEqual(["none (red)", "No data", "no quorum (red)"]);
+    await untilTile(open("elections", other.name), "Quorum", "all voters (green)");
   });
 });

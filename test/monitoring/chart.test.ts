@@ -2,6 +2,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadYaml } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
+import { ROOT } from "../../scripts/programs.ts";
+import { readmeCommands } from "../../scripts/readme.ts";
 import { CHART, HAS_HELM, type Manifest, render } from "../chart/helm.ts";
 import { readAlerts, RULE_FILES } from "./rules.ts";
 
@@ -30,8 +32,20 @@ describe.skipIf(!HAS_HELM)("the chart (skipped without helm)", () => {
     );
   });
 
+  it("labels its monitors and rules for the kube-prometheus-stack that the README and the quick start install", () => {
+    const commands = readmeCommands("With a dashboard");
+    expect(commands).toHaveLength(4);
+    expect(readFileSync(join(ROOT, "docs/kubernetes/quick-start.md"), "utf8")).toContain(commands.join("\n"));
+    const [, release, file = ""] = /^helm install (\S+) .* -f (\S+)/.exec(commands.join(" ")) ?? [];
+    const found = render({ values: loadYaml(readFileSync(join(ROOT, file), "utf8")) }).filter(
+      ({ metadata }) => metadata.labels?.["release"] === release,
+    );
+    expect(found.map(({ kind }) => kind)).toEqual(["PodMonitor", "PodMonitor", "PrometheusRule", "PrometheusRule"]);
+  });
+
   it.each(readdirSync(join(CHART, "files/dashboards")))("contains the dashboard %s unchanged", (name) => {
-    const { data } = withEnd(objects, "ConfigMap", `dashboard-${name.replace(/\.json$/, "")}`);
+    const { data } = withEnd(objects, "ConfigMap", `dashboard-${name.replace(/^synod-|\.json$/g, "")}`);
+    expect(name, "the name must differ from those of other charts").toMatch(/^synod-/);
     expect(data).toEqual({ [name]: readFileSync(join(CHART, "files/dashboards", name), "utf8") });
   });
 });

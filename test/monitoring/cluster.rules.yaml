@@ -43,7 +43,7 @@ tests:
           values: "7x60",
         }
       - {
-          series: 'synod_elections_won_total{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}',
+          series: 'synod_leader_changes_total{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}',
           values: "1x60",
         }
       - {
@@ -293,16 +293,37 @@ tests:
             },
           ]
 
-  - name: the leader changes every two minutes
+  - name: the leader changes often, and each pod lives too briefly to see its count grow
     interval: 30s
     input_series:
       - {
-          series: 'synod_elections_won_total{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}',
-          values: "0 0 0 0 1 1 1 1 1 1 1 1 2 2 2 2 2 2 2 2 3 3 3 3 3 3 3 3 4 4 4 4 4 4 4 4 5 5 5 5",
+          series:
+            'synod_leader_changes_total{namespace="n", app_kubernetes_io_instance="c", cluster_id="a", instance="0"}',
+          values: "1x9 stale",
         }
       - {
-          series: 'synod_elections_won_total{namespace="n", app_kubernetes_io_instance="c", pod="c-1"}',
-          values: "0 0 0 0 0 0 0 0 1 1 1 1 1 1 1 1 2 2 2 2 2 2 2 2 3 3 3 3 3 3 3 3 4 4 4 4 4 4 4 4",
+          series:
+            'synod_leader_changes_total{namespace="n", app_kubernetes_io_instance="c", cluster_id="a", instance="1"}',
+          values: "_x10 4x9 stale",
+        }
+      - {
+          series:
+            'synod_leader_changes_total{namespace="n", app_kubernetes_io_instance="c", cluster_id="a", instance="2"}',
+          values: "_x20 7x9 stale",
+        }
+      - {
+          series:
+            'synod_leader_changes_total{namespace="n", app_kubernetes_io_instance="c", cluster_id="a", instance="3"}',
+          values: "_x30 9x9",
+        }
+      # Another cluster was installed again under the same name.
+      - {
+          series: 'synod_leader_changes_total{namespace="n", app_kubernetes_io_instance="d", cluster_id="old"}',
+          values: "40x19 stale",
+        }
+      - {
+          series: 'synod_leader_changes_total{namespace="n", app_kubernetes_io_instance="d", cluster_id="new"}',
+          values: "_x20 1x19",
         }
     alert_rule_test:
       - { eval_time: 5m, alertname: SynodLeaderFlapping }
@@ -316,7 +337,7 @@ tests:
                 {
                   summary: "The leader of n/c keeps changing",
                   description:
-                    "About 8 elections were won in 15 minutes. Each one delays writes by a few hundred milliseconds.",
+                    "8 elections were won in 15 minutes. Each one delays writes by a few hundred milliseconds.",
                 },
             },
           ]
@@ -590,3 +611,79 @@ tests:
             exp_annotations:
               summary: "Member c-1 of n/c is not ready"
               description: "It works, but has not been able to serve a linearizable read for ten minutes."
+
+  - name: all pods are gone
+    interval: 30s
+    input_series:
+      - {
+          series: 'synod_configuration_quorum{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}',
+          values: "2x4 stale",
+        }
+      - {
+          series: 'synod_controller_members_ready{namespace="s", paxos_namespace="n", paxos_cluster="c"}',
+          values: "3x4 0x40",
+        }
+      - {
+          series: 'synod_controller_members_desired{namespace="s", paxos_namespace="n", paxos_cluster="c"}',
+          values: "3x45",
+        }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: SynodNoQuorum }
+      - eval_time: 20m
+        alertname: SynodNoQuorum
+        exp_alerts:
+          - exp_labels: { severity: critical, namespace: n, app_kubernetes_io_instance: c }
+            exp_annotations:
+              summary: Cluster n/c has lost its quorum
+              description:
+                No member can reach more than 0 working voters, which is less than a quorum. Writes and linearizable
+                reads fail until more voters are back.
+
+  - name: all members are down, and there is no controller
+    interval: 30s
+    input_series:
+      - {
+          series: 'synod_configuration_quorum{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}',
+          values: "2x4 stale",
+        }
+      - { series: 'up{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}', values: "1x4 0x40" }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: SynodNoQuorum }
+      - eval_time: 20m
+        alertname: SynodNoQuorum
+        exp_alerts:
+          - exp_labels: { severity: critical, namespace: n, app_kubernetes_io_instance: c }
+            exp_annotations:
+              summary: Cluster n/c has lost its quorum
+              description:
+                No member can reach more than 0 working voters, which is less than a quorum. Writes and linearizable
+                reads fail until more voters are back.
+
+  - name: a cluster is stopped
+    interval: 30s
+    input_series:
+      - {
+          series: 'synod_configuration_quorum{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}',
+          values: "2x4 stale",
+        }
+      - {
+          series: 'synod_controller_members_ready{namespace="s", paxos_namespace="n", paxos_cluster="c"}',
+          values: "3x4 0x40",
+        }
+      - {
+          series: 'synod_controller_members_desired{namespace="s", paxos_namespace="n", paxos_cluster="c"}',
+          values: "3x4 0x40",
+        }
+    alert_rule_test:
+      - { eval_time: 20m, alertname: SynodNoQuorum }
+
+  - name: a cluster is deleted
+    interval: 30s
+    input_series:
+      - {
+          series: 'synod_configuration_quorum{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}',
+          values: "2x4 stale",
+        }
+      - { series: 'up{namespace="n", app_kubernetes_io_instance="c", pod="c-0"}', values: "1x4 0 stale" }
+    alert_rule_test:
+      - { eval_time: 20m, alertname: SynodNoQuorum }

@@ -161,3 +161,42 @@ tests:
             },
           ]
       - { eval_time: 24m, alertname: SynodBackupFailed }
+
+  - name: of three installations, one loses its controller and one is uninstalled
+    interval: 30s
+    input_series:
+      - { series: 'synod_controller_lease_held{namespace="other"}', values: "1x45" }
+      - {
+          series: 'synod_controller_members_desired{namespace="s", paxos_namespace="n", paxos_cluster="c"}',
+          values: "3x4 stale",
+        }
+      - { series: 'synod_is_leader{namespace="n", app_kubernetes_io_instance="c"}', values: "1x45" }
+      - {
+          series: 'synod_controller_members_desired{namespace="u", paxos_namespace="u", paxos_cluster="c"}',
+          values: "3x4 stale",
+        }
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: SynodControllerDown
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: s }
+            exp_annotations:
+              summary: No synod controller is active in s
+              description:
+                For five minutes, no controller has reported that it holds the Lease. Clusters keep serving requests,
+                but nothing is scaled, replaced, updated or repaired, and the leader ConfigMaps are not updated.
+
+  - name: a stopped cluster saves no backups
+    interval: 30s
+    input_series:
+      - {
+          series: 'synod_controller_members_desired{namespace="s", paxos_namespace="n", paxos_cluster="c"}',
+          values: "0x45",
+        }
+      - {
+          series:
+            'synod_controller_backup_deadline_timestamp_seconds{namespace="s", paxos_namespace="n", paxos_cluster="c"}',
+          values: "60x45",
+        }
+    alert_rule_test:
+      - { eval_time: 20m, alertname: SynodBackupTooOld }

@@ -23,6 +23,12 @@ describe("the dashboards", () => {
       ).toBe(DASHBOARD_FILES[name]);
   });
 
+  it("begin with one that fits a window of 768 pixels", () => {
+    const rows = Math.max(...readDashboard("synod-elections.json").panels.map(({ gridPos: { y, h } }) => y + h));
+    // A row of Grafana's grid takes 38 pixels. The rest is left for its menus.
+    expect(rows * 38).toBeLessThanOrEqual(768 - 150);
+  });
+
   it("have unique uids, and no ids, which are specific to one Grafana", () => {
     const uids = NAMES.map((name) => readDashboard(name).uid);
     expect(new Set(uids).size).toBe(uids.length);
@@ -76,12 +82,30 @@ describe.each(NAMES)("the dashboard %s", (name) => {
     }
   });
 
-  it("offers a choice of the data source first, then of its clusters", () => {
+  it("offers a choice of the data source first, then of one cluster", () => {
     const [source, ...others] = dashboard.templating.list;
     expect(source).toMatchObject({ name: "datasource", type: "datasource", query: "prometheus" });
     expect(others.length).toBeGreaterThan(0);
     for (const variable of others)
-      expect(variable).toMatchObject({ type: "query", datasource: DATA_SOURCE, includeAll: true, allValue: ".*" });
+      expect(variable).toMatchObject({ type: "query", datasource: DATA_SOURCE, includeAll: false, multi: false });
+  });
+
+  it("asks only for the present in its tiles, so that none keeps the value of a pod that is gone", () => {
+    for (const { title, targets } of dashboard.panels.filter(({ type }) => type === "stat"))
+      expect(targets, title).toMatchObject([{ instant: true, range: false }]);
+  });
+
+  it("restricts each metric to what is chosen, and estimates no counts", () => {
+    const chosen = dashboard.templating.list.slice(1).map((variable) => `="$${variable.name}"`);
+    for (const expr of expressionsOf(dashboard)) {
+      expect(expr).not.toContain("increase(");
+      for (const [selector] of expr.matchAll(/(?:synod|process)_\w+(?:\{.*?\})?/g))
+        for (const label of chosen) expect(selector).toContain(label);
+    }
+  });
+
+  it("links to the others", () => {
+    expect(dashboard).toMatchObject({ links: [{ type: "dashboards", tags: ["synod"], includeVars: true }] });
   });
 
   it("uses exactly the variables that it defines", () => {

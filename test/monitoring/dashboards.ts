@@ -3,8 +3,15 @@ import { DASHBOARD_FOLDER } from "../../helm/dashboards/files.ts";
 
 export interface Target {
   readonly expr: string;
+  readonly instant?: boolean;
   readonly refId: string;
   readonly datasource: object;
+}
+
+/** How a panel shows one value. */
+export interface Look {
+  readonly text: string;
+  readonly color?: string;
 }
 
 export interface Dashboard {
@@ -16,6 +23,10 @@ export interface Dashboard {
     readonly description?: string;
     readonly datasource?: object;
     readonly gridPos: { readonly x: number; readonly y: number; readonly w: number; readonly h: number };
+    readonly options?: { readonly textMode?: string };
+    readonly fieldConfig?: {
+      readonly defaults: { readonly mappings?: readonly { readonly options: Readonly<Record<string, Look>> }[] };
+    };
     readonly targets?: readonly Target[];
   }[];
   readonly templating: {
@@ -34,11 +45,12 @@ export interface NamedExpression {
   /** The title of the panel or annotation. */
   readonly title: string;
   readonly expr: string;
+  readonly instant?: boolean;
 }
 
 /** All queries of a dashboard, including annotations. */
 export function queriesOf({ panels, annotations }: Dashboard): NamedExpression[] {
-  const ofPanels = panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => ({ title, expr })));
+  const ofPanels = panels.flatMap(({ title, targets = [] }) => targets.map((target) => ({ title, ...target })));
   const ofAnnotations = annotations.list.flatMap(({ name, target }) =>
     target === undefined ? [] : [{ title: name, expr: target.expr }],
   );

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { type TestCluster, until, withCluster } from "../process/cluster.ts";
 import { call } from "../process/http.ts";
 import { underLoad } from "../process/load-run.ts";
-import { metricsIn, readDashboard } from "./dashboards.ts";
+import { metricsIn } from "./dashboards.ts";
 import { Prometheus } from "./prometheus.ts";
 import { readAlerts } from "./rules.ts";
 import { findTool } from "../../scripts/tools/path.ts";
@@ -13,6 +13,7 @@ const PROMETHEUS = findTool("prometheus");
 
 /** The labels that the chart's PodMonitor adds. */
 const LABELS = { namespace: "test", app_kubernetes_io_instance: "demo" };
+const CHOICE = { namespace: "test", cluster: "demo" };
 const RULES = "cluster.yaml";
 const ALERTS = readAlerts(RULES);
 
@@ -40,20 +41,24 @@ function untilFiring(prometheus: Prometheus, wanted: readonly string[]): Promise
   });
 }
 
+function untilTile(shown: Shown, title: string, wanted: string): Promise<void> {
+  return until(`"${title}" says ${wanted}`, async () => {
+    const text = await shown.tile(title);
+    return text === wanted ? null : text;
+  });
+}
+
 it.skipIf(PROMETHEUS === null)(
   "[needs prometheus] every panel shows the data of a real cluster under load, and alerts fire for the right problems",
   () =>
     withCluster({ nodes: 3, disk: "real" }, (cluster) =>
       withPrometheus(cluster, async (prometheus) => {
         await underLoad(cluster, { name: "monitored", seed: 1, clients: 4 }, async (load) => {
-          const shown = new Shown(prometheus, readDashboard("cluster.json"), {
-            namespace: LABELS.namespace,
-            cluster: LABELS.app_kubernetes_io_instance,
-          });
+          const shown = new Shown(prometheus, "cluster", CHOICE);
           await until("every query of the dashboard has data", async () => {
-            const blank = await shown.blankSoFar();
+            const blank = await shown.blank();
             // Election data appears only after the first election.
-            return blank.every((title) => title === "Election won") ? null : blank.join(", ");
+            return blank.every((title) => title === "Election") ? null : blank.join(", ");
           });
           for (const { alert, expr } of ALERTS) {
             for (const metric of metricsIn(expr)) {
@@ -76,7 +81,9 @@ async function followsTheLeader(
   progress: () => Promise<void>,
 ): Promise<void> {
   const { name: leader } = await cluster.leader();
-  expect(labelsOf(await shown.panel("Leader"), "pod")).toEqual([leader]);
+  const elections = new Shown(prometheus, "elections", CHOICE);
+  await untilTile(elections, "Leader", leader);
+  await untilTile(elections, "Elections", "0");
   expect(labelsOf(await shown.panel("Replication lag"), "peer")).toEqual(
     cluster.names.filter((name) => name !== leader),
   );
@@ -86,14 +93,9 @@ async function followsTheLeader(
   await untilFiring(prometheus, [`SynodMemberDown/${leader}`]);
   await progress();
   const { name: next } = await cluster.leader();
-  await until("the dashboard shows the new leader alone", async () => {
-    const leaders = labelsOf(await shown.panel("Leader"), "pod");
-    return leaders.join() === next ? null : leaders.join(", ");
-  });
-  await until("the election is marked", async () => {
-    const marked = labelsOf(await shown.panel("Election won"), "pod");
-    return marked.includes(next) ? null : marked.join(", ");
-  });
+  await untilTile(elections, "Leader", next);
+  await untilTile(elections, "Quorum", "degraded (yellow)");
+  await until("every panel has data, and the election is marked", async () => (await elections.blank()).join() || null);
   await cluster.start(leader);
   await cluster.untilServing(leader);
   await untilFiring(prometheus, []);
@@ -108,13 +110,16 @@ async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promis
   await Promise.all([survivor, ...others].map((name) => cluster.untilServing(name)));
   await untilFiring(prometheus, []);
 
-  // Repeated transfers of leadership.
+  // Leadership moves faster than Prometheus scrapes.
+  const elections = new Shown(prometheus, "elections", CHOICE);
+  await untilTile(elections, "Elections", "0");
   for (let transfer = 0; transfer < 8; transfer++) {
     const { name, url } = await cluster.leader();
     const next = cluster.names.find((other) => other !== name);
     expect((await call(`${url}/v1/members/${next}/transfer-leadership`, { method: "POST" })).status).toBe(200);
   }
   await untilFiring(prometheus, ["SynodLeaderFlapping"]);
+  await untilTile(elections, "Elections", "8");
 
   // A damaged log: the member runs and reports why it does not vote, but has no connections.
   const { name: leader } = await cluster.leader();

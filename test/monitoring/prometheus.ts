@@ -12,6 +12,10 @@ export interface Sample {
   readonly value: number;
 }
 
+export interface Point extends Sample {
+  readonly atMs: number;
+}
+
 export interface FiringAlert {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -21,6 +25,15 @@ export interface FiringAlert {
 interface QueryAnswer {
   readonly data: {
     readonly result: readonly { readonly metric: Record<string, string>; readonly value: readonly [number, string] }[];
+  };
+}
+
+interface RangeAnswer {
+  readonly data: {
+    readonly result: readonly {
+      readonly metric: Record<string, string>;
+      readonly values: readonly [number, string][];
+    }[];
   };
 }
 
@@ -93,10 +106,23 @@ export class Prometheus {
     }
   }
 
-  /** The current value of an expression: the samples of a vector. */
-  async query(expr: string): Promise<Sample[]> {
-    const { data } = await this.#ask<QueryAnswer>(`/api/v1/query?query=${encodeURIComponent(expr)}`);
+  /** The value of an expression: the samples of a vector. */
+  async query(expr: string, atMs = Date.now()): Promise<Sample[]> {
+    const { data } = await this.#ask<QueryAnswer>(
+      `/api/v1/query?time=${atMs / 1_000}&query=${encodeURIComponent(expr)}`,
+    );
     return data.result.map(({ metric, value: [, text] }) => ({ labels: metric, value: Number(text) }));
+  }
+
+  /** The values of an expression from `fromMs` until now, in the order of time. */
+  async range(expr: string, fromMs: number, stepMs: number): Promise<Point[]> {
+    const times = `start=${fromMs / 1_000}&end=${Date.now() / 1_000}&step=${stepMs}ms`;
+    const { data } = await this.#ask<RangeAnswer>(`/api/v1/query_range?${times}&query=${encodeURIComponent(expr)}`);
+    return data.result
+      .flatMap(({ metric, values }) =>
+        values.map(([at, text]) => ({ labels: metric, value: Number(text), atMs: at * 1_000 })),
+      )
+      .sort((a, b) => a.atMs - b.atMs);
   }
 
   async firing(): Promise<FiringAlert[]> {

@@ -1,53 +1,75 @@
-import type { Dashboard, NamedExpression } from "./dashboards.ts";
-import { queriesOf } from "./dashboards.ts";
-import { type FiringAlert, type Prometheus, RATE_INTERVAL, type Sample } from "./prometheus.ts";
+import { type Dashboard, type Look, type NamedExpression, queriesOf, readDashboard } from "./dashboards.ts";
+import { type FiringAlert, type Point, type Prometheus, RATE_INTERVAL, type Sample } from "./prometheus.ts";
 
-/** The values chosen at the top of a dashboard. */
-export interface Choice {
-  readonly namespace: string;
-  readonly cluster: string;
-}
+/** Shorter than a scrape, so that a chart has points between the scrapes of two members. */
+const STEP_MS = 200;
 
-/** A dashboard with the data that Grafana would show. */
+/** A dashboard with the data that Grafana would show. Its time range begins when it is opened. */
 export class Shown {
   readonly #prometheus: Prometheus;
-  readonly #choice: Choice;
-  readonly queries: readonly NamedExpression[];
-  /** Queries that have not returned any data yet. */
-  readonly #blank: Set<NamedExpression>;
+  readonly #dashboard: Dashboard;
+  readonly #choice: Readonly<Record<string, string>>;
+  readonly #fromMs = Date.now();
 
-  constructor(prometheus: Prometheus, dashboard: Dashboard, choice: Choice) {
+  /** `choice` has the values of the variables at the top of the dashboard. */
+  constructor(prometheus: Prometheus, name: string, choice: Readonly<Record<string, string>>) {
     this.#prometheus = prometheus;
+    this.#dashboard = readDashboard(`synod-${name}.json`);
     this.#choice = choice;
-    this.queries = queriesOf(dashboard);
-    this.#blank = new Set(this.queries);
   }
 
-  /** The current result of a panel's first query. */
-  panel(title: string): Promise<Sample[]> {
-    const query = this.queries.find((one) => one.title === title);
+  /** The result of a panel's first query at one time. */
+  panel(title: string, atMs = Date.now()): Promise<Sample[]> {
+    return this.#prometheus.query(this.#fill(this.#query(title), atMs), atMs);
+  }
+
+  /** What a tile says, such as "3" or "no quorum (red)". */
+  async tile(title: string, atMs = Date.now()): Promise<string> {
+    const looks = (await this.panel(title, atMs)).map((sample) => this.#look(title, sample));
+    return looks.map(({ text, color }) => (color === undefined ? text : `${text} (${color})`)).join(", ") || "No data";
+  }
+
+  /** The points of a chart, or all that a tile has said. */
+  async history(title: string): Promise<(Point & Look)[]> {
+    const points = await this.#range(this.#query(title));
+    return points.map((point) => ({ ...point, ...this.#look(title, point) }));
+  }
+
+  /** The titles of the queries that have no data. */
+  async blank(): Promise<string[]> {
+    const titles: string[] = [];
+    for (const query of queriesOf(this.#dashboard)) {
+      const samples = await (query.instant === true ? this.#prometheus.query(this.#fill(query)) : this.#range(query));
+      if (samples.every(({ value }) => Number.isNaN(value))) titles.push(query.title);
+    }
+    return titles;
+  }
+
+  #range(query: NamedExpression): Promise<Point[]> {
+    return this.#prometheus.range(this.#fill(query), this.#fromMs, STEP_MS);
+  }
+
+  #query(title: string): NamedExpression {
+    const query = queriesOf(this.#dashboard).find((one) => one.title === title);
     if (query === undefined) throw new RangeError(`no panel ${title}`);
-    return this.#ask(query);
+    return query;
   }
 
-  /** Repeats all queries that had no data yet, and returns the titles of those that still have none. */
-  async blankSoFar(): Promise<string[]> {
-    await Promise.all(
-      [...this.#blank].map(async (query) => {
-        if ((await this.#ask(query)).some(({ value }) => !Number.isNaN(value))) this.#blank.delete(query);
-      }),
-    );
-    return [...this.#blank].map(({ title }) => title);
+  #look(title: string, { labels, value }: Sample): Look {
+    const panel = this.#dashboard.panels.find((one) => one.title === title);
+    const look = panel?.fieldConfig?.defaults.mappings?.[0]?.options[value] ?? { text: String(value) };
+    return panel?.options?.textMode === "name" ? { ...look, text: labels["pod"] ?? "" } : look;
   }
 
-  #ask({ expr }: NamedExpression): Promise<Sample[]> {
-    const { namespace, cluster } = this.#choice;
-    return this.#prometheus.query(
-      expr
-        .replaceAll("$__rate_interval", RATE_INTERVAL)
-        .replaceAll("$namespace", namespace)
-        .replaceAll("$cluster", cluster),
-    );
+  #fill({ expr }: NamedExpression, toMs = Date.now()): string {
+    const values: Record<string, string> = {
+      ...this.#choice,
+      __rate_interval: RATE_INTERVAL,
+      __interval: `${STEP_MS}ms`,
+      __interval_ms: String(STEP_MS),
+      __range: `${Math.max(1, toMs - this.#fromMs)}ms`,
+    };
+    return expr.replaceAll(/\$(\w+)/g, (all, name: string) => values[name] ?? all);
   }
 }
 

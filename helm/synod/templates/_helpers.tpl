@@ -106,6 +106,13 @@ app.kubernetes.io/name: synod
 app.kubernetes.io/component: member
 {{- end }}
 
+{{/* A monitor replaces the annotations. With both, Prometheus could scrape each pod twice. */}}
+{{- define "synod.scrapedByAnnotations" -}}
+{{- with .Values.metrics }}
+{{- if and .scrapeAnnotations (not .podMonitor.enabled) (not .serviceMonitor.enabled) }}true{{ end }}
+{{- end }}
+{{- end }}
+
 {{- define "synod.scrapeAnnotations" -}}
 prometheus.io/scrape: "true"
 prometheus.io/path: /metrics

@@ -1,6 +1,7 @@
 import { type KubernetesObject, V1MicroTime } from "@kubernetes/client-node";
 import type { KubeClient } from "./client.ts";
 import type { Clock } from "../../base/time/clock.ts";
+import { isOutcome } from "./kube-error.ts";
 import { apiVersionOf } from "./resources.ts";
 
 /** The object that an Event is about. `kubectl describe` finds Events by its uid. */
@@ -19,6 +20,8 @@ export interface EventText {
   /** The action that was taken or refused, in CamelCase. */
   readonly action: string;
   readonly message: string;
+  /** Names something that happened once, at this time. It gets one Event, however many replicas report it. */
+  readonly once?: { readonly id: string; readonly atMs: number };
 }
 
 export interface EventRecorderOptions {
@@ -38,6 +41,8 @@ interface Series {
 
 /** Events with the same text within this time are counted as one series. */
 const SERIES_MS = 10 * 60_000;
+/** Kubernetes deletes Events after an hour by default. Anything much older than this could be reported twice. */
+const MAX_AGE_MS = 30 * 60_000;
 const MAX_SERIES = 1_000;
 const MAX_PENDING = 64;
 const MAX_NOTE_CHARS = 1_000;
@@ -58,7 +63,9 @@ export class EventRecorder {
 
   record(regarding: Regarding, text: EventText): void {
     if (this.#pending.size >= MAX_PENDING) return;
-    const sent = this.#send(regarding, { ...text, message: text.message.slice(0, MAX_NOTE_CHARS) })
+    if (text.once !== undefined && this.#options.clock.wallMs() - text.once.atMs > MAX_AGE_MS) return;
+    const short = { ...text, message: text.message.slice(0, MAX_NOTE_CHARS) };
+    const sent = (text.once === undefined ? this.#send(regarding, short) : this.#sendOnce(regarding, short))
       .catch(this.#options.onError)
       .finally(() => this.#pending.delete(sent));
     this.#pending.add(sent);
@@ -67,6 +74,14 @@ export class EventRecorder {
   /** Resolves once all pending Events are written or dropped. */
   async flush(): Promise<void> {
     await Promise.all(this.#pending);
+  }
+
+  async #sendOnce(regarding: Regarding, text: EventText): Promise<void> {
+    try {
+      await this.#options.client.create(this.#event(regarding, text));
+    } catch (error) {
+      if (!isOutcome(error, "alreadyExists")) throw error;
+    }
   }
 
   async #send(regarding: Regarding, text: EventText): Promise<void> {
@@ -88,15 +103,15 @@ export class EventRecorder {
 
   #event(
     regarding: Regarding,
-    { type, reason, action, message }: EventText,
+    { type, reason, action, message, once }: EventText,
   ): KubernetesObject & { metadata: { name: string } } {
     const { clock, identity } = this.#options;
-    const unique = `${Math.floor(clock.wallMs()).toString(16)}${Math.floor(clock.random() * 0x1_0000_0000).toString(16)}`;
+    const { id, atMs } = once ?? { id: Math.floor(clock.random() * 0x1_0000_0000).toString(16), atMs: clock.wallMs() };
     const event = {
       apiVersion: apiVersionOf("Event"),
       kind: "Event",
-      metadata: { name: `${regarding.name}.${unique}`, namespace: regarding.namespace },
-      eventTime: this.#time(),
+      metadata: { name: `${regarding.name}.${Math.floor(atMs).toString(16)}${id}`, namespace: regarding.namespace },
+      eventTime: this.#time(atMs),
       reportingController: CONTROLLER,
       reportingInstance: identity.slice(0, 128),
       type,
@@ -108,8 +123,8 @@ export class EventRecorder {
     return event;
   }
 
-  #time(): string {
-    return new V1MicroTime(this.#options.clock.wallMs()).toISOString();
+  #time(atMs = this.#options.clock.wallMs()): string {
+    return new V1MicroTime(atMs).toISOString();
   }
 
   #remember(key: string, series: Series): void {

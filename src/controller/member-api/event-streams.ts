@@ -2,7 +2,7 @@ import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { followStream, type StreamEvent } from "../../client/admin/event-stream.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 import { type Clock, pause } from "../../base/time/clock.ts";
-import { type LeaderInfo, parseLeaderInfo } from "./leader-info.ts";
+import { type LeaderInfo, parseElection, parseLeaderInfo, type WonElection } from "./leader-info.ts";
 import type { PodAddress } from "./member-calls.ts";
 
 /** A member pod to follow. A recreated pod has a new uid; a restarted container keeps it. */
@@ -20,6 +20,8 @@ export interface EventStreamsOptions {
   readonly onChange: (pod: FollowedPod) => void;
   /** Called when the pod's member reports the current leader. */
   readonly onLeader: (pod: FollowedPod, info: LeaderInfo) => void;
+  /** Called for each election that the pod's member has won, also before the stream opened. */
+  readonly onElection: (pod: FollowedPod, election: WonElection) => void;
 }
 
 interface Stream {
@@ -27,6 +29,10 @@ interface Stream {
   readonly over: AbortController;
   /** The latest report; null while the member knows no leader or is disconnected. */
   info: LeaderInfo | null;
+  elections: readonly WonElection[];
+  lastEventId: string;
+  /** A member first replays missed events. Then it sends the event `leader`. */
+  replaying: boolean;
 }
 
 /** Events that may mean a change of leader or membership. */
@@ -38,7 +44,6 @@ const CHANGES = new Set([
   "configurationChanged",
   "configurationDone",
   "fenced",
-  "gap",
 ]);
 /**
  * Events that identify the leader. A member sends `leader` when a stream is opened, and `leaderChanged` from then on.
@@ -49,6 +54,8 @@ const BACK_OFF = { firstMs: 100, mostMs: 2_000 };
 const IDLE_MS = 40_000;
 /** Enough for 250 clusters of the maximum size, 9 voters and 9 learners. */
 const MAX_STREAMS = 4_500;
+/** A replica keeps this many elections of each pod, and reports them when it gets the Lease. */
+const MAX_ELECTIONS = 8;
 
 /** Follows the event stream of every member pod, and reconnects after each restart or connection failure. */
 export class EventStreams {
@@ -70,12 +77,26 @@ export class EventStreams {
     return [...this.#streams.values()].flatMap(({ pod, info }) => (info === null ? [] : [{ pod, info }]));
   }
 
+  /** The latest elections that each pod's member has won. */
+  latestElections(): readonly { readonly pod: FollowedPod; readonly election: WonElection }[] {
+    return [...this.#streams.values()].flatMap(({ pod, elections }) =>
+      elections.map((election) => ({ pod, election })),
+    );
+  }
+
   follow(pod: FollowedPod): void {
     const present = this.#streams.get(pod.uid);
     if (present?.pod.ip === pod.ip) return;
     present?.over.abort();
     if (present === undefined && this.#streams.size >= MAX_STREAMS) return;
-    const stream: Stream = { pod, over: new AbortController(), info: null };
+    const stream: Stream = {
+      pod,
+      over: new AbortController(),
+      info: null,
+      elections: [],
+      lastEventId: "0",
+      replaying: true,
+    };
     this.#streams.set(pod.uid, stream);
     void this.#keepFollowing(stream);
   }
@@ -108,6 +129,7 @@ export class EventStreams {
       keys,
       signal: stream.over.signal,
       idleMs: IDLE_MS,
+      lastEventId: stream.lastEventId,
       onOpen: () => {
         opened = true;
         this.#open += 1;
@@ -118,14 +140,25 @@ export class EventStreams {
     if (opened) this.#open -= 1;
     // Drop the last report: while the stream is disconnected, a leader change would go unnoticed.
     stream.info = null;
+    stream.replaying = true;
     return opened;
   }
 
-  #receive(stream: Stream, { type, data }: StreamEvent): void {
+  #receive(stream: Stream, { id, type, data }: StreamEvent): void {
     const { onChange, onLeader } = this.#options;
+    if (id !== "") stream.lastEventId = id;
+    if (type === "electionWon") this.#noteElection(stream, parseElection(data));
+    if (type === "leader") stream.replaying = false;
+    if (stream.replaying) return;
     if (CHANGES.has(type)) onChange(stream.pod);
     if (!LEADER_EVENTS.has(type)) return;
     stream.info = parseLeaderInfo(data);
     if (stream.info !== null) onLeader(stream.pod, stream.info);
+  }
+
+  #noteElection(stream: Stream, election: WonElection | null): void {
+    if (election === null) return;
+    stream.elections = [...stream.elections, election].slice(-MAX_ELECTIONS);
+    this.#options.onElection(stream.pod, election);
   }
 }

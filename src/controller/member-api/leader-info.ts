@@ -21,8 +21,27 @@ export function parseLeaderInfo(data: string): LeaderInfo | null {
   const { round, memberId } = fieldsOf(ballot);
   if (!isText(cluster, isClusterId) || !isText(leaderId, isMemberId) || leaderId !== memberId) return null;
   if (!isText(leader, isMemberName) || !isText(address, ({ length }) => length <= MAX_ADDRESS_LENGTH)) return null;
-  if (typeof round !== "number" || !Number.isSafeInteger(round) || round < 0) return null;
+  if (!isCount(round)) return null;
   return { cluster, leader, memberId: leaderId, address, round };
+}
+
+/** An election, as reported by its winner. Only the winner knows the reason. */
+export interface WonElection extends Pick<LeaderInfo, "leader" | "round"> {
+  readonly reason: string;
+  /** In milliseconds since 1970. */
+  readonly atMs: number;
+}
+
+/** Parses the data of an `electionWon` event. Returns null for malformed data. */
+export function parseElection(data: string): WonElection | null {
+  const { memberName: leader, ballot, reason, timeMs: atMs } = parseFields(data);
+  const { round } = fieldsOf(ballot);
+  if (!isText(leader, isMemberName) || !isCount(round) || !isCount(atMs)) return null;
+  return isText(reason, (text) => /^\w{1,64}$/.test(text)) ? { leader, round, reason, atMs } : null;
+}
+
+function isCount(value: unknown): value is number {
+  return typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
 }
 
 function parseFields(data: string): Readonly<Record<string, unknown>> {

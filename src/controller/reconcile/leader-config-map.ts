@@ -17,7 +17,7 @@ export interface Leadership extends LeaderInfo {
 type Content = Readonly<Record<"leader" | "ballot" | "address" | "since" | "cluster" | "memberId", string>>;
 
 /** Called once for each ballot, by whoever writes it first. So several reports of an election count as one. */
-type OnElection = (owner: PaxosCluster, elected: Pick<Content, "leader" | "ballot">) => void;
+type OnElection = (ballot: string) => void;
 
 /**
  * Conflicts only occur with a concurrent writer (a second pod's report, a user or a previous controller), so a few
@@ -79,7 +79,7 @@ export class LeaderConfigMap {
       await this.#client.patch(place, { metadata, data });
     }
     // If somebody has deleted or edited the ConfigMap, the status still knows the ballot.
-    if (![content?.ballot, owner.status?.ballot].includes(data.ballot)) this.#onElection(owner, data);
+    if (![content?.ballot, owner.status?.ballot].includes(data.ballot)) this.#onElection(data.ballot);
     return true;
   }
 

@@ -20,6 +20,7 @@ export interface SampleSources {
   readonly problem: Problem | null;
   readonly version: string;
   readonly cpuThrottled: number;
+  readonly writePauseMs: number;
   readonly ledger: Ledger;
 }
 
@@ -37,6 +38,7 @@ export function sampleMember(sources: SampleSources): MemberSample {
     ready: sources.problem === null,
     problem: sources.problem,
     cpuThrottled: sources.cpuThrottled,
+    writePauseSeconds: sources.writePauseMs / 1_000,
     clientBytes: sources.ledger.used,
     clientKeptBytes: sources.ledger.kept,
     unauthenticatedBytes: sources.ledger.unauthenticated.used,
@@ -66,6 +68,7 @@ function sampleCore(member: Member | null, fence: Fence | null) {
     role: fence !== null ? "fenced" : (core?.role ?? "learner"),
     diskFull: member?.diskFull ?? false,
     ballotRound: core?.ballot.round ?? 0,
+    leaderChanges: member?.knowsLatestElection === true ? member.leaderChanges : null,
     chosenSlot: core?.chosenThrough ?? 0,
     appliedSlot: member?.appliedSlot ?? 0,
     snapshotSlot: core?.snapshotSlot ?? 0,

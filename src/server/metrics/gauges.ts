@@ -1,4 +1,4 @@
-import { Gauge, type Registry } from "prom-client";
+import { Counter, Gauge, type Registry } from "prom-client";
 import type { Role } from "../../paxos/interface.ts";
 import type { MemberSample } from "./sample.ts";
 import { PLAIN_GAUGES, type PlainGauge } from "./plain-gauges.ts";
@@ -6,13 +6,14 @@ import { PLAIN_GAUGES, type PlainGauge } from "./plain-gauges.ts";
 const ROLES: readonly Role[] = ["leader", "follower", "candidate", "learner", "removed", "fenced"];
 const FENCES = ["corrupt", "copied", "disk"] as const;
 
-/** The gauges that are set from one sample at each scrape, except the per-peer gauges. */
+/** The metrics that are set from one sample at each scrape, except those about peers. */
 export class MemberGauges {
   readonly #registry: Registry;
   readonly #numbers: readonly (readonly [PlainGauge, Gauge])[];
   readonly #build: Gauge<"version" | "node_version">;
   readonly #member: Gauge<"member_name" | "member_id" | "cluster">;
   readonly #isLeader: Gauge;
+  readonly #leaderChanges: Counter<"cluster_id">;
   readonly #role: Gauge<"role">;
   readonly #fenced: Gauge<"reason">;
   readonly #problem: Gauge<"reason">;
@@ -31,6 +32,12 @@ export class MemberGauges {
       "cluster",
     ]);
     this.#isLeader = this.#gauge("synod_is_leader", "1 while the member is the leader.");
+    this.#leaderChanges = new Counter({
+      name: "synod_leader_changes_total",
+      help: "Elections in the cluster's log. Only members that follow a working leader report it.",
+      labelNames: ["cluster_id"],
+      registers: [registry],
+    });
     this.#role = this.#gauge("synod_role", "1 for the member's current role, 0 for all others.", ["role"]);
     this.#fenced = this.#gauge("synod_fenced", "1 for the reason why the member is fenced, 0 for all others.", [
       "reason",
@@ -56,6 +63,8 @@ export class MemberGauges {
     this.#member.reset();
     this.#member.set({ member_name: sample.memberName, member_id: sample.memberId, cluster: sample.cluster }, 1);
     this.#isLeader.set(sample.role === "leader" ? 1 : 0);
+    this.#leaderChanges.reset();
+    if (sample.leaderChanges !== null) this.#leaderChanges.inc({ cluster_id: sample.cluster }, sample.leaderChanges);
     for (const role of ROLES) this.#role.set({ role }, sample.role === role ? 1 : 0);
     for (const reason of FENCES) this.#fenced.set({ reason }, sample.fence === reason ? 1 : 0);
     this.#problem.reset();

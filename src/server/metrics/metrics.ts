@@ -1,6 +1,7 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { collectDefaultMetrics, Registry } from "prom-client";
 import type { PaxosEvent, ProposalFailure } from "../../paxos/interface.ts";
+import type { MessageType } from "../../paxos/messages.ts";
 import { COMMANDS } from "../../state/command-table.ts";
 import type { Result } from "../../state/results.ts";
 import { AccessMetrics } from "./access-metrics.ts";
@@ -29,6 +30,8 @@ const OUTCOMES: readonly ProposalOutcome[] = [
 /** Resources that clients can use up. `files`: the process or the machine has too many open files. */
 export type ClientLimit = "connections" | "memory" | "files";
 const CLIENT_LIMITS: readonly ClientLimit[] = ["connections", "memory", "files"];
+
+const ELECTION_MESSAGES: readonly MessageType[] = ["prepare", "promise", "reject"];
 
 type StepDownReason = Extract<PaxosEvent, { readonly type: "steppedDown" }>["reason"];
 const STEP_DOWN_REASONS: readonly StepDownReason[] = [
@@ -71,7 +74,7 @@ export class MemberMetrics {
   readonly #electionsStarted: TallySeries;
   readonly #electionsWon: TallySeries;
   readonly #electionsLost: TallySeries;
-  readonly #leaderChanges: TallySeries;
+  readonly #electionMessages: ReadonlyMap<MessageType, TallySeries>;
   readonly #stepDowns: Tally<"reason">;
   readonly #syncFailures: TallySeries;
   readonly #writtenRecords: TallySeries;
@@ -106,7 +109,13 @@ export class MemberMetrics {
     this.#electionsStarted = this.#counter("synod_elections_started_total", "Elections the member started.");
     this.#electionsWon = this.#counter("synod_elections_won_total", "Elections the member won.");
     this.#electionsLost = this.#counter("synod_elections_lost_total", "Elections the member lost.");
-    this.#leaderChanges = this.#counter("synod_leader_changes_total", "Times the member began to follow a new leader.");
+    const messages = new Tally(
+      this.#registry,
+      "synod_election_messages_total",
+      "Prepares, promises and rejections that the member sent.",
+      ["type"],
+    );
+    this.#electionMessages = new Map(ELECTION_MESSAGES.map((type) => [type, messages.series(type)]));
     this.#stepDowns = new Tally(
       this.#registry,
       "synod_stepdowns_total",
@@ -154,7 +163,10 @@ export class MemberMetrics {
     else if (event.type === "electionWon") this.#electionsWon.add();
     else if (event.type === "electionLost") this.#electionsLost.add();
     else if (event.type === "steppedDown") this.#stepDowns.series(event.reason).add();
-    else if (event.type === "leaderChanged" && event.leader !== null) this.#leaderChanges.add();
+  }
+
+  messageSent(type: MessageType): void {
+    this.#electionMessages.get(type)?.add();
   }
 
   /** The outcome of a batch of commands that this member proposed. */

@@ -24,6 +24,10 @@ export const PLAIN_GAUGES = {
     "synod_ballot_round",
     "The round of the highest ballot the member has seen. It grows with each election.",
   ],
+  writePauseSeconds: [
+    "synod_write_pause_seconds",
+    "The longest time for which the member's clients tried to write without success. It shows for 30 s.",
+  ],
   chosenSlot: ["synod_chosen_slot", "The highest slot the member knows to be chosen."],
   appliedSlot: ["synod_applied_slot", "The highest slot the member has applied to its state."],
   snapshotSlot: ["synod_snapshot_slot", "The slot of the newest snapshot, or 0 if there is none."],

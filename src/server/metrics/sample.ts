@@ -31,6 +31,8 @@ export interface MemberSample extends Readonly<Record<PlainGauge, number | boole
   /** The cluster's id, empty before the bootstrap. */
   readonly cluster: string;
   readonly role: Role;
+  /** Null while the count may be stale. An old count would look like more elections when it catches up. */
+  readonly leaderChanges: number | null;
   /** The name of the member's gravest health problem, or null if it is ready. */
   readonly problem: string | null;
   /** Why the member is fenced, or null if it is not. */

@@ -353,7 +353,10 @@ class Node {
       bootstrap,
       state: await restoreState(storage),
       links: {
-        send: (to, message, lane) => this.#transport?.send(to, message, lane) ?? false,
+        send: (to, message, lane, decoded) => {
+          if (decoded.type === "paxos") this.#service.memberMetrics.messageSent(decoded.message.type);
+          return this.#transport?.send(to, message, lane) ?? false;
+        },
         flush: () => this.#transport?.flush(),
         queuedBytes: (peer) => this.#transport?.queuedBytes(peer) ?? 0,
         setPeers: (peers) => this.#transport?.setPeers(peers),

@@ -46,6 +46,7 @@ import type { Member } from "../../member/member.ts";
 import { explainLostVoters } from "../health/lost-voters.ts";
 import type { Ledger } from "../../base/ledger/ledger.ts";
 import type { CpuThrottling } from "../health/cpu-throttling.ts";
+import { WritePause } from "../metrics/write-pause.ts";
 import { PeerClocks } from "../health/peer-clocks.ts";
 import { sampleMember } from "../health/member-sample.ts";
 import { healthOf, type Problem } from "../../member/health/verdict.ts";
@@ -93,6 +94,7 @@ export class MemberService implements Service {
   readonly #options: MemberServiceOptions;
   readonly #storage: MemberFolder;
   readonly #ownLane = new Lane("member");
+  readonly #writePause = new WritePause();
   #member: Member | null = null;
   #fence: Fence | null = null;
   #links: () => LinkStatus[] = () => [];
@@ -180,7 +182,12 @@ export class MemberService implements Service {
 
   write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
     if (this.#member === null) return done(this.#noMember());
-    this.#member.write(command, (outcome) => done(outcome instanceof SynodError ? this.#explain(outcome) : outcome));
+    this.#writePause.began(performance.now());
+    this.#member.write(command, (outcome) => {
+      const failed = outcome instanceof SynodError;
+      this.#writePause.ended(performance.now(), !failed);
+      done(failed ? this.#explain(outcome) : outcome);
+    });
   }
 
   /** If the error is that there is no leader, adds the missing voters to its message. */
@@ -387,6 +394,7 @@ export class MemberService implements Service {
 
   #sample(): MemberSample {
     return sampleMember({
+      writePauseMs: this.#writePause.longestMs(performance.now()),
       storage: this.#storage,
       member: this.#member,
       links: this.#links(),

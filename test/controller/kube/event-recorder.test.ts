@@ -34,6 +34,17 @@ describe("the event recorder", () => {
   const events = (): Record<string, unknown>[] =>
     [...server.objects].filter(([key]) => key.startsWith(EVENTS)).map(([, event]) => event);
 
+  it("writes one Event for something that happened once, and none after Kubernetes has deleted it", async () => {
+    const text = { ...TEXT, once: { id: "a", atMs: clock.wallMs() } };
+    recorder.record(ABOUT, text);
+    recorder.record(ABOUT, text);
+    recorder.record(ABOUT, { ...TEXT, once: { id: "b", atMs: clock.wallMs() - 3_600_000 } });
+    await recorder.flush();
+    expect(events()).toHaveLength(1);
+    expect(events()[0]).not.toHaveProperty("series");
+    expect(errors).toEqual([]);
+  });
+
   it("writes Events that kubectl describe shows, with the object's uid and valid times", async () => {
     recorder.record(ABOUT, TEXT);
     await recorder.flush();

@@ -21,6 +21,7 @@ describe("the event streams of member pods", () => {
       clock,
       urlOf: () => member.url,
       keysOf: async () => member.keys,
+      onElection: () => {},
       onLeader: ({ uid }, { round }) => leaders.push(`${uid} ${round}`),
       onChange: ({ uid }) => {
         changes.push(uid);
@@ -86,6 +87,7 @@ describe("the event streams of member pods", () => {
       urlOf: () => url,
       keysOf: async () => new KeyRing([key(1)]),
       onChange: ({ uid }) => changes.push(uid),
+      onElection: () => {},
       onLeader: () => {},
     });
     streams.follow(pod("a"));

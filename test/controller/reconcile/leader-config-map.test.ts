@@ -12,7 +12,7 @@ describe("the leader ConfigMap", () => {
   beforeEach(async () => {
     elections = [];
     fixture = await Fixture.start(1);
-    configMap = new LeaderConfigMap(fixture.client, fixture.assertHeld, (_, { ballot }) => elections.push(ballot));
+    configMap = new LeaderConfigMap(fixture.client, fixture.assertHeld, (ballot) => elections.push(ballot));
     fixture.recordBootstrap(CLUSTER);
   });
   afterEach(() => fixture.close());

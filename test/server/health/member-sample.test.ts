@@ -90,6 +90,7 @@ function sources(fields: Partial<SampleSources> = {}): SampleSources {
     problem: null,
     version: "1.0.0",
     cpuThrottled: 0,
+    writePauseMs: 0,
     ledger: new Ledger(1024),
     ...fields,
   };

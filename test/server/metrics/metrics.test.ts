@@ -56,18 +56,19 @@ describe("a member's metrics", () => {
     const { metrics, lines } = metricsOf();
     metrics.paxosEvent({ type: "campaignStarted", ballot });
     metrics.paxosEvent({ type: "campaignStarted", ballot });
-    metrics.paxosEvent({ type: "electionWon", ballot, fromSlot: slot(1) });
+    metrics.paxosEvent({ type: "electionWon", ballot, fromSlot: slot(1), reason: "start" });
     metrics.paxosEvent({ type: "electionLost", ballot, reason: "timeout" });
     metrics.paxosEvent({ type: "preVoteStarted" });
     metrics.paxosEvent({ type: "steppedDown", ballot, reason: "quorumLost" });
-    metrics.paxosEvent({ type: "leaderChanged", leader: null, ballot });
-    metrics.paxosEvent({ type: "leaderChanged", leader: ballot.memberId, ballot });
+    for (const type of ["prepare", "prepare", "accept"] as const) metrics.messageSent(type);
     expect(await lines()).toEqual(
       expect.arrayContaining([
         "synod_elections_started_total 2",
         "synod_elections_won_total 1",
         "synod_elections_lost_total 1",
-        "synod_leader_changes_total 1",
+        `synod_leader_changes_total{cluster_id="${SAMPLE.cluster}"} 3`,
+        'synod_election_messages_total{type="prepare"} 2',
+        'synod_election_messages_total{type="reject"} 0',
         "synod_prevotes_started_total 1",
         'synod_stepdowns_total{reason="quorumLost"} 1',
         'synod_stepdowns_total{reason="transferred"} 0',

@@ -38,6 +38,8 @@ export const SAMPLE: MemberSample = {
   electionTimeoutSeconds: 0.4,
   diskStallSeconds: 1.5,
   ballotRound: 4,
+  leaderChanges: 3,
+  writePauseSeconds: 0.2,
   chosenSlot: 12,
   appliedSlot: 11,
   snapshotSlot: 8,

@@ -3,9 +3,20 @@ groups:
   - name: synod-cluster
     rules:
       - alert: SynodNoQuorum
+        # If all members are down, none reports. Then failed scrapes or the controller show that they should run.
         expr: |
           max by (namespace, app_kubernetes_io_instance) (synod_reachable_voters)
             < max by (namespace, app_kubernetes_io_instance) (synod_configuration_quorum)
+          or max by (namespace, app_kubernetes_io_instance) (
+            up == 0 and on (namespace, app_kubernetes_io_instance, pod) max_over_time(synod_configuration_quorum[1d]) > 0
+            or label_replace(
+              label_replace(
+                synod_controller_members_ready == 0 and synod_controller_members_desired > 0,
+                "namespace", "$1", "paxos_namespace", "(.*)"
+              ),
+              "app_kubernetes_io_instance", "$1", "paxos_cluster", "(.*)"
+            ) and on (namespace, app_kubernetes_io_instance) max_over_time(synod_configuration_quorum[1d]) > 0
+          ) unless max by (namespace, app_kubernetes_io_instance) (synod_configuration_quorum) > 0
         for: 1m
         labels:
           severity: critical
@@ -144,14 +155,18 @@ groups:
             The member refuses requests or closes connections, because clients use all {{ $labels.limit }} that they may
             have.
       - alert: SynodLeaderFlapping
-        expr: sum by (namespace, app_kubernetes_io_instance) (increase(synod_elections_won_total[15m])) > 5
+        expr: |
+          sum by (namespace, app_kubernetes_io_instance) (
+            max by (namespace, app_kubernetes_io_instance, cluster_id) (max_over_time(synod_leader_changes_total[15m]))
+              - min by (namespace, app_kubernetes_io_instance, cluster_id) (min_over_time(synod_leader_changes_total[15m]))
+          ) > 5
         for: 1m
         labels:
           severity: warning
         annotations:
           summary: "The leader of {{ $labels.namespace }}/{{ $labels.app_kubernetes_io_instance }} keeps changing"
           description: >-
-            About {{ $value | printf "%.0f" }} elections were won in 15 minutes. Each one delays writes by a few hundred
+            {{ $value }} elections were won in 15 minutes. Each one delays writes by a few hundred
             milliseconds.
       - alert: SynodCommitSlow
         expr: |

@@ -3,7 +3,15 @@ groups:
   - name: synod-controller
     rules:
       - alert: SynodControllerDown
-        expr: max by (namespace) (synod_controller_lease_held) == 0 or absent(synod_controller_lease_held)
+        # The last part finds a controller that has left running members behind, while another installation works.
+        expr: |
+          max by (namespace) (synod_controller_lease_held) == 0
+          or absent(synod_controller_lease_held)
+          or max by (namespace) (
+            max_over_time(synod_controller_members_desired[1d])
+              unless on (paxos_namespace) synod_controller_members_desired
+              and on (paxos_namespace) label_replace(synod_is_leader, "paxos_namespace", "$1", "namespace", "(.*)")
+          ) and on () synod_controller_lease_held
         for: 5m
         labels:
           severity: warning
@@ -34,7 +42,9 @@ groups:
           description: >-
             For 15 minutes, fewer members have been ready than spec.replicas requests; now {{ $value }}.
       - alert: SynodBackupTooOld
-        expr: max by (paxos_namespace, paxos_cluster) (synod_controller_backup_deadline_timestamp_seconds) < time()
+        expr: |
+          max by (paxos_namespace, paxos_cluster) (synod_controller_backup_deadline_timestamp_seconds) < time()
+            unless on (paxos_namespace, paxos_cluster) synod_controller_members_desired == 0
         for: 5m
         labels:
           severity: warning

@@ -69,7 +69,7 @@ spec:
   {{- end }}
   {{- /* The controller adds the annotations by itself, so they have to be switched off. */}}
   {{- $annotations = dict "prometheus.io/scrape" "false" }}
-  {{- if .Values.metrics.scrapeAnnotations }}
+  {{- if include "synod.scrapedByAnnotations" . }}
   {{- $annotations = include "synod.scrapeAnnotations" 7400 | fromYaml }}
   {{- end }}
   {{- with mergeOverwrite $annotations (deepCopy ($values.podAnnotations | default dict)) }}

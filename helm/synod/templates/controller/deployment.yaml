@@ -11,7 +11,7 @@ spec:
   template:
     metadata:
       {{- $annotations := dict "kubectl.kubernetes.io/default-container" "controller" }}
-      {{- if .Values.metrics.scrapeAnnotations }}
+      {{- if include "synod.scrapedByAnnotations" . }}
       {{- $annotations = mergeOverwrite $annotations (include "synod.scrapeAnnotations" 7480 | fromYaml) }}
       {{- end }}
       {{- $fixed := include "synod.controllerSelector" . | fromYaml }}

@@ -4,7 +4,7 @@
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  {{- $name := printf "%s-dashboard-%s" (include "synod.fullname" $) (base $path | trimSuffix ".json") }}
+  {{- $name := printf "%s-dashboard-%s" (include "synod.fullname" $) (base $path | trimPrefix "synod-" | trimSuffix ".json") }}
   {{- $labels := dict $.Values.dashboards.label $.Values.dashboards.labelValue }}
   {{- include "synod.metadata" (dict "root" $ "name" $name "labels" $labels "annotations" $.Values.dashboards.annotations) | nindent 2 }}
 data:

@@ -1,0 +1,41 @@
+import type { Variable } from "./dashboard.ts";
+
+/** Selects the series of the chosen cluster. */
+export const OF = 'namespace="$namespace", app_kubernetes_io_instance="$cluster"';
+
+export const CLUSTER_VARIABLES: readonly Variable[] = [
+  { name: "namespace", label: "Namespace", query: "label_values(synod_is_leader, namespace)" },
+  {
+    name: "cluster",
+    label: "Cluster",
+    query: 'label_values(synod_is_leader{namespace="$namespace"}, app_kubernetes_io_instance)',
+  },
+];
+
+/** Keeps one series of a pod that several jobs scrape, so that a sum counts it once. */
+const once = (series: string): string => `max without (job, service, endpoint, container) (${series})`;
+
+export const rate = (metric: string, labels = OF): string => once(`rate(${metric}{${labels}}[$__rate_interval])`);
+
+/**
+ * The growth of a counter in each step of a chart, as a whole number. Prometheus' `increase` gives fractions, and
+ * misses what a new pod has counted before its first scrape.
+ */
+export function counted(metric: string, labels = OF): string {
+  const now = `last_over_time(${metric}{${labels}}[$__interval])`;
+  const before = `last_over_time(${metric}{${labels}}[5m] offset $__interval)`;
+  const isNew = `last_over_time(process_start_time_seconds{${labels}}[$__interval]) > time() - $__interval_ms / 1000 - 300`;
+  return `(${now} - ${before} >= 0 or ${now} and on (instance) ${isNew})`;
+}
+
+const elections = (extreme: "min" | "max", range: string): string =>
+  `${extreme} by (cluster_id) (${extreme}_over_time(synod_leader_changes_total{${OF}}${range}))`;
+
+/** A cluster that is installed again under the same name has a new id, and counts from zero. */
+export const ELECTIONS_IN_RANGE = `sum(${elections("max", "[$__range]")} - ${elections("min", "[$__range]")})`;
+
+export const ELECTION_MARKS = {
+  name: "Election",
+  expr: `${elections("max", "[$__interval]")} > ${elections("max", "[1h] offset $__interval")}`,
+  text: "A leader was elected.",
+};
