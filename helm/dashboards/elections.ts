@@ -18,7 +18,7 @@ const ROLES = [
 ];
 
 const reaches = (size: string): string => `max(synod_reachable_voters{${OF}} >= bool (${size}{${OF}} > 0))`;
-/** Links to frozen members stay open for a while. But members omit this count as soon as they have no working leader. */
+/** Links to frozen members stay open for a while. But members omit this count once they have no working leader. */
 const HAS_LEADER = `count(synod_leader_changes_total{${OF}})`;
 const QUORUM = {
   expr: `(${reaches("synod_configuration_quorum")} + ${reaches("synod_configuration_voters")} and ${HAS_LEADER}) or vector(0)`,

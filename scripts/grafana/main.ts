@@ -8,6 +8,7 @@ import { until } from "../../test/e2e/support/until.ts";
 import { readDashboard } from "../../test/monitoring/dashboards.ts";
 import { ROOT, run } from "../programs.ts";
 import { readmeCommands } from "../readme.ts";
+import { addToolsToPath } from "../tools/path.ts";
 import { faultyPanels, panelOf } from "./panels.ts";
 
 /** Prometheus has to start and find its targets. Rates then need a few scrapes. */
@@ -28,6 +29,7 @@ async function check(page: Page, file: string): Promise<void> {
   await page.screenshot({ path: join(ROOT, ".history/grafana", `${dashboard.uid}.png`) });
 }
 
+addToolsToPath();
 const [installStack = "", installSynod = "", printPassword = "", forward = ""] = readmeCommands("With a dashboard");
 for (const command of readmeCommands("On Kubernetes").filter((line) => /^(docker|kind) /.test(line)))
   await shell(command);

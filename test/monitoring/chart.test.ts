@@ -36,7 +36,7 @@ describe.skipIf(!HAS_HELM)("the chart (skipped without helm)", () => {
     const commands = readmeCommands("With a dashboard");
     expect(commands).toHaveLength(4);
     expect(readFileSync(join(ROOT, "docs/kubernetes/quick-start.md"), "utf8")).toContain(commands.join("\n"));
-    const [, release, file = ""] = /^helm install (\S+) .* -f (\S+)/.exec(commands.join(" ")) ?? [];
+    const [, release, file = ""] = /^helm install (\S+) .* -f (\S+)/s.exec(commands.join(" ")) ?? [];
     const found = render({ values: loadYaml(readFileSync(join(ROOT, file), "utf8")) }).filter(
       ({ metadata }) => metadata.labels?.["release"] === release,
     );

@@ -23,7 +23,7 @@ export class Shown {
     return this.#prometheus.query(this.#fill(this.#query(title), atMs), atMs);
   }
 
-  /** What a tile says, such as "3" or "no quorum (red)". */
+  /** The text of a tile, such as "3" or "no quorum (red)". */
   async tile(title: string, atMs = Date.now()): Promise<string> {
     const looks = (await this.panel(title, atMs)).map((sample) => this.#look(title, sample));
     return looks.map(({ text, color }) => (color === undefined ? text : `${text} (${color})`)).join(", ") || "No data";
