@@ -37,6 +37,7 @@ export class FakeMember {
   /** The text of a security file in the member's key folder. */
   readFile: (name: string) => string = () => "";
   fence: Status["fence"] = null;
+  peers: Status["peers"] = [];
   /** The answer of `GET /v1/members`. Null: derived from the status. */
   members: Members | null = null;
   /** Calls that change something. */
@@ -174,7 +175,7 @@ export class FakeMember {
       ballot: this.#ballot(),
       fenced: fence?.reason ?? null,
       configuration: { voters, learners: [] },
-      peers: [],
+      peers: this.peers,
     };
   }
 
