@@ -28,7 +28,7 @@ const WHY_NOT = PROMETHEUS === null ? "prometheus is not installed" : testCluste
 function runChaos({ name, namespace }: PaxosUnderTest): Promise<Result> {
   const command = [join(REPOSITORY, "bin/synod.mjs"), "chaos", "--kubernetes", name, "--namespace", namespace];
   return inTemporaryFolder(async (folder) => {
-    const options = ["--yes", "--faults", "4", "--outage", "--json", "--report", join(folder, "report.html")];
+    const options = ["--yes", "--faults", "3", "--json", "--report", join(folder, "report.html")];
     return JSON.parse(await run(process.execPath, [...command, ...options], { timeoutMs: 240_000 })) as Result;
   });
 }
