@@ -28,7 +28,7 @@ export interface PeerLinks {
   setPeers(peers: readonly MemberInfo[]): void;
   /** Closes the link to a peer that breaks the rules of the protocol. */
   drop?(peer: MemberId, reason: string): void;
-  /** Closes the link to a peer within two seconds, unless the peer responds. */
+  /** Closes the link to a peer within a second, unless the peer responds. */
   probe?(peer: MemberId): void;
   /** A peer reported its number of durable records (rule 13, lost disk, new member). */
   noteRecords?(from: MemberId, records: number): void;

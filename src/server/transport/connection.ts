@@ -55,7 +55,9 @@ export class Connection {
   readonly #queue: SendQueue;
   readonly #window: BulkWindow;
   readonly #assembler: MessageAssembler;
-  readonly #cancelHandshake: Cancel;
+  readonly #clock: ConnectionOptions["clock"];
+  /** Cancels the timeout of the handshake, or later that of a probe. */
+  #cancelTimeout: Cancel;
   readonly #proof: LinkProof | null;
   #phase: "proving" | "greeting" | "up" | "closed" = "proving";
   #proven = false;
@@ -65,12 +67,14 @@ export class Connection {
   #error = "";
   #bytesRead = 0;
   #silentIntervals = 0;
+  #probedAtBytes: number | null = null;
 
   constructor(options: ConnectionOptions) {
     const { ws, socket, limits } = options;
     this.dialledByUs = options.dialledByUs;
     this.#ws = ws;
     this.#socket = socket;
+    this.#clock = options.clock;
     this.#limits = limits;
     this.#events = options.events;
     this.#onOpen = options.onOpen;
@@ -78,7 +82,7 @@ export class Connection {
     this.#queue = new SendQueue(limits.frameBytes);
     this.#window = new BulkWindow(options.clock);
     this.#assembler = new MessageAssembler(limits.messageBytes);
-    this.#cancelHandshake = options.clock.schedule(limits.handshakeTimeoutMs, () => {
+    this.#cancelTimeout = options.clock.schedule(limits.handshakeTimeoutMs, () => {
       this.#fail(CLOSE.handshakeTimeout, "no hello before the timeout");
     });
     this.#listen();
@@ -112,7 +116,7 @@ export class Connection {
     this.#phase = "up";
     this.#counters = counters;
     this.#onOpen?.();
-    this.#cancelHandshake();
+    this.#cancelTimeout();
   }
 
   sendHello(frame: Uint8Array): void {
@@ -172,12 +176,23 @@ export class Connection {
     this.#ended(1006, `silent for ${this.#silentIntervals} intervals`);
   }
 
-  /** The peer may be gone: closes the connection unless something is received within one or two ping intervals. */
+  /** The peer may be gone: closes the connection unless something is received within `probeMs`. */
   probe(): void {
-    if (this.#phase !== "up") return;
-    this.#bytesRead = this.#socket.bytesRead;
-    this.#silentIntervals = Math.max(this.#silentIntervals, this.#limits.silentIntervals - 2);
+    if (this.#phase !== "up" || this.#probedAtBytes === this.#socket.bytesRead) return;
+    this.#probedAtBytes = this.#socket.bytesRead;
     this.#ws.ping();
+    // If this process stalls, its timer fires before it reads the pong. It reads between the two halves.
+    const halfMs = this.#limits.probeMs / 2;
+    this.#cancelTimeout();
+    this.#cancelTimeout = this.#clock.schedule(halfMs, () => {
+      this.#cancelTimeout = this.#clock.schedule(halfMs, () => this.#endProbe());
+    });
+  }
+
+  #endProbe(): void {
+    if (this.#probedAtBytes !== this.#socket.bytesRead) return;
+    this.#ws.terminate();
+    this.#ended(1006, "no answer to a probe");
   }
 
   /**
@@ -192,7 +207,7 @@ export class Connection {
   close(code: number, reason: string): void {
     if (this.#phase === "closed") return;
     this.#phase = "closed";
-    this.#cancelHandshake();
+    this.#cancelTimeout();
     this.#ws.close(code, reason.slice(0, MAX_REASON_BYTES).replace(/[^\x20-\x7e]/g, "?"));
   }
 
@@ -286,7 +301,7 @@ export class Connection {
   #ended(code: number, reason: string): void {
     if (this.#phase === "closed") return;
     this.#phase = "closed";
-    this.#cancelHandshake();
+    this.#cancelTimeout();
     this.#events.ended(this, code, reason);
   }
 }

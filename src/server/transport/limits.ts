@@ -32,6 +32,8 @@ export interface TransportLimits {
    * than `handshakeTimeoutMs`, because that process is waiting for our hello.
    */
   readonly challengeMs: number;
+  /** How long a peer that may be gone has to send any byte. Writes that were forwarded to it wait this long. */
+  readonly probeMs: number;
   /** How often a link is pinged. */
   readonly pingIntervalMs: number;
   /** A link is considered dead after this many consecutive ping intervals without receiving a byte. */
@@ -55,6 +57,7 @@ export const DEFAULT_LIMITS: TransportLimits = {
   dialTimeoutMs: 1_000,
   handshakeTimeoutMs: 3_000,
   challengeMs: 1_000,
+  probeMs: 700,
   pingIntervalMs: 1_000,
   silentIntervals: 5,
   backoffMinMs: 50,

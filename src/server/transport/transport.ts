@@ -355,7 +355,7 @@ export class Transport {
     if (peer?.link === null && peer.greeting === null) peer.dialer?.dialNow();
   }
 
-  /** Closes the link to a peer within two ping intervals, unless the peer responds. */
+  /** Closes the link to a peer after `probeMs`, unless the peer responds. */
   probe(memberId: MemberId): void {
     this.#peers.get(memberId)?.link?.connection.probe();
   }

@@ -60,7 +60,10 @@ describe("an idle link", () => {
     const second = await RawPeer.greet(a, { ...b.hello });
     expect((await second.closed).code).toBe(CLOSE.duplicate);
     expect(a.log).toEqual(["up 2"]);
-    clock.advance(DEFAULT_LIMITS.pingIntervalMs * 2);
+    clock.advance(DEFAULT_LIMITS.probeMs - 1);
+    a.transport.probe(idOf(2));
+    expect(a.log).toEqual(["up 2"]);
+    clock.advance(1);
     expect(a.log).toEqual(["up 2", "down 2"]);
   });
 });
