@@ -1,7 +1,6 @@
 import { dump, loadAll } from "js-yaml";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { RELEASE_ANNOTATION } from "../src/controller/resource/names.ts";
 
 const CHART = join(import.meta.dirname, "..", "helm", "synod");
 const OPERATOR_NAMESPACE = "synod-system";
@@ -42,7 +41,9 @@ const RESTRICTED = { "pod-security.kubernetes.io/enforce": "restricted" };
 
 /** The PaxosCluster of a release, without a namespace. */
 function cluster(): Manifest {
-  const resource = template("default", {}).find(({ kind }) => kind === "PaxosCluster");
+  const resource = template("default", { cluster: { deleteOnUninstall: true } }).find(
+    ({ kind }) => kind === "PaxosCluster",
+  );
   if (resource === undefined) throw new Error("the chart has no PaxosCluster");
   delete resource.metadata.namespace;
   return resource;
@@ -55,7 +56,7 @@ function template(namespace: string, values: object): Manifest[] {
     CHART,
     "--namespace",
     namespace,
-    "--no-hooks",
+    "--include-crds",
     "--kube-version",
     KUBE_VERSION,
     "--values",
@@ -75,9 +76,7 @@ function withoutHelm(object: Manifest): Manifest {
   delete labels["helm.sh/chart"];
   delete labels["app.kubernetes.io/managed-by"];
   const annotations = Object.fromEntries(
-    Object.entries(object.metadata.annotations ?? {}).filter(
-      ([name]) => !name.startsWith("helm.sh/") && name !== RELEASE_ANNOTATION,
-    ),
+    Object.entries(object.metadata.annotations ?? {}).filter(([name]) => !name.startsWith("helm.sh/")),
   );
   const { annotations: _, ...metadata } = object.metadata;
   return {

@@ -21,7 +21,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: ./.github/actions/setup
-        with: { tools: actionlint helm kubectl promtool shellcheck strace }
+        with: { tools: actionlint helm helm4 kubectl promtool shellcheck strace }
       - run: npm test
 
   kind:

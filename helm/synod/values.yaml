@@ -40,10 +40,9 @@ image:
 imagePullSecrets: []
 
 crds:
-  # Install the PaxosCluster CRD. It is kept on uninstall, and left alone if another release owns it.
-  install: true
-  # Take the CRD over from another release. Use together with `helm upgrade --take-ownership`.
-  takeOver: false
+  # Let a job upgrade the PaxosCluster CRD, which Helm only installs. It never replaces a newer CRD. It needs rbac.create
+  # and rbac.clusterRole.
+  upgrade: true
 
 rbac:
   # Create the Roles and RoleBindings that the controller and the jobs need.
@@ -81,11 +80,14 @@ controller:
   extraVolumeMounts: []
   priorityClassName: ""
   nodeSelector: {}
-  tolerations: []
+  # Kubernetes would leave the controller on a dead node for five minutes. Keep these two if you add others.
+  tolerations:
+    - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10 }
+    - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10 }
   affinity: {}
   topologySpreadConstraints: []
 
-# The jobs that apply and delete the cluster, and the pod of `helm test`.
+# The jobs that upgrade the CRD and wait for the cluster, and the pod of `helm test`.
 jobs:
   resources:
     requests: { cpu: 50m, memory: 96Mi }
@@ -102,6 +104,16 @@ jobs:
   tolerations: []
   affinity: {}
 
+# Lets the controller, the jobs and the test pod work in a namespace that denies all traffic. The members have
+# cluster.networkPolicy.
+networkPolicy:
+  enabled: true
+  # The controller's metrics.
+  ingress: [{ ports: [{ port: 7480, protocol: TCP }] }]
+  # The pods need the API server, DNS and the members' port 7400. The default allows everything, because the address and
+  # the port of the API server differ between platforms.
+  egress: [{}]
+
 # Security contexts of the controller, the jobs and the test pod. They meet the "restricted" Pod Security Standard. The
 # user id is that of the image, or the one that the platform chooses, as OpenShift does.
 podSecurityContext:
@@ -112,7 +124,7 @@ securityContext:
   readOnlyRootFilesystem: true
   capabilities: { drop: [ALL] }
 
-# The PaxosCluster of this release. A job applies it after each install, upgrade and rollback.
+# The PaxosCluster of this release.
 cluster:
   # Create a cluster with the release. If false, only the operator is installed.
   enabled: true
@@ -120,8 +132,8 @@ cluster:
   name: ""
   labels: {}
   annotations: {}
-  # Take over an existing PaxosCluster of this name, even if another release created it, or somebody did so by hand.
-  takeOver: false
+  # How long a job waits for the cluster after an install, upgrade or rollback. Helm's --timeout applies too. 0: no job.
+  waitSeconds: 1800
   # Delete the PaxosCluster on `helm uninstall`. If false, it keeps running without a controller, and a later release of
   # the same name adopts it. Its volumes are kept either way, unless storage.whenDeleted is Delete.
   deleteOnUninstall: false
@@ -135,7 +147,7 @@ cluster:
   storage:
     # Size of each member's volume. Null: 1Gi. It can grow but not shrink.
     size: null
-    # Null: the default StorageClass. It cannot be changed later.
+    # Null: the default StorageClass. "": volumes without a class. It cannot be changed later.
     storageClassName: null
     # Retain or Delete the volume of a member that leaves when the cluster shrinks. Null: Retain.
     whenScaled: null

@@ -4,7 +4,11 @@ kind: PaxosCluster
 metadata:
   name: synod
   labels:
+    app.kubernetes.io/instance: synod
     app.kubernetes.io/name: synod
+    app.kubernetes.io/part-of: synod
+    app.kubernetes.io/version: 0.1.0
+    synod.dev/cluster: synod
 spec:
   image: synod:0.1.0
   imagePullPolicy: IfNotPresent

@@ -1,3 +1,5 @@
+import packageJson from "../../package.json" with { type: "json" };
+import { NAME_LABEL, VERSION_LABEL } from "../../src/controller/resource/names.ts";
 import { GROUP, KIND, PLURAL, VERSION } from "../../src/controller/resource/paxos-cluster.ts";
 import { object, required, string } from "../../src/controller/resource/schema.ts";
 import { spec } from "../../src/controller/resource/spec.ts";
@@ -33,7 +35,6 @@ const resource = object(
   { rules: NAME_RULES.map((rule) => ({ ...rule, reason: "FieldValueInvalid" })) },
 );
 
-/** The spec of the CustomResourceDefinition. The chart adds the metadata. */
 export const DEFINITION = {
   group: GROUP,
   scope: "Namespaced",
@@ -60,4 +61,19 @@ export const DEFINITION = {
       schema: { openAPIV3Schema: openApi(resource) },
     },
   ],
+};
+
+export const CRD = {
+  apiVersion: "apiextensions.k8s.io/v1",
+  kind: "CustomResourceDefinition",
+  metadata: {
+    name: `${PLURAL}.${GROUP}`,
+    labels: { [NAME_LABEL]: "synod", "app.kubernetes.io/part-of": "synod", [VERSION_LABEL]: packageJson.version },
+    // Deleting the CRD would delete all clusters.
+    annotations: {
+      "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
+      "argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+    },
+  },
+  spec: DEFINITION,
 };

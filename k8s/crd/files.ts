@@ -2,7 +2,7 @@ import { dump } from "js-yaml";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { format } from "oxfmt";
-import { DEFINITION } from "./definition.ts";
+import { CRD } from "./definition.ts";
 import { referencePage } from "./reference.ts";
 import { withSpecDefinitions } from "./values-schema.ts";
 
@@ -14,7 +14,7 @@ const read = (path: string): string => readFileSync(join(import.meta.dirname, ".
 /** The files that follow from the schema of the PaxosCluster, by their path in the repository. */
 export async function crdFiles(): Promise<ReadonlyMap<string, string>> {
   return new Map([
-    ["helm/synod/files/crd-spec.yaml", HEADER + dump(DEFINITION, { lineWidth: -1, noRefs: true })],
+    ["helm/synod/crds/paxosclusters.yaml", HEADER + dump(CRD, { lineWidth: -1, noRefs: true })],
     await formatted(VALUES_SCHEMA, withSpecDefinitions(read(VALUES_SCHEMA))),
     await formatted("docs/kubernetes/paxoscluster.md", referencePage()),
   ]);

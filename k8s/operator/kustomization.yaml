@@ -8,6 +8,7 @@ resources:
   - customresourcedefinition-paxosclusters.synod.dev.yaml
   - deployment-synod-controller.yaml
   - namespace.yaml
+  - networkpolicy-synod-controller.yaml
   - role-synod-controller-lease.yaml
   - rolebinding-synod-controller-lease.yaml
   - serviceaccount-synod-controller.yaml

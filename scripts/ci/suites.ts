@@ -22,8 +22,8 @@ export const SUITES: readonly Suite[] = [
   {
     name: "chart",
     minutes: 4,
-    tests: `${long("chart/*")} ${e2e("chart kustomize ownership cluster-wide")}`,
-    subject: "{helm/synod,k8s,test/chart}/** src/controller/{cluster-job.ts,resource/*}",
+    tests: `${long("chart/*")} ${e2e("chart kustomize crd subchart cluster-wide")}`,
+    subject: "{helm/synod,k8s,test/chart}/** src/controller/{chart-jobs/*,resource/*}",
   },
   {
     name: "etcd's API",

@@ -1,3 +1,4 @@
+import { rename } from "node:fs/promises";
 import { join } from "node:path";
 import { inTemporaryFolder, run } from "../programs.ts";
 import { findTool, toolFolder } from "./path.ts";
@@ -15,7 +16,9 @@ export async function provide(program: string): Promise<string> {
   } else if (tool.from === "go") {
     await compile(`${tool.name}@${tool.version}`, tool.tags, join(toolFolder(program, tool.version), "bin", program));
   } else {
-    await installWithConda(`${tool.name}==${tool.version}`, toolFolder(program, tool.version));
+    const folder = toolFolder(program, tool.version);
+    await installWithConda(`${tool.name}==${tool.version}`, folder);
+    if (tool.renames !== undefined) await rename(join(folder, "bin", tool.renames), join(folder, "bin", program));
   }
   const installed = findTool(program);
   if (installed === null) throw new Error(`The package ${tool.name} has no program ${program}.`);

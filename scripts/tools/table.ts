@@ -1,5 +1,12 @@
 export type Tool =
-  | { readonly from: "conda-forge"; readonly name: string; readonly version: string; readonly linuxOnly?: true }
+  | {
+      readonly from: "conda-forge";
+      readonly name: string;
+      readonly version: string;
+      readonly linuxOnly?: true;
+      /** The name of the program in its package, if another version has that name here. */
+      readonly renames?: string;
+    }
   | { readonly from: "go"; readonly name: string; readonly version: string; readonly tags?: string }
   | { readonly from: "apt"; readonly name: string };
 
@@ -13,6 +20,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   actionlint: { from: "conda-forge", name: "actionlint", version: "1.7.12" },
   go: { from: "conda-forge", name: "go-nocgo", version: "1.26.3" },
   helm: { from: "conda-forge", name: "kubernetes-helm", version: "3.19.0" },
+  helm4: { from: "conda-forge", name: "kubernetes-helm", version: "4.2.0", renames: "helm" },
   java: { from: "conda-forge", name: "openjdk", version: "21.0.10" },
   kind: { from: "conda-forge", name: "kubernetes-kind", version: "0.31.0" },
   "kube-apiserver": { from: "conda-forge", name: "kubernetes-server", version: "1.34.3", linuxOnly: true },

@@ -1,81 +1,48 @@
+// The commands of the Helm chart's jobs.
 import { Command } from "commander";
+import type { Job } from "../controller/chart-jobs/poll.ts";
 import { parseKubernetesName, parseMs } from "./values.ts";
 
-interface JobFlags {
-  readonly namespace?: string;
+interface Flags {
   readonly timeout: number;
+  readonly namespace?: string;
+  readonly spec?: string;
 }
 
-/** The Helm chart's jobs run this: Helm cannot apply a resource whose kind is introduced by the same release. */
-export function applyClusterCommand(): Command {
-  return job("apply-cluster")
-    .description("apply a PaxosCluster as soon as its CRD is installed")
-    .requiredOption(
-      "--file <file>",
-      "YAML or JSON file with one PaxosCluster; fields that it leaves out keep their value",
-    )
-    .option("--take-over", "apply it even if the cluster belongs to another Helm release")
-    .option("--wait", "wait until the cluster is ready")
-    .action(apply);
+export function upgradeCrdCommand(): Command {
+  return new Command("upgrade-crd")
+    .description("replace the installed CRD of the PaxosCluster, unless it is newer")
+    .argument("<file>", "YAML or JSON file with the CRD")
+    .option("--timeout <ms>", "how long to retry", parseMs, 20_000)
+    .action(async (file: string, flags: Flags) => {
+      const { readCrd, upgradeCrd } = await import("../controller/chart-jobs/upgrade-crd.ts");
+      const crd = await readCrd(file);
+      await upgradeCrd((await connect(flags)).job, crd);
+    });
 }
 
-export function deleteClusterCommand(): Command {
-  return job("delete-cluster")
-    .description("delete a PaxosCluster and wait until it is gone; its volumes stay, unless its spec says otherwise")
+export function awaitClusterCommand(): Command {
+  return new Command("await-cluster")
+    .description("wait until a PaxosCluster has rolled out its spec, unless it is stopped or paused")
     .argument("<name>", "name of the PaxosCluster", parseKubernetesName)
-    .option("--release <name>", "delete it only if it belongs to this Helm release", parseKubernetesName)
-    .option(
-      "--job <name>",
-      "delete it only if Helm created this Job, and not kubectl from rendered manifests",
-      parseKubernetesName,
-    )
-    .action(remove);
-}
-
-function job(name: string): Command {
-  return new Command(name)
     .option("--namespace <name>", "namespace of the cluster (default: the current namespace)", parseKubernetesName)
-    .option("--timeout <ms>", "how long to wait for each step", parseMs, 120_000);
+    .option("--timeout <ms>", "how long to wait", parseMs, 300_000)
+    .option("--spec <json>", "for the Helm chart: first apply the parts of this spec that Helm 3 has missed")
+    .action(async (name: string, flags: Flags) => {
+      const { awaitCluster } = await import("../controller/chart-jobs/await-cluster.ts");
+      const { job, namespace } = await connect(flags);
+      await awaitCluster(job, namespace, name, flags.spec);
+    });
 }
 
-async function apply({
-  file,
-  wait,
-  takeOver,
-  ...flags
-}: JobFlags & { readonly file: string; readonly wait?: true; readonly takeOver?: true }): Promise<void> {
-  const { applyCluster, awaitReady, readCluster } = await import("../controller/cluster-job.ts");
-  const { options, namespace } = await connect(flags);
-  const cluster = await applyCluster(options, await readCluster(file, namespace), { takeOver: takeOver === true });
-  const name = `${cluster.metadata.namespace}/${cluster.metadata.name}`;
-  process.stdout.write(`${name} applied\n`);
-  if (wait !== true) return;
-  await awaitReady(options, cluster);
-  process.stdout.write(`${name} is ready\n`);
-}
-
-async function remove(
-  name: string,
-  { release, job, ...flags }: JobFlags & { readonly release?: string; readonly job?: string },
-): Promise<void> {
-  const { deleteCluster } = await import("../controller/cluster-job.ts");
-  const { options, namespace } = await connect(flags);
-  const outcome = await deleteCluster(options, { namespace, name }, { release, job });
-  const said = {
-    gone: "deleted",
-    foreign: `not deleted: it does not belong to the release ${release}`,
-    notUninstalled: `not deleted: Helm did not start this job. To delete the cluster, run "kubectl delete synod ${name}"`,
-  };
-  process.stdout.write(`${namespace}/${name} ${said[outcome]}\n`);
-}
-
-async function connect({ namespace, timeout }: JobFlags) {
+async function connect({ namespace, timeout }: Flags): Promise<{ job: Job; namespace: string }> {
   const { KubeClient } = await import("../controller/kube/client.ts");
   const { systemClock } = await import("../base/system/system-clock.ts");
   const { connectionFromEnvironment } = await import("../controller/kube/kube-config.ts");
   const { config, namespace: own } = await connectionFromEnvironment();
+  const log = (line: string): void => void process.stdout.write(`${line}\n`);
   return {
-    options: { client: new KubeClient(config), clock: systemClock, timeoutMs: timeout },
+    job: { client: new KubeClient(config), clock: systemClock, timeoutMs: timeout, log },
     namespace: namespace ?? own,
   };
 }

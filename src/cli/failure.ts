@@ -3,12 +3,6 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 
 /**
- * The exit code for errors in the chart's jobs that a retry cannot fix. The chart (`_job.tpl`) fails the job on this
- * exit code instead of starting another pod. It is EX_DATAERR from sysexits.h.
- */
-export const FINAL_EXIT = 65;
-
-/**
  * Exit codes for failures that scripts must distinguish from general failures like an unreachable cluster. Node itself
  * uses the codes up to 14.
  */
@@ -17,8 +11,6 @@ const EXIT_CODES: Partial<Record<ErrorCode, number>> = {
   SYNOD_ERR_NO_SUCH_LEASE: 20,
   SYNOD_ERR_PRECONDITION: 21,
   SYNOD_ERR_LOCK_LOST: 21,
-  SYNOD_ERR_CLUSTER_REFUSED: FINAL_EXIT,
-  SYNOD_ERR_CLUSTER_TAKEN: FINAL_EXIT,
 };
 
 export const EXIT_CODES_HELP = `

@@ -4,7 +4,7 @@ import { backupCommand } from "./backup-command.ts";
 import { bootstrapCommand } from "./bootstrap-command.ts";
 import { chaosCommand } from "./chaos/chaos-command.ts";
 import { checkCommand } from "./check-command.ts";
-import { applyClusterCommand, deleteClusterCommand } from "./cluster-commands.ts";
+import { awaitClusterCommand, upgradeCrdCommand } from "./cluster-commands.ts";
 import { compactCommand } from "./compact-command.ts";
 import { completionCommand } from "./completion-command.ts";
 import { controllerCommand } from "./controller-command.ts";
@@ -65,7 +65,7 @@ export function buildProgram(finished?: AbortSignal): Command {
       importCommand(),
       recoverCommand(),
     ],
-    "Run on Kubernetes:": [controllerCommand(), viewCommand(), applyClusterCommand(), deleteClusterCommand()],
+    "Run on Kubernetes:": [controllerCommand(), viewCommand(), awaitClusterCommand(), upgradeCrdCommand()],
   };
   for (const [title, commands] of Object.entries(groups)) {
     for (const command of commands) program.addCommand(command.helpGroup(title));

@@ -138,7 +138,7 @@ export function parseIdempotencyKey(text: string): string {
   throw new InvalidArgumentError("It must be 1 to 256 printable ASCII characters, without a space at either end.");
 }
 
-/** The name of a Kubernetes object or namespace, or of a Helm release. */
+/** The name of a Kubernetes object or namespace. */
 export function parseKubernetesName(text: string): string {
   if (/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(text)) return text;
   throw new InvalidArgumentError('It must be a name as Kubernetes allows it: lower-case letters, digits, "-" and ".".');

@@ -13,9 +13,11 @@ type Part = "cluster" | "controller" | "jobs" | "Deployment" | "PodMonitor" | "S
 export function partOf(part: string, objects: readonly Manifest[]): readonly object[] {
   if (part === "cluster") return [clusterOf(objects)["spec"] as object];
   if (part === "controller") return byKind(objects, "Deployment").map(({ spec }) => spec.template as object);
-  if (part !== "jobs") return byKind(objects, part);
+  if (part !== "jobs") return byKind(objects, part).filter(({ metadata }) => !metadata.annotations?.["helm.sh/hook"]);
   // The job that tries the image uses nothing that the release may create.
-  const jobs = byKind(objects, "Job").filter(({ spec }) => spec.template.spec.containers[0].args !== undefined);
+  const jobs = byKind(objects, "Job").filter(
+    ({ spec }) => spec.template.spec.containers[0].args[0] === "await-cluster",
+  );
   return [...jobs.map(({ spec }) => spec.template as object), ...byKind(objects, "Pod")];
 }
 
@@ -31,6 +33,32 @@ const CA = {
 const MONITORING = { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": "monitoring" } } };
 
 export const CASES: readonly Case[] = [
+  {
+    name: "volumes without a storage class",
+    values: { cluster: { storage: { storageClassName: "" } } },
+    gives: { cluster: { storage: { storageClassName: "" } } },
+  },
+  {
+    name: "no pod on a Windows node",
+    values: { jobs: { nodeSelector: { role: "batch" } } },
+    gives: {
+      controller: { spec: { nodeSelector: { "kubernetes.io/os": "linux" } } },
+      jobs: { spec: { nodeSelector: { "kubernetes.io/os": "linux", role: "batch" } } },
+    },
+  },
+  {
+    name: "a stopped cluster",
+    values: { cluster: { replicas: 0 } },
+    gives: { cluster: { replicas: 0 } },
+  },
+  {
+    name: "a tag of digits, and a large quota",
+    values: {
+      image: { tag: 58467965 },
+      cluster: { security: { access: [{ namespace: "a", may: "read", maxBytes: 5e9 }] } },
+    },
+    gives: { cluster: { image: "synod:58467965", security: { access: [{ maxBytes: 5e9 }] } } },
+  },
   {
     name: "a cluster that goes on after it was paused with kubectl",
     values: { cluster: { pause: false } },

@@ -1,10 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { load } from "js-yaml";
 import { describe, expect, it } from "vitest";
 import { DEFINITION } from "../../k8s/crd/definition.ts";
 import { crdFiles } from "../../k8s/crd/files.ts";
 import type { Rule } from "../../src/controller/resource/schema.ts";
-import { HAS_HELM, only, render, ROOT } from "./helm.ts";
+import { ROOT } from "./helm.ts";
 
 interface Schema {
   readonly description?: string;
@@ -30,6 +31,12 @@ describe("the PaxosCluster CRD", () => {
     expect(rule).toMatchObject({ "x-kubernetes-preserve-unknown-fields": true });
     const optional = Object.entries(rule?.properties ?? {}).filter(([name]) => !rule?.required?.includes(name));
     expect(optional.filter(([, field]) => field.nullable !== true)).toEqual([]);
+  });
+
+  it("has a value in the chart for every field of the spec", () => {
+    const values = load(readFileSync(join(ROOT, "helm/synod/values.yaml"), "utf8")) as { cluster: object };
+    const others = Object.keys(at("spec").properties ?? {}).filter((name) => !(name in values.cluster));
+    expect(others.sort()).toEqual(["commonAnnotations", "commonLabels", "imagePullPolicy", "imagePullSecrets"]);
   });
 
   it("describes every field", () => {
@@ -72,28 +79,5 @@ describe("the PaxosCluster CRD", () => {
         takes(pattern, name),
       ),
     ).toEqual([true, true, true, false, false, false, false, false]);
-  });
-});
-
-describe.skipIf(!HAS_HELM)("the CRD in the chart (needs helm)", () => {
-  it("is the generated one", () => {
-    expect(only(render(), "CustomResourceDefinition")).toMatchObject({
-      metadata: { name: `${DEFINITION.names.plural}.${DEFINITION.group}` },
-      spec: DEFINITION,
-    });
-  });
-
-  it("has the same metadata in every release, so that releases do not conflict", () => {
-    const metadata = (release: string, namespace: string) =>
-      only(render({ release, namespace, values: { fullnameOverride: release } }), "CustomResourceDefinition").metadata;
-    expect(metadata("synod", "a")).toEqual(metadata("other", "b"));
-    expect(metadata("synod", "a").labels).toEqual({
-      "app.kubernetes.io/name": "synod",
-      "app.kubernetes.io/part-of": "synod",
-    });
-  });
-
-  it("is kept on uninstall", () => {
-    expect(only(render(), "CustomResourceDefinition").metadata.annotations?.["helm.sh/resource-policy"]).toBe("keep");
   });
 });

@@ -1,4 +1,4 @@
-import { load, loadAll } from "js-yaml";
+import { loadAll } from "js-yaml";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 
@@ -65,6 +65,7 @@ export function template({
 }: Rendering): Answer {
   const args = [
     ...["template", release, chart, "--namespace", namespace, "--kube-version", KUBE_VERSION, "--values", "-"],
+    "--include-crds",
     ...(installed ? ["--api-versions", "apps/v1/Deployment"] : []),
     ...(hooks ? [] : ["--no-hooks"]),
   ];
@@ -78,7 +79,7 @@ export function template({
 export function render(rendering: Rendering = {}): Manifest[] {
   const { ok, output, errors } = template(rendering);
   if (!ok) throw new Error(errors);
-  return (loadAll(output) as (Manifest | null)[]).filter((object) => object !== null);
+  return (loadAll(output) as (Manifest | null)[]).flatMap((object) => object?.["items"] ?? object ?? []);
 }
 
 export function byKind(objects: readonly Manifest[], kind: string): Manifest[] {
@@ -93,10 +94,6 @@ export function only(objects: readonly Manifest[], kind: string, name?: string):
   return first;
 }
 
-/** The PaxosCluster that the chart's job applies. */
 export function clusterOf(objects: readonly Manifest[]): Manifest {
-  const texts = byKind(objects, "ConfigMap").map(({ data }) => (data as Record<string, string>)["cluster.yaml"]);
-  const [text, another] = texts.filter((one) => one !== undefined);
-  if (text === undefined || another !== undefined) throw new Error("there is not exactly one cluster.yaml");
-  return load(text) as Manifest;
+  return only(objects, "PaxosCluster");
 }

@@ -1,7 +1,6 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { FINAL_EXIT } from "../../src/cli/failure.ts";
 import { byKind, CHART, clusterOf, HAS_HELM, type Manifest, only, render, ROOT, run, template } from "./helm.ts";
 
 /** Values of the cluster that become fields of its spec unchanged. */
@@ -30,7 +29,7 @@ const MODES: Readonly<Record<string, object>> = {
   "a controller for all namespaces": { controller: { clusterWide: true, replicas: 2 } },
   "the operator only": { cluster: { enabled: false } },
   "without CRD and RBAC": {
-    crds: { install: false },
+    crds: { upgrade: false },
     rbac: { create: false },
     serviceAccount: { create: false, name: "mine" },
   },
@@ -53,6 +52,7 @@ const MODES: Readonly<Record<string, object>> = {
 };
 
 interface PodTemplate {
+  readonly metadata: { readonly labels: object };
   readonly spec: {
     readonly automountServiceAccountToken?: boolean;
     readonly serviceAccountName?: string;
@@ -150,43 +150,27 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
     expect(Object.keys(spec as object).sort()).toEqual(["image", "imagePullPolicy", "podAnnotations", "resources"]);
   });
 
-  it("applies the cluster in a job, and deletes it on uninstall only if configured", () => {
-    const jobs = (values: object): Record<string, unknown> =>
-      Object.fromEntries(
-        byKind(render({ values }), "Job").map(({ metadata, spec }) => [
-          metadata.annotations?.["helm.sh/hook"],
-          spec.template.spec.containers[0].args,
-        ]),
-      );
-    const apply = {
-      "post-install,post-upgrade,post-rollback": ["apply-cluster", "--file", "/etc/synod/cluster/cluster.yaml"],
-    };
-    expect(jobs({})).toEqual(apply);
-    expect(jobs({ cluster: { deleteOnUninstall: true, name: "demo" } })).toEqual({
-      ...apply,
-      "pre-delete": [
-        ...["delete-cluster", "demo", "--namespace", "demo", "--release", "synod"],
-        // So that it does nothing when kubectl starts it.
-        ...["--job", "synod-delete-cluster"],
-      ],
-    });
-    expect(jobs({ cluster: { enabled: false, deleteOnUninstall: true } })).toEqual({});
+  it.each([
+    [{}, ["upgrade-crd", "await-cluster"]],
+    [{ cluster: { deleteOnUninstall: true } }, ["upgrade-crd", "await-cluster"]],
+    [{ cluster: { waitSeconds: 0 } }, ["upgrade-crd"]],
+    [{ cluster: { enabled: false }, crds: { upgrade: false } }, ["--version"]],
+  ])("with %j, has the jobs %j", (values, commands) => {
+    const jobs = podsOf(byKind(render({ values }), "Job"));
+    expect(jobs.map(({ spec }) => spec.containers[0]?.args[0])).toEqual(commands);
   });
 
-  it("fails a job at once if its exit code says that a retry is pointless", () => {
-    const jobs = byKind(render({ values: { cluster: { deleteOnUninstall: true } } }), "Job").filter(
-      ({ spec }) => spec.template.spec.containers[0].args !== undefined,
-    );
-    expect(jobs.length).toBe(2);
-    for (const { spec } of jobs) {
-      const onExitCodes = {
-        containerName: spec.template.spec.containers[0].name,
-        operator: "In",
-        values: [2, FINAL_EXIT],
-      };
-      expect(spec.podFailurePolicy).toEqual({ rules: [{ action: "FailJob", onExitCodes }] });
-      // Required by the API server for jobs with a podFailurePolicy.
-      expect(spec.template.spec.restartPolicy).toBe("Never");
+  it("lets all its pods out of a namespace that denies all traffic, from the first hook on", () => {
+    const objects = render();
+    const policies = byKind(objects, "NetworkPolicy");
+    const hooks = policies.map(({ metadata }) => metadata.annotations?.["helm.sh/hook"]);
+    expect(hooks).toEqual([undefined, "pre-install,pre-upgrade"]);
+    for (const { spec } of policies) {
+      const [{ key, values }] = spec.podSelector.matchExpressions;
+      expect(spec.egress).toEqual([{}]);
+      expect(values).not.toContain("member");
+      for (const { metadata } of podsOf(objects))
+        expect(metadata.labels).toMatchObject({ ...spec.podSelector.matchLabels, [key]: expect.toBeOneOf(values) });
     }
   });
 
@@ -197,17 +181,17 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
     [{ repository: "ghcr.io/synod", digest: `sha256:${"a".repeat(64)}` }, "pull-image-ghcr-io-synod-aaaaaaaaaaaa", 240],
     [
       { repository: `a.example/${"x".repeat(80)}`, tag: "fixed", timeoutSeconds: 900 },
-      `pull-image-${"x".repeat(29)}-fixed`,
+      `pull-image-${"x".repeat(24)}-fixed`,
       900,
     ],
   ])("tries the image first, in a job whose name says what to do if it fails: %j", (image, name, seconds) => {
     const [job] = byKind(render({ values: { image } }), "Job").filter(
       ({ metadata }) => metadata.annotations?.["helm.sh/hook"] === "pre-install,pre-upgrade",
     );
-    expect([job?.metadata.name, job?.["spec"].activeDeadlineSeconds]).toEqual([name, seconds]);
+    expect([job?.metadata.name.replace(/-\w+$/, ""), job?.["spec"].activeDeadlineSeconds]).toEqual([name, seconds]);
   });
 
-  it("tries an image that needs a Secret after the Secrets of the release, and before it applies the cluster", () => {
+  it("tries an image that needs a Secret after the Secrets of the release, and before it waits for the cluster", () => {
     const values = { imagePullSecrets: [{ name: "registry" }], image: { registry: "a.example" } };
     const hooks = byKind(render({ values }), "Job").map(({ metadata: { name, annotations } }) => [
       name,
@@ -215,8 +199,8 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
       Number(annotations?.["helm.sh/hook-weight"] ?? 0),
     ]);
     expect(hooks).toEqual([
-      ["synod-apply-cluster", "post-install,post-upgrade,post-rollback", 0],
-      ["pull-image-a-example-synod-0-1-0", "post-install,post-upgrade", -5],
+      [expect.stringContaining("pull-image-a-example-synod-0-1-0"), "post-install,post-upgrade", -101],
+      ["synod-await-cluster", "post-install,post-upgrade,post-rollback", -100],
     ]);
   });
 
@@ -227,26 +211,24 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
       extraVolumes: [{ name: "ca", emptyDir: {} }],
       extraVolumeMounts: [{ name: "ca", mountPath: "/ca" }],
     };
-    const { volumes, containers } = only(render({ values: { jobs } }), "Job", "synod-apply-cluster")["spec"].template
+    const { volumes, containers } = only(render({ values: { jobs } }), "Job", "synod-await-cluster")["spec"].template
       .spec;
-    expect(volumes).toMatchObject([{ name: "file" }, { name: "ca" }]);
+    expect(volumes).toMatchObject([{ name: "ca" }]);
     expect(containers).toMatchObject([
       {
         env: jobs.extraEnv,
         envFrom: [{ configMapRef: { name: "synod-settings" } }],
-        volumeMounts: [{ name: "file" }, { name: "ca" }],
+        volumeMounts: [{ name: "ca" }],
       },
     ]);
   });
 
-  it("has no hooks for kubectl, which would mistake them for ordinary objects: it renders the PaxosCluster itself", () => {
+  it("has no hooks for kubectl, which would mistake them for ordinary objects", () => {
     const values = { cluster: { deleteOnUninstall: true, logLevel: "debug" } };
     const objects = render({ values, installed: false });
     expect(objects.filter(({ metadata }) => metadata.annotations?.["helm.sh/hook"] !== undefined)).toEqual([]);
     expect(byKind(objects, "Job")).toEqual([]);
-    expect(only(objects, "PaxosCluster")).toEqual(clusterOf(render({ values })));
-    // An installation applies it in a job, because it cannot install it together with the CRD.
-    expect(byKind(render({ values }), "PaxosCluster")).toEqual([]);
+    expect(clusterOf(objects)["spec"]).toEqual(clusterOf(render({ values }))["spec"]);
   });
 
   it("tells the controller which namespaces to manage", () => {
@@ -259,7 +241,7 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
 
   it("gives the objects of different releases different names, except for the CRD", () => {
     const names = (release: string, namespace: string): string[] =>
-      render({ release, namespace, hooks: false, values: { controller: { clusterWide: true } } })
+      render({ release, namespace, values: { controller: { clusterWide: true } } })
         .filter(({ kind }) => kind !== "CustomResourceDefinition")
         .map(({ kind, metadata }) => `${kind}/${metadata.namespace}/${metadata.name}`);
     const all = [...names("synod", "a"), ...names("synod", "b"), ...names("second", "a")];
@@ -293,17 +275,15 @@ describe.skipIf(!HAS_HELM)("RBAC (needs helm)", () => {
     expect(rows.length).toBeGreaterThan(10);
     const needed = rows.map(([, group = "core", resource, verbs]) => `${group} ${resource}: ${verbs}`).sort();
     expect(flat(rulesOf(only(render(), "Role", "synod-controller")))).toEqual(needed);
-    const wide = flat(rulesOf(only(render({ values: { controller: { clusterWide: true } } }), "ClusterRole")));
+    const wide = flat(
+      rulesOf(only(render({ hooks: false, values: { controller: { clusterWide: true } } }), "ClusterRole")),
+    );
     expect(wide).toEqual([...needed, "coordination.k8s.io leases: list"].sort());
   });
 
-  it("has cluster-wide permissions only if it manages all namespaces", () => {
-    expect(byKind(render(), "ClusterRole").length + byKind(render(), "ClusterRoleBinding").length).toBe(0);
-    expect(
-      byKind(render({ values: { controller: { clusterWide: true } } }), "Role")
-        .map(({ metadata }) => metadata.name)
-        .sort(),
-    ).toEqual(["synod-controller-lease", "synod-jobs"]);
+  it("has no permissions outside its namespace without rbac.clusterRole", () => {
+    const objects = render({ values: { rbac: { clusterRole: false } } });
+    expect(objects.filter(({ kind }) => kind.startsWith("ClusterRole"))).toEqual([]);
   });
 
   it("grants no wildcards, no listing of Secrets and no changes of RBAC", () => {
@@ -319,23 +299,19 @@ describe.skipIf(!HAS_HELM)("RBAC (needs helm)", () => {
     }
   });
 
-  it("restricts the jobs to their own cluster", () => {
-    const rights = (values: object): Rule[] => rulesOf(only(render({ values }), "Role", "synod-jobs"));
-    const group = { apiGroups: ["synod.dev"], resources: ["paxosclusters"] };
-    expect(rights({})).toEqual([
-      { ...group, verbs: ["create"] },
-      { ...group, resourceNames: ["synod"], verbs: ["get", "patch"] },
+  it("lets the jobs change only synod's CRD and the release's own cluster", () => {
+    expect(rulesOf(only(render(), "ClusterRole", "demo:synod-upgrade-crd"))).toMatchObject([
+      { resourceNames: ["paxosclusters.synod.dev"], verbs: ["get", "patch"] },
     ]);
-    expect(rights({ cluster: { deleteOnUninstall: true } }).slice(1)).toEqual([
-      { ...group, resourceNames: ["synod"], verbs: ["get", "patch", "delete"] },
-      { apiGroups: ["batch"], resources: ["jobs"], resourceNames: ["synod-delete-cluster"], verbs: ["get"] },
+    expect(rulesOf(only(render(), "Role", "synod-controller-lease")).slice(1)).toMatchObject([
+      { resourceNames: ["synod"], verbs: ["patch"] },
     ]);
   });
 
   it("mounts a token only in pods that call the API server", () => {
-    for (const { spec } of podsOf(render({ values: { cluster: { deleteOnUninstall: true } } }))) {
+    for (const { spec } of podsOf([...render(), ...render({ values: { crds: { upgrade: false } } })])) {
       const [{ args: [command] = [] } = { args: [] }] = spec.containers;
-      const calls = command !== undefined && command !== "check";
+      const calls = command !== "--version" && command !== "check";
       expect([command, spec.automountServiceAccountToken]).toEqual([command, calls]);
     }
   });

@@ -97,7 +97,7 @@ describe.skipIf(!HAS_HELM)("the chart refuses invalid values before it installs 
     [{ cluster: { storage: { size: "1.5Gi" } } }],
     [{ cluster: { timings: { heartbeatMs: 100, electionTimeoutMs: 300 } } }],
     [{ cluster: { timings: { heartbeatMs: 133 } } }],
-    [{ cluster: { takeOver: true } }],
+    [{ cluster: { waitSeconds: 0 } }],
     [{ cluster: { enabled: false, timings: { heartbeatMs: 134 } } }],
     [{ cluster: { clusterDomain: "k8s.example", podLabels: { team: "a", "app.kubernetes.io/part-of": "x" } } }],
     [{ global: { anything: true } }],

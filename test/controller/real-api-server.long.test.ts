@@ -13,7 +13,6 @@ import { podUrl } from "../../src/controller/member-api/member-calls.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
 import { LeaderConfigMap } from "../../src/controller/reconcile/leader-config-map.ts";
 import { Reconciler } from "../../src/controller/reconcile/reconciler.ts";
-import { applyCluster, deleteCluster } from "../../src/controller/cluster-job.ts";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
 import { makeBootstrap } from "../../src/controller/reconcile/bootstrap-config-map.ts";
 import { asArgoCd, everythingIn, superfluous } from "../support/argo-cd.ts";
@@ -34,6 +33,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
     expect(
       kubectl(["apply", "--server-side", "--force-conflicts", "--field-manager=synod-test", "-f", "-"], crd),
     ).toMatchObject({ ok: true });
+    expect(kubectl(["wait", "--for=condition=Established", `crd/${crd?.metadata.name}`])).toMatchObject({ ok: true });
     expect(kubectl(["create", "namespace", NAMESPACE])).toMatchObject({ ok: true });
     const { config } = await connectionFromEnvironment();
     sent = [];
@@ -176,7 +176,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
   it("creates a cluster's objects, reports them in Events that kubectl describe shows, and then writes nothing", async () => {
     const {
       metadata: { name },
-    } = await applyCluster({ client, clock: systemClock, timeoutMs: 30_000 }, unschedulable("x"));
+    } = await client.apply(unschedulable("x"));
     const errors: unknown[] = [];
     const recorder = new EventRecorder({
       client,
@@ -205,7 +205,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
       metadata: { uid: __, ...metadata },
     } = other;
     // This one cannot be scheduled either, but because of another field.
-    await applyCluster({ client, clock: systemClock, timeoutMs: 30_000 }, {
+    await client.apply({
       ...other,
       metadata,
       spec: { ...spec, image: "synod:other", priorityClassName: "synod-no-such-class" },
@@ -222,10 +222,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
     const values = { cluster: { nodeSelector: { "synod.dev/no-such-node": "true" } } };
     const chart = render({ release: application, namespace: NAMESPACE, values });
     const found = () => superfluous(application, asArgoCd(chart).synced, everythingIn(NAMESPACE));
-    const cluster = await applyCluster(
-      { client, clock: systemClock, timeoutMs: 30_000 },
-      clusterOf(chart) as unknown as PaxosCluster,
-    );
+    const cluster = await client.apply(clusterOf(chart) as unknown as PaxosCluster);
     const { name } = cluster.metadata;
     const reconciler = reconcilerWith(() => {});
     await reconciler.pass(`${NAMESPACE}/${name}`);
@@ -278,7 +275,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
       if (obstacle !== null)
         expect(kubectl(["create", "-f", "-"], { apiVersion: "v1", metadata, ...obstacle })).toMatchObject(ok);
       const cluster = { ...unschedulable("q"), metadata: { name: "q", namespace } };
-      await applyCluster({ client, clock: systemClock, timeoutMs: 30_000 }, {
+      await client.apply({
         ...cluster,
         spec: { replicas: 1, image: "synod:none", storage: { size: "64Mi" }, ...spec },
       } as unknown as PaxosCluster);
@@ -318,7 +315,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
       expect(kubectl(["create", "-f", "-"], rival)).toMatchObject({ ok: true });
       const established = ["wait", "--for=condition=Established", `crd/${rival.metadata.name}`, "--timeout=30s"];
       expect(kubectl(established)).toMatchObject({ ok: true });
-      await applyCluster({ client, clock: systemClock, timeoutMs: 30_000 }, unschedulable("named"));
+      await client.apply(unschedulable("named"));
       let attempt = 0;
       const found = (name: string) =>
         kubectl([`--cache-dir=${cache}/${attempt}`, "-n", NAMESPACE, "get", name, "named", "-o", "name"]);
@@ -348,13 +345,10 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
     });
     try {
       const cluster = unschedulable("z");
-      await applyCluster(
-        { client, clock: systemClock, timeoutMs: 30_000 },
-        {
-          ...cluster,
-          spec: { ...cluster.spec, resources: { requests: { cpu: "100m" } } },
-        },
-      );
+      await client.apply({
+        ...cluster,
+        spec: { ...cluster.spec, resources: { requests: { cpu: "100m" } } },
+      });
       const reconciler = reconcilerWith(() => {});
       await untilQuiet(async () => void (await reconciler.pass(`${NAMESPACE}/z`)));
       const place = { namespace: NAMESPACE, name: "z" };
@@ -391,7 +385,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
     );
     try {
       const cluster = unschedulable("v");
-      await applyCluster({ client, clock: systemClock, timeoutMs: 30_000 }, {
+      await client.apply({
         ...cluster,
         metadata: { name: "v", namespace },
         spec: { ...cluster.spec, storage: { size: "1Gi" } },
@@ -417,7 +411,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
   });
 
   it("leaves a field to a manager that changes it right after each apply, and names that manager", async () => {
-    await applyCluster({ client, clock: systemClock, timeoutMs: 30_000 }, unschedulable("w"));
+    await client.apply(unschedulable("w"));
     const reconciler = reconcilerWith(() => {});
     const pass = async (): Promise<void> => void (await reconciler.pass(`${NAMESPACE}/w`));
     await untilQuiet(pass);
@@ -434,12 +428,6 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
       reason: "FieldContested",
       message: expect.stringMatching(/"rival" changes Service\/w back .* spec\.selector/),
     });
-  });
-
-  it("deletes a cluster, and resolves once it is gone", async () => {
-    await applyCluster({ client, clock: systemClock, timeoutMs: 30_000 }, unschedulable("y"));
-    await deleteCluster({ client, clock: systemClock, timeoutMs: 30_000 }, { namespace: NAMESPACE, name: "y" });
-    expect(await client.get<KubernetesObject>({ kind: "PaxosCluster", namespace: NAMESPACE, name: "y" })).toBeNull();
   });
 });
 

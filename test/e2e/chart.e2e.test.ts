@@ -65,7 +65,6 @@ describe("a real API server", () => {
       ["the defaults", {}],
       ["a controller for all namespaces", { controller: { clusterWide: true } }],
       ["the operator only", { cluster: { enabled: false } }],
-      ["a cluster that is deleted with the release", { cluster: { deleteOnUninstall: true } }],
       ["long names", { fullnameOverride: "x".repeat(40), imagePullSecrets: [{ name: "registry" }] }],
     ])("%s", (_mode, values) => {
       const items = render({ values, namespace: NAMESPACE });
@@ -75,13 +74,8 @@ describe("a real API server", () => {
     it("everything that people want from it", () => {
       const items = CASES.flatMap(({ values = {}, release = "synod" }) => {
         const objects = render({ values, release, namespace: NAMESPACE });
-        const { cluster: settings } = values as { cluster?: { enabled?: boolean } };
-        const applied = settings?.enabled !== false ? [clusterOf(objects)] : [];
-        return [
-          // The cluster may lack the Prometheus operator. The CRD is tested above.
-          ...objects.filter(({ apiVersion }) => !/^(monitoring.coreos.com|apiextensions.k8s.io)/.test(apiVersion)),
-          ...applied.map(({ metadata, spec }) => cluster(metadata.name, spec as object)),
-        ];
+        // The cluster may lack the Prometheus operator. The CRD is tested above.
+        return objects.filter(({ apiVersion }) => !/^(monitoring.coreos.com|apiextensions.k8s.io)/.test(apiVersion));
       });
       expect(items.length).toBeGreaterThan(CASES.length);
       // One call for all of them, because kubectl takes longer to start than the API server to answer.
@@ -117,7 +111,7 @@ describe("a real API server", () => {
     afterAll(() => void kubectl(["delete", "mutatingwebhookconfiguration", name]));
 
     it("by the labels of the controller, the jobs, the test and the members", () => {
-      const objects = render({ values: { cluster: { deleteOnUninstall: true } }, namespace: NAMESPACE });
+      const objects = render({ namespace: NAMESPACE });
       const { apiVersion, kind, spec } = only(objects, "Pod");
       const create = (labels: object = {}): Answer => {
         const pod = { apiVersion, kind, metadata: { name: "tried", namespace: NAMESPACE, labels }, spec };
@@ -128,7 +122,7 @@ describe("a real API server", () => {
       expect(create().errors).toContain(name);
       const members = statefulSet(resource(), 3).spec?.template ?? {};
       const templates = [members, ...partOf("controller", objects), ...partOf("jobs", objects)] as Manifest[];
-      expect(templates.length).toBe(5);
+      expect(templates.length).toBe(4);
       for (const { metadata } of templates) expect(create(metadata.labels)).toMatchObject({ ok: true, errors: "" });
     });
   });

@@ -17,10 +17,6 @@
 {{ include "synod.fullname" . }}-controller
 {{- end }}
 
-{{- define "synod.jobsName" -}}
-{{ include "synod.fullname" . }}-jobs
-{{- end }}
-
 {{/* Cluster-scoped objects have the namespace in their name, so that two releases do not collide. */}}
 {{- define "synod.clusterRoleName" -}}
 {{ printf "%s-%s" .Release.Namespace (include "synod.controllerName" .) }}
@@ -43,12 +39,13 @@
 {{ get (.Values.global | default dict) "imageRegistry" | default .Values.image.registry | default "" }}
 {{- end }}
 
-{{/* A repository that names a registry itself keeps it. As in Docker, a registry has a dot or a port, or is localhost. */}}
+{{/* A repository that names a registry itself keeps it. As in Docker, a registry has a dot or a port, or is localhost.
+A tag of digits arrives as a number, and toJson prints it without an exponent. */}}
 {{- define "synod.image" -}}
 {{- $registry := include "synod.imageRegistry" . -}}
 {{- with .Values.image -}}
 {{- if and $registry (not (regexMatch "^(localhost|[^/]*[.:][^/]*)/" .repository)) }}{{ trimSuffix "/" $registry }}/{{ end -}}
-{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ default $.Chart.AppVersion .tag }}{{ end }}
+{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ default $.Chart.AppVersion .tag | toJson | trimAll `"` }}{{ end }}
 {{- end }}
 {{- end }}
 
@@ -72,7 +69,7 @@ The labels change with the chart's version, so immutable fields must not use the
 {{- define "synod.metadata" -}}
 {{- $root := .root -}}
 {{- $labels := dict
-  "helm.sh/chart" (printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace "+" "_")
+  "helm.sh/chart" (printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_.")
   "app.kubernetes.io/name" "synod"
   "app.kubernetes.io/instance" $root.Release.Name
   "app.kubernetes.io/version" $root.Chart.AppVersion
@@ -180,11 +177,12 @@ imagePullSecrets:
 {{ include "synod.list" (dict "root" $root "name" "volumes" "own" .volumes "extra" .section.extraVolumes) }}
 {{- end }}
 
-{{/* Where the jobs and the test run: as `jobs` says, and otherwise like the controller. */}}
-{{- define "synod.jobPlacement" -}}
-{{- $jobs := .Values.jobs | default dict -}}
+{{/* Where a pod runs: as `section` says, and otherwise like the controller. The image is only for Linux. */}}
+{{- define "synod.placement" -}}
 {{- range $key := list "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
-{{- with get $jobs $key | default (get $.Values.controller $key) }}
+{{- $value := get $.section $key | default (get $.root.Values.controller $key) }}
+{{- if eq $key "nodeSelector" }}{{ $value = merge (dict "kubernetes.io/os" "linux") ($value | default dict) }}{{ end }}
+{{- with $value }}
 {{ $key }}:
   {{- toYaml . | nindent 2 }}
 {{- end }}
@@ -193,27 +191,10 @@ imagePullSecrets:
 
 {{/*
 "true" if Helm itself installs what is rendered, or a tool that knows its hooks, such as Argo CD. Both know which resources the cluster has.
-`helm template` does not, and its output usually goes to kubectl, which takes hooks for ordinary objects: it would run a job only once, and would run
-the one that deletes the cluster at once.
+`helm template` does not, and its output usually goes to kubectl, which takes hooks for ordinary objects: it would refuse to change a job the second time.
 */}}
 {{- define "synod.hasHooks" -}}
-{{ .Capabilities.APIVersions.Has "apps/v1/Deployment" }}
-{{- end }}
-
-{{/*
-"true" if this release may install the CRD: no other release owns it, or crds.takeOver is set. `helm template` cannot
-ask the cluster, and assumes that no release owns it.
-*/}}
-{{- define "synod.crd.mayWrite" -}}
-{{- if .Values.crds.install -}}
-{{- $live := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "paxosclusters.synod.dev" -}}
-{{- $owner := dig "metadata" "annotations" dict ($live | default dict) -}}
-{{- $name := get $owner "meta.helm.sh/release-name" -}}
-{{- $namespace := get $owner "meta.helm.sh/release-namespace" -}}
-{{- or .Values.crds.takeOver (not $live) (and (eq $name .Release.Name) (eq $namespace .Release.Namespace)) -}}
-{{- else -}}
-false
-{{- end }}
+{{ if .Capabilities.APIVersions.Has "apps/v1/Deployment" }}true{{ end }}
 {{- end }}
 
 {{/* The volume of a client's pod: the cluster's CA, and a token for this cluster only. */}}

@@ -214,14 +214,7 @@ export const ERRORS = {
   SYNOD_ERR_NODES_DIFFER: final(409, "The existing local cluster has a different number of nodes."),
 
   // Kubernetes
-  SYNOD_ERR_CLUSTER_TAKEN: final(
-    409,
-    "A PaxosCluster with this name exists and belongs to another Helm release. Nothing was changed.",
-  ),
-  SYNOD_ERR_CLUSTER_REFUSED: final(
-    422,
-    "The Kubernetes API server refused the PaxosCluster as invalid or forbidden. Nothing was changed.",
-  ),
+  SYNOD_ERR_NOT_ROLLED_OUT: final(409, "A change of the PaxosCluster or of its CRD was not complete in time."),
   SYNOD_ERR_KUBERNETES: temporary(502, "A request to the Kubernetes API server failed."),
 } as const satisfies Record<string, ErrorKind>;
 

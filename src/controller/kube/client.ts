@@ -195,9 +195,9 @@ export class KubeClient {
    * Sends a JSON merge patch. `metadata.uid` and `metadata.resourceVersion` act as preconditions: `conflict` if they
    * differ.
    */
-  patch<T extends KubernetesObject>(place: Place, patch: object): Promise<T> {
+  patch<T extends KubernetesObject>(place: Place, patch: object, fieldManager = FIELD_MANAGER): Promise<T> {
     this.#onRequest({ verb: "patch", kind: place.kind });
-    return this.#call("PATCH", place, { fieldManager: FIELD_MANAGER }, patch, "application/merge-patch+json");
+    return this.#call("PATCH", place, { fieldManager }, patch, "application/merge-patch+json");
   }
 
   /**

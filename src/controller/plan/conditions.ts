@@ -30,7 +30,7 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
   const quorate = quorateOf(situation);
   const verdicts: Readonly<Record<ConditionType, Verdict | null>> = {
     // A stopped cluster has no Ready, because Helm 4 and Flux wait until it is true.
-    Ready: situation.desired === 0 ? null : readyOf(situation, quorate),
+    Ready: situation.desired === 0 ? null : withCause(readyOf(situation, quorate), findings),
     Quorate: quorate,
     Progressing: progressingOf(findings),
     Degraded: degradedOf(findings),
@@ -115,6 +115,13 @@ function readyOf(situation: Situation, quorate: Verdict): Verdict {
       message: `Scaling from ${voters} to ${desired} voters. The cluster still serves requests.`,
     };
   return { status: "True", reason: "AllMembersReady", message: `All ${desired} members are ready voters.` };
+}
+
+/** When Helm 4 and Flux give up, they print only the message of Ready. */
+function withCause(ready: Verdict, { problems: [first] }: Findings): Verdict {
+  return ready.status === "True" || first === undefined
+    ? ready
+    : { ...ready, message: `${ready.message} ${first.message}` };
 }
 
 /** Why a member says that it is not ready, in brackets. The reason for a fence is long, and `Degraded` has it. */

@@ -127,7 +127,9 @@ function planAll(situation: Situation): Plan {
   const actions: readonly Action[] = [...upkeep, ...planLeaderLabel(situation), ...(step?.actions ?? []), ...volumes];
   const problems = [...objects.problems, ...steps.flatMap(({ problem }) => problem ?? []), ...problemsOf(situation)];
   const progress =
-    step?.progress ?? steps.find((waiting) => waiting.progress !== null)?.progress ?? upkeepReason(objects, actions);
+    step?.progress ??
+    steps.find((waiting) => waiting.progress !== null)?.progress ??
+    upkeepReason(situation, objects, actions);
   return {
     actions,
     notices: warnings([...problems, ...situation.observed.credentials.problems]),
@@ -189,14 +191,19 @@ function planLeaderLabel({ configuration, pods }: Situation): readonly Action[] 
     .map(({ name }) => ({ type: "labelLeader", pod: name, leads: name === leader.name }));
 }
 
-function upkeepReason({ awaited, restoring }: ObjectsPlan, actions: readonly Action[]): Reason | null {
+function upkeepReason(
+  { observed }: Situation,
+  { awaited, restoring }: ObjectsPlan,
+  actions: readonly Action[],
+): Reason | null {
   if (restoring !== null) return restoring;
   if (awaited)
     return {
       reason: "UpdatingObjects",
       message: "Waiting for Kubernetes to delete the objects of an earlier PaxosCluster of the same name.",
     };
-  return actions.length > 0
+  // No pod looks outdated until Kubernetes has seen the new StatefulSet.
+  return actions.length > 0 || observed.statefulSet?.specObserved === false
     ? { reason: "UpdatingObjects", message: "Updating the cluster's Kubernetes objects." }
     : null;
 }

@@ -20,8 +20,8 @@ export const CLUSTER_LABEL = "synod.dev/cluster";
 /** Set to "leader" on the leader's pod by the controller; absent on all other pods. */
 export const ROLE_LABEL = "synod.dev/role";
 
-/** On a PaxosCluster applied by the chart: the name of the release. */
-export const RELEASE_ANNOTATION = "synod.dev/release";
+/** On the CRD: the version of synod that it comes from. */
+export const VERSION_LABEL = "app.kubernetes.io/version";
 
 /** On a controller's Lease: the namespace whose clusters it manages, or ALL_NAMESPACES. */
 export const MANAGES_ANNOTATION = "synod.dev/manages";

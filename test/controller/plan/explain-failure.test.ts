@@ -6,7 +6,7 @@ import { NOW_MS, observe, pod } from "./observation.ts";
 const AGE_MS = 60_000;
 
 /** The message of Degraded for a new cluster whose pods have not started for a minute. */
-function degraded(changes: Partial<ObservedPod>, others: Partial<Observed> = {}): string {
+function degraded(changes: Partial<ObservedPod>, others: Partial<Observed> = {}, condition = "Degraded"): string {
   const stuck = { running: false, ready: false, ip: null, leaderLabel: false, createdMs: NOW_MS - AGE_MS, ...changes };
   const ready = {
     type: "Ready",
@@ -20,7 +20,7 @@ function degraded(changes: Partial<ObservedPod>, others: Partial<Observed> = {})
     { status: { conditions: [ready] } },
     { pods: [0, 1, 2].map((at) => pod(at, stuck)), members: [], configuration: null, bootstrap: null, ...others },
   );
-  return plan(observed).status?.conditions?.find(({ type }) => type === "Degraded")?.message ?? "";
+  return plan(observed).status?.conditions?.find(({ type }) => type === condition)?.message ?? "";
 }
 
 describe("the condition Degraded says why pods do not start", () => {
@@ -30,6 +30,10 @@ describe("the condition Degraded says why pods do not start", () => {
     expect(message).toContain("kind load docker-image synod:7");
     expect(message.match(/kind load/g)).toHaveLength(1);
     expect(message).toContain("demo-0, demo-1, demo-2");
+  });
+
+  it("and so does Ready, whose message Helm 4 prints", () => {
+    expect(degraded({ waiting: "ErrImagePull", image: "synod:7" }, {}, "Ready")).toContain("the image synod:7");
   });
 
   it("the volume belongs to another user", () => {

@@ -33,9 +33,9 @@ export function withCredentials(pod: V1Pod, { name, namespace }: ClusterName): V
 /** Runs a command in a pod, and resolves with its output. */
 export type Exec = (...command: readonly string[]) => Promise<string>;
 
-/** Starts an idle pod with credentials for a cluster. Its ServiceAccount is `app`. */
-export async function startClientPod(place: Place, image: string, cluster: ClusterName): Promise<Exec> {
-  const metadata = { name: "app", namespace: place.namespace };
+/** An idle pod with credentials for a cluster, and its ServiceAccount. Both are named `app`. */
+export function clientPod(namespace: string, image: string, cluster: ClusterName): readonly object[] {
+  const metadata = { name: "app", namespace };
   const container = {
     name: "main",
     image,
@@ -46,10 +46,14 @@ export async function startClientPod(place: Place, image: string, cluster: Clust
   };
   const securityContext = { runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault" } };
   const spec = { serviceAccountName: "app", securityContext, containers: [container] };
-  await apply(
+  return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
     withCredentials({ apiVersion: "v1", kind: "Pod", metadata, spec }, cluster),
-  );
+  ];
+}
+
+export async function startClientPod(place: Place, image: string, cluster: ClusterName): Promise<Exec> {
+  await apply(...clientPod(place.namespace, image, cluster));
   await place.kubectl("wait", "pod/app", "--for=condition=Ready", "--timeout=120s");
   return async (...command) => (await place.kubectl("exec", "app", "--", ...command)).trim();
 }

@@ -7,13 +7,16 @@ export const CHART = join(REPOSITORY, "helm/synod");
 /** `helm template` needs a version. The result is the same for every version that the chart supports. */
 export const KUBE_VERSION = "1.34.0";
 
-/** Long enough for the chart's jobs to start on a busy machine. */
+/** Long enough for a roll-out on a busy machine. */
 const TIMEOUT_MS = 240_000;
 
+/** The programs of Helm 3 and Helm 4. */
+export const HELMS = ["helm", "helm4"];
+
 /** Runs helm on the current context. */
-export function helm(args: readonly string[], values?: object): Promise<string> {
+export function helm(args: readonly string[], values?: object, program = "helm"): Promise<string> {
   const options = values === undefined ? {} : { input: JSON.stringify(values) };
-  return run("helm", [...args, ...(values === undefined ? [] : ["--values", "-"])], {
+  return run(program, [...args, ...(values === undefined ? [] : ["--values", "-"])], {
     ...options,
     timeoutMs: TIMEOUT_MS,
   });

@@ -1,6 +1,6 @@
 import { addToolsToPath } from "../../../scripts/tools/path.ts";
 import { testCluster } from "../cluster/chosen.ts";
-import { CHART, helm, KUBE_VERSION } from "./helm.ts";
+import { CHART } from "./helm.ts";
 import { buildImage } from "./images.ts";
 import { kubectl } from "./kubectl.ts";
 
@@ -14,9 +14,7 @@ export async function prepareCluster(): Promise<void> {
   await buildImage();
 }
 
-/** No release installs a CRD that exists. So tests that run side by side do not compete for it. */
+/** `helm template` leaves the CRD out. */
 export async function applyCrd(): Promise<void> {
-  const only = ["--show-only", "templates/crd/paxosclusters.yaml"];
-  const input = await helm(["template", "synod", CHART, "--kube-version", KUBE_VERSION, ...only]);
-  await kubectl(["apply", "--server-side", "--force-conflicts", "-f", "-"], { input });
+  await kubectl(["apply", "--server-side", "--force-conflicts", "-f", `${CHART}/crds`]);
 }

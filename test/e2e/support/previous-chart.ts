@@ -8,9 +8,9 @@ export const NEW_FIELD = "restartedAt";
 /** Copies the chart into `folder` without `NEW_FIELD`, so an upgrade must change the CRD before it can set it. */
 export async function writePreviousChart(folder: string): Promise<void> {
   await cp(CHART, folder, { recursive: true });
-  const file = join(folder, "files/crd-spec.yaml");
-  const schema = await readFile(file, "utf8");
+  const file = join(folder, "crds/paxosclusters.yaml");
+  const crd = await readFile(file, "utf8");
   const field = new RegExp(`^( +)${NEW_FIELD}:\\n(\\1 .*\\n)+`, "m");
-  if (!field.test(schema)) throw new Error(`the CRD has no field ${NEW_FIELD}`);
-  await writeFile(file, schema.replace(field, ""));
+  if (!field.test(crd)) throw new Error(`the CRD has no field ${NEW_FIELD}`);
+  await writeFile(file, crd.replace(field, "").replace(/(app.kubernetes.io\/version:) .*/, "$1 0.0.1"));
 }

@@ -35,7 +35,7 @@ export class Release {
     this.controller = new ControllerUnderTest(place.view, place.namespace, name);
   }
 
-  /** Runs `helm install`, which waits for the chart's job but not for the cluster. */
+  /** Runs `helm install`, which waits until the cluster is ready. */
   static async install(
     place: Place,
     { name = "synod", image = IMAGE, chart = CHART, values = {}, options = [] }: ReleaseOptions = {},
@@ -47,7 +47,7 @@ export class Release {
   /** Runs `helm template … | kubectl apply`. That skips the chart's jobs, but Helm knows no such release. */
   static async apply(place: Place, values: object = {}): Promise<Release> {
     const args = ["template", "synod", CHART, "-n", place.namespace, "--kube-version", KUBE_VERSION, "--skip-tests"];
-    const input = await helm(args, { ...imageValues(IMAGE), crds: { install: false }, ...values });
+    const input = await helm(args, { ...imageValues(IMAGE), ...values });
     await kubectl(["apply", "--server-side", "-f", "-"], { input });
     return new Release(place, "synod", IMAGE);
   }

@@ -62,9 +62,4 @@ spec:
         - {{ set (deepCopy .) "labelSelector" (.labelSelector | default $selector) | toJson }}
         {{- end }}
       {{- end }}
-      {{- range $key := list "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
-      {{- with get $values $key }}
-      {{ $key }}:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- end }}
+      {{- include "synod.placement" (dict "root" . "section" $values) | nindent 6 }}

@@ -1,7 +1,7 @@
-{{- if and .Values.cluster.enabled (eq (include "synod.hasHooks" .) "true") }}
+{{- if and .Values.cluster.enabled (include "synod.hasHooks" .) }}
 {{- $jobs := .Values.jobs | default dict }}
 {{- $annotations := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" }}
-{{- $object := include "synod.metadata" (dict "root" . "name" (printf "%s-test" (include "synod.fullname" .)) "component" "test" "annotations" $annotations) | fromYaml }}
+{{- $object := include "synod.metadata" (dict "root" . "name" (printf "%s-test" (include "synod.fullname" .)) "component" "test" "labels" (dict "synod.dev/cluster" (include "synod.clusterName" .)) "annotations" $annotations) | fromYaml }}
 {{- $pod := include "synod.podMetadata" (dict "root" . "section" $jobs "fixed" $object.labels "annotations" $annotations) | fromYaml }}
 {{- $volumes := include "synod.credentialsVolume" . | fromYamlArray }}
 {{- $variable := "SYNOD_CREDENTIALS" }}
@@ -22,7 +22,7 @@ spec:
   automountServiceAccountToken: false
   activeDeadlineSeconds: 240
   {{- include "synod.pod" (dict "root" . "section" $jobs "volumes" $volumes) | nindent 2 }}
-  {{- include "synod.jobPlacement" . | nindent 2 }}
+  {{- include "synod.placement" (dict "root" . "section" $jobs) | nindent 2 }}
   containers:
     - name: client
       {{- include "synod.container" (dict "root" . "section" $jobs "env" $env "volumeMounts" $mounts) | nindent 6 }}

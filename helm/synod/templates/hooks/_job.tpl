@@ -1,0 +1,48 @@
+{{/*
+The metadata of a hook that runs at `events`, in the order of `weight`. No hook stays, because `helm uninstall` would not delete it. Helm prints the log of
+a failed job first.
+*/}}
+{{- define "synod.hookMetadata" -}}
+{{- $annotations := dict
+  "helm.sh/hook" .events
+  "helm.sh/hook-weight" (toString .weight)
+  "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded,hook-failed"
+  "helm.sh/hook-output-log-policy" "hook-failed"
+-}}
+{{ include "synod.metadata" (merge (dict "component" "jobs" "annotations" $annotations) (pick . "root" "name" "global")) }}
+{{- end }}
+
+{{/*
+The spec of a job that runs synod with `args` for at most `seconds`. `account` is its ServiceAccount, and `token` says whether it calls the API server.
+`section` has the extra variables and volumes. `volumes` and `volumeMounts` are its own.
+*/}}
+{{- define "synod.job" -}}
+{{- $root := .root -}}
+{{- $jobs := $root.Values.jobs | default dict -}}
+activeDeadlineSeconds: {{ int .seconds }}
+# The commands retry by themselves. Only an evicted pod is replaced.
+backoffLimit: 0
+podFailurePolicy:
+  rules:
+    - action: Ignore
+      onPodConditions: [{type: DisruptionTarget, status: "True"}]
+template:
+  metadata:
+    {{- $fixed := dict "app.kubernetes.io/name" "synod" "app.kubernetes.io/instance" $root.Release.Name "app.kubernetes.io/component" "jobs" }}
+    {{- include "synod.podMetadata" (dict "root" $root "section" $jobs "fixed" $fixed) | nindent 4 }}
+  spec:
+    restartPolicy: Never
+    serviceAccountName: {{ .account }}
+    automountServiceAccountToken: {{ .token }}
+    {{- include "synod.pod" . | nindent 4 }}
+    {{- include "synod.placement" (dict "root" $root "section" $jobs) | nindent 4 }}
+    containers:
+      - name: synod
+        {{- include "synod.container" . | nindent 8 }}
+        {{- /* Kubernetes would expand $(NAME). */}}
+        args: {{ toJson .args | replace "$" "$$" }}
+        {{- with $jobs.resources }}
+        resources:
+          {{- toYaml . | nindent 10 }}
+        {{- end }}
+{{- end }}

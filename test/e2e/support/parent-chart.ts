@@ -1,0 +1,14 @@
+import { cp, mkdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { clientPod } from "./client-pod.ts";
+import { CHART } from "./helm.ts";
+import { IMAGE } from "./images.ts";
+
+/** Writes a chart with synod as a dependency. Its pod `app` cannot start before the cluster `shop-synod` exists. */
+export async function writeParentChart(folder: string, namespace: string): Promise<void> {
+  await cp(CHART, join(folder, "charts/synod"), { recursive: true });
+  await writeFile(join(folder, "Chart.yaml"), JSON.stringify({ apiVersion: "v2", name: "shop", version: "1.0.0" }));
+  await mkdir(join(folder, "templates"));
+  const objects = clientPod(namespace, IMAGE, { name: "shop-synod", namespace });
+  await writeFile(join(folder, "templates/app.yaml"), objects.map((object) => JSON.stringify(object)).join("\n---\n"));
+}
