@@ -61,8 +61,7 @@ export function tryChart(plan: Plan, source: string, namespace: string): Promise
   return inTemporaryFolder(async (cwd) => {
     const call = (program: string, ...args: string[]): Promise<string> =>
       run(program, [...args, "-n", namespace], { cwd });
-    await call("helm", "install", "synod", source, "--version", plan.version, "--create-namespace");
-    await call("kubectl", "wait", "--for=condition=Ready", "synod/synod", "--timeout=180s");
+    await call("helm", "install", "synod", source, "--version", plan.version, "--create-namespace", "--wait");
     await call("helm", "test", "synod");
     const images = await call("kubectl", "get", "pods", "--output=jsonpath={.items[*].spec.containers[*].image}");
     deepEqual([...new Set(images.split(" "))], [imageReference(plan)]);

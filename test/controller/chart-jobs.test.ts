@@ -51,7 +51,7 @@ describe("the job that waits for a cluster", () => {
   ])("waits and says why while %s", (_, changes, reason) => expect(waitFor(changes)).rejects.toThrow(reason));
 
   it("outlasts a failing API server, and logs each obstacle once", async () => {
-    const answers = [{ status: 503 }, { status: 503 }, { status: 403 }];
+    const answers = [{ status: 503 }, { status: 503 }, { status: 403, body: { message: "not yet" } }];
     server.fault = () => answers.shift() ?? { status: 200, body: { metadata: {}, spec: { pause: true } } };
     const lines: string[] = [];
     await awaitCluster({ ...job, timeoutMs: 60_000, log: (line) => lines.push(line) }, "n", "demo");

@@ -1,4 +1,4 @@
-import type { KubernetesObject, V1ConfigMap, V1Service, V1StatefulSet } from "@kubernetes/client-node";
+import type { V1ConfigMap, V1Service, V1StatefulSet } from "@kubernetes/client-node";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

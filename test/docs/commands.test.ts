@@ -52,7 +52,7 @@ describe("commands in the documentation", () => {
     const settings = options.filter((list) => list.length > 0);
     expect(settings.length).toBeGreaterThan(5);
     for (const list of settings) {
-      const set = list.flatMap((setting) => setting.replaceAll("'", "").split(/ (.*)/s, 2));
+      const set = list.flatMap((setting) => setting.replaceAll(/['$]/g, "").split(/ (.*)/s, 2));
       const { ok, errors } = run("helm", ["template", "synod", CHART, "--kube-version", "1.34.0", ...set]);
       expect([set, ok, errors]).toEqual([set, true, ""]);
     }

@@ -36,6 +36,6 @@ it("workflows name only scripts and tools that exist", () => {
 
 it("the minikube job runs the README's commands, and loads the image that they build", async () => {
   expect(await run(process.execPath, [join(ROOT, "scripts/minikube-commands.ts")])).toMatch(
-    /^set -ex\ndocker build -t (\S+) \.\nminikube start\nminikube image load \1\nhelm .*\nkubectl wait /,
+    /^set -ex\ndocker build -t (\S+) \.\nminikube start\nminikube image load \1\nhelm .* --wait\n/,
   );
 });
