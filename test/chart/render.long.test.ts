@@ -278,7 +278,7 @@ describe.skipIf(!HAS_HELM)("RBAC (needs helm)", () => {
     const wide = flat(
       rulesOf(only(render({ hooks: false, values: { controller: { clusterWide: true } } }), "ClusterRole")),
     );
-    expect(wide).toEqual([...needed, "coordination.k8s.io leases: list"].sort());
+    expect(wide).toEqual([...needed, "coordination.k8s.io leases: list", "core nodes: get, list"].sort());
   });
 
   it("has no permissions outside its namespace without rbac.clusterRole", () => {

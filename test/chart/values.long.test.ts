@@ -6,7 +6,7 @@ import { CHART, HAS_HELM, template } from "./helm.ts";
 
 describe.skipIf(!HAS_HELM)("the chart refuses invalid values before it installs anything (needs helm)", () => {
   it.each([
-    [{ cluster: { replicas: 0 } }, "/cluster/replicas"],
+    [{ cluster: { replicas: -1 } }, "/cluster/replicas"],
     [{ cluster: { replicas: 10 } }, "/cluster/replicas"],
     [{ cluster: { replicas: "3" } }, "/cluster/replicas"],
     [{ cluster: { replica: 3 } }, "replica"],
