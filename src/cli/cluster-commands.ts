@@ -12,7 +12,7 @@ interface Flags {
 export function upgradeCrdCommand(): Command {
   return new Command("upgrade-crd")
     .description("replace the installed CRD of the PaxosCluster, unless it is newer")
-    .argument("<file>", "YAML or JSON file with the CRD")
+    .argument("<file>", "JSON file with the CRD")
     .option("--timeout <ms>", "how long to retry", parseMs, 20_000)
     .action(async (file: string, flags: Flags) => {
       const { readCrd, upgradeCrd } = await import("../controller/chart-jobs/upgrade-crd.ts");

@@ -1,6 +1,9 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { CRD } from "../../k8s/crd/definition.ts";
+import { inTemporaryFolder } from "../../scripts/programs.ts";
 import { systemClock } from "../../src/base/system/system-clock.ts";
 import { awaitCluster } from "../../src/controller/chart-jobs/await-cluster.ts";
 import { missedChanges } from "../../src/controller/chart-jobs/missed-changes.ts";
@@ -82,10 +85,15 @@ describe.skipIf(!HAS_HELM)("the changes that Helm 3 misses (needs helm)", () => 
 
 describe("the job that upgrades the CRD", () => {
   const CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-  async function crd(version: string): Promise<KubernetesObject> {
-    const { metadata, ...rest } = await readCrd(join(CHART, "crds/paxosclusters.yaml"));
-    return { ...rest, metadata: { ...metadata, labels: { [VERSION_LABEL]: version } } };
-  }
+  const crd = (version: string): KubernetesObject => ({ ...CRD, metadata: { ...CRD.metadata, labels: { [VERSION_LABEL]: version } } });
+
+  it.skipIf(!HAS_HELM)("reads the chart's CRD unchanged (needs helm)", async () => {
+    await inTemporaryFolder(async (folder) => {
+      const file = join(folder, "crd.json");
+      await writeFile(file, only(render(), "ConfigMap", "synod-upgrade-crd")["data"]["crd.json"]);
+      expect(await readCrd(file)).toEqual(CRD);
+    });
+  });
 
   it.each([
     ["0.9.0", "0.10.0", 1],
@@ -95,17 +103,17 @@ describe("the job that upgrades the CRD", () => {
     ["1.0.0", "1.0.0-rc.1", 0],
     ["1.0.0-rc.10", "1.0.0-rc.9", 0],
   ])("finds %s, has %s, and writes %i times", async (installed, own, writes) => {
-    server.put(CRDS, await crd(installed));
-    await upgradeCrd(job, await crd(own));
+    server.put(CRDS, crd(installed));
+    await upgradeCrd(job, crd(own));
     expect(server.writes).toHaveLength(writes);
   });
 
   it("leaves a missing CRD to Argo CD", async () => {
-    await upgradeCrd(job, await crd("0.1.0"));
+    await upgradeCrd(job, crd("0.1.0"));
     expect(server.writes).toEqual([]);
   });
 
-  it.each(["values.yaml", "missing.yaml"])("refuses the file %s", (name) =>
+  it.each(["values.yaml", "values.schema.json", "missing.json"])("refuses the file %s", (name) =>
     expect(readCrd(join(CHART, name))).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST" }),
   );
 });

@@ -146,7 +146,7 @@ describe("a real API server", () => {
 
   describe("refuses invalid clusters and says why", () => {
     it.each<[string, string, object, RegExp]>([
-      ["no members", "demo", { replicas: 0 }, /spec\.replicas.*greater than or equal to 1/],
+      ["a negative size", "demo", { replicas: -1 }, /spec\.replicas.*greater than or equal to 0/],
       ["ten members", "demo", { replicas: 10 }, /spec\.replicas.*less than or equal to 9/],
       ["a long name", "a".repeat(53), {}, /at most 52/],
       ["a name that begins with a digit", "9lives", {}, /start with a letter/],

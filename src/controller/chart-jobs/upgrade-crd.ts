@@ -1,4 +1,4 @@
-import { type KubernetesObject, loadYaml } from "@kubernetes/client-node";
+import type { KubernetesObject } from "@kubernetes/client-node";
 import { readFile } from "node:fs/promises";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { VERSION_LABEL } from "../resource/names.ts";
@@ -13,9 +13,10 @@ const CRD = { kind: "CustomResourceDefinition", name: `${PLURAL}.${GROUP}` } as 
  */
 const FIELD_MANAGER = "another version of synod: install with --skip-crds";
 
+/** Reads JSON, because the client library's YAML parser renames fields such as `default`. */
 export async function readCrd(path: string): Promise<KubernetesObject> {
   try {
-    const crd = loadYaml<KubernetesObject | null>(await readFile(path, "utf8"));
+    const crd: KubernetesObject | null = JSON.parse(await readFile(path, "utf8"));
     if (crd?.metadata?.name !== CRD.name) throw new Error(`it does not contain the CRD ${CRD.name}.`);
     return crd;
   } catch (error) {

@@ -17,7 +17,7 @@
 {{- $metadata := include "synod.hookMetadata" (dict "root" . "name" $name "events" $events "weight" -102) }}
 {{- $roleMetadata := include "synod.hookMetadata" (dict "root" . "name" $role "global" true "events" $events "weight" -102) }}
 {{- $job = mergeOverwrite $job (dict
-  "args" (list "upgrade-crd" "/etc/synod/crd/crd.yaml")
+  "args" (list "upgrade-crd" "/etc/synod/crd/crd.json")
   "token" true
   "volumes" (list (dict "name" "crd" "configMap" (dict "name" $name)))
   "volumeMounts" (list (dict "name" "crd" "mountPath" "/etc/synod/crd" "readOnly" true))
@@ -55,7 +55,7 @@ kind: ConfigMap
 metadata:
   {{- $metadata | nindent 2 }}
 data:
-  crd.yaml: {{ .Files.Get "crds/paxosclusters.yaml" | fromYaml | toJson | quote }}
+  crd.json: {{ .Files.Get "crds/paxosclusters.yaml" | fromYaml | toJson | quote }}
 {{- if .Values.networkPolicy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
