@@ -85,7 +85,10 @@ describe.skipIf(!HAS_HELM)("the changes that Helm 3 misses (needs helm)", () => 
 
 describe("the job that upgrades the CRD", () => {
   const CRDS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-  const crd = (version: string): KubernetesObject => ({ ...CRD, metadata: { ...CRD.metadata, labels: { [VERSION_LABEL]: version } } });
+  const crd = (version: string): KubernetesObject => ({
+    ...CRD,
+    metadata: { ...CRD.metadata, labels: { [VERSION_LABEL]: version } },
+  });
 
   it.skipIf(!HAS_HELM)("reads the chart's CRD unchanged (needs helm)", async () => {
     await inTemporaryFolder(async (folder) => {
