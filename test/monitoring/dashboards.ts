@@ -67,3 +67,8 @@ export function metricsIn(expr: string): string[] {
     name.replace(/_(bucket|sum|count)$/, ""),
   );
 }
+
+/** Replaces the variables in a query, as Grafana does. */
+export function fill(expr: string, values: Readonly<Record<string, string>>): string {
+  return expr.replaceAll(/\$(\w+)/g, (all, name: string) => values[name] ?? all);
+}

@@ -51,7 +51,7 @@ function untilTile(shown: Shown, title: string, wanted: string): Promise<void> {
 it.skipIf(PROMETHEUS === null)(
   "[needs prometheus] every panel shows the data of a real cluster under load, and alerts fire for the right problems",
   () =>
-    withCluster({ nodes: 3, disk: "real" }, (cluster) =>
+    withCluster({ nodes: 3, disk: "real", electionTimeoutMs: 2_000 }, (cluster) =>
       withPrometheus(cluster, async (prometheus) => {
         await underLoad(cluster, { name: "monitored", seed: 1, clients: 4 }, async (load) => {
           const shown = new Shown(prometheus, "cluster", CHOICE);
@@ -69,6 +69,7 @@ it.skipIf(PROMETHEUS === null)(
           }
           expect(namesOfFiring(await prometheus.firing())).toEqual([]);
           await followsTheLeader(cluster, prometheus, shown, () => load.acknowledged(20));
+          await showsAnOutage(cluster, prometheus);
           await firesAlerts(cluster, prometheus);
         });
       }),
@@ -102,15 +103,31 @@ async function followsTheLeader(
   await untilFiring(prometheus, []);
 }
 
-async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promise<void> {
+async function showsAnOutage(cluster: TestCluster, prometheus: Prometheus): Promise<void> {
+  const elections = new Shown(prometheus, "elections", CHOICE);
+  await untilTile(elections, "Elections", "0");
   // Without a quorum, there is an alert about the quorum but none about the missing leader.
-  const [survivor = "", ...others] = cluster.names;
+  const { name: survivor, url } = await cluster.leader();
+  const others = cluster.names.filter((name) => name !== survivor);
   await Promise.all(others.map((name) => cluster.kill(name)));
+  const write = call(`${url}/v1/kv/waits`, { method: "PUT", body: "x" }).catch(() => null);
   await untilFiring(prometheus, ["SynodNoQuorum", ...others.map((name) => `SynodMemberDown/${name}`)]);
-  await Promise.all(others.map((name) => cluster.start(name)));
-  await Promise.all([survivor, ...others].map((name) => cluster.untilServing(name)));
-  await untilFiring(prometheus, []);
+  await untilTile(elections, "Quorum", "no quorum (red)");
+  await until("the pause grows while a write waits", async () => {
+    const seconds = await elections.tile("Longest pause");
+    return Number(seconds) >= 2 ? null : seconds;
+  });
+  await Promise.all([cluster.kill(survivor), write]);
+  await untilFiring(prometheus, ["SynodNoQuorum"]);
 
+  // No process that saw the earlier elections is left.
+  await Promise.all(cluster.names.map((name) => cluster.start(name)));
+  await Promise.all(cluster.names.map((name) => cluster.untilServing(name)));
+  await untilFiring(prometheus, []);
+  await untilTile(elections, "Elections", "1");
+}
+
+async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promise<void> {
   // Leadership moves faster than Prometheus scrapes.
   const elections = new Shown(prometheus, "elections", CHOICE);
   await untilTile(elections, "Elections", "0");
@@ -121,6 +138,8 @@ async function firesAlerts(cluster: TestCluster, prometheus: Prometheus): Promis
   }
   await untilFiring(prometheus, ["SynodLeaderFlapping"]);
   await untilTile(elections, "Elections", "8");
+  const leaders = await elections.history("Leader");
+  expect(new Set(leaders.map(({ atMs }) => atMs)).size).toBe(leaders.length);
 
   // A damaged log: the member runs and reports why it does not vote, but has no connections.
   const { name: leader } = await cluster.leader();

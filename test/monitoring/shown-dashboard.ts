@@ -1,4 +1,4 @@
-import { type Dashboard, type Look, type NamedExpression, queriesOf, readDashboard } from "./dashboards.ts";
+import { type Dashboard, fill, type Look, type NamedExpression, queriesOf, readDashboard } from "./dashboards.ts";
 import { type FiringAlert, type Point, type Prometheus, RATE_INTERVAL, type Sample } from "./prometheus.ts";
 
 /** Shorter than a scrape, so that a chart has points between the scrapes of two members. */
@@ -62,14 +62,13 @@ export class Shown {
   }
 
   #fill({ expr }: NamedExpression, toMs = Date.now()): string {
-    const values: Record<string, string> = {
+    return fill(expr, {
       ...this.#choice,
       __rate_interval: RATE_INTERVAL,
       __interval: `${STEP_MS}ms`,
       __interval_ms: String(STEP_MS),
       __range: `${Math.max(1, toMs - this.#fromMs)}ms`,
-    };
-    return expr.replaceAll(/\$(\w+)/g, (all, name: string) => values[name] ?? all);
+    });
   }
 }
 
