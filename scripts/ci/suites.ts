@@ -105,7 +105,7 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "monitoring",
-    minutes: 1,
+    minutes: 2.5,
     tests: `${long("monitoring/*")} ${e2e("monitoring")}`,
     subject: "helm/**/{dashboards,rules,metrics}/* src/server/{metrics,health}/* src/controller/*{metrics,gauges}.ts",
   },
