@@ -21,7 +21,7 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: "chart",
-    minutes: 4,
+    minutes: 6,
     tests: `${long("chart/*")} ${e2e("chart kustomize crd subchart cluster-wide")}`,
     subject: "{helm/synod,k8s,test/chart}/** src/controller/{chart-jobs/*,resource/*}",
   },

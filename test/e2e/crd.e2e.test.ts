@@ -11,7 +11,7 @@ import { NEW_FIELD, writePreviousChart } from "./support/previous-chart.ts";
 import { run } from "./support/run-command.ts";
 import { scene } from "./support/scene.ts";
 
-// install.e2e.test.ts takes the same way with Helm 3, and with running members.
+// install.e2e.test.ts does the same with Helm 3, and with running members.
 describe("the CRD with Helm 4, which applies it at every installation", () => {
   const here = scene("crd");
   let previous: string;

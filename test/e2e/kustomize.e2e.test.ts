@@ -103,6 +103,7 @@ describe.skipIf(others.length > 0)(
         "clusterrole.rbac.authorization.k8s.io",
         "clusterrolebinding.rbac.authorization.k8s.io",
         "deployment.apps",
+        "networkpolicy.networking.k8s.io",
         "role.rbac.authorization.k8s.io",
         "rolebinding.rbac.authorization.k8s.io",
         "serviceaccount",

@@ -77,18 +77,22 @@ describe.each(HELMS)("%s, with synod as a dependency of an application", (progra
     expect(await memberUids()).toBe(before);
   });
 
-  test("deletes the cluster on uninstall if configured, and a new release finds the data on its volumes", async () => {
-    expect(await call(["uninstall", "shop", "--wait"])).toContain("the volumes and the keys stay");
-    expect(await kubectl("get", "synod", "-oname")).toBe("");
-    await deploy({}, "--wait");
-    expect(await kv("get", "greeting")).toBe("hello");
-  });
+  // Both versions delete in the same way.
+  if (program === "helm")
+    test("deletes the cluster on uninstall if configured, and a new release finds the data on its volumes", async () => {
+      expect(await call(["uninstall", "shop", "--wait"])).toContain("the volumes and the keys stay");
+      expect(await kubectl("get", "synod", "-oname")).toBe("");
+      await deploy({}, "--wait");
+      expect(await kv("get", "greeting")).toBe("hello");
+    });
 
-  test("does not wait for a stopped cluster to serve", async () => {
-    await deploy({ replicas: 0 }, "--wait");
-    await until("the members are gone", 60_000, async () => (await memberUids()) || null);
-    await deploy({ replicas: 0 }, "--wait", "--no-hooks");
-  });
+  // Only Helm 4 reads the conditions itself.
+  if (program === "helm4")
+    test("does not wait for a stopped cluster to serve", async () => {
+      await deploy({ replicas: 0 }, "--wait");
+      await until("the members are gone", 60_000, async () => (await memberUids()) || null);
+      await deploy({ replicas: 0 }, "--wait", "--no-hooks");
+    });
 
   test("prints one command at the uninstall that deletes what stays", async () => {
     const [command = ""] = /kubectl .*/.exec(await call(["uninstall", "shop"])) ?? [];
