@@ -1,14 +1,16 @@
-import type { V1ConfigMap, V1Service, V1StatefulSet } from "@kubernetes/client-node";
+import type { V1ConfigMap, V1Pod, V1Service, V1StatefulSet } from "@kubernetes/client-node";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { KubeClient, type SentRequest } from "../../src/controller/kube/client.ts";
 import { connectionFromEnvironment } from "../../src/controller/kube/kube-config.ts";
 import { EventRecorder, type EventText } from "../../src/controller/kube/event-recorder.ts";
 import { Informer } from "../../src/controller/kube/informer.ts";
 import { LeaseElection } from "../../src/controller/kube/lease-election.ts";
+import { memberLabels } from "../../src/controller/manifests/labels.ts";
+import { placement } from "../../src/controller/manifests/placement.ts";
 import { podUrl } from "../../src/controller/member-api/member-calls.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
 import { LeaderConfigMap } from "../../src/controller/reconcile/leader-config-map.ts";
@@ -213,7 +215,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
     await reconciler.pass(`${NAMESPACE}/${name}`);
     expect(events.map(({ message }) => message)).toContain(
       "Updated StatefulSet/x: spec.template.spec.containers[synod].image synod:none → synod:other, spec.template.spec.priorityClassName synod-no-such-class, " +
-        "spec.template.spec.nodeSelector removed",
+        "spec.template.spec.nodeSelector",
     );
   });
 
@@ -296,6 +298,46 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
     } finally {
       kubectl(["delete", "namespace", namespace, "--wait=false"]);
     }
+  });
+
+  // A dash is a node without a zone. These nodes have no kubelet, and their taint keeps other pods away.
+  it.each([
+    ["aaabc", [1, 1, 1]],
+    ["aaabc", [1, 2, 2]],
+    ["---", [1, 1, 1]],
+    ["-", [3]],
+  ])("has a scheduler that spreads the members over nodes in the zones %s as %j", async (zones, expected) => {
+    const name = `spread-${randomBytes(4).toString("hex")}`;
+    onTestFinished(() => void kubectl(["-n", NAMESPACE, "delete", "pods,nodes", "-l", name, "--force"]));
+    const places = new Map([...zones].map((zone, number) => [`${name}-${number}`, zone]));
+    for (const [node, zone] of places) {
+      const zoned = zone === "-" ? {} : { "topology.kubernetes.io/zone": zone };
+      const labels = { [name]: "", "kubernetes.io/os": "linux", "kubernetes.io/hostname": node, ...zoned };
+      const rest = { spec: { taints: [{ key: name, effect: "NoSchedule" }] }, status: { capacity: { pods: "9" } } };
+      await client.create({ apiVersion: "v1", kind: "Node", metadata: { name: node, labels }, ...rest });
+    }
+    const cluster = unschedulable(name);
+    const only = { nodeSelector: { [name]: "" }, tolerations: [{ operator: "Exists" }] };
+    const spec = {
+      ...placement({ ...cluster, spec: { ...cluster.spec, ...only } }),
+      containers: [{ name, image: "none" }],
+    };
+    const metadata = { namespace: NAMESPACE, labels: { ...memberLabels(name), [name]: "" } };
+    const count = expected.reduce((sum, each) => sum + each);
+    const items = Array.from({ length: count }, (_, ordinal) => ({
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { ...metadata, name: `${name}-${ordinal}` },
+      spec,
+    }));
+    expect(kubectl(["create", "-f", "-"], { apiVersion: "v1", kind: "List", items })).toMatchObject({ ok: true });
+    expect(kubectl(["-n", NAMESPACE, "wait", "pods", "-l", name, "--for=condition=PodScheduled"])).toMatchObject({
+      ok: true,
+    });
+    const pods = await client.list<V1Pod>({ kind: "Pod", namespace: NAMESPACE }, { labelSelector: name });
+    const nodes = pods.items.map((pod) => pod.spec?.nodeName ?? "");
+    const groups = Map.groupBy(nodes, (node) => places.get(node)?.replace("-", node));
+    expect([...groups.values()].map(({ length }) => length).sort()).toEqual(expected);
   });
 
   it("is found as `synod`, even if another operator has the kind, its names and the short name pxc", async () => {
