@@ -15,6 +15,7 @@ function read(pattern: string): string {
 
 /** Kubernetes' own resources, by the names that the documentation uses. */
 const BUILT_IN = new Set([
+  "node",
   "pod",
   "pods",
   "pvc",

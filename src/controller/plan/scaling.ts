@@ -27,7 +27,11 @@ export function planScaleDown(situation: Situation): Step | null {
   const [learner] = leaving(learnersOf(stable)).sort((one, other) => ordinalOf(other) - ordinalOf(one));
   if (learner !== undefined) return remove(learner);
 
-  const voters = votersOf(stable);
+  // A member still answers while its pod terminates. If its claim is deleted too, it will never come back.
+  const deleted = new Set(situation.observed.claims.filter((claim) => claim.terminating).map(({ ordinal }) => ordinal));
+  const voters = votersOf(stable).map((voter) =>
+    deleted.has(ordinalOf(voter)) ? { ...voter, live: false, leader: false } : voter,
+  );
   const going = leaving(voters).sort(
     (one, other) => Number(isLive(one)) - Number(isLive(other)) || ordinalOf(other) - ordinalOf(one),
   );

@@ -71,7 +71,7 @@ function membersOf({
   name: cluster,
 }: Situation): readonly MemberStatusEntry[] | undefined {
   const previous = observed.cluster.status?.members;
-  if (desired === 0) return previous?.map(({ name, id, role, caughtUp }) => ({ name, id, role, caughtUp }));
+  if (desired === 0) return previous?.map(({ downSince: _downSince, ...entry }) => entry);
   return configuration?.members.map((member) => {
     const { name, id, role, caughtUp, leader, live } = member;
     const before = previous?.find((entry) => entry.id === id);

@@ -98,7 +98,7 @@ export function namesOf(cluster: string): ClusterNames {
   };
 }
 
-/** The name of the connect ConfigMap in other namespaces. No two clusters share it, so none can replace another's CA. */
+/** The name of the connect ConfigMap in other namespaces. It is unique, so no cluster can replace another's CA. */
 export function sharedConnectName(cluster: string, namespace: string): string {
   return `${namesOf(cluster).connectConfigMap}.${namespace}`;
 }

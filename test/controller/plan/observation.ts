@@ -71,7 +71,7 @@ export function claim(ordinal: number, changes: Partial<ObservedClaim> = {}): Ob
   };
 }
 
-/** Healthy nodes from node-0 on, one for each letter of `zones`. A dash means no zone, and a null change deletes one. */
+/** Healthy nodes from node-0 on, one for each letter of `zones`. A dash means no zone. A null change deletes one. */
 export function nodes(
   zones: string,
   changes: Readonly<Record<number, Partial<ObservedNode> | null>> = {},

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { backupCronJob } from "../../../src/controller/manifests/backup-cron-job.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
-import { claim, CLUSTER, condition, later, member, message, observe, planned, pod } from "./observation.ts";
+import { claim, CLUSTER, condition, later, member, message, observe, planned, pod, replaced } from "./observation.ts";
 import { resource } from "./resource.ts";
 
 const STOP = { replicas: 0, storage: { size: "1Gi", whenScaled: "Delete" } } as const;
@@ -61,6 +61,18 @@ describe("claims that were deleted under running pods", () => {
   it("are reported at once, with the way out", () => {
     expect(condition(observe({}, { claims }), "Degraded")).toBe("True VolumesBeingDeleted");
     expect(message(observe({}, { claims }), "Degraded")).toContain("one at a time");
+  });
+
+  it.each([
+    [0, []],
+    [1, ["removeMember i1"]],
+  ])("make scaling down count member %i as dead while its pod terminates", (ordinal, expected) => {
+    const observed = observe({ spec: { replicas: 1 }, replicas: 3 });
+    const ending = {
+      pods: replaced(observed.pods, pod(ordinal, { terminating: true })),
+      claims: replaced(observed.claims, claim(ordinal, { terminating: true })),
+    };
+    expect(planned({ ...observed, ...ending })).toEqual(expected);
   });
 
   it.each([
