@@ -6,8 +6,10 @@ import { isInitialMember, ordinalsBelow, type Situation } from "./situation.ts";
 /** The number of pods for the StatefulSet. It does not go down while the deletion of a pod could lose a volume. */
 export function statefulSetReplicas(situation: Situation): number {
   const { desired, observed } = situation;
-  const kept = doomedPods(situation).length === 0 ? [] : observed.pods.filter(({ terminating }) => !terminating);
-  return Math.max(desired === 0 ? 0 : neededReplicas(situation), ...kept.map(({ ordinal }) => ordinal + 1));
+  const wanted = desired === 0 ? 0 : neededReplicas(situation);
+  if (doomedPods(situation).length === 0) return wanted;
+  const kept = observed.pods.filter(({ terminating }) => !terminating).map(({ ordinal }) => ordinal + 1);
+  return Math.max(wanted, observed.statefulSet?.replicas ?? 0, ...kept);
 }
 
 /**

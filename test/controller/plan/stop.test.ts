@@ -83,6 +83,7 @@ describe("claims that were deleted under running pods", () => {
     ],
     ["the restart of a fenced member", observe({}, { members: [member(0), member(1), member(2, { fence })] })],
     ["scaling down", observe({ spec: { replicas: 1 }, replicas: 3 })],
+    ["a stop while a pod is missing", observe({ spec: STOP, replicas: 3 }, { pods: [pod(0), pod(1)] })],
     ["a stop", observe({ spec: STOP, replicas: 3 })],
   ])("hold up %s", (_, observed) => {
     expect(planned(observed)).not.toEqual([]);
