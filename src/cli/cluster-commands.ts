@@ -1,5 +1,5 @@
 // The commands of the Helm chart's jobs.
-import { Command } from "commander";
+import { Command, InvalidArgumentError } from "commander";
 import type { Job } from "../controller/chart-jobs/poll.ts";
 import { parseKubernetesName, parseMs } from "./values.ts";
 
@@ -27,12 +27,25 @@ export function awaitClusterCommand(): Command {
     .argument("<name>", "name of the PaxosCluster", parseKubernetesName)
     .option("--namespace <name>", "namespace of the cluster (default: the current namespace)", parseKubernetesName)
     .option("--timeout <ms>", "how long to wait", parseMs, 300_000)
-    .option("--spec <json>", "for the Helm chart: first apply the parts of this spec that Helm 3 has missed")
+    .option(
+      "--spec <json>",
+      "for the Helm chart: first apply the parts of this spec that Helm 3 has missed",
+      requireJson,
+    )
     .action(async (name: string, flags: Flags) => {
       const { awaitCluster } = await import("../controller/chart-jobs/await-cluster.ts");
       const { job, namespace } = await connect(flags);
       await awaitCluster(job, namespace, name, flags.spec);
     });
+}
+
+function requireJson(text: string): string {
+  try {
+    JSON.parse(text);
+    return text;
+  } catch {
+    throw new InvalidArgumentError("It must be JSON.");
+  }
 }
 
 async function connect({ namespace, timeout }: Flags): Promise<{ job: Job; namespace: string }> {

@@ -21,13 +21,13 @@ interface ClusterFile {
 /**
  * Reads cluster.json of a running local cluster. Throws `SYNOD_ERR_UNREACHABLE` if no cluster is running in the folder.
  */
-export function readClusterFile(folder: string): ClusterFile {
+export function readClusterFile(folder: string, otherWay = ""): ClusterFile {
   const value = readJson(join(folder, "cluster.json")) as Partial<ClusterFile> | null;
   if (typeof value?.manager === "string" && Array.isArray(value.nodes))
     return { manager: value.manager, nodes: value.nodes };
   throw new SynodError(
     "SYNOD_ERR_UNREACHABLE",
-    `No local cluster is running in ${resolve(folder)}. Start one with \`synod dev\`, or name a member with --endpoint or SYNOD_ENDPOINT.`,
+    `No local cluster is running in ${resolve(folder)}. Start one with \`synod dev\`${otherWay && `, or ${otherWay}`}.`,
   );
 }
 
@@ -97,7 +97,8 @@ export async function chooseEndpoint(given: string | undefined): Promise<string>
 /** The given endpoints, or else all running nodes of the local cluster, for a client that fails over between them. */
 export function clientEndpoints(given: string | undefined): readonly string[] {
   if (given !== undefined) return given.split(",");
-  const running = readClusterFile(DEFAULT_DEV_FOLDER).nodes.filter((node) => node.state === "running");
+  const { nodes } = readClusterFile(DEFAULT_DEV_FOLDER, "name a member with --endpoint or SYNOD_ENDPOINT");
+  const running = nodes.filter((node) => node.state === "running");
   if (running.length === 0) throw new SynodError("SYNOD_ERR_UNREACHABLE", "No node of the local cluster is running.");
   return running.map(({ url }) => url);
 }

@@ -7,7 +7,7 @@ import { backOffMs } from "../base/time/back-off.ts";
 /** The pause after a connection has failed. */
 const BACK_OFF = { firstMs: 20, mostMs: 500 };
 /** A member has a second to send any byte after a ping. That takes one round trip and no sync. */
-const PROBE_INTERVAL_MS = 1000 / PROBES_PER_PING;
+export const PROBE_INTERVAL_MS = 1000 / PROBES_PER_PING;
 /**
  * How long to wait for one endpoint before trying the next in parallel. A name may still resolve to an address that is
  * no longer in use.

@@ -4,6 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { type ClientOptions, SynodClient } from "../../src/client/client.ts";
 import { Session } from "../../src/client/session.ts";
 import type { Clock } from "../../src/base/time/clock.ts";
+import { PROBE_INTERVAL_MS } from "../../src/client/connector.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { encodeCommand } from "../../src/state/commands.ts";
 import { FakeService } from "../server/http/fake-service.ts";
@@ -219,7 +220,7 @@ describe("a client", () => {
     const outcome = codeOf(client.put("a", "1"));
     const delays: number[] = [];
     for (let attempt = 1; attempt <= 8; attempt++) {
-      const isRetry = (delayMs: number): boolean => delayMs < 1000;
+      const isRetry = (delayMs: number): boolean => delayMs < 1000 && delayMs !== PROBE_INTERVAL_MS;
       await eventually(() => timers.delays.some(isRetry), "a retry is planned");
       delays.push(...timers.delays.filter(isRetry));
       timers.run(isRetry);

@@ -26,7 +26,7 @@ export function chaosCommand(): Command {
     .option("--faults <count>", "end after this many faults (default: each kind once)", parsePositive)
     .option("--duration <seconds>", "end after this time, such as 10m; at most 1h", parseUpToAnHour)
     .option("--timeout <seconds>", "how long the cluster may take to recover from a fault", parseUpToAnHour, 180)
-    .option("--prefix <prefix>", "the run's keys begin with this and a random name", "synod/chaos/")
+    .option("--key-prefix <text>", "the run's keys begin with this and a random name", "synod/chaos/")
     .option("--report <file>", "where to write the HTML report (default: synod-chaos-TIME.html)")
     .option("--json", "print the result as JSON, and all else on standard error")
     .option("-y, --yes", "do not ask before starting")

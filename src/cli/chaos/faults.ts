@@ -10,7 +10,7 @@ export interface Fault {
   readonly flag?: "outage" | "deleteVolumes" | "drain";
 }
 
-/** The faults that the user asked for come early, so that a short run has them. */
+/** The faults that the user asked for come early, so that a short run has them. A wipe must follow an election. */
 const FAULTS: readonly Fault[] = [
   { method: "stop", whom: "the leader" },
   { method: "stop", whom: "a majority", flag: "outage" },
@@ -30,7 +30,15 @@ export function chooseFaults(flags: Partial<ChaosFlags>, voters: number): readon
   if (voters < 3 && flags.outage !== true)
     throw badRequest("With fewer than three members, every fault takes the quorum. Add --outage to allow that.");
   const allowed = FAULTS.filter(({ flag }) => flag === undefined || flags[flag] === true);
-  return allowed.filter(({ whom }) => voters > 1 || whom === "the leader").slice(0, flags.faults);
+  const round = allowed.filter(({ whom }) => voters > 1 || whom === "the leader");
+  if ((flags.faults ?? Infinity) < fewestFaults(round))
+    throw badRequest(`The faults that you asked for need --faults ${fewestFaults(round)} or more.`);
+  return round.slice(0, flags.faults);
+}
+
+/** The length of the shortest run that has all faults for which the user gave a flag. */
+export function fewestFaults(round: readonly Fault[]): number {
+  return Math.max(1, round.findLastIndex(({ flag }) => flag !== undefined) + 1);
 }
 
 /** The names of the members that a fault takes down. `draw` is a random number from [0, 1). */

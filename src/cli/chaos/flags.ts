@@ -12,7 +12,7 @@ export interface ChaosFlags extends Partial<KubernetesFlags> {
   /** In seconds, like `timeout`. */
   readonly duration?: number;
   readonly timeout: number;
-  readonly prefix: string;
+  readonly keyPrefix: string;
   readonly report?: string;
   readonly json?: true;
   readonly yes?: true;

@@ -1,10 +1,10 @@
-import type { V1Node, V1Pod } from "@kubernetes/client-node";
+import type { V1ConfigMap, V1Node, V1Pod } from "@kubernetes/client-node";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { pause } from "../../base/time/clock.ts";
 import { isOutcome } from "../../controller/kube/kube-error.ts";
 import type { Place } from "../../controller/kube/resources.ts";
-import { DATA_CLAIM } from "../../controller/resource/names.ts";
+import { DATA_CLAIM, namesOf } from "../../controller/resource/names.ts";
 import { KIND, type PaxosCluster } from "../../controller/resource/paxos-cluster.ts";
 import type { LocalNode } from "../dev/local-node.ts";
 import type { PodNodes } from "../view/pod-nodes.ts";
@@ -17,6 +17,8 @@ const CORDON_MS = 10_000;
 export class KubernetesTarget implements Target {
   readonly description: string;
   readonly #pods: PodNodes;
+  /** The ballot in the leader's ConfigMap before the last fault. A change shows that a controller runs. */
+  #recordedBallot: string | undefined;
 
   constructor(pods: PodNodes) {
     this.#pods = pods;
@@ -64,27 +66,51 @@ export class KubernetesTarget implements Target {
   }
 
   async takeDown(member: string, method: Method, hurry: AbortSignal): Promise<void> {
+    const { client, namespace, cluster } = this.#pods;
+    const before = this.#recordedBallot;
+    const record = await client.get<V1ConfigMap>({
+      kind: "ConfigMap",
+      namespace,
+      name: namesOf(cluster).leaderConfigMap,
+    });
+    this.#recordedBallot = record?.data?.["ballot"];
     if (method === "drain") return this.#drain(this.#pods.pod(member), hurry);
+    if (method !== "wipe") return this.#pods.act(member, method);
+    if (this.#recordedBallot !== before) return this.#wipe(member);
+    throw new SynodError(
+      "SYNOD_ERR_UNHEALTHY",
+      "No controller has recorded the last election, so none would replace a member. No volume was deleted.",
+    );
+  }
+
+  async #wipe(member: string): Promise<void> {
     // The claim comes first, or the next pod could still use it.
-    if (method === "wipe") await this.#pods.client.delete(this.#claimOf(member));
-    await this.#pods.act(member, method === "kill" ? "kill" : "stop");
+    await this.#pods.client.delete(this.#claimOf(member));
+    await this.#pods.act(member, "stop").catch(({ message }: Error) => {
+      const advice = `The claim of ${member} is already deleted. Delete that pod, and the controller replaces it.`;
+      throw new SynodError("SYNOD_ERR_KUBERNETES", `${message}. ${advice}`);
+    });
   }
 
   /** Unlike `kubectl drain`, this leaves all other pods on the node. */
   async #drain(pod: V1Pod, hurry: AbortSignal): Promise<void> {
     const { client } = this.#pods;
     const node = nodeOf(pod);
-    const cordon = (unschedulable: boolean): Promise<unknown> =>
-      client.patch(node, { spec: { unschedulable } }).catch((error: Error) => {
-        if (unschedulable && isOutcome(error, "forbidden")) throw error;
-        throw new SynodError("SYNOD_ERR_KUBERNETES", `${error.message}. Run \`kubectl uncordon ${node.name}\`.`);
-      });
-    await cordon(true);
+    const cordon = (unschedulable: boolean): Promise<unknown> => client.patch(node, { spec: { unschedulable } });
+    // This covers a lost answer, a refusal to uncordon, and a second Ctrl-C.
+    const remind = (): void =>
+      void process.stderr.write(`A node may still be cordoned. Run \`kubectl uncordon ${node.name}\`.\n`);
+    process.on("exit", remind);
+    await cordon(true).catch((error: unknown) => {
+      if (isOutcome(error, "forbidden")) process.off("exit", remind);
+      throw error;
+    });
     try {
       await client.evict(pod);
       await pause(systemClock, CORDON_MS, hurry);
     } finally {
       await cordon(false);
+      process.off("exit", remind);
     }
   }
 

@@ -24,6 +24,7 @@ export const KEYS_TTL_MS = 3 * 3_600_000;
 const LOCK_TTL_MS = 3_000;
 /** For each step at the end of a run. Pods that Ctrl-C has left down come back in this time. */
 const FINISH_MS = 60_000;
+const LATE = new SynodError("SYNOD_ERR_TIMEOUT", "A watch did not reach the last write in time.");
 
 /** Clients that write, read, watch and hold a lock under one prefix. They record all that they see. */
 export class Load {
@@ -49,10 +50,14 @@ export class Load {
     this.#client = this.#connect(0);
   }
 
-  /** Throws a `SynodError` if the clients may not write under the prefix. */
+  /** Throws a `SynodError` if the clients may not write, watch or lock under the prefix. */
   async start(): Promise<void> {
     const lease = (this.#lease = (await this.#client.grantLease({ ttlMs: KEYS_TTL_MS })).id);
     this.#firstRevision = (await this.#client.put(`${this.#prefix}start`, "", { lease })).revision;
+    // Without these two there is no verdict, so no fault would be of use.
+    const watch = this.#client.watch(this.#prefix);
+    await watch.begun.finally(() => watch.close());
+    await (await this.#client.lock(this.#prefix + LOCK, { waitMs: 0 })).release();
     this.#watching = this.#follow(this.#firstRevision, this.#watched);
     this.#running = Promise.all([
       ...Array.from({ length: WORKERS }, (_, number) => this.#work(number, lease)),
@@ -150,14 +155,15 @@ export class Load {
     // If the revision went back, the first watch would never see the end.
     const wentBack = end <= (this.#watched.at(-1)?.revision ?? 0);
     const broken = wentBack ? null : await inTime(this.#watching);
-    if (broken !== null) throw broken;
+    // A watch that is stuck without an error is a violation, provided that a new one reaches the end.
+    if (broken !== null && broken !== LATE) throw broken;
     for (let from = Math.min(this.#firstRevision, end); ;) {
       // For revisions that are compacted, the first watch is the only witness.
       const history = this.#watched.filter(({ revision }) => revision < from);
       const error = await inTime(this.#follow(from, history));
       if (error === null) return history;
       const oldest = Number(error.details?.["compactRevision"]);
-      if (!(oldest >= from && oldest < end)) throw error;
+      if (broken === LATE || !(oldest >= from && oldest < end)) throw error;
       from = oldest + 1;
     }
   }
@@ -176,6 +182,5 @@ export class Load {
 }
 
 function inTime(watching: Promise<SynodError | null>): Promise<SynodError | null> {
-  const late = new SynodError("SYNOD_ERR_TIMEOUT", "A watch did not reach the last write in time.");
-  return Promise.race([watching, setTimeout(FINISH_MS, late, { ref: false })]);
+  return Promise.race([watching, setTimeout(FINISH_MS, LATE, { ref: false })]);
 }

@@ -3,6 +3,7 @@ import { systemClock } from "../../base/system/system-clock.ts";
 import { pause } from "../../base/time/clock.ts";
 import { callManager } from "../dev-command.ts";
 import type { LocalNode } from "../dev/local-node.ts";
+import { readClusterFile } from "../endpoint.ts";
 import { DEFAULT_DEV_FOLDER as FOLDER } from "../values.ts";
 import type { Target } from "./target.ts";
 
@@ -11,6 +12,7 @@ const DOWN_MS = 1_500;
 
 /** The cluster of `synod dev`. Throws `SYNOD_ERR_UNREACHABLE` if it does not run. */
 export async function localTarget(): Promise<Target> {
+  readClusterFile(FOLDER, "name a PaxosCluster with --kubernetes");
   let nodes: readonly LocalNode[] = [];
   const refresh = async (): Promise<readonly LocalNode[]> =>
     (nodes = (JSON.parse(await callManager(FOLDER, "GET", "/nodes")) as { nodes: LocalNode[] }).nodes);

@@ -1,7 +1,7 @@
 import type { Operation } from "../../simulation/linearizability/operation.ts";
 import { type Check, type Checks, CLAIMS } from "./checks.ts";
 import { type Html, markup } from "./html.ts";
-import { formatCount, type Result } from "./result.ts";
+import { formatCount, remarksOn, type Result } from "./result.ts";
 import { formatElapsed, formatMs } from "./time.ts";
 import { renderTimeline } from "./timeline.ts";
 
@@ -43,7 +43,7 @@ const LEGEND = {
 
 /** One HTML document, with no script and no link to another file. */
 export function renderReport(result: Result, operations: readonly Operation[]): string {
-  const { verdict, reason, cluster, version, startedAtMs, endedAtMs, checks } = result;
+  const { verdict, cluster, version, startedAtMs, endedAtMs, checks } = result;
   const started = new Date(startedAtMs).toISOString().slice(0, 16).replace("T", " ");
   const errors = Object.entries(result.errors).map(([code, count]) => `${formatCount(count)} with ${code}`);
   return markup`<!doctype html>
@@ -51,7 +51,7 @@ export function renderReport(result: Result, operations: readonly Operation[]): 
 <title>synod chaos test: ${verdict}</title><style>${STYLE}</style>
 <main><h1>synod chaos test: <span class="${verdict}">${verdict}</span></h1>
 <p>It tested ${cluster}.<br>synod ${version} · ${started} UTC · ${formatMs(endedAtMs - startedAtMs)}</p>
-${reason === null ? "" : markup`<p class="${verdict}">${reason}</p>`}
+${remarksOn(result).map((remark) => markup`<p><b>${remark}</b></p>`)}
 ${figures(result)}
 <h2>Timeline</h2>
 <div class="wide" tabindex="0">${renderTimeline(result, operations)}</div>

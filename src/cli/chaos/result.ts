@@ -34,6 +34,8 @@ export interface Result {
   /** The number of acknowledged writes. */
   readonly acknowledged: number;
   readonly longestPauseMs: number;
+  /** The longest time for which the command itself stood still, as on a laptop that sleeps. 0 if that was brief. */
+  readonly stalledMs: number;
   /** The number of requests that ended with each error code, after the client's retries. */
   readonly errors: Readonly<Record<string, number>>;
   readonly checks: Checks;
@@ -61,6 +63,12 @@ export function verdictLine({ verdict, faults, acknowledged, checks, longestPaus
     `longest pause ${formatMs(longestPauseMs)}`,
   ];
   return `${verdict.toUpperCase()}: ${parts.join(", ")}`;
+}
+
+/** Sentences that a reader needs beside the verdict. */
+export function remarksOn({ reason, stalledMs }: Result): readonly string[] {
+  const stall = `This command itself stood still for ${formatMs(stalledMs)}. The pauses include that time.`;
+  return [...(reason === null ? [] : [reason]), ...(stalledMs === 0 ? [] : [stall])];
 }
 
 export const formatCount = (count: number): string => count.toLocaleString("en");

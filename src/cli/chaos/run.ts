@@ -7,7 +7,7 @@ import type { Screen } from "../dev/screen.ts";
 import { printable } from "../table.ts";
 import { toMs } from "../values.ts";
 import { checkAll } from "./checks.ts";
-import { type Fault, victimsOf } from "./faults.ts";
+import { type Fault, fewestFaults, victimsOf } from "./faults.ts";
 import { type ChaosFlags, MAX_SECONDS } from "./flags.ts";
 import { followLeaders, type Leader } from "./leaders.ts";
 import type { Load } from "./load.ts";
@@ -21,6 +21,8 @@ const POLL_MS = 250;
 const CALM_MS = 2_000;
 /** Often enough for the pause on the screen to look like a stopwatch. */
 const DRAW_MS = 100;
+/** If this process stands still for longer, its clients show a pause that the cluster did not cause. */
+const STALL_MS = 500;
 
 export interface RunParts {
   readonly flags: ChaosFlags;
@@ -41,6 +43,8 @@ export class Run {
   readonly #leaders: Leader[] = [];
   /** Why the cluster is not at full strength, or null. */
   #weakness: string | null = null;
+  #drawnAtMs = nowMs();
+  #stalledMs = 0;
 
   constructor(parts: RunParts) {
     this.#parts = parts;
@@ -67,28 +71,40 @@ export class Run {
         clearInterval(drawing);
         screen.setBlock([]);
       });
-    this.#say("checking the history");
+    this.#say(`checking the history${this.#weakness === null ? "" : "; without a quorum, this takes two minutes"}`);
     return this.#judge(ending);
   }
 
   async #inject(round: readonly Fault[]): Promise<Ending | null> {
-    const { flags, target, interrupt } = this.#parts;
+    const { flags, interrupt } = this.#parts;
     const count = flags.faults ?? (flags.duration === undefined ? round.length : Infinity);
     for (let done = 0; ; done++) {
       await pause(systemClock, CALM_MS, interrupt);
       const before = await this.#untilFullStrength();
       if ("verdict" in before) return before;
-      if (done >= count || (done > 0 && this.#timeIsUp)) return null;
+      if (done >= count || (done >= fewestFaults(round) && this.#timeIsUp)) return null;
       const fault = round[done % round.length] as Fault;
-      const victims = victimsOf(fault, before.members, Math.random());
-      this.#begin(target.nameFault(fault.method, fault.whom), victims, nowMs());
-      const downs = victims.map((name) => target.takeDown(name, fault.method, interrupt));
-      // An error for one member must not end the run while another is still held down.
-      await Promise.allSettled(downs);
-      await Promise.all(downs);
+      await this.#takeDown(fault, victimsOf(fault, before.members, Math.random()));
       const after = await this.#untilFullStrength();
       if ("verdict" in after) return after;
     }
+  }
+
+  async #takeDown({ method, whom }: Fault, victims: readonly string[]): Promise<void> {
+    const { target, interrupt } = this.#parts;
+    const before = await target.boots();
+    this.#begin(target.nameFault(method, whom), victims, nowMs());
+    // An error for one member must not end the run while another is still held down.
+    const downs = await Promise.allSettled(victims.map((name) => target.takeDown(name, method, interrupt)));
+    const refused = downs.find((down) => down.status === "rejected");
+    if (refused === undefined) return;
+    const after = await target.boots().catch(() => null);
+    if (victims.every((name) => after?.get(name) === before.get(name))) {
+      this.#say(`fault ${this.#faults.length} did not happen`);
+      this.#faults.pop();
+      this.#weakness = null;
+    }
+    throw refused.reason;
   }
 
   async #watch(): Promise<Ending | null> {
@@ -103,7 +119,8 @@ export class Run {
       const down = [...before.keys()].filter((name) => boots.get(name) !== before.get(name));
       if (down.length > 0) this.#begin("went down", down, seenAtMs);
       seenAtMs = askedAtMs;
-      if (this.#weakness !== null) await this.#look();
+      if (this.#weakness === null || (await this.#look()) !== null) continue;
+      if (nowMs() - (this.#faults.at(-1) as FaultRecord).atMs >= toMs(flags.timeout)) return this.#notRecovered();
     }
     const end = await this.#untilFullStrength();
     // Ctrl-C is the usual way to end a watch.
@@ -121,9 +138,15 @@ export class Run {
       if (interrupt.aborted)
         return { verdict: "interrupted", reason: `The run was interrupted. ${this.#weakness ?? ""}`.trim() };
       if (members !== null) return members;
-      if (nowMs() >= untilMs)
-        return { verdict: "failed", reason: `The cluster did not recover in ${flags.timeout} s. ${this.#weakness}` };
+      if (nowMs() >= untilMs) return this.#notRecovered();
     }
+  }
+
+  async #notRecovered(): Promise<Ending> {
+    const { flags, target } = this.#parts;
+    // This throws if we have lost the API server or our rights. The cluster may then be well.
+    await target.findings();
+    return { verdict: "failed", reason: `The cluster did not recover in ${flags.timeout} s. ${this.#weakness}` };
   }
 
   /** The members, if the cluster is at full strength and acknowledges writes. That ends all faults so far. */
@@ -172,6 +195,9 @@ export class Run {
   }
 
   #draw(): void {
+    const gapMs = nowMs() - this.#drawnAtMs;
+    this.#drawnAtMs += gapMs;
+    if (gapMs > STALL_MS) this.#stalledMs = Math.max(this.#stalledMs, gapMs);
     const { name, ballot, atMs, untilMs } = this.#leaders.at(-1) as Leader;
     const isDown = this.#faults.some((it) => it.recoveredAtMs === null && it.atMs > atMs && it.members.includes(name));
     const writes = formatCount(this.#parts.load.acknowledgedNs.length);
@@ -200,6 +226,7 @@ export class Run {
       endedAtMs,
       acknowledged: load.acknowledgedNs.length,
       longestPauseMs,
+      stalledMs: this.#stalledMs,
       errors,
       checks,
       faults: this.#faults,

@@ -14,7 +14,7 @@ import type { ChaosFlags } from "./flags.ts";
 import { KEYS_TTL_MS, Load } from "./load.ts";
 import { localTarget } from "./local-target.ts";
 import { renderReport } from "./report.ts";
-import { EXIT_CODES, type Result, verdictLine } from "./result.ts";
+import { EXIT_CODES, remarksOn, type Result, verdictLine } from "./result.ts";
 import { Run } from "./run.ts";
 import { ASK_MS, fullStrength, type Target } from "./target.ts";
 
@@ -25,13 +25,13 @@ const ECHO_MS = 1_000;
 export async function runSession(flags: ChaosFlags): Promise<number> {
   const screen = new Screen(flags.json === true ? process.stderr : process.stdout);
   const file = flags.report ?? `synod-chaos-${new Date().toISOString().slice(0, 19).replaceAll(":", "")}.html`;
-  const prefix = `${flags.prefix}${randomBytes(6).toString("hex")}/`;
+  const prefix = `${flags.keyPrefix}${randomBytes(6).toString("hex")}/`;
   await requireWritable(file);
   using target = await openTarget(flags);
   let status = await healthyLeader(target);
   const voters = status.configuration.voters.length;
   const round = chooseFaults(flags, voters);
-  screen.print(announcement(target, prefix, round));
+  screen.print([...announcement(target, prefix, round), ...repeatsOf(flags, round), ""]);
   if (flags.yes !== true) {
     if (!(await agrees("Start?"))) throw badRequest("Nothing was changed. Add --yes to start without the question.");
     status = await healthyLeader(target);
@@ -75,22 +75,22 @@ function announcement(target: Target, prefix: string, round: readonly Fault[]): 
     `Clients use keys under ${printable(prefix)}, and delete them at the end.`,
     round.length === 0 ? "It injects no faults." : "It injects these faults, and waits for full strength before each:",
     ...round.map(({ method, whom }) => `  ${target.nameFault(method, whom)}`),
-    "",
   ];
 }
 
-function problemsOf({ reason, checks }: Result): readonly string[] {
-  const broken = Object.entries(checks).filter(([, { violations }]) => violations !== 0);
-  const lines = broken.flatMap(
-    ([
-      name,
-      {
-        violations,
-        details: [first = ""],
-      },
-    ]) => (violations === null ? first : [`Violated: ${CLAIMS[name as keyof Checks]}`, `  ${first.split("\n")[0]}`]),
-  );
-  return [...(reason === null ? [] : [reason]), ...new Set(lines)];
+function repeatsOf({ faults, duration }: ChaosFlags, round: readonly Fault[]): readonly string[] {
+  if (round.length === 0 || faults === round.length || (faults ?? duration) === undefined) return [];
+  const ends = [faults && `${faults} faults`, duration && `${duration} s`].filter(Boolean);
+  return [`It repeats them, and ends after ${ends.join(" or ")}.`];
+}
+
+function problemsOf(result: Result): readonly string[] {
+  const broken = Object.entries(result.checks).filter(([, { violations }]) => violations !== 0);
+  const lines = broken.flatMap(([name, { violations, details }]) => {
+    const [first = ""] = details;
+    return violations === null ? first : [`Violated: ${CLAIMS[name as keyof Checks]}`, `  ${first.split("\n")[0]}`];
+  });
+  return [...remarksOn(result), ...new Set(lines)];
 }
 
 /** The first signal ends the run in good order. A later one ends the process. */

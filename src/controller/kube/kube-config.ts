@@ -23,11 +23,22 @@ export async function connectionFromEnvironment(context?: string): Promise<Conne
   } catch (error) {
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot read the kubeconfig: ${(error as Error).message}`);
   }
+  // Without a kubeconfig, the library makes up this context.
+  if (config.getCurrentContext() === "loaded-context" && config.getCurrentCluster()?.server === "http://localhost:8080")
+    throw new SynodError(
+      "SYNOD_ERR_BAD_REQUEST",
+      "There is no kubeconfig in ~/.kube/config, and KUBECONFIG is not set.",
+    );
   if (context !== undefined) {
     if (config.getContextObject(context) === null)
       throw new SynodError("SYNOD_ERR_BAD_REQUEST", `The kubeconfig has no context ${context}.`);
     config.setCurrentContext(context);
   }
+  if (config.getCurrentCluster() === null)
+    throw new SynodError(
+      "SYNOD_ERR_BAD_REQUEST",
+      "The kubeconfig has no current context. See `kubectl config get-contexts`.",
+    );
   const ofContext = config.getContextObject(config.getCurrentContext())?.namespace;
   const namespace = inPod ? (await readFile(NAMESPACE_FILE, "utf8")).trim() : (ofContext ?? "default");
   return { config, namespace };

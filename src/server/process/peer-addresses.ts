@@ -29,8 +29,8 @@ export class PeerAddresses {
     return isNews;
   }
 
-  /** The override has done its work. It would be wrong once the peer moves again, as a pod does at each restart. */
-  linked(peer: MemberId): void {
+  /** Drops the override when a link comes or goes. It is wrong once the peer moves, as a pod does at each restart. */
+  forget(peer: MemberId): void {
     this.#moved.delete(peer);
   }
 

@@ -67,11 +67,12 @@ export function createTransport(parts: {
       },
       onLinkUp: (peer, hello) => {
         log.info({ peer: hello.memberName }, "link up");
-        addresses.linked(peer);
+        addresses.forget(peer);
         member.linkUp(peer, Math.min(hello.version, codec.newest));
       },
       onLinkDown: (peer, reason) => {
         log.info({ peer, reason }, "link down");
+        addresses.forget(peer);
         member.linkDown(peer);
       },
       onRefused: (refusal) => {

@@ -17,7 +17,7 @@ function sampleOf(taker: Option | Argument): string {
 }
 
 /** Options that take names and paths, so no spelling is wrong. All others must refuse a misspelled value. */
-const FREE_FORM = /<(file|folder|text|key|member|password|name\[:password\])>|^--identity /;
+const FREE_FORM = /<(file|folder|text|key|member|password|name\[:password\])>|^--(identity|context) /;
 
 function leaves(command: Command, path: readonly string[] = []): { path: readonly string[]; command: Command }[] {
   if (command.commands.length === 0) return [{ path, command }];

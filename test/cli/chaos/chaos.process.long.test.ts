@@ -1,7 +1,7 @@
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { Result } from "../../../src/cli/chaos/result.ts";
 import { axeFindings, HAS_BROWSER, useBrowser } from "../../page/browser.ts";
 import { SYNOD, synod } from "../../process/separate-members.ts";
@@ -73,6 +73,8 @@ describe("synod chaos on a sound cluster", () => {
   it.each([
     [[], 1, /This tests the local cluster in .*Add --yes/s],
     [["--yes", "--report", "no/such/folder.html"], 1, /Cannot write the report/],
+    [["--duration", "5m"], 1, /It repeats them, and ends after 300 s/],
+    [["--yes", "--outage", "--faults", "2"], 1, /need --faults 3 or more/],
     [["--yes", "--drain"], 2, /need --kubernetes/],
     [["--yes", "--namespace", "shop"], 2, /need --kubernetes/],
     [["--yes", "--watch", "--outage"], 2, /cannot be used with/],
@@ -109,8 +111,17 @@ describe("synod chaos on a sound cluster", () => {
     expect(nodes().slice(1)).toEqual(others);
   });
 
+  it("says so when it has stood still itself", async () => {
+    const program = await chaos("--watch", "--duration", "3");
+    await program.says(/watching/);
+    program.child.kill("SIGSTOP");
+    setTimeout(() => program.child.kill("SIGCONT"), 1_000);
+    expect(await program.ended, program.output).toBe(0);
+    expect(program.output).toContain("This command itself stood still");
+  });
+
   it("fails if a member does not come back, and then refuses the degraded cluster", async () => {
-    const program = await chaos("--watch", "--faults", "1", "--timeout", "1");
+    const program = await chaos("--watch", "--timeout", "1");
     await program.says(/watching/);
     await run("dev", "kill", "n2");
     expect(await program.ended, program.output).toBe(30);
@@ -149,4 +160,15 @@ describe("synod chaos on a member whose disk goes back in time", () => {
     expect(await program.ended, program.output).toBe(30);
     expect(program.output).toMatch(/^FAILED: .* [1-9]\d* lost, NOT linearizable/m);
   });
+});
+
+it.each([
+  [[], "name a PaxosCluster with --kubernetes"],
+  [["--kubernetes", "synod"], "There is no kubeconfig"],
+])("synod chaos %j says what is missing on an empty machine", async (options, advice) => {
+  const scratch = new Scratch();
+  onTestFinished(() => scratch.clean());
+  const home = scratch.folder();
+  const outcome = await synod(["chaos", ...options], { HOME: home, KUBECONFIG: "" }, home);
+  expect(outcome).toEqual({ code: 1, output: expect.stringContaining(advice) });
 });

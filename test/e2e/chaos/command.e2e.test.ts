@@ -101,3 +101,18 @@ test("`synod chaos` uncordons the node after Ctrl-C", async () => {
   expect(resultIn(await outputOf(program, 130)).verdict).toBe("interrupted");
   expect(await cordoned()).toBe("");
 });
+
+test("`synod chaos` deletes no volume while no controller runs", async () => {
+  await cluster.untilFullStrength(BOUND_MS);
+  await cluster.kubectl("wait", "synod/synod", "--for=condition=Degraded=false");
+  await cluster.kubectl("wait", "synod/synod", "--for=condition=Progressing=false");
+  await cluster.kubectl("delete", "deployment", "synod-controller", "--cascade=foreground");
+  const claims = (): Promise<string> => cluster.kubectl("get", "pvc", "-o", "jsonpath={..metadata}");
+  const before = await claims();
+  expect(resultIn(await outputOf(chaos("--yes", "--delete-volumes"), 1))).toMatchObject({
+    verdict: "undecided",
+    reason: expect.stringContaining("No volume was deleted"),
+    faults: [{ name: "delete the leader" }],
+  });
+  expect(await claims()).toBe(before);
+});
