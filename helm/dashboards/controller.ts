@@ -145,6 +145,7 @@ const clusters = {
       `max by (paxos_namespace, paxos_cluster) (synod_controller_last_backup_timestamp_seconds{${OF}}) * 1000`,
       ["paxos_namespace", "paxos_cluster", "Value"],
       { description: "When the last scheduled backup of each cluster succeeded.", unit: "dateTimeAsIso" },
+      [{ value: 0, text: "never", color: "red" }],
     ),
   ],
 };

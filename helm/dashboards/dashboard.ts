@@ -1,3 +1,4 @@
+import type { Builder } from "@grafana/grafana-foundation-sdk/cog";
 import * as grafana from "@grafana/grafana-foundation-sdk/dashboard";
 import * as prometheus from "@grafana/grafana-foundation-sdk/prometheus";
 import { DATA_SOURCE, MIN_STEP, type Panel } from "./panel.ts";
@@ -69,12 +70,15 @@ export function dashboard(parts: DashboardParts): object {
   return builder.build();
 }
 
-function linksToOthers(): grafana.DashboardLinkBuilder {
-  return new grafana.DashboardLinkBuilder("Synod")
+/** The builder's default placement would hide the links in a menu. */
+function linksToOthers(): Builder<grafana.DashboardLink> {
+  const { placement: _, ...link } = new grafana.DashboardLinkBuilder("Synod")
     .type(grafana.DashboardLinkType.Dashboards)
     .tags(["synod"])
     .includeVars(true)
-    .keepTime(true);
+    .keepTime(true)
+    .build();
+  return { build: () => link };
 }
 
 function dataSourceVariable(): grafana.DatasourceVariableBuilder {

@@ -191,12 +191,13 @@ export function heat(title: string, expr: string, { unit = "s", description }: L
     .tooltip(new heatmap.HeatmapTooltipBuilder().mode(common.TooltipDisplayMode.Single));
 }
 
-/** A table of the current series, with these labels as columns. */
+/** A table of the current series, with these labels as columns. The unit and `shown` apply to the column "Value". */
 export function table(
   title: string,
   expr: string,
   columns: readonly string[],
   { unit = "short", description }: Look,
+  shown: readonly State[] = [],
 ): Panel {
   return new grafanaTable.PanelBuilder()
     .title(title)
@@ -204,7 +205,10 @@ export function table(
     .datasource(DATA_SOURCE)
     .withTarget(queryOf({ expr, legend: "" }).format(prometheus.PromQueryFormat.Table).instant())
     .align(common.FieldTextAlignment.Auto)
-    .unit(unit)
+    .overrideByName("Value", [
+      { id: "unit", value: unit },
+      { id: "mappings", value: mappingsOf(shown) },
+    ])
     .cellHeight(common.TableCellHeight.Sm)
     .showHeader(true)
     .withTransformation({ id: "filterFieldsByName", options: { include: { names: columns } } });

@@ -106,6 +106,12 @@ describe.each(NAMES)("the dashboard %s", (name) => {
 
   it("links to the others", () => {
     expect(dashboard).toMatchObject({ links: [{ type: "dashboards", tags: ["synod"], includeVars: true }] });
+    expect(dashboard, "Grafana hides such links in a menu").not.toHaveProperty("links.0.placement");
+  });
+
+  it("gives no unit to a whole table, because Grafana would format the names too", () => {
+    for (const panel of dashboard.panels.filter(({ type }) => type === "table"))
+      expect(panel, panel.title).not.toHaveProperty("fieldConfig.defaults.unit");
   });
 
   it("uses exactly the variables that it defines", () => {
