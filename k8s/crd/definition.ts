@@ -23,6 +23,16 @@ export const NAME_RULES = [
   },
 ];
 
+/** Without the exception, a size that the volumes cannot reach would fail every later upgrade and rollback by Helm. */
+const SIZE_RULE = {
+  rule: `!isQuantity(self.spec.storage.size) ||
+    quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 ||
+    (has(oldSelf.status) && has(oldSelf.status.conditions) &&
+    oldSelf.status.conditions.exists(one, one.reason == 'VolumesCannotGrow'))`,
+  message: "storage.size can only be increased, because volumes cannot shrink",
+  fieldPath: ".spec.storage.size",
+};
+
 const resource = object(
   "A cluster of members that replicate a key-value store with Paxos.",
   {
@@ -32,7 +42,7 @@ const resource = object(
     spec: required(spec),
     status,
   },
-  { rules: NAME_RULES.map((rule) => ({ ...rule, reason: "FieldValueInvalid" })) },
+  { rules: [...NAME_RULES, SIZE_RULE].map((rule) => ({ ...rule, reason: "FieldValueInvalid" })) },
 );
 
 export const DEFINITION = {

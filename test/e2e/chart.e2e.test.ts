@@ -1,9 +1,11 @@
 import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
+import { plan } from "../../src/controller/plan/plan.ts";
 import { type Answer, clusterOf, type Manifest, only, render } from "../chart/helm.ts";
 import { kubectl } from "../chart/kubectl.ts";
 import { partOf, CASES } from "../chart/cases.ts";
+import { observe } from "../controller/plan/observation.ts";
 import { resource } from "../controller/plan/resource.ts";
 
 const SUFFIX = randomBytes(4).toString("hex");
@@ -313,6 +315,15 @@ describe("a real API server", () => {
       ["changing the volume policy", { storage: { whenDeleted: "Delete" } }],
     ])("accepts %s", (_what, spec) => {
       expect(patch("without-class", spec)).toMatchObject({ ok: true });
+    });
+
+    it("accepts the previous size once the controller reports that the volumes cannot grow", () => {
+      const larger = { storage: { size: "2Gi" } };
+      const { status } = plan({ ...observe({ spec: larger }), rejection: "it cannot be resized" });
+      must(kubectl(["create", "-f", "-"], cluster("stuck", larger)));
+      const report = ["--subresource=status", "--type=merge", "-p", JSON.stringify({ status })];
+      must(kubectl(["-n", NAMESPACE, "patch", `${PLURAL}/stuck`, ...report]));
+      expect(patch("stuck", { storage: { size: "1Gi" } })).toMatchObject({ ok: true });
     });
   });
 

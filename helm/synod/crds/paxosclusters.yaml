@@ -60,6 +60,10 @@ spec:
             - rule: '!has(self.spec.backup) || self.metadata.name.size() <= 45'
               message: with spec.backup, the name must have at most 45 characters, because the name of the CronJob contains it
               reason: FieldValueInvalid
+            - rule: '!isQuantity(self.spec.storage.size) || quantity(self.spec.storage.size).compareTo(quantity(oldSelf.spec.storage.size)) >= 0 || (has(oldSelf.status) && has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(one, one.reason == ''VolumesCannotGrow''))'
+              message: storage.size can only be increased, because volumes cannot shrink
+              fieldPath: .spec.storage.size
+              reason: FieldValueInvalid
           required:
             - spec
           properties:
@@ -125,15 +129,13 @@ spec:
                       message: storage.storageClassName cannot be changed, because volumes cannot move to another storage class
                   properties:
                     size:
-                      description: The size of each volume, such as 1Gi, and at least 64Mi. A member needs 56Mi plus twice the size of the data. The size can be increased if the storage class allows volume expansion, but never reduced.
+                      description: The size of each volume, such as 1Gi, and at least 64Mi. A member needs 56Mi plus twice the size of the data. The size can be increased if the storage class allows volume expansion. It can be reduced only while Degraded has the reason VolumesCannotGrow.
                       type: string
                       maxLength: 32
                       default: 1Gi
                       x-kubernetes-validations:
                         - rule: isQuantity(self) && quantity(self).compareTo(quantity('64Mi')) >= 0
                           message: storage.size must be a quantity such as 1Gi, and at least 64Mi
-                        - rule: isQuantity(self) && quantity(self).compareTo(quantity(oldSelf)) >= 0
-                          message: storage.size can only be increased, because volumes cannot shrink
                     storageClassName:
                       description: The storage class of the volumes. By default, the cluster's default class. An empty text selects volumes without a class. Cannot be changed later.
                       type: string

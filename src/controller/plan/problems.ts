@@ -229,12 +229,14 @@ function sickMembers({ members }: Situation): readonly Reason[] {
 function rejectedObject(situation: Situation): Reason | null {
   const { rejection } = situation.observed;
   if (rejection === null) return null;
-  const remedy = isGrowing(situation)
-    ? " Volumes can grow only if their StorageClass has allowVolumeExpansion: true. Until then the cluster keeps its current volumes."
-    : "";
+  const message = `Kubernetes rejected a change that the spec requires: ${asSentence(rejection)}`;
+  if (!isGrowing(situation)) return { reason: "ObjectRejected", message };
   return {
-    reason: "ObjectRejected",
-    message: `Kubernetes rejected a change that the spec requires: ${asSentence(rejection)}${remedy}`,
+    // The CRD accepts a smaller size only while a condition has this reason.
+    reason: "VolumesCannotGrow",
+    message:
+      `${message} Volumes can grow only if their StorageClass has allowVolumeExpansion: true. ` +
+      "Allow that, or set the previous storage.size again.",
   };
 }
 

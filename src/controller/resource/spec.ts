@@ -37,7 +37,8 @@ const storage = object(
     size: required(
       string(
         `The size of each volume, such as 1Gi, and at least 64Mi. A member needs 56Mi plus twice the size of the data.
-        The size can be increased if the storage class allows volume expansion, but never reduced.`,
+        The size can be increased if the storage class allows volume expansion. It can be reduced only while
+        Degraded has the reason VolumesCannotGrow.`,
         {
           maxLength: 32,
           default: "1Gi",
@@ -45,10 +46,6 @@ const storage = object(
             {
               rule: "isQuantity(self) && quantity(self).compareTo(quantity('64Mi')) >= 0",
               message: "storage.size must be a quantity such as 1Gi, and at least 64Mi",
-            },
-            {
-              rule: "isQuantity(self) && quantity(self).compareTo(quantity(oldSelf)) >= 0",
-              message: "storage.size can only be increased, because volumes cannot shrink",
             },
           ],
         },

@@ -185,7 +185,7 @@ describe("Kubernetes objects", () => {
     };
     expect(planned(after).filter((step) => step.includes("StatefulSet"))).toEqual([]);
     expect(plan(after).notices).toMatchObject([
-      { reason: "ObjectRejected", message: expect.stringContaining("allowVolumeExpansion: true") },
+      { reason: "VolumesCannotGrow", message: expect.stringContaining("allowVolumeExpansion: true") },
     ]);
     expect(
       planned({ ...after, cluster: { ...after.cluster, spec: { ...after.cluster.spec, replicas: 5 } } }),
