@@ -80,7 +80,7 @@ const leadership = {
     bars(
       "Leaders that stepped down",
       [{ expr: `sum by (reason) (${counted("synod_stepdowns_total")})`, legend: "{{reason}}" }],
-      { description: "By reason. A leader that crashes is not counted." },
+      { description: "By reason. A leader that crashes, or whose pod is deleted, is usually missing here." },
     ),
     states("Ready", [{ expr: `max by (pod) (synod_ready{${OF}})`, legend: "{{pod}}" }], YES_NO, {
       description: "Whether each member was ready to receive requests.",

@@ -113,8 +113,11 @@ function tile(title: string, query: Query, { unit = "short", description }: Look
     .reduceOptions(new common.ReduceDataOptionsBuilder().calcs(["last"]).fields("").values(false));
 }
 
-/** The current value as a large number. */
-export const figure: (title: string, query: Query, look: Look) => Panel = tile;
+/** The current value as a large number. A percentile is NaN while nothing happens. */
+export function figure(title: string, query: Query, look: Look): Panel {
+  const options = { match: dashboard.SpecialValueMatch.NotANumber, result: { text: "idle" } };
+  return tile(title, query, look).mappings([{ type: dashboard.MappingType.SpecialValue, options }]);
+}
 
 /** The name of the pod that `expr` selects, or "none" in red. The pod's value must not be 0. */
 export function nameplate(title: string, expr: string, look: Look): Panel {

@@ -29,6 +29,13 @@ describe("the dashboards", () => {
     expect(rows * 38).toBeLessThanOrEqual(768 - 150);
   });
 
+  it('say "idle" instead of "NaN" for the commit time while nobody writes', () => {
+    const tile = readDashboard("synod-cluster.json").panels.find(({ title }) => title.startsWith("Commit time,"));
+    expect(tile?.fieldConfig?.defaults.mappings).toMatchObject([
+      { options: { match: "nan", result: { text: "idle" } } },
+    ]);
+  });
+
   it("have unique uids, and no ids, which are specific to one Grafana", () => {
     const uids = NAMES.map((name) => readDashboard(name).uid);
     expect(new Set(uids).size).toBe(uids.length);
