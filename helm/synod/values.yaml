@@ -128,7 +128,7 @@ securityContext:
 cluster:
   # Create a cluster with the release. If false, only the operator is installed.
   enabled: true
-  # Name of the PaxosCluster, at most 52 characters. Defaults to the release name.
+  # Name of the PaxosCluster, at most 52 characters. Defaults to the release name, plus -synod unless it contains synod.
   name: ""
   labels: {}
   annotations: {}
