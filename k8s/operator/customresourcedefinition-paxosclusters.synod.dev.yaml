@@ -126,7 +126,7 @@ spec:
                   default: {}
                   x-kubernetes-validations:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
-                      message: storage.storageClassName cannot be changed, because volumes cannot move to another storage class
+                      message: storage.storageClassName cannot be changed, because volumes cannot move to another storage class. If the cluster has never started, delete it and its claims, and create it again
                   properties:
                     size:
                       description: The size of each volume, such as 1Gi, and at least 64Mi. A member needs 56Mi plus twice the size of the data. The size can be increased if the storage class allows volume expansion. It can be reduced only while Degraded has the reason VolumesCannotGrow.

@@ -34,6 +34,7 @@ export async function poll({ clock, timeoutMs, log }: Job, attempt: () => Promis
 
 /** A denial can pass too: new RBAC rules take a moment to reach every API server. */
 function asObstacle(error: unknown): string {
+  if (isOutcome(error, "invalid")) throw new SynodError("SYNOD_ERR_BAD_REQUEST", (error as Error).message);
   if (!isOutcome(error, "unavailable", "conflict", "forbidden")) throw error;
   return (error as Error).message;
 }

@@ -75,7 +75,9 @@ const storage = object(
       {
         rule: `has(self.storageClassName) == has(oldSelf.storageClassName) &&
         (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)`,
-        message: "storage.storageClassName cannot be changed, because volumes cannot move to another storage class",
+        message:
+          "storage.storageClassName cannot be changed, because volumes cannot move to another storage class. " +
+          "If the cluster has never started, delete it and its claims, and create it again",
       },
     ],
   },
