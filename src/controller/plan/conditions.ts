@@ -3,6 +3,7 @@ import { podName } from "../resource/names.ts";
 import type { Condition, ConditionType } from "../resource/paxos-cluster.ts";
 import { backedUp } from "./backups.ts";
 import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
+import { strandedMembers } from "./nodes.ts";
 import type { ObservedMember } from "./observed.ts";
 import { secureOf } from "./security.ts";
 import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
@@ -92,14 +93,14 @@ function quorateOf({ clusterId, configuration, members, desired }: Situation): V
 }
 
 function readyOf(situation: Situation, quorate: Verdict): Verdict {
-  const { configuration, desired, pods, name } = situation;
+  const { configuration, desired, name } = situation;
   if (quorate.status !== "True" || configuration === null)
     return { status: "False", reason: quorate.reason, message: quorate.message };
   const ready = readyVoters(situation);
   const voters = votersOf(configuration).length;
   if (ready < desired) {
     const unready = ordinalsBelow(desired)
-      .filter((ordinal) => pods.get(ordinal)?.ready !== true)
+      .filter((ordinal) => !isReady(situation, ordinal))
       .map((ordinal) => `${podName(name, ordinal)}${reasonOf(situation.members.get(ordinal))}`);
     const who = unready.length === 0 ? "" : ` Not ready: ${unready.join(", ")}.`;
     return {
@@ -131,13 +132,20 @@ function reasonOf(member: ObservedMember | undefined): string {
 
 /** The number of desired members that vote and whose pods are ready. */
 export function readyVoters(situation: Situation): number {
-  const { configuration, pods, desired } = situation;
+  const { configuration, desired } = situation;
   if (configuration === null) return 0;
   return ordinalsBelow(desired).filter(
     (ordinal) =>
-      pods.get(ordinal)?.ready === true &&
+      isReady(situation, ordinal) &&
       configuredAt(situation, configuration, ordinal).some(({ role }) => role === "voter"),
   ).length;
+}
+
+/** The pod of a dead node looks ready until Kubernetes notices the loss. */
+function isReady(situation: Situation, ordinal: number): boolean {
+  return (
+    situation.pods.get(ordinal)?.ready === true && strandedMembers(situation).every((each) => each.ordinal !== ordinal)
+  );
 }
 
 function progressingOf({ halted, progress }: Findings): Verdict {

@@ -2,7 +2,7 @@ import { majorityOf } from "../../paxos/configuration.ts";
 import { podName } from "../resource/names.ts";
 import { isLive, votersOf } from "./configured-members.ts";
 import type { ConfiguredMember, Observed } from "./observed.ts";
-import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
+import { byOrdinal, configuredAt, type Situation } from "./situation.ts";
 import { parseRfc3339 } from "./time.ts";
 
 /** A member that is silent for this long is reported. Kubernetes needs about 50 s to notice a dead node. */
@@ -21,9 +21,12 @@ export function nodeOf({ pods, claims }: Pick<Observed, "pods" | "claims">, ordi
   return pods.find((pod) => pod.ordinal === ordinal)?.node ?? claim?.node ?? null;
 }
 
+/** Without a quorum, pods beyond the desired size count too. They hold up a stop, or a start with fewer members. */
 export function strandedMembers(situation: Situation): readonly Stranded[] {
-  return ordinalsBelow(situation.desired).flatMap((ordinal) => {
-    const node = nodeOf(situation.observed, ordinal);
+  const { observed, desired, stable } = situation;
+  const pods = byOrdinal(observed.pods).filter(({ ordinal }) => ordinal < desired || stable === null);
+  return pods.flatMap(({ ordinal }) => {
+    const node = nodeOf(observed, ordinal);
     const reason = node === null ? null : whyStranded(situation, ordinal, node);
     return node === null || reason === null ? [] : [{ ordinal, node, reason }];
   });
@@ -57,11 +60,14 @@ function silenceOf({ cluster, nowMs }: Observed, member: ConfiguredMember): numb
 }
 
 /** Whether a majority of the voters works and has the data without this pod, and no other volume is being deleted. */
-export function canSpare({ stable, name, observed }: Situation, ordinal: number): boolean {
+export function canSpare(situation: Situation, ordinal: number): boolean {
+  const { stable, name, observed } = situation;
   if (stable === null || observed.claims.some((claim) => claim.terminating && claim.ordinal !== ordinal)) return false;
   const voters = votersOf(stable);
+  // A member may still work on a lost node, but Kubernetes is about to delete its pod.
+  const going = [{ ordinal }, ...strandedMembers(situation)].map((each) => podName(name, each.ordinal));
   const others = voters.filter(
-    (voter) => voter.name !== podName(name, ordinal) && voter.live === true && voter.caughtUp === true,
+    (voter) => !going.includes(voter.name) && voter.live === true && voter.caughtUp === true,
   );
   return others.length >= majorityOf(voters.length);
 }

@@ -21,7 +21,8 @@ interface WeakSpot {
 export function spreadOf(layout: Layout): Verdict | null {
   const { replicas } = layout.cluster.spec;
   if (replicas === 0) return null;
-  if (ordinalsBelow(replicas).some((ordinal) => nodeOf(layout, ordinal) === null))
+  const used = ordinalsBelow(replicas).flatMap((ordinal) => nodeOf(layout, ordinal) ?? []);
+  if (used.length < replicas)
     return { status: "Unknown", reason: "NotScheduled", message: "Some members have no node yet." };
   const spots = weakSpots(layout);
   const spot = spots.find(({ avoidable }) => avoidable) ?? spots.at(-1);
@@ -33,6 +34,9 @@ export function spreadOf(layout: Layout): Verdict | null {
     const message = `${risk}The controller may not read nodes. The chart's value rbac.clusterRole allows it.`;
     return { status: "Unknown", reason: "NodesUnreadable", message };
   }
+  const down = used.find((node) => layout.nodes?.get(node)?.ready !== true);
+  if (down !== undefined)
+    return { status: "Unknown", reason: "NodeDown", message: `The node ${down} is not ready or gone. See Degraded.` };
   if (spot === undefined)
     return {
       status: "True",

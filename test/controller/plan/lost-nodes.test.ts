@@ -66,6 +66,38 @@ describe("the condition Degraded", () => {
     expect(message(lost({}, 1, 2), "Degraded")).toContain("Keep its volume");
     expect(message(lost({}, 1, 2), "Degraded")).not.toContain("kubectl delete");
   });
+
+  it("advises no deletion while a majority still runs on nodes that are not ready", () => {
+    const observed = observe({}, { nodes: nodes("abc", { 1: { ready: false }, 2: { ready: false } }) });
+    expect(message(observed, "Degraded")).not.toContain("kubectl delete");
+  });
+
+  it("names the dead node that holds up a stop", () => {
+    const left = { ...DOWN, pods: [pod(2, { terminating: true })], members: [], configuration: null };
+    const observed = observe({ spec: { replicas: 0 }, replicas: 3 }, left);
+    expect(condition(observed, "Degraded")).toBe("True NodeNotReady");
+    expect(message(observed, "Degraded")).toContain("Keep its volume");
+  });
+
+  it("names the dead node that holds up a start with fewer members", () => {
+    const left = { ...DOWN, ...lastPod(PENDING), members: [], configuration: null };
+    expect(condition(observe({ spec: { replicas: 1 }, replicas: 3 }, left), "Degraded")).toBe("True NodeNotReady");
+  });
+});
+
+describe("a dead node", () => {
+  it("ends Ready before Kubernetes notices it", () => {
+    const observed = later({ ...lost({}, 2), nodes: nodes("abc"), ...lastPod({}) }, 10);
+    expect(condition(observed, "Ready")).toBe("False MembersNotReady");
+    expect(message(observed, "Ready")).toContain("2 of 3 members are ready voters. Not ready: demo-2.");
+  });
+
+  it.each([
+    ["deleted", {}],
+    ["not ready", DOWN],
+  ])("ends the promise of Spread once it is %s", (_, changes) => {
+    expect(condition({ ...lost({}, 2), ...changes }, "Spread")).toBe("Unknown NodeDown");
+  });
 });
 
 describe("the volume of a member whose node is gone", () => {
@@ -85,6 +117,7 @@ describe("the volume of a member whose node is gone", () => {
     ["the leader has heard from it since", followers({}, { ...DEAD, heardMs: 59_000 })],
     ["another member is dead", followers(DEAD, DEAD)],
     ["another member lags", followers({ caughtUp: false }, DEAD)],
+    ["another member still runs on a deleted node", { nodes: nodes("abc", { 1: null, 2: null }) }],
     ["a change is pending", followers({}, DEAD, true)],
     ["another volume is being deleted", { claims: [claim(0), claim(1, { terminating: true }), claim(2)] }],
   ])("is kept if %s", (_, changes) => {
