@@ -120,6 +120,7 @@ describe("a cluster without any security settings", () => {
     for (const [name, text] of Object.entries(secret("synod-etcd-patroni"))) await writeFile(join(folder, name), text);
     const service = { type: "LoadBalancer", loadBalancerSourceRanges: ["0.0.0.0/0"] };
     await expect(cluster.patchSpec({ service, security: { clients: "Accept" } })).rejects.toThrow("must be ClusterIP");
+    await expect(cluster.patchSpec({ service: { ...service, type: "NodePort" } })).rejects.toThrow("does not limit");
     await cluster.patchSpec({ service });
     onTestFinished(() => cluster.patchSpec({ service: null }));
     await cluster.untilFullStrength(CHANGE_BOUND_MS);

@@ -81,6 +81,8 @@ spec:
               x-kubernetes-validations:
                 - rule: '!has(self.service) || !has(self.service.type) || self.service.type == ''ClusterIP'' || !has(self.security) || !has(self.security.clients) || self.security.clients == ''Require'''
                   message: service.type must be ClusterIP while security.clients is Accept, because anybody outside could read and write all keys
+                - rule: '!has(self.service) || !has(self.service.type) || self.service.type != ''NodePort'' || !has(self.service.loadBalancerSourceRanges) || size(self.service.loadBalancerSourceRanges) == 0'
+                  message: service.loadBalancerSourceRanges does not limit a NodePort. Remove it, and use a firewall
               required:
                 - image
               properties:

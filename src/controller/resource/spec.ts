@@ -490,6 +490,11 @@ export const spec = object(
         message: `service.type must be ClusterIP while security.clients is Accept, because anybody outside could read
         and write all keys`,
       },
+      {
+        rule: `!has(self.service) || !has(self.service.type) || self.service.type != 'NodePort' ||
+        !has(self.service.loadBalancerSourceRanges) || size(self.service.loadBalancerSourceRanges) == 0`,
+        message: "service.loadBalancerSourceRanges does not limit a NodePort. Remove it, and use a firewall",
+      },
     ],
   },
 );
