@@ -64,12 +64,14 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "cli/import": `${BASICS} state server/grpc server/etcd server/etcd/snapshot`,
   "cli/dev": `base/errors base/input base/ledger state storage ${KEYS} ${RULES} api api/calls server/http
     server/process client client/bootstrap page console cli/inspect`,
+  "cli/etcd": `base/errors base/input base/system paxos storage ${KEYS} ${RULES} server/etcd server/founding
+    server/process`,
   embedded: "base/errors base/input base/system security/cluster-key member server/founding server/process client",
   testing: `base/errors base/input base/system paxos storage api api/calls server/process client client/bootstrap
     cli/dev`,
   cli: `base/errors ${TIME} base/input base/ledger paxos storage storage/backup ${KEYS} security/access api api/calls
     server/http server/etcd/snapshot server/health server/process server/recovery client client/bootstrap controller
-    simulation/linearizability console cli/inspect cli/import cli/dev`,
+    simulation/linearizability console cli/inspect cli/import cli/dev cli/etcd`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */

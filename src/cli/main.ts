@@ -5,6 +5,6 @@ import { endOnSignalsAsProcess1, ignoreUserSignals } from "./run/signals.ts";
 
 ignoreUserSignals();
 // A restart would hide that an argument is not UTF-8.
-if (process.argv[2] === "node" && hasReadableArguments(process.argv)) sizeHeap();
+if (["node", "etcd"].includes(process.argv[2] ?? "") && hasReadableArguments(process.argv)) sizeHeap();
 endOnSignalsAsProcess1();
 await import("./run-program.ts");

@@ -12,6 +12,7 @@ import { useCredentials } from "./credentials.ts";
 import { devCommand } from "./dev-command.ts";
 import { acceptEarlyEndpoint, takesEndpoint } from "./early-endpoint.ts";
 import { electCommand } from "./elect-command.ts";
+import { etcdCommand } from "./etcd/etcd-command.ts";
 import { importCommand } from "./import-command.ts";
 import { acceptKubernetes } from "./kubernetes-option.ts";
 import { kvCommand } from "./kv-command.ts";
@@ -61,6 +62,7 @@ export function buildProgram(finished?: AbortSignal): Command {
     "Develop on this machine:": [devCommand(), completionCommand()],
     "Run a cluster:": [
       nodeCommand(),
+      etcdCommand(),
       bootstrapCommand(),
       memberCommand(),
       backupCommand(),

@@ -24,6 +24,7 @@ import { NameLookup } from "../transport/name-lookup.ts";
 import type { Transport } from "../transport/transport.ts";
 import { restoreState } from "../../member/apply/restore-state.ts";
 import { Member } from "../../member/member.ts";
+import { announceReady } from "./announce-ready.ts";
 import { collectUnderPressure } from "./collect-under-pressure.ts";
 import { collectGarbage } from "./process-memory.ts";
 import { fetchMembers } from "../membership/reset.ts";
@@ -61,6 +62,8 @@ const PEER_STATUS_MS = 3_000;
 const WATCHES_LANE = new Lane("watches");
 
 export interface NodeOptions extends EtcdOptions {
+  /** The member runs as `synod etcd`, and follows etcd where `synod node` differs on purpose. */
+  readonly asEtcd?: boolean;
   /** The member's name, unique in its cluster. */
   readonly name: string;
   /** The data folder, created if missing. */
@@ -83,6 +86,8 @@ export interface NodeOptions extends EtcdOptions {
    * Host names that clients may use to address this member, in addition to the built-in ones. `*` allows every name.
    */
   readonly allowHost?: readonly string[];
+  /** Sentences about these options, for the log. */
+  readonly warnings?: readonly string[];
   readonly logLevel?: string;
   readonly logOutput?: LogOutputOptions;
   /** Called when the member is fenced, or when a member with `peers` finds itself removed. It may repeat. */
@@ -126,7 +131,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const output = new LogOutput(options.logOutput);
   const log = pino({ name: "synod", level: options.logLevel ?? "info", base: { memberName: options.name } }, output);
   const settings = await readSettings(options);
-  for (const warning of settings.warnings) log.warn(warning);
+  for (const warning of [...(options.warnings ?? []), ...settings.warnings]) log.warn(warning);
   await tryPorts(settings.address, options);
   const disk = new DeferredListener();
   const limits = new LimitReports(log, () => systemClock.nowMs());
@@ -224,6 +229,7 @@ class Node {
     this.#stopFolderMonitor = monitorFolder(fileSystem, options.data, systemClock, (error) => disk.onSyncFailed(error));
     if (settings.peers !== null) this.#stopListMonitor = monitorList(this.#service, this.#log, options.onVoteLost);
     void this.#joiner?.run();
+    if (options.asEtcd === true) void announceReady(this.#service, this.#log, this.#joining.signal);
     return {
       url,
       service: this.#service,

@@ -1,0 +1,163 @@
+import { type EtcdOption, honoured, needless, refused } from "./option.ts";
+
+const UNBUILT = "synod does not support it.";
+const NO_BOLT = "synod has no bbolt database.";
+const OWN_LOG = "synod takes snapshots and trims its log by size.";
+const OWN_LINKS = "Timeouts between members follow the measured round trips.";
+const OWN_CHECKS = "Members always verify checksums and compare their states.";
+const OWN_PACE = "synod paces compactions by itself.";
+const NO_DISCOVERY = "synod has no discovery. List the members in --initial-cluster.";
+const NO_TRACES = "synod sends no traces.";
+const IN_METRICS = "The metrics show slow requests.";
+const NO_V2 = "synod has no v2 API, like etcd since 3.6.";
+
+/** Every option of `synod etcd`. The parser, the help and the reference all read this table. */
+export const OPTIONS = {
+  "config-file": honoured("text", "A YAML file with options. As in etcd, it replaces all flags and variables."),
+  version: honoured("boolean", "Prints the version of etcd's API, and synod's own."),
+  name: honoured("text", "The name of the member. Default: default."),
+  "data-dir": honoured("text", "The data folder. Default: NAME.etcd."),
+  "wal-dir": needless("text", "The log stays in the data folder."),
+  "heartbeat-interval": honoured("integer", "The interval of heartbeats in milliseconds. Default: 80."),
+  "election-timeout": honoured("integer", "The least silence before an election in milliseconds. Default: 400."),
+  "initial-election-tick-advance": needless("boolean", "synod chooses the time of its first election."),
+  "pre-vote": needless("boolean", "A member always asks its peers before it starts an election."),
+  "feature-gates": needless("text", "The gates switch parts of etcd that synod does not have."),
+
+  // Founding
+  "initial-cluster": honoured("text", "All members, as NAME=URL. Default: only this one."),
+  "initial-advertise-peer-urls": honoured("text", "Where peers reach this member."),
+  "initial-cluster-token": needless("text", "Each cluster gets a random id."),
+
+  // Changes of members
+  "initial-cluster-state": honoured(["new", "existing"], "With existing, the member never founds a cluster."),
+  "strict-reconfig-check": needless("boolean", "synod always refuses a change that would lose the quorum."),
+  "max-learners": refused("integer", UNBUILT),
+
+  // The client ports
+  "listen-client-urls": honoured("text", "Where to serve clients. Default: http://localhost:2379."),
+  "advertise-client-urls": honoured("text", "The client URLs in the member list."),
+  "listen-client-http-urls": refused("text", UNBUILT),
+  "listen-metrics-urls": refused("text", UNBUILT),
+  "enable-grpc-gateway": refused("boolean", UNBUILT, ["true"]),
+  "max-concurrent-streams": refused("integer", UNBUILT),
+  "grpc-keepalive-min-time": needless("duration", "synod does not punish clients for pings."),
+  "grpc-keepalive-interval": refused("duration", UNBUILT),
+  "grpc-keepalive-timeout": refused("duration", UNBUILT),
+  "socket-reuse-port": needless("boolean", "Only one process can use the data folder, so no other needs the port."),
+  "socket-reuse-address": needless("boolean", "SO_REUSEADDR is always set."),
+  "cert-file": honoured("text", "The certificate for https client URLs."),
+  "key-file": honoured("text", "The private key of that certificate."),
+  "trusted-ca-file": honoured("text", "Clients need a certificate from a CA in this file."),
+  "client-cert-auth": honoured("boolean", "Clients need a certificate."),
+  "client-cert-file": refused("text", UNBUILT),
+  "client-key-file": refused("text", UNBUILT),
+  "client-crl-file": refused("text", UNBUILT),
+  "client-cert-allowed-hostname": refused("text", UNBUILT),
+  "auto-tls": refused("boolean", UNBUILT),
+  cors: refused("text", UNBUILT, ["*"]),
+  "host-whitelist": refused("text", UNBUILT, ["*"]),
+
+  // TLS on all ports
+  "self-signed-cert-validity": refused("integer", UNBUILT, ["1"]),
+  "cipher-suites": refused("text", UNBUILT),
+  "tls-min-version": refused("text", UNBUILT, ["TLS1.2"]),
+  "tls-max-version": refused("text", UNBUILT, ["TLS1.3"]),
+
+  // The peer port
+  "listen-peer-urls": honoured("text", "Where to listen for peers. Default: http://localhost:2380."),
+  "peer-cert-file": refused("text", UNBUILT),
+  "peer-key-file": refused("text", UNBUILT),
+  "peer-trusted-ca-file": refused("text", UNBUILT),
+  "peer-client-cert-auth": refused("boolean", UNBUILT),
+  "peer-client-cert-file": refused("text", UNBUILT),
+  "peer-client-key-file": refused("text", UNBUILT),
+  "peer-cert-allowed-cn": refused("text", UNBUILT),
+  "peer-cert-allowed-hostname": refused("text", UNBUILT),
+  "peer-auto-tls": refused("boolean", UNBUILT),
+  "peer-crl-file": refused("text", UNBUILT),
+  "peer-skip-client-san-verification": refused("boolean", UNBUILT),
+  "raft-read-timeout": needless("duration", OWN_LINKS),
+  "raft-write-timeout": needless("duration", OWN_LINKS),
+
+  // Users
+  "auth-token": refused("text", UNBUILT, ["simple"]),
+  "auth-token-ttl": refused("integer", UNBUILT),
+  "bcrypt-cost": refused("integer", UNBUILT),
+
+  // Requests
+  "max-txn-ops": refused("integer", UNBUILT, ["128"]),
+  "max-request-bytes": refused("integer", UNBUILT, ["1572864"]),
+
+  // Memory
+  "quota-backend-bytes": refused("integer", UNBUILT, ["0"]),
+
+  // History
+  "auto-compaction-mode": honoured(["periodic", "revision"], "Whether the retention is a time or counts revisions."),
+  "auto-compaction-retention": refused("text", UNBUILT, ["0"]),
+  "compaction-batch-limit": needless("integer", OWN_PACE),
+  "compaction-sleep-interval": needless("duration", OWN_PACE),
+  "watch-progress-notify-interval": honoured("duration", "How often idle watches hear of progress. Default: 10m."),
+
+  // Storage
+  "snapshot-count": needless("integer", OWN_LOG),
+  "snapshot-catchup-entries": needless("integer", OWN_LOG),
+  "max-snapshots": needless("integer", OWN_LOG),
+  "max-wals": needless("integer", OWN_LOG),
+  "memory-mlock": needless("boolean", NO_BOLT),
+  "backend-bbolt-freelist-type": needless("text", NO_BOLT),
+  "backend-batch-interval": needless("duration", NO_BOLT),
+  "backend-batch-limit": needless("integer", NO_BOLT),
+  "bootstrap-defrag-threshold-megabytes": needless("integer", NO_BOLT),
+  "corrupt-check-time": needless("duration", OWN_CHECKS),
+  "compact-hash-check-time": needless("duration", OWN_CHECKS),
+  "downgrade-check-time": needless("duration", "synod does not use etcd's downgrades."),
+  "v2-deprecation": needless("text", NO_V2),
+  "unsafe-no-fsync": needless("boolean", "synod always syncs a write before it answers."),
+  "force-new-cluster": refused("boolean", "It can lose acknowledged writes at every start. Use synod recover once."),
+
+  // Logs, metrics and traces
+  "log-level": honoured(["debug", "info", "warn", "error", "panic", "fatal"], "The least level that is logged."),
+  "log-outputs": needless("text", "The log goes to standard error."),
+  logger: needless("text", "The log always has one JSON object on each line."),
+  "log-format": needless(["json", "console"], "The log always has one JSON object on each line."),
+  "enable-log-rotation": refused("boolean", "synod does not rotate logs. Use logrotate with copytruncate."),
+  "log-rotation-config-json": needless("text", "synod does not rotate logs."),
+  "warning-apply-duration": needless("duration", IN_METRICS),
+  "warning-unary-request-duration": needless("duration", IN_METRICS),
+  metrics: needless("text", "synod always serves all of its metrics."),
+  "enable-pprof": needless("boolean", "pprof works only for Go programs."),
+  "enable-distributed-tracing": needless("boolean", NO_TRACES),
+  "distributed-tracing-address": needless("text", NO_TRACES),
+  "distributed-tracing-service-name": needless("text", NO_TRACES),
+  "distributed-tracing-instance-id": needless("text", NO_TRACES),
+  "distributed-tracing-sampling-rate": needless("integer", NO_TRACES),
+
+  // Discovery
+  discovery: refused("text", NO_DISCOVERY),
+  "discovery-srv": refused("text", NO_DISCOVERY),
+  "discovery-srv-name": refused("text", NO_DISCOVERY),
+  "discovery-token": refused("text", NO_DISCOVERY),
+  "discovery-endpoints": refused("text", NO_DISCOVERY),
+  "discovery-proxy": refused("text", NO_DISCOVERY),
+  "discovery-cert": refused("text", NO_DISCOVERY),
+  "discovery-key": refused("text", NO_DISCOVERY),
+  "discovery-cacert": refused("text", NO_DISCOVERY),
+  "discovery-user": refused("text", NO_DISCOVERY),
+  "discovery-password": refused("text", NO_DISCOVERY),
+  "discovery-insecure-transport": refused("boolean", NO_DISCOVERY, ["true"]),
+  "discovery-insecure-skip-tls-verify": refused("boolean", NO_DISCOVERY),
+  "discovery-fallback": needless("text", NO_DISCOVERY),
+  "discovery-dial-timeout": needless("duration", NO_DISCOVERY),
+  "discovery-request-timeout": needless("duration", NO_DISCOVERY),
+  "discovery-keepalive-time": needless("duration", NO_DISCOVERY),
+  "discovery-keepalive-timeout": needless("duration", NO_DISCOVERY),
+
+  // Only in older releases of etcd
+  "enable-v2": needless("boolean", NO_V2),
+
+  // Not in etcd
+  "memory-mib": honoured("integer", "The memory of the process, as for synod node. etcd lacks this flag."),
+} satisfies Record<string, EtcdOption>;
+
+export type OptionName = keyof typeof OPTIONS;
