@@ -122,10 +122,11 @@ export function parseHostNames(text: string): string[] {
   return names;
 }
 
+/** Stricter than `isMemberName`, so that the name needs no quotes in later commands. */
 export function parseMemberName(text: string): string {
-  if (!isMemberName(text)) {
+  if (!isMemberName(text) || !/^[a-z0-9]([\w.-]*[a-z0-9])?$/i.test(text)) {
     throw new InvalidArgumentError(
-      'It must be 1 to 64 letters, digits, ".", "_" or "-", starting and ending with a letter or digit.',
+      'It must be 1 to 255 letters, digits, ".", "_" or "-", starting and ending with a letter or digit.',
     );
   }
   if (isMemberId(text))

@@ -11,7 +11,10 @@ export type MemberId = string & { readonly __brand: "MemberId" };
 export type Slot = number & { readonly __brand: "Slot" };
 
 export const ID_PATTERN = /^[0-9a-f]{32}$/;
-export const NAME_PATTERN = /^[A-Za-z0-9]([A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$/;
+/** etcd takes any name. Commas and equals signs would break a list of peers, and control characters a terminal. */
+// oxlint-disable-next-line no-control-regex
+export const NAME_PATTERN = /^[^\u0000-\u001f\u007f-\u009f\ud800-\udfff,=]{1,255}$/u;
+export const NAME_RULE = '1 to 255 characters, without ",", "=" or control characters';
 
 /** Owns `ZERO_BALLOT`. No member ever has this id. */
 export const NO_MEMBER_ID = "00000000000000000000000000000000" as MemberId;

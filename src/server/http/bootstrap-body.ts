@@ -1,5 +1,5 @@
 import { badRequest, described, integer, listOf, mapped, object, textLike } from "../../base/input/checks.ts";
-import { ID_PATTERN, type MemberId, NAME_PATTERN, slot } from "../../paxos/ids.ts";
+import { ID_PATTERN, type MemberId, NAME_PATTERN, NAME_RULE, slot } from "../../paxos/ids.ts";
 import { MAX_MEMBERS, MAX_REMOVED, type MemberInfo } from "../../paxos/configuration.ts";
 import type { PeerAddress } from "../../api/service.ts";
 import type { BootstrapRecord } from "../../storage/interface.ts";
@@ -10,7 +10,7 @@ export const readMemberId = textLike<MemberId>(ID_PATTERN, "32 lowercase hex dig
 const member = object<MemberInfo>(
   {
     id: readMemberId,
-    name: textLike(NAME_PATTERN, '1 to 64 letters, digits, ".", "_" or "-", with a letter or digit at each end'),
+    name: textLike(NAME_PATTERN, NAME_RULE),
     address: readAddress,
   },
   ["id", "name", "address"],

@@ -36,7 +36,7 @@ describe("leader info from a member's event stream", () => {
     ["the round is negative", { ballot: { round: -1, memberId: ID } }],
     ["the round is not a safe integer", { ballot: { round: 2 ** 60, memberId: ID } }],
     ["the name is not text", { leader: 7 }],
-    ["the name is too long", { leader: "x".repeat(65) }],
+    ["the name is too long", { leader: "x".repeat(256) }],
     ["the address is too long", { address: "x".repeat(263) }],
   ])("is ignored if %s", (_, changes) => {
     expect(parseLeaderInfo(JSON.stringify({ ...EVENT, ...changes }))).toBeNull();

@@ -55,7 +55,7 @@ describe("bootstrap", () => {
       },
     ],
     [{ memberId: MEMBER_ID, bootstrap: { cluster: CLUSTER, configuration: { voters: [MEMBER] } } }],
-    [{ memberId: MEMBER_ID, bootstrap: bootstrap({ ...MEMBER, name: "a b" }) }],
+    [{ memberId: MEMBER_ID, bootstrap: bootstrap({ ...MEMBER, name: "a,b" }) }],
     [{ memberId: MEMBER_ID, bootstrap: bootstrap({ ...MEMBER, address: 1 }) }],
     [{ memberId: MEMBER_ID, bootstrap: { cluster: CLUSTER, configuration: twice } }],
     [
