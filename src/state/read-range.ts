@@ -35,8 +35,9 @@ export function* readRange(
   const pageSize = filter === undefined && order === undefined ? Math.min(limit + 1, KEYS_PER_STEP) : KEYS_PER_STEP;
   const range = { start: query.start, end: query.end, revision, limit: pageSize, ...fields };
   const first = readPage(store, range);
-  const count = first.next === null ? first.items.length : yield* store.countInSteps(query, revision);
-  if (count === 0) return { items: [], more: false, count };
+  const counts = first.next !== null && query.skipsCount !== true;
+  const count = counts ? yield* store.countInSteps(query, revision) : first.items.length;
+  if (count === 0 && query.skipsCount !== true) return { items: [], more: false, count };
   let found: RangeItem[] = [];
   let total = 0;
   let bytes = 0;

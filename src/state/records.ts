@@ -49,6 +49,11 @@ export interface RangeQuery extends KeyRange {
   readonly filter?: RevisionFilter;
   /** By default, items are sorted by key. */
   readonly order?: RangeOrder;
+  /**
+   * Makes `count` meaningless. Counting a past revision takes a scan, which further pages need not repeat. It works
+   * only inside a member: neither the client protocol nor a command carries it.
+   */
+  readonly skipsCount?: true;
 }
 
 export interface RangeResult {

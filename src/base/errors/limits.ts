@@ -67,7 +67,6 @@ const REQUEST = {
   etcdRequestBytes: bytes(1536 * KIB, "A request to the etcd port", "The etcd port says: request is too large."),
   etcdFields: count(32_768, "Fields in a request to the etcd port", "The request is refused."),
   passwordBytes: bytes(KIB, "The password of an etcd user", "The request is refused."),
-  gatewayResponseBytes: bytes(16 * MIB, "A response of the JSON gateway", "The request runs, but answers 429."),
 };
 
 /** The limits on what waits in one member. */

@@ -31,6 +31,12 @@ export class Job {
     this.#keepsSeat = true;
   }
 
+  /** Undoes `keepSeat`. A request calls this before it waits for its client. */
+  freeSeat(): void {
+    this.#keepsSeat = false;
+    this.#leaveSeat();
+  }
+
   /** Drops the remaining work, and frees the seat. */
   end(): void {
     this.#hasEnded = true;

@@ -76,7 +76,8 @@ async function timeToLive(
   if (page.lease === null) return { header, ID, TTL: -1 };
   // Log time lags behind the clock, so the real remaining time is always a little shorter.
   const [TTL, grantedTTL] = [seconds(page.lease.remainingMs - 1), seconds(page.lease.ttlMs)];
-  return [...parts, encode(TIME_TO_LIVE_RESPONSE, { header, ID, TTL, grantedTTL, keys: page.keys })];
+  const head = encode(TIME_TO_LIVE_RESPONSE, { header, ID, TTL, grantedTTL });
+  return [head, ...parts, encode(TIME_TO_LIVE_RESPONSE, { keys: page.keys })];
 }
 
 async function list(_request: unknown, context: CallContext): Promise<object> {
@@ -88,7 +89,7 @@ async function list(_request: unknown, context: CallContext): Promise<object> {
     page = await context.read({ type: "leases", after: (page.leases.at(-1) as LeaseStatus).id }, "local");
   }
   const header = context.member.header(page.revision);
-  return [...parts, encode(LEASES_RESPONSE, { header, leases: idsOf(page.leases) })];
+  return [encode(LEASES_RESPONSE, { header }), ...parts, encode(LEASES_RESPONSE, { leases: idsOf(page.leases) })];
 }
 
 /** As in etcd, the lease that expires first comes first. This holds only within one page. */

@@ -31,19 +31,35 @@ export interface Stream<Request> extends Partial<Omit<CallListener, "message">> 
   request(request: Request): void;
 }
 
-/** A message, or the parts of an encoded one. */
+/** A message that is produced only as fast as the client reads it. Its call must be safe to retry. */
+export class LongResponse {
+  readonly length: number;
+  readonly parts: AsyncIterable<Uint8Array[]>;
+
+  constructor(length: number, parts: AsyncIterable<Uint8Array[]>) {
+    this.length = length;
+    this.parts = parts;
+  }
+}
+
+/** A message, or the parts of an encoded one. In those, the items of a list must follow each other. */
 type Response = object | Uint8Array[];
-type Handler<Request> = (request: Request, context: CallContext) => Promise<Response>;
+type Handler<Request> = (request: Request, context: CallContext) => Promise<Response | LongResponse>;
+type Run<Request> = (request: Request, context: CallContext, stream: OneRequest<Request>) => Promise<void>;
 
 /** A method with one request and one response. */
 export function unary<Request>(signature: Signature, handler: Handler<Request>): Method {
   const method = define<Request>(signature, false, (context) => new OneRequest(context, respond));
-  function respond(request: Request, context: CallContext): Promise<void> {
+  function respond(request: Request, context: CallContext, stream: OneRequest<Request>): Promise<void> {
     return handler(request, context).then((response) => {
       context.release();
-      if (Array.isArray(response)) context.call.send(...(response as Uint8Array[]));
-      else context.call.send(encode(method.response, response));
-      context.call.end(Code.ok);
+      if (response instanceof LongResponse) {
+        context.job.freeSeat();
+        context.call.beginMessage(response.length);
+        return stream.sendAll(method.response, response.parts);
+      }
+      send(context.call, method.response, response);
+      return context.call.end(Code.ok);
     });
   }
   return method;
@@ -52,20 +68,17 @@ export function unary<Request>(signature: Signature, handler: Handler<Request>):
 /** A method with one request and many responses. The generator runs only as fast as the client reads. */
 export function serverStream<Request>(
   signature: Signature,
-  responses: (request: Request, context: CallContext) => AsyncIterable<object>,
+  responses: (request: Request, context: CallContext) => AsyncIterable<Response>,
 ): Method {
-  const method: Method = define<Request>(signature, true, (context) => {
-    const stream: OneRequest<Request> = new OneRequest(context, async (request) => {
-      for await (const response of responses(request, context)) {
-        context.call.send(encode(method.response, response));
-        if (context.call.congested && !context.signal.aborted) await stream.untilWritable();
-        if (context.signal.aborted) return;
-      }
-      context.call.end(Code.ok);
-    });
-    return stream;
-  });
+  const run: Run<Request> = (request, context, stream) => stream.sendAll(method.response, responses(request, context));
+  const method: Method = define<Request>(signature, true, (context) => new OneRequest(context, run));
   return method;
+}
+
+/** Empties a list of parts, so that a waiting generator does not keep them. */
+function send(call: Call, type: Type, response: Response): void {
+  if (Array.isArray(response)) call.send(...(response.splice(0) as Uint8Array[]));
+  else call.send(encode(type, response));
 }
 
 /** A method with many requests and many responses. */
@@ -144,11 +157,11 @@ class Decoder<Request> implements CallListener {
 /** Runs a function for the first request of a call, and ignores further requests. */
 class OneRequest<Request> implements Stream<Request> {
   readonly #context: CallContext;
-  readonly #run: (request: Request, context: CallContext) => Promise<void>;
+  readonly #run: Run<Request>;
   #started = false;
   #wake: (() => void) | null = null;
 
-  constructor(context: CallContext, run: (request: Request, context: CallContext) => Promise<void>) {
+  constructor(context: CallContext, run: Run<Request>) {
     this.#context = context;
     this.#run = run;
   }
@@ -162,16 +175,22 @@ class OneRequest<Request> implements Stream<Request> {
       context.job.end();
       fail(context, error);
     };
-    this.#run(request, context).then(() => context.job.end(), failed);
+    this.#run(request, context, this).then(() => context.job.end(), failed);
   }
 
   halfClosed(): void {
     if (!this.#started) this.#context.call.end(Code.invalidArgument, "The call has no request.");
   }
 
-  /** Resolves when the call is no longer congested, or is over. */
-  untilWritable(): Promise<void> {
-    return new Promise((resolve) => (this.#wake = resolve));
+  /** Takes the next response only when the call is not congested. Ends the call after the last one. */
+  async sendAll(type: Type, responses: AsyncIterable<Response>): Promise<void> {
+    const { call, signal } = this.#context;
+    for await (const response of responses) {
+      send(call, type, response);
+      if (call.congested && !signal.aborted) await new Promise<void>((resolve) => (this.#wake = resolve));
+      if (signal.aborted) return;
+    }
+    call.end(Code.ok);
   }
 
   drained(): void {

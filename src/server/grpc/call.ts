@@ -38,6 +38,11 @@ export interface Call {
   metadata(name: string): string | undefined;
   /** Sends one message, which consists of these parts. The caller must not change them afterward. */
   send(...parts: Uint8Array[]): void;
+  /**
+   * Makes the next calls of `send` continue one message, until it has `length` bytes. If the call ends before that, the
+   * client gets no status, and may retry it.
+   */
+  beginMessage(length: number): void;
   /** Ends the call once all queued messages have been sent. */
   end(code: Code, message?: string): void;
   /**

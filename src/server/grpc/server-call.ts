@@ -90,17 +90,24 @@ export class ServerCall implements Call, StreamListener {
     if (this.#over) return;
     let length = 0;
     for (const part of parts) length += part.length;
-    if (this.#inflation === undefined) this.#unpin();
-    if (!this.#responded) this.#stream.respond(RESPONSE_HEADERS);
-    this.#responded = true;
+    this.#respond();
+    const head = this.#stream.owedBytes > 0 ? NO_BYTES : prefix;
     prefix.writeUInt32BE(length, 1);
-    if (this.#stream.write(prefix, parts, PREFIX_BYTES + length)) return;
+    if (this.#stream.write(head, parts, head.length + length)) return;
     // The handler does not expect `closed` in the middle of `send`.
     const listener = this.#listener;
     this.#listener = undefined;
     queueMicrotask(() => listener?.closed());
     this.closed();
     this.#context.refused.add(this.#stream);
+  }
+
+  beginMessage(length: number): void {
+    if (this.#over) return;
+    this.#respond();
+    prefix.writeUInt32BE(length, 1);
+    this.#stream.write(prefix, [], PREFIX_BYTES);
+    this.#stream.owedBytes = length;
   }
 
   end(code: Code, message = ""): void {
@@ -167,6 +174,12 @@ export class ServerCall implements Call, StreamListener {
 
   get #waits(): boolean {
     return this.#paused || this.#yields || this.#inflation !== undefined;
+  }
+
+  #respond(): void {
+    if (this.#inflation === undefined) this.#unpin();
+    if (!this.#responded) this.#stream.respond(RESPONSE_HEADERS);
+    this.#responded = true;
   }
 
   /** Delivers whole messages, and returns the position after the last one. */

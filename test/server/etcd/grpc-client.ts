@@ -16,6 +16,10 @@ export interface OpenCall {
   send(request: object): void;
   /** The next response; undefined after the last one. Rejects with "CODE message" if the call fails. */
   next(): Promise<Reply>;
+  /** Resolves when the response has begun. */
+  readonly responded: Promise<unknown>;
+  /** The error code of HTTP/2, once the stream is closed. */
+  resetCode(): number;
   halfClose(): void;
   cancel(): void;
 }
@@ -46,6 +50,8 @@ export class GrpcClient {
         if (status["grpc-status"] === "0") return undefined;
         throw new Error(`${String(status["grpc-status"])} ${decodeURIComponent(String(status["grpc-message"]))}`);
       },
+      responded: new Promise((resolve) => stream.once("response", resolve)),
+      resetCode: () => stream.rstCode,
       halfClose: () => void stream.end(),
       cancel: () => abort.abort(),
     };
@@ -73,8 +79,14 @@ export function frame(message: Uint8Array): Buffer {
 
 async function* messagesOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer, undefined> {
   let unread = Buffer.alloc(0);
+  const arrived: Buffer[] = [];
+  let arrivedBytes = 0;
   for await (const chunk of chunks) {
-    unread = Buffer.concat([unread, chunk]);
+    arrived.push(chunk);
+    arrivedBytes += chunk.length;
+    if (unread.length >= 5 && unread.length + arrivedBytes < 5 + unread.readUInt32BE(1)) continue;
+    unread = Buffer.concat([unread, ...arrived.splice(0)]);
+    arrivedBytes = 0;
     while (unread.length >= 5 && unread.length >= 5 + unread.readUInt32BE(1)) {
       const end = 5 + unread.readUInt32BE(1);
       yield unread.subarray(5, end);

@@ -3,9 +3,13 @@ import type { SeparateMembers } from "../../process/separate-members.ts";
 import { until } from "../../process/cluster.ts";
 
 /** Starts the member `a` with an etcd port, and returns the URL of that port. */
-export async function startWithEtcdPort(members: SeparateMembers, env: Record<string, string> = {}): Promise<string> {
+export async function startWithEtcdPort(
+  members: SeparateMembers,
+  env: Record<string, string> = {},
+  flags: readonly string[] = [],
+): Promise<string> {
   const [port, etcdPort] = (await findPorts("127.0.0.1", [null, null])) as [number, number];
-  await members.start(["a"], { ports: [port], flags: ["--etcd-listen", `127.0.0.1:${etcdPort}`], env });
+  await members.start(["a"], { ports: [port], flags: ["--etcd-listen", `127.0.0.1:${etcdPort}`, ...flags], env });
   return `http://127.0.0.1:${etcdPort}`;
 }
 

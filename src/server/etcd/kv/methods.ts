@@ -1,19 +1,19 @@
 import type Long from "long";
 import { NO_RETRY } from "../../../state/commands.ts";
 import { MAX_KEY_BYTES } from "../../../state/limits.ts";
-import { NO_LEASE, type RangeResult } from "../../../state/records.ts";
+import { NO_LEASE } from "../../../state/records.ts";
 import { countCompares, countOperations } from "../../../state/transactions/check.ts";
 import type { Operation, OperationResult } from "../../../state/transactions/transaction.ts";
 import { etcdError } from "../errors.ts";
-import { type Method, unary } from "../method.ts";
+import { type Method, serverStream, unary } from "../method.ts";
 import { toCount } from "../proto/integers.ts";
-import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "../proto/kv.ts";
+import type { DeleteRangeRequest, PutRequest, TxnRequest } from "../proto/kv.ts";
 import type { CallContext } from "../call-context.ts";
+import { range, rangeStream } from "./range.ts";
 import { isReadOnly, runReadOnly } from "./read-only.ts";
-import { type RangeOperation, toDelete, toPut, toRange, toTransaction } from "./requests.ts";
+import { toDelete, toPut, toTransaction } from "./requests.ts";
 import { responseOfAnySize } from "./responses.ts";
 import { only, transact } from "./transact.ts";
-import { isCutShort, readWholeRange } from "./whole-range.ts";
 
 /** A decoded step or compare takes this much memory while its call waits, although it may arrive as a few bytes. */
 const PART_BYTES = 1024;
@@ -22,32 +22,12 @@ const FREE_PARTS = 3;
 
 export const KV_METHODS: readonly Method[] = [
   unary(["etcdserverpb.KV/Range", "kv/range", "RangeRequest", "RangeResponse"], range),
+  serverStream(["etcdserverpb.KV/RangeStream", null, "RangeRequest", "RangeStreamResponse"], rangeStream),
   unary(["etcdserverpb.KV/Put", "kv/put", "PutRequest", "PutResponse"], put),
   unary(["etcdserverpb.KV/DeleteRange", "kv/deleterange", "DeleteRangeRequest", "DeleteRangeResponse"], deleteRange),
   unary(["etcdserverpb.KV/Txn", "kv/txn", "TxnRequest", "TxnResponse"], txn),
   unary(["etcdserverpb.KV/Compact", "kv/compaction", "CompactionRequest", "HeaderResponse"], compact),
 ];
-
-async function range(request: RangeRequest, context: CallContext): Promise<object> {
-  const query = toRange(request);
-  context.job.keepSeat();
-  let result = await (request.serializable ? readSerializable(context, query) : context.read(query));
-  if (isCutShort(query, result)) {
-    const revision = query.revision === 0 ? result.revision : query.revision;
-    result = { ...result, ...(await readWholeRange(context, { ...query, revision }, result.items)) };
-  }
-  return responseOfAnySize(context.job, context.member.header(result.revision), query, result);
-}
-
-/** Works without a quorum. If there is a quorum, the read sees every write that this member has acknowledged. */
-function readSerializable(
-  context: CallContext,
-  query: RangeOperation,
-): Promise<RangeResult & { readonly type: "range" }> {
-  const { lagsOwnResponses, hasLeader } = context.member;
-  if (!lagsOwnResponses || !hasLeader) return context.read(query, "local");
-  return context.read(query).catch(() => context.read(query, "local"));
-}
 
 async function put(request: PutRequest, context: CallContext): Promise<object> {
   const operation = toPut(request);

@@ -12,7 +12,7 @@ import type {
 import { fromLeaseId } from "../proto/integers.ts";
 import { encode, messageType } from "../proto/schema.ts";
 
-const RANGE_RESPONSE = messageType("RangeResponse");
+export const RANGE_RESPONSE = messageType("RangeResponse");
 const DELETE_RESPONSE = messageType("DeleteRangeResponse");
 const TXN_RESPONSE = messageType("TxnResponse");
 const RESPONSE_OP = messageType("ResponseOp");
@@ -34,6 +34,11 @@ export function keyValue(key: Uint8Array, { createRevision, modRevision, version
 
 function keyValues(items: readonly RangeItem[]): object[] {
   return items.map((item) => keyValue(item.key, item));
+}
+
+/** A `RangeResponse` that has only these records. */
+export function encodeRecords(items: readonly RangeItem[]): Uint8Array {
+  return encode(RANGE_RESPONSE, { kvs: keyValues(items) });
 }
 
 function rangeResponse(header: object, { items, more, count }: RangeResult): object {
@@ -119,7 +124,7 @@ function* encodeItems(type: Type, head: object, field: string, items: readonly R
 }
 
 /** Makes an encoded message a field of another. */
-function asField(type: Type, field: string, parts: readonly Uint8Array[]): Uint8Array[] {
+export function asField(type: Type, field: string, parts: readonly Uint8Array[]): Uint8Array[] {
   const tag = ((type.fields[field] as protobuf.Field).id << 3) | LENGTH_DELIMITED;
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   return [protobuf.Writer.create().uint32(tag).uint32(length).finish(), ...parts];

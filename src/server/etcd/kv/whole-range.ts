@@ -39,7 +39,7 @@ async function readPages(
   const items = [...known];
   for (;;) {
     const limit = query.limit === 0 ? 0 : query.limit - items.length;
-    const next = { ...query, ...rangeAfter(query, items.at(-1)?.key), limit, type: "range" } as const;
+    const next = { ...query, ...rangeAfter(query, items.at(-1)?.key), limit, skipsCount: true, type: "range" } as const;
     const page = await context.read(next, "local");
     reserveItems(context, page.items);
     for (const item of page.items) items.push(item);

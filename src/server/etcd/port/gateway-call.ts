@@ -1,7 +1,6 @@
 import { type ServerResponse, STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { parseInTurns } from "../../http/parse-in-turns.ts";
-import { LIMITS } from "../../../base/errors/limits.ts";
 import { type Call, type CallHandler, type CallListener, Code } from "../../grpc/call.ts";
 import type { CountedRequest } from "../../../base/ledger/http-messages.ts";
 import type { Account } from "../../../base/ledger/ledger.ts";
@@ -17,11 +16,6 @@ import { fromJson, JsonSplitter } from "./json.ts";
 const HTTP_STATUS = [200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401];
 /** Base64 and field names make a request larger than its protobuf. */
 const MAX_JSON_LENGTH = 2 * MAX_MESSAGE_BYTES;
-/** A response is held twice while it is converted to JSON, and tiny records grow to four times their size. */
-const MAX_RESPONSE_BYTES = LIMITS.gatewayResponseBytes.value;
-/** As with gRPC, a response of this size is never refused. */
-const SMALL_RESPONSE_BYTES = 16 * 1024;
-const BASE64_GROWTH = 4 / 3;
 
 /** Adapts a JSON gateway request to the interface of a gRPC call. */
 export class GatewayCall implements Call {
@@ -48,7 +42,7 @@ export class GatewayCall implements Call {
     this.#request = request;
     this.#response = response;
     this.account = account;
-    this.#output = new JsonOutput(response, account, () => this.#listener?.drained());
+    this.#output = new JsonOutput(method, response, account, () => this.#listener?.drained());
   }
 
   start(handler: CallHandler): void {
@@ -78,15 +72,12 @@ export class GatewayCall implements Call {
   }
 
   send(...parts: Uint8Array[]): void {
-    if (this.#over) return;
-    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
-    if (bytes > MAX_RESPONSE_BYTES)
-      return this.end(Code.resourceExhausted, "The request was executed, but its response exceeds 16 MiB. Use gRPC.");
-    if (bytes > SMALL_RESPONSE_BYTES && !this.account.admits(bytes * BASE64_GROWTH))
-      return this.end(Code.unavailable, "The server had no memory for this response. Try again.");
-    if (this.#method.streams) return this.#output.write(this.#method.response, Buffer.concat(parts));
-    this.#stopReading();
-    this.#output.endWith(this.#method.response, Buffer.concat(parts));
+    if (this.#over || this.#output.write(parts)) return;
+    this.end(Code.unavailable, "The server had no memory for this response. Try again.");
+  }
+
+  beginMessage(length: number): void {
+    if (!this.#over) this.#output.beginMessage(length);
   }
 
   /** Errors include the fields of both etcd 3.5 and 3.6, because each format has clients that rely on it. */

@@ -1,23 +1,41 @@
 import type { ServerResponse } from "node:http";
-import type { Type } from "protobufjs";
 import type { Account } from "../../../base/ledger/ledger.ts";
 import { laneOf } from "../../../base/scheduler/lane.ts";
-import { PIECE_BYTES, toJson, toJsonPieces } from "./json-pieces.ts";
+import type { Method } from "../method.ts";
+import { JsonPieces, PIECE_BYTES, toJson } from "./json-pieces.ts";
 
-/** The body of one response of the gateway. It converts large messages in turns, and keeps their order. */
+/** As with gRPC, a response of this size is never refused. */
+const SMALL_RESPONSE_BYTES = 16 * 1024;
+/** How long one response may exceed the ledger. Others wait for that right, so a slower link gets no more time. */
+const OVERDRAFT_MS = 30_000;
+
+interface Entry {
+  /** Each step writes at most one piece. */
+  readonly steps: Iterator<void>;
+  release(): void;
+}
+
+/** The body of one response of the gateway. It converts large messages in turns, as fast as the client reads. */
 export class JsonOutput {
+  readonly #method: Method;
   readonly #response: ServerResponse;
   readonly #account: Account;
   readonly #drained: () => void;
-  /** Each step of an entry writes one piece. */
-  readonly #queue: Iterator<void>[] = [];
+  readonly #queue: Entry[] = [];
+  /** The message that still lacks parts. */
+  #open: { readonly pieces: JsonPieces; missing: number } | null = null;
+  /** The text that ends the response once the queue is empty. */
+  #last: string | null = null;
+  #isRunning = false;
 
   /** `drained` is called when the output is no longer congested. */
-  constructor(response: ServerResponse, account: Account, drained: () => void) {
+  constructor(method: Method, response: ServerResponse, account: Account, drained: () => void) {
+    this.#method = method;
     this.#response = response;
     this.#account = account;
     this.#drained = drained;
-    response.on("drain", () => this.#queue.length === 0 && drained());
+    response.on("drain", () => this.#run());
+    response.on("close", () => this.#queue.splice(0).forEach((entry) => entry.release()));
   }
 
   get congested(): boolean {
@@ -29,58 +47,89 @@ export class JsonOutput {
     return this.#queue.length > 0 || this.#response.headersSent;
   }
 
-  /** Writes one message of a stream. */
-  write(type: Type, bytes: Buffer): void {
-    if (this.#isQuick(bytes)) this.#response.write(`{"result":${toJson(type, bytes)}}\n`);
-    else this.#enqueue(this.#convert('{"result":', type, bytes, "}\n"));
+  /** The next writes are the parts of the only message, which has this length. */
+  beginMessage(length: number): void {
+    this.#open = { pieces: new JsonPieces(this.#method.response, length), missing: length };
   }
 
-  /** Writes the only message, and ends the response. */
-  endWith(type: Type, bytes: Buffer): void {
-    if (this.#isQuick(bytes)) return void this.#response.end(toJson(type, bytes));
-    this.#enqueue(this.#convert("", type, bytes, ""));
-    this.end("");
+  /** Writes a message, or continues the open one. Returns false, and writes nothing, if there is no memory. */
+  write(parts: readonly Uint8Array[]): boolean {
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    const fits = bytes <= SMALL_RESPONSE_BYTES || this.#account.admits(bytes);
+    if (fits && bytes <= PIECE_BYTES && this.#open === null && this.#queue.length === 0) {
+      const json = toJson(this.#method.response, Buffer.concat(parts));
+      if (this.#method.streams) this.#response.write(`{"result":${json}}\n`);
+      else this.#response.end(json);
+      return true;
+    }
+    const release = fits ? this.#charge(bytes) : this.#overdraw(bytes);
+    if (release === null) return false;
+    const pieces = this.#open?.pieces ?? new JsonPieces(this.#method.response, bytes);
+    if (this.#open !== null && (this.#open.missing -= bytes) === 0) this.#open = null;
+    this.#queue.push({ steps: this.#convert(pieces, parts), release });
+    this.#run();
+    return true;
   }
 
+  /** Half a message cannot be taken back. Then the response is cut off, so that no client takes it for complete. */
   end(text: string): void {
-    if (this.#queue.length === 0) this.#response.end(text);
-    else this.#enqueue({ next: () => ({ done: true, value: this.#response.end(text) }) });
+    if (this.#open !== null && this.hasBegun) this.#response.destroy();
+    else if (this.#queue.length > 0) this.#last = text;
+    else if (!this.#response.writableEnded) this.#response.end(text);
   }
 
-  #isQuick(bytes: Buffer): boolean {
-    return this.#queue.length === 0 && bytes.length <= PIECE_BYTES;
+  #charge(bytes: number): () => void {
+    this.#account.charge(bytes);
+    return () => this.#account.charge(-bytes);
   }
 
-  #convert(before: string, type: Type, bytes: Buffer, after: string): Iterator<void> {
-    const [response, account] = [this.#response, this.#account];
-    account.charge(bytes.length);
-    return (function* () {
-      let text = before;
-      for (const piece of toJsonPieces(type, bytes)) {
-        if (response.destroyed) break;
+  /** One huge message at a time may exceed the ledger, because a watch could never get past it otherwise. */
+  #overdraw(bytes: number): (() => void) | null {
+    const { ledger, isClosed } = this.#account;
+    if (isClosed || ledger.overdrawnBy !== undefined || bytes < ledger.limit / 4) return null;
+    ledger.overdrawnBy = this.#account;
+    const release = (): void => {
+      clearTimeout(timeout);
+      ledger.overdrawnBy = undefined;
+    };
+    const timeout = setTimeout(() => this.#response.destroy(), OVERDRAFT_MS).unref();
+    return release;
+  }
+
+  *#convert(pieces: JsonPieces, parts: readonly Uint8Array[]): Iterator<void> {
+    const { streams } = this.#method;
+    let text = streams ? '{"result":' : "";
+    for (const part of parts) {
+      for (const piece of pieces.convert(part)) {
         text += piece;
         if (text.length >= PIECE_BYTES) {
-          response.write(text);
+          this.#response.write(text);
           text = "";
         }
         yield;
       }
-      if (!response.destroyed) response.write(text + after);
-      account.charge(-bytes.length);
-    })();
+    }
+    this.#response.write(streams ? `${text}}\n` : text);
   }
 
-  #enqueue(steps: Iterator<void>): void {
-    if (this.#queue.push(steps) > 1) return;
+  #run(): void {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
     const lane = laneOf(this.#response.req.socket);
     // Deferred, because the caller does not expect `drained` in the middle of `write`.
     lane.defer(() => lane.repeat(() => this.#step()));
   }
 
   #step(): boolean {
-    if (this.#queue[0]?.next().done === true) this.#queue.shift();
-    if (this.#queue.length > 0) return true;
-    if (!this.congested && !this.#response.writableEnded) this.#drained();
+    const response = this.#response;
+    const isWritable = !response.destroyed && !response.writableEnded && !response.writableNeedDrain;
+    if (isWritable && this.#queue.length > 0) {
+      if (this.#queue[0]?.steps.next().done === true) this.#queue.shift()?.release();
+      return true;
+    }
+    this.#isRunning = false;
+    if (isWritable && this.#last !== null) response.end(this.#last);
+    else if (isWritable) this.#drained();
     return false;
   }
 }

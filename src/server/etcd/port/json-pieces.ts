@@ -1,13 +1,15 @@
-import protobuf, { type Field, type Type } from "protobufjs";
+import protobuf, { type Field, type Reader, type Type } from "protobufjs";
 
 /** Converting this many bytes of protobuf takes about a millisecond. */
 export const PIECE_BYTES = 32 * 1024;
-const LENGTH_DELIMITED = 2;
 
-/** Consecutive values of one field, with their tags. It is longer than a piece only if it has a single value. */
-interface Run {
-  readonly start: number;
-  end: number;
+/** A message whose JSON object is open. */
+interface Level {
+  readonly type: Type;
+  /** Its end, counted in bytes from the start of the outermost message. */
+  readonly end: number;
+  /** The field that was written last. If it is a list, that is still open. */
+  last: Field | null;
 }
 
 /** A response as etcd's gateway writes it: 64-bit integers as strings, bytes as base64, and no zero values. */
@@ -15,59 +17,74 @@ export function toJson(type: Type, bytes: Uint8Array): string {
   return JSON.stringify(toObject(type, bytes));
 }
 
-/** The text of `toJson` in pieces that each take little time (rule 26, bounded work). Some are empty. */
-export function* toJsonPieces(type: Type, bytes: Buffer): Generator<string, void, undefined> {
-  const runs = yield* findRuns(type, bytes);
-  let separator = "";
-  yield "{";
-  for (const field of type.fieldsArray.toSorted((a, b) => a.id - b.id)) {
-    const values = (runs.get(field.id) ?? []).map(({ start, end }) => bytes.subarray(start, end));
-    if (values.length === 0) continue;
-    const name = `${separator}${JSON.stringify(field.name)}:`;
-    if (field.repeated) {
-      for (const [index, run] of values.entries()) {
-        yield index === 0 ? `${name}[` : ",";
-        yield* valuePieces(type, field, run);
-      }
-      yield "]";
-    } else {
-      const value = values.length === 1 ? (values[0] as Buffer) : Buffer.concat(values);
-      if (value.length <= PIECE_BYTES && toObject(type, value)[field.name] === undefined) continue;
-      yield name;
-      yield* valuePieces(type, field, value);
-    }
-    separator = ",";
-  }
-  yield "}";
-}
+/**
+ * Like `toJson`, for a message that arrives in parts. A part ends after a field, or after the length of a nested
+ * message. The items of a list must follow each other, and other fields must appear only once.
+ */
+export class JsonPieces {
+  readonly #levels: Level[];
+  #offset = 0;
 
-function* findRuns(type: Type, bytes: Buffer): Generator<string, Map<number, Run[]>, undefined> {
-  const runs = new Map(type.fieldsArray.map(({ id }): [number, Run[]] => [id, []]));
-  const reader = protobuf.Reader.create(bytes);
-  while (reader.pos < reader.len) {
+  /** `length` is the size of all parts together. It is not 0. */
+  constructor(type: Type, length: number) {
+    this.#levels = [{ type, end: length, last: null }];
+  }
+
+  /** The text for the next part, in pieces that each take little time (rule 26, bounded work). */
+  *convert(part: Uint8Array): Generator<string, void, undefined> {
+    const reader = protobuf.Reader.create(part);
+    if (this.#offset === 0 && part.length > 0) yield "{";
+    while (reader.pos < reader.len) {
+      let text = this.#next(reader, this.#levels.at(-1) as Level);
+      while (this.#levels.at(-1)?.end === this.#offset + reader.pos)
+        text += this.#levels.pop()?.last?.repeated === true ? "]}" : "}";
+      yield text;
+    }
+    this.#offset += part.length;
+  }
+
+  /** Opens a large nested message, or converts consecutive values of one field. */
+  #next(reader: Reader, level: Level): string {
     const start = reader.pos;
     const tag = reader.uint32();
-    reader.skipType(tag & 7);
-    const ofField = runs.get(tag >>> 3) ?? [];
-    const last = ofField.at(-1);
-    if (last?.end === start && reader.pos - last.start <= PIECE_BYTES) last.end = reader.pos;
-    else if (ofField.push({ start, end: reader.pos }) > 1) yield "";
+    const field = level.type.fieldsById[tag >>> 3] as Field;
+    if (field.resolvedType instanceof protobuf.Type) {
+      const length = reader.uint32();
+      if (length > PIECE_BYTES || reader.pos + length > reader.len) {
+        this.#levels.push({ type: field.resolvedType, end: this.#offset + reader.pos + length, last: null });
+        return `${beginValue(level, field)}{`;
+      }
+      reader.skip(length);
+    } else reader.skipType(tag & 7);
+    skipValues(reader, tag, Math.min(start + PIECE_BYTES, reader.len, level.end - this.#offset));
+    const value = toObject(level.type, reader.buf.subarray(start, reader.pos))[field.name];
+    if (value === undefined) return "";
+    const json = JSON.stringify(value);
+    return beginValue(level, field) + (field.repeated ? json.slice(1, -1) : json);
   }
-  return runs;
 }
 
-/** The values of one run, separated by commas. */
-function* valuePieces(type: Type, field: Field, run: Buffer): Generator<string, void, undefined> {
-  const reader = protobuf.Reader.create(run);
-  if (run.length > PIECE_BYTES && (reader.uint32() & 7) === LENGTH_DELIMITED) {
-    const content = reader.bytes() as Buffer;
-    if (field.resolvedType instanceof protobuf.Type) return yield* toJsonPieces(field.resolvedType, content);
-    if (field.type === "bytes") return yield `"${content.toString("base64")}"`;
+/** Skips the further items of a list that end by `limit`. In a response, each item begins with its length. */
+function skipValues(reader: Reader, tag: number, limit: number): void {
+  let end = reader.pos;
+  while (end < limit && reader.uint32() === tag) {
+    const length = reader.uint32();
+    if (reader.pos + length > limit) break;
+    end = reader.skip(length).pos;
   }
-  const json = JSON.stringify(toObject(type, run)[field.name]);
-  yield field.repeated ? json.slice(1, -1) : json;
+  reader.pos = end;
+}
+
+/** The text between the previous value and the next one. */
+function beginValue(level: Level, field: Field): string {
+  const { last } = level;
+  level.last = field;
+  if (last === field) return ",";
+  const name = `"${field.name}":${field.repeated ? "[" : ""}`;
+  return last === null ? name : `${last.repeated ? "]" : ""},${name}`;
 }
 
 function toObject(type: Type, bytes: Uint8Array): Record<string, unknown> {
-  return type.toObject(type.decode(bytes), { longs: String, enums: String, bytes: String });
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  return type.toObject(type.decode(buffer), { longs: String, enums: String, bytes: String });
 }

@@ -19,6 +19,7 @@ message RangeRequest {
   int64 min_create_revision = 12; int64 max_create_revision = 13;
 }
 message RangeResponse { ResponseHeader header = 1; repeated KeyValue kvs = 2; bool more = 3; int64 count = 4; }
+message RangeStreamResponse { RangeResponse range_response = 1; }
 
 message PutRequest {
   bytes key = 1; bytes value = 2; int64 lease = 3; bool prev_kv = 4; bool ignore_value = 5; bool ignore_lease = 6;

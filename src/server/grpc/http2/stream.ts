@@ -54,6 +54,8 @@ export class Stream {
   listener: StreamListener | undefined;
   requestEnded: boolean;
   receiveWindow = DEFAULT_WINDOW;
+  /** The bytes that a begun message still lacks. */
+  owedBytes = 0;
   #receivedBytes = 0;
   /** The send window, stored relative to the initial window so that it stays valid when that setting changes. */
   #sendCredit = 0;
@@ -136,6 +138,7 @@ export class Stream {
       this.#congested ||= this.#queue.bytes >= CONGESTED_BYTES || host.account.ledger.tight;
       this.#awaitTurn();
     }
+    if (this.owedBytes > 0) this.owedBytes -= bytes;
     host.flushSoon();
     return true;
   }
@@ -143,6 +146,8 @@ export class Stream {
   /** Ends the response with this header block, after everything that is queued. */
   end(trailers: Uint8Array): void {
     if (this.#closed) return;
+    // Clients take trailers after half a message for a bug in the server, but they retry a refused stream.
+    if (this.owedBytes > 0) return this.reset(ErrorCode.refusedStream);
     if (this.#queuedBytes > 0) {
       this.#trailers = trailers;
       return;

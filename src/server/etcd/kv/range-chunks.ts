@@ -1,0 +1,45 @@
+import { scheduler } from "../../../base/scheduler/scheduler.ts";
+import { keyAfter } from "../../../state/key-range.ts";
+import { sizeOf } from "../../../state/read-range.ts";
+import type { RangeItem } from "../../../state/records.ts";
+import type { CallContext } from "../call-context.ts";
+import type { RangeOperation } from "./requests.ts";
+import { encodeRecords } from "./responses.ts";
+
+/** The size of the records is unknown at first, so chunks start small, as in etcd. */
+export const FIRST_CHUNK_ITEMS = 10;
+/** Reading and encoding a chunk takes about a millisecond (rule 26, bounded work). */
+const CHUNK_ITEMS = 500;
+const CHUNK_BYTES = 256 * 1024;
+
+/** The unread part of a range in key order. It holds no records, so it costs nothing while a client is slow. */
+export interface Cursor {
+  /** Its revision is not 0. */
+  readonly query: RangeOperation;
+  readonly chunkItems: number;
+}
+
+export interface Chunk {
+  /** A `RangeResponse` that has only records. */
+  readonly bytes: Uint8Array;
+  /** Null after the last chunk. */
+  readonly next: Cursor | null;
+  /** Whether the range has more records, even beyond the limit. */
+  readonly more: boolean;
+}
+
+/** Checks the caller's rights again. Fails if the revision has been compacted since the previous chunk. */
+export async function readChunk(context: CallContext, { query, chunkItems }: Cursor): Promise<Chunk> {
+  const limit = Math.min(chunkItems, query.limit || Infinity);
+  const { items, more } = await context.read({ ...query, limit, skipsCount: true }, "local");
+  if (more) scheduler.markAsHeavy(context.job.lane);
+  const next = more && items.length !== query.limit ? cursorAfter(query, items) : null;
+  return { bytes: encodeRecords(items), next, more };
+}
+
+function cursorAfter(query: RangeOperation, items: readonly RangeItem[]): Cursor {
+  const start = keyAfter((items.at(-1) as RangeItem).key);
+  const limit = query.limit === 0 ? 0 : query.limit - items.length;
+  const fitting = Math.ceil((items.length * CHUNK_BYTES) / sizeOf(items));
+  return { query: { ...query, start, limit }, chunkItems: Math.min(2 * items.length, fitting, CHUNK_ITEMS) };
+}
