@@ -24,7 +24,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   state: BASICS,
   storage: `${BASICS} ${TIME} paxos`,
   "storage/backup": `${BASICS} base/time state storage`,
-  "security/certificates": "",
+  "security/certificates": "base/errors",
   "security/cluster-key": "base/errors",
   "security/credentials": "base/errors security/cluster-key",
   "security/access": `${BASICS} base/input base/scheduler state security/certificates security/cluster-key`,

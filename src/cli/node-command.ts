@@ -3,7 +3,15 @@ import { readPlace } from "../server/process/place.ts";
 import { runNodeProcess } from "../server/process/run.ts";
 import { logLevelOption } from "./options.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
-import { parseAddress, parseCount, parseHostNames, parseMemberName, parsePageUrl, parsePositive } from "./values.ts";
+import {
+  parseAddress,
+  parseCount,
+  parseHostNames,
+  parseMemberName,
+  parseEtcdListen,
+  parseEtcdUrls,
+  parsePositive,
+} from "./values.ts";
 import type { NodeOptions } from "../server/process/start.ts";
 
 const NEEDS_KEY = `--peers needs the cluster's key, or anybody who reaches a member could take over the cluster. Make one:
@@ -75,12 +83,8 @@ export function nodeCommand(): Command {
       parseCount,
     )
     .option("--history-minutes <minutes>", "how long to keep the history of keys (default: 10)", parseCount)
-    .option("--etcd-listen <host:port>", "address on which to serve etcd's v3 API", parseAddress)
-    .option(
-      "--etcd-advertise <url>",
-      "URL of that port for clients (default: the member's host with that port)",
-      parsePageUrl,
-    )
+    .option("--etcd-listen <list>", "where to serve etcd's API: host:port, http(s):// or unix(s)://", parseEtcdListen)
+    .option("--etcd-advertise <urls>", "URLs for clients (default: the member's host with that port)", parseEtcdUrls)
     .option("--etcd-cert-file <file>", "certificate for that port (default: tls.pem in the key folder)")
     .option("--etcd-key-file <file>", "private key of that certificate")
     .option("--etcd-trusted-ca-file <file>", "require client certificates from a CA in this file")

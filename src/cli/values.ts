@@ -106,6 +106,18 @@ export function parseAddress(text: string): string {
   return text;
 }
 
+/** A list of addresses and URLs, separated by commas. */
+export function parseEtcdListen(text: string): string {
+  for (const entry of text.split(",")) (entry.includes("://") ? parseEtcdUrls : parseAddress)(entry);
+  return text;
+}
+
+/** A list of URLs, separated by commas. They may name Unix sockets. */
+export function parseEtcdUrls(text: string): string {
+  for (const entry of text.split(",")) if (!/^unixs?:\/\/./.test(entry)) parsePageUrl(entry);
+  return text;
+}
+
 /** The address at which other members dial a member. Unlike an address to listen on, it has no wildcard. */
 export function parseMemberAddress(text: string): string {
   if (isDialable(parseAddress(text))) return text;

@@ -47,10 +47,20 @@ export function issueServerCertificate(
 ): Promise<CertifiedKey> {
   return issue(ca, "synod member", validity, [
     new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-    new x509.SubjectAlternativeNameExtension(
-      names.map((value): x509.JsonGeneralName => ({ type: isIP(value) === 0 ? "dns" : "ip", value })),
-    ),
+    alternativeNames(names),
   ]);
+}
+
+/** Issues a certificate for these DNS names or IP addresses without a CA. */
+export async function issueSelfSigned(names: readonly string[], validity: Validity): Promise<CertifiedKey> {
+  const keys = await generateKeys();
+  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
+    ...commonFields(validity, LEAF_LIFETIME_MS),
+    name: nameOf("synod member"),
+    keys,
+    extensions: [alternativeNames(names)],
+  });
+  return toPem(certificate, keys);
 }
 
 /** Issues a certificate that identifies a client as `commonName`. It cannot identify a server. */
@@ -97,6 +107,12 @@ function commonFields({ now = Date.now(), lifetimeMs }: Validity, defaultLifetim
     notAfter: new Date(now + (lifetimeMs ?? defaultLifetimeMs)),
     signingAlgorithm: ALGORITHM,
   };
+}
+
+function alternativeNames(names: readonly string[]): x509.Extension {
+  return new x509.SubjectAlternativeNameExtension(
+    names.map((value): x509.JsonGeneralName => ({ type: isIP(value) === 0 ? "dns" : "ip", value })),
+  );
 }
 
 function nameOf(commonName: string): x509.Name {

@@ -140,6 +140,11 @@ export class Gate implements AccessControl {
     this.#host.audit.refused("unauthenticated", { who: "anonymous", address, what: `link refused: ${reason}` });
   }
 
+  /** Logs and counts a client that did not get as far as a request. */
+  refusedConnection(address: string | undefined, reason: string): void {
+    this.#host.audit.refused("unauthenticated", { who: "anonymous", address, what: `connection refused: ${reason}` });
+  }
+
   hasKey(socket: Socket): boolean {
     return this.#proven.has(socket);
   }

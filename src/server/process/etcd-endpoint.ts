@@ -3,30 +3,25 @@ import { TLSSocket } from "node:tls";
 import type { Logger } from "pino";
 import type { Gate } from "../gate/gate.ts";
 import type { Service } from "../../api/service.ts";
-import { parseHostPort, parseListen } from "../../base/system/host-port.ts";
+import { parseHostPort } from "../../base/system/host-port.ts";
 import type { Status } from "../../api/types.ts";
 import type { EtcdHost } from "../etcd/etcd-member.ts";
 import { commonNameOf } from "../etcd/port/common-name.ts";
 import { EtcdPort, type EtcdPortOptions } from "../etcd/port/etcd-port.ts";
-import { type PortTls, readTlsFiles } from "../etcd/port/tls-files.ts";
+import { type Listener, listenersOf, nameOf, splitList } from "../etcd/port/listeners.ts";
+import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
 import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
 import type { MemoryPlan } from "../../member/memory/memory-plan.ts";
 import type { MemberService } from "../service/member-service.ts";
 import { PeerUrls } from "./peer-urls.ts";
-import { reloadFiles } from "../../base/system/file-reloader.ts";
+import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
 
 /** The interval that kubeadm configures. etcd's own default is ten minutes. */
 const DEFAULT_PROGRESS_MS = 5_000;
 
-export interface EtcdOptions {
-  /** host:port on which to serve etcd's API. Without it, the member does not serve that API. */
-  readonly etcdListen?: string;
-  /** The URL at which clients reach that port. Default: the host of the member's address, with that port. */
+export interface EtcdOptions extends EtcdTlsOptions {
+  /** The URLs for clients, separated by commas. Default: the listeners, with the host of the member's address. */
   readonly etcdAdvertise?: string;
-  readonly etcdCertFile?: string;
-  readonly etcdKeyFile?: string;
-  /** Clients need a certificate from a CA in this file. */
-  readonly etcdTrustedCaFile?: string;
   /** How often idle watches get a progress notification, in milliseconds. */
   readonly etcdProgressMs?: number;
 }
@@ -48,17 +43,21 @@ export class EtcdEndpoint {
   readonly #parts: EtcdParts;
   readonly #port: EtcdPort;
   readonly #peerUrls: PeerUrls;
-  /** The last valid contents of the port's own TLS files. */
-  #ownTls: PortTls | null = null;
-  #stopReloading = (): void => {};
-  #portNumber: number | null = null;
+  readonly #tls: EtcdTls;
+  /** The open listeners that serve gRPC. */
+  readonly #listening: Listener[] = [];
 
   constructor(options: EtcdOptions, parts: EtcdParts) {
     this.#options = options;
     this.#parts = parts;
+    this.#tls = new EtcdTls(parts.gate.files);
     this.#port = new EtcdPort(this.#host(), {
       ...parts,
-      tls: () => this.#tls(),
+      tls: (listener) => this.#tls.of(listener),
+      policy: tlsPolicy(options),
+      allowed: { hostnames: splitList(options.etcdAllowedHostnames) },
+      usesCommonNames: options.etcdClientCertAuth !== false,
+      onRefusal: (socket, reason) => parts.gate.refusedConnection(socket.remoteAddress, reason),
       serviceFor: (socket) => this.#serviceFor(socket),
     });
     const { service } = parts;
@@ -68,23 +67,26 @@ export class EtcdEndpoint {
     });
   }
 
-  /** Throws `SYNOD_ERR_BAD_REQUEST` if the files or the address cannot be used. */
-  async listen(address: string): Promise<void> {
-    const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca } = this.#options;
-    if (cert !== undefined && key !== undefined) {
-      const load = async (): Promise<PortTls> => (this.#ownTls = await readTlsFiles({ cert, key, ca }, this.#ownTls));
-      await load();
-      this.#stopReloading = reloadFiles(load, ({ message }) => this.#parts.log.warn(message));
+  /** `data` is the member's folder. Throws `SYNOD_ERR_BAD_REQUEST` if a file or an address cannot be used. */
+  async listen(data: string): Promise<void> {
+    await this.#tls.load({ ...this.#options, data }, ({ message }) => this.#parts.log.warn(message));
+    for (const listener of listenersOf(this.#options)) {
+      const address = await this.#port.listen(listener);
+      if (listener.serves === "all" || listener.serves === "grpc") this.#listening.push({ ...listener, address });
     }
-    this.#portNumber = await this.#port.listen(parseListen(address));
   }
 
-  /** Where clients reach the port. Null until the member knows its own address. */
+  /** The URLs for clients, separated by commas. Null until the member knows its own address. */
   get url(): string | null {
-    if (this.#options.etcdAdvertise !== undefined) return this.#options.etcdAdvertise;
+    if (this.#options.etcdAdvertise !== undefined) return splitList(this.#options.etcdAdvertise).join();
     const host = parseHostPort(this.#parts.ownAddress() ?? "")?.host;
-    if (host === undefined || this.#portNumber === null) return null;
-    return `${this.#tls() === null ? "http" : "https"}://${host.includes(":") ? `[${host}]` : host}:${this.#portNumber}`;
+    if (host === undefined) return null;
+    const urls = this.#listening.map((listener) => {
+      const { address } = listener;
+      const secure = this.#tls.of(listener) === null ? "" : "s";
+      return `${"path" in address ? "unix" : "http"}${secure}://${nameOf({ ...address, host })}`;
+    });
+    return [...new Set(urls)].join() || null;
   }
 
   drain(): void {
@@ -92,19 +94,9 @@ export class EtcdEndpoint {
   }
 
   close(): Promise<void> {
-    this.#stopReloading();
+    this.#tls.close();
     this.#peerUrls.close();
     return this.#port.close();
-  }
-
-  #tls(): PortTls | "closed" | null {
-    const own = this.#ownTls;
-    if (own?.ca !== undefined) return own;
-    // A certificate of the port's own must not turn off the client certificates that the key folder asks for.
-    const { tls: shared, ca, lacksTls } = this.#parts.gate.files;
-    if (lacksTls) return "closed";
-    const tls = own ?? shared;
-    return tls === null ? null : { ...tls, ca: ca ?? undefined };
   }
 
   #serviceFor(socket: Socket): Service {

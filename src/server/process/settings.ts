@@ -5,7 +5,7 @@ import type { Key } from "../../security/cluster-key/key.ts";
 import { keyPaths, readKeyFolder, warningsAboutKeys } from "../../security/cluster-key/key-folder.ts";
 import { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { readTlsFiles } from "../etcd/port/tls-files.ts";
+import { checkEtcdTls } from "./etcd-tls.ts";
 import { type Place, type PlaceOptions, readPlace } from "./place.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
 import { DEFAULT_KEEP_HISTORY_MS } from "../../member/memory/history-keeper.ts";
@@ -19,7 +19,7 @@ export interface Settings extends Place {
   /** Null when the cluster has no keys. */
   readonly keys: KeyRing | null;
   readonly security: SecurityFiles;
-  /** One sentence for each key file that other users can read. */
+  /** One sentence for each risk, such as a key file that other users can read. */
   readonly warnings: readonly string[];
   readonly memory: MemoryPlan;
   /** How long history is kept, in milliseconds. */
@@ -46,11 +46,9 @@ export async function readSettings(
   if (options.secure === true && keys === null)
     throw invalid("A secure member needs a key folder: --key-folder FOLDER.");
   const security = await SecurityFiles.read(options.keyFolder, options.secure);
-  const { keyFolder, etcdCertFile, etcdKeyFile, etcdTrustedCaFile } = options;
-  if (etcdCertFile !== undefined && etcdKeyFile !== undefined)
-    await readTlsFiles({ cert: etcdCertFile, key: etcdKeyFile, ca: etcdTrustedCaFile }, null);
+  const { keyFolder, etcdKeyFile } = options;
   const inFolder = keyFolder === undefined ? [] : [...keyPaths(keyFolder), join(keyFolder, TLS_FILE)];
-  const warnings = await warningsAboutKeys([...inFolder, etcdKeyFile]);
+  const warnings = [...(await checkEtcdTls(options)), ...(await warningsAboutKeys([...inFolder, etcdKeyFile]))];
   const memory = planProcessMemory(options.memoryMib === undefined ? undefined : checkMemory(options.memoryMib));
   const { historyMinutes } = options;
   const keepHistoryMs = historyMinutes === undefined ? DEFAULT_KEEP_HISTORY_MS : checkHistory(historyMinutes);
@@ -65,8 +63,6 @@ function checkEtcdOptions(options: EtcdOptions): void {
   const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca, etcdProgressMs: progressMs } = options;
   if (options.etcdListen === undefined && (cert ?? key ?? ca ?? progressMs ?? options.etcdAdvertise) !== undefined)
     throw invalid("The options for the etcd port need --etcd-listen.");
-  if ((cert ?? key ?? ca) !== undefined && (cert === undefined || key === undefined))
-    throw invalid("TLS needs both --etcd-cert-file and --etcd-key-file.");
   if (progressMs !== undefined && (progressMs < MIN_PROGRESS_MS || progressMs > MAX_PROGRESS_MS))
     throw invalid("--etcd-progress-ms must be from 100 ms to one hour.");
 }

@@ -334,7 +334,7 @@ class Node {
       maxConnections: this.#maxConnections(),
       onLimit: () => limits.report("connections"),
     });
-    await this.#etcd.listen(options.etcdListen);
+    await this.#etcd.listen(options.data);
   }
 
   #createApi(): Api {

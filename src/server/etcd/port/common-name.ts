@@ -1,17 +1,16 @@
 import type { Socket } from "node:net";
-import { TLSSocket } from "node:tls";
+import type { TLSSocket } from "node:tls";
 
-const known = new WeakMap<Socket, string | null>();
+const names = new WeakMap<Socket, string>();
 
-/** The common name in the client's verified certificate, or null if there is none. */
+/** From now on, the common name in the verified certificate identifies the client of this connection. */
+export function identifyByCertificate(socket: TLSSocket): void {
+  // This is an array if the subject has several common names.
+  const name: unknown = socket.authorized ? socket.getPeerCertificate()?.subject?.CN : undefined;
+  if (typeof name === "string") names.set(socket, name);
+}
+
+/** The common name that identifies the client, or null if there is none. */
 export function commonNameOf(socket: Socket): string | null {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return null;
-  let name = known.get(socket);
-  if (name === undefined) {
-    // This is an array if the subject has several common names.
-    const given: unknown = socket.getPeerCertificate()?.subject?.CN;
-    name = typeof given === "string" ? given : null;
-    known.set(socket, name);
-  }
-  return name;
+  return names.get(socket) ?? null;
 }

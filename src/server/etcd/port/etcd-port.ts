@@ -1,34 +1,37 @@
-import { constants } from "node:crypto";
-import { once } from "node:events";
 import type { Server as HttpServer } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
-import { createServer as createTlsServer, type Server as TlsServer, type TLSSocket } from "node:tls";
-import { otherEnd } from "../../http/accept-tls.ts";
+import type { TLSSocket } from "node:tls";
 import { Connections } from "../../http/connections.ts";
 import type { Service } from "../../../api/service.ts";
-import { type HostPort, listenError, listenOptions } from "../../../base/system/host-port.ts";
+import { type ListenAddress, listenOn } from "../../../base/system/listen.ts";
+import type { TlsMaterial } from "../../../security/certificates/tls-settings.ts";
 import { GrpcServer } from "../../grpc/server.ts";
 import { createCountedServer, takeListener } from "../../../base/ledger/http-server.ts";
 import type { Ledger } from "../../../base/ledger/ledger.ts";
 import { type EtcdHost, EtcdMember } from "../etcd-member.ts";
 import { MAX_MESSAGE_BYTES } from "../method.ts";
 import { handleCalls } from "../router.ts";
-import { commonNameOf } from "./common-name.ts";
+import { commonNameOf, identifyByCertificate } from "./common-name.ts";
 import { JsonGateway } from "./json-gateway.ts";
-import { isSameTls, type PortTls } from "./tls-files.ts";
+import type { Listener } from "./listeners.ts";
+import { type HandshakeOptions, TlsHandshakes } from "./tls-handshakes.ts";
 
 /** HTTP/2 connections start with these bytes. No HTTP/1.1 method does. */
 const HTTP2_START = Buffer.from("PRI");
+/** The first byte of every TLS connection. */
+const TLS_START = 0x16;
 /** How long a new connection has to send its first request, in milliseconds. */
 const SILENT_MS = 10_000;
 const SWEEP_MS = 1_000;
 const IDLE_HTTP_MS = 10 * 60_000;
 const TCP_KEEPALIVE_MS = 30_000;
 
-export interface EtcdPortOptions {
+export interface EtcdPortOptions extends HandshakeOptions {
   readonly ledger: Ledger;
   /** The settings for the next connection. Null means plain TCP. `closed` means that the port serves nobody. */
-  tls(): PortTls | "closed" | null;
+  tls(listener: Listener): TlsMaterial | "closed" | null;
+  /** Whether the common name in a certificate identifies its client. */
+  readonly usesCommonNames: boolean;
   /**
    * The member's `Service`, restricted to the rights of this connection's client. Throws if the client has no access.
    */
@@ -38,19 +41,15 @@ export interface EtcdPortOptions {
   onLimit(): void;
 }
 
-/** Serves etcd's API over gRPC and HTTP/1.1 on one port. Either both use TLS or neither does. */
+/** Serves etcd's API on any number of listeners, which share their limits. */
 export class EtcdPort {
   readonly #options: EtcdPortOptions;
   readonly #member: EtcdMember;
   readonly #connections: Connections;
   readonly #grpc: GrpcServer;
   readonly #gateway: JsonGateway;
-  readonly #server: HttpServer;
-  readonly #readHttp: (socket: Socket) => void;
+  readonly #servers: HttpServer[] = [];
   readonly #sweep = setInterval(() => this.#connections.closeSilent(SILENT_MS), SWEEP_MS).unref();
-  /** The TCP connections underneath TLS, by remote address and port. */
-  readonly #encrypted = new Map<string, Socket>();
-  #tls: { readonly settings: PortTls; readonly server: TlsServer } | null = null;
 
   constructor(host: EtcdHost, options: EtcdPortOptions) {
     this.#options = options;
@@ -60,32 +59,29 @@ export class EtcdPort {
     const handler = handleCalls(this.#member, (socket) => options.serviceFor(socket));
     this.#grpc = new GrpcServer(handler, { maxMessageBytes: MAX_MESSAGE_BYTES, ledger });
     this.#gateway = new JsonGateway(this.#member, handler);
-    // No request timeout, because a streaming request stays open as long as its stream.
-    const timeouts = { requestTimeout: 0, headersTimeout: SILENT_MS, keepAliveTimeout: IDLE_HTTP_MS };
-    const tcp = { keepAlive: true, keepAliveInitialDelay: TCP_KEEPALIVE_MS };
-    this.#server = createCountedServer(ledger, { ...timeouts, ...tcp }, (request, response) => {
-      const { socket } = request;
-      this.#connections.began(socket);
-      response.once("close", () => this.#connections.ended(socket));
-      this.#gateway.serve(request, response, ledger.of(socket));
-    });
-    this.#readHttp = takeListener(this.#server);
-    this.#server.on("connection", (socket: Socket) => this.#accept(socket));
   }
 
-  /** Resolves with the port number. Throws `SYNOD_ERR_BAD_REQUEST` if the address cannot be used. */
-  async listen(address: HostPort): Promise<number> {
-    await once(this.#server.listen(listenOptions(address)), "listening").catch((error: Error) => {
-      throw listenError(address, error);
+  /** Resolves with the address that the listener got. Throws `SYNOD_ERR_BAD_REQUEST` if it cannot be used. */
+  async listen(listener: Listener): Promise<ListenAddress> {
+    const { address } = listener;
+    const server = this.#createServer(listener);
+    const readHttp = takeListener(server);
+    const serve = (socket: Socket): void => this.#route(socket, listener, readHttp);
+    const handshakes = new TlsHandshakes(this.#options, (socket, secure) => {
+      if (this.#admit(socket, secure)) serve(secure);
+      else secure.destroy();
     });
+    server.on("connection", (socket: Socket) => this.#accept(socket, listener, handshakes, serve));
+    this.#servers.push(server);
+    await listenOn(server, address);
     // Accepting fails while the process has no file descriptors left.
-    this.#server.on("error", () => this.#options.onLimit());
-    return (this.#server.address() as AddressInfo).port;
+    server.on("error", () => this.#options.onLimit());
+    return "path" in address ? address : { ...address, port: (server.address() as AddressInfo).port };
   }
 
   /** Refuses new calls in a way that lets clients send them to another member. Open calls continue. */
   drain(): void {
-    this.#server.close();
+    for (const server of this.#servers) server.close();
     this.#gateway.drain();
     this.#grpc.drain();
   }
@@ -93,68 +89,76 @@ export class EtcdPort {
   /** Ends all calls so that their clients fail over to another member, and closes all connections. */
   async close(): Promise<void> {
     clearInterval(this.#sweep);
-    this.#server.close();
+    for (const server of this.#servers) server.close();
     this.#gateway.close();
     await this.#grpc.close();
     this.#connections.closeAll();
     this.#member.close();
   }
 
-  #accept(socket: Socket): void {
+  #createServer(listener: Listener): HttpServer {
+    const { ledger } = this.#options;
+    // No request timeout, because a streaming request stays open as long as its stream.
+    const timeouts = { requestTimeout: 0, headersTimeout: SILENT_MS, keepAliveTimeout: IDLE_HTTP_MS };
+    const tcp = { keepAlive: true, keepAliveInitialDelay: TCP_KEEPALIVE_MS };
+    return createCountedServer(ledger, { ...timeouts, ...tcp }, (request, response) => {
+      const { socket } = request;
+      this.#connections.began(socket);
+      response.once("close", () => this.#connections.ended(socket));
+      this.#gateway.serve(request, response, ledger.of(socket), listener);
+    });
+  }
+
+  #accept(socket: Socket, listener: Listener, handshakes: TlsHandshakes, serve: (socket: Socket) => void): void {
     socket.on("error", () => {});
     this.#connections.add(socket);
     if (socket.destroyed) return;
-    const settings = this.#options.tls();
-    if (settings === "closed") return void socket.destroy();
-    if (settings === null) return this.#route(socket);
-    const name = otherEnd(socket);
-    this.#encrypted.set(name, socket);
-    socket.once("close", () => this.#encrypted.get(name) === socket && this.#encrypted.delete(name));
+    const material = this.#options.tls(listener);
+    if (material === "closed") return this.#refuse(socket, "the member has no certificate");
+    if (material === null) return serve(socket);
     // TLS uses memory, so set it up only after the client has sent something.
-    socket.once("readable", () => {
+    peek(socket, ([first]) => {
+      if (first !== TLS_START)
+        return listener.tls === "optional" ? serve(socket) : this.#refuse(socket, "the client does not use TLS");
       this.#connections.beginsTls(socket);
-      if (!socket.destroyed) this.#tlsServer(settings).emit("connection", socket);
+      if (!socket.destroyed) handshakes.begin(socket, material);
     });
   }
 
-  #tlsServer(settings: PortTls): TlsServer {
-    if (this.#tls !== null && isSameTls(settings, this.#tls.settings)) return this.#tls.server;
-    const server = createTlsServer({
-      ...settings,
-      requestCert: settings.ca !== undefined,
-      minVersion: "TLSv1.2",
-      // gRPC clients offer only h2. Clients that offer both want the gateway.
-      ALPNProtocols: ["http/1.1", "h2"],
-      // Some releases of Node accept a resumed session that never had a client certificate.
-      secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
-    });
-    server.on("tlsClientError", (_error, secure) => secure.destroy());
-    server.on("secureConnection", (secure) => this.#secured(secure));
-    this.#tls = { settings, server };
-    return server;
-  }
-
-  #secured(secure: TLSSocket): void {
-    secure.on("error", () => {});
-    const socket = this.#encrypted.get(otherEnd(secure));
-    if (socket === undefined) return void secure.destroy();
+  #admit(socket: Socket, secure: TLSSocket): boolean {
     this.#connections.secured(socket, secure);
+    if (this.#options.usesCommonNames) identifyByCertificate(secure);
     const name = commonNameOf(secure);
-    if (name !== null && !this.#options.ledger.of(secure).admit(`commonName:${name}`)) return void secure.destroy();
-    this.#route(secure);
+    return !secure.authorized || this.#options.ledger.of(secure).admit(name === null ? null : `commonName:${name}`);
   }
 
-  #route(socket: Socket): void {
-    const read = (): void => {
-      const start = socket.read(HTTP2_START.length) as Buffer | null;
-      if (start === null) return;
-      socket.off("readable", read);
-      if (start.length < HTTP2_START.length) return void socket.destroy();
-      socket.unshift(start);
-      if (!start.equals(HTTP2_START)) return this.#readHttp(socket);
+  #route(socket: Socket, listener: Listener, readHttp: (socket: Socket) => void): void {
+    peek(socket, (start) => {
+      if (start[0] === TLS_START) return this.#refuse(socket, "the client uses TLS, and this port does not");
+      if (!start.equals(HTTP2_START)) return readHttp(socket);
+      if (listener.serves === "http" || listener.serves === "metrics") return void socket.destroy();
       this.#connections.began(socket);
       this.#grpc.accept(socket);
-    };
-    socket.on("readable", read);
+    });
   }
+
+  #refuse(socket: Socket, reason: string): void {
+    this.#options.onRefusal(socket, reason);
+    socket.destroy();
+  }
+}
+
+/** Waits for the bytes that tell the protocols apart, and leaves them unread. */
+function peek(socket: Socket, then: (start: Buffer) => void): void {
+  const read = (): void => {
+    const start = socket.read(HTTP2_START.length) as Buffer | null;
+    if (start === null) return;
+    socket.off("readable", read).off("end", close);
+    if (start.length < HTTP2_START.length) return close();
+    socket.unshift(start);
+    then(start);
+  };
+  const close = (): void => void socket.destroy();
+  socket.on("readable", read).on("end", close);
+  if (socket.readableLength > 0) read();
 }

@@ -6,6 +6,7 @@ import { etcdError } from "../errors.ts";
 import type { EtcdMember } from "../etcd-member.ts";
 import { METHODS } from "../router.ts";
 import { GatewayCall } from "./gateway-call.ts";
+import type { Listener } from "./listeners.ts";
 import { json, type Page, PAGES } from "./pages.ts";
 
 const BY_PATH = new Map(METHODS.map((method) => [method.gatewayPath, method]));
@@ -24,7 +25,7 @@ export class JsonGateway {
     this.#handler = handler;
   }
 
-  serve(request: CountedRequest, response: ServerResponse, account: Account): void {
+  serve(request: CountedRequest, response: ServerResponse, account: Account, { serves }: Listener): void {
     const send = ({ status, type, text }: Page): void =>
       void response.writeHead(status, { "content-type": type, "content-length": Buffer.byteLength(text) }).end(text);
     if (this.#draining) {
@@ -41,7 +42,8 @@ export class JsonGateway {
     if (page !== undefined)
       return void page(this.#member, new URLSearchParams(query)).then(send, () => response.destroy());
     const method = BY_PATH.get(METHOD_PATH.exec(path)?.[1] ?? "");
-    if (method === undefined) return send(json(404, { code: Code.notFound, message: "Not Found" }));
+    if (method === undefined || serves === "grpc" || serves === "metrics")
+      return send(json(404, { code: Code.notFound, message: "Not Found" }));
     if (request.method !== "POST") return send(json(501, { code: Code.unimplemented, message: "Method Not Allowed" }));
     const call = new GatewayCall(method, request, response, account);
     this.#calls.add(call);

@@ -1,0 +1,61 @@
+import { getCiphers } from "node:tls";
+import { SynodError } from "../../base/errors/synod-error.ts";
+
+/** The values are written as for etcd. */
+export interface TlsPolicyOptions {
+  /** The standard names of the allowed cipher suites, separated by commas. */
+  readonly cipherSuites?: string;
+  /** `TLS1.2` or `TLS1.3`. */
+  readonly tlsMinVersion?: string;
+  readonly tlsMaxVersion?: string;
+}
+
+type Version = "TLSv1.2" | "TLSv1.3";
+
+/** The fields have the names that `node:tls` uses. */
+export interface TlsPolicy {
+  readonly ciphers?: string;
+  readonly minVersion?: Version;
+  readonly maxVersion?: Version;
+}
+
+/** As in Go, a list of suites does not restrict TLS 1.3. */
+const TLS13_SUITES = ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"];
+/** Old lists still name these. OpenSSL no longer has them, so they are never offered. */
+const BROKEN_SUITE = /^TLS_(RSA|ECDHE_RSA|ECDHE_ECDSA)_WITH_(RC4_128|3DES_EDE_CBC)_SHA$/;
+
+/** Throws `SYNOD_ERR_BAD_REQUEST`. */
+export function tlsPolicy({ cipherSuites, tlsMinVersion, tlsMaxVersion }: TlsPolicyOptions): TlsPolicy {
+  const minVersion = versionOf(tlsMinVersion || "TLS1.2");
+  const maxVersion = versionOf(tlsMaxVersion || "TLS1.3");
+  if (minVersion > maxVersion)
+    throw invalid(`The min version (${tlsMinVersion}) is greater than max version (${tlsMaxVersion}).`);
+  if (!cipherSuites) return { minVersion, maxVersion };
+  if (minVersion === "TLSv1.3") throw invalid("The cipher suites cannot be configured when only TLS1.3 is enabled.");
+  const suites = cipherSuites
+    .split(",")
+    .map((name) => name.trim())
+    .filter((name) => !TLS13_SUITES.includes(name) && !BROKEN_SUITE.test(name))
+    .map(openSslName);
+  if (suites.length > 0) return { minVersion, maxVersion, ciphers: [...TLS13_SUITES, ...suites].join(":") };
+  if (maxVersion === "TLSv1.2") throw invalid("None of the cipher suites is available for TLS1.2.");
+  return { minVersion: "TLSv1.3", maxVersion };
+}
+
+function versionOf(text: string): Version {
+  if (text === "TLS1.2") return "TLSv1.2";
+  if (text === "TLS1.3") return "TLSv1.3";
+  throw invalid(`"${text}" is an unexpected TLS version. Use TLS1.2 or TLS1.3.`);
+}
+
+function openSslName(suite: string): string {
+  const [, exchange = "", cipher = ""] = /^TLS_(?:RSA_|(ECDHE_RSA_|ECDHE_ECDSA_))WITH_(\w+)$/.exec(suite) ?? [];
+  const short = cipher.replace("AES_", "AES").replace("_CBC", "").replace("POLY1305_SHA256", "POLY1305");
+  const name = (exchange + short).replaceAll("_", "-");
+  if (getCiphers().includes(name.toLowerCase())) return name;
+  throw invalid(`"${suite}" is an unexpected TLS cipher suite. Use names like TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256.`);
+}
+
+function invalid(message: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
+}

@@ -1,0 +1,104 @@
+import { constants, createPrivateKey, X509Certificate } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { isIP } from "node:net";
+import {
+  createSecureContext,
+  createServer,
+  type DetailedPeerCertificate,
+  type SecureContextOptions,
+  type Server,
+  type TlsOptions,
+  type TLSSocket,
+} from "node:tls";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { type CertifiedKey, isIntactBundle } from "./pem.ts";
+import type { TlsPolicy } from "./tls-policy.ts";
+import { trusting } from "./trust.ts";
+
+/** The paths of the files of one port. */
+export interface TlsFiles {
+  readonly cert: string;
+  readonly key: string;
+  /** The other side needs a certificate that leads to one in this file. */
+  readonly ca?: string | undefined;
+  readonly crl?: string | undefined;
+}
+
+/** The contents of those files. */
+export interface TlsMaterial extends TlsFiles, CertifiedKey {
+  /** The serial numbers in `crl`. */
+  readonly revoked?: ReadonlySet<bigint>;
+}
+
+/** A certificate needs one name from each list that is not empty. */
+export interface AllowedNames {
+  readonly commonNames?: readonly string[] | undefined;
+  readonly hostnames?: readonly string[] | undefined;
+}
+
+export function isSameTls(a: TlsMaterial, b: TlsMaterial): boolean {
+  return a.cert === b.cert && a.key === b.key && a.ca === b.ca && a.crl === b.crl;
+}
+
+/** Returns `known` if the files have not changed. Throws `SYNOD_ERR_BAD_REQUEST` if they are invalid. */
+export async function readTlsFiles(paths: TlsFiles, known: TlsMaterial | null): Promise<TlsMaterial> {
+  try {
+    const ca = paths.ca === undefined ? undefined : await readFile(paths.ca, "utf8");
+    const crl = paths.crl === undefined ? undefined : await readFile(paths.crl, "latin1");
+    const tls = { cert: await readFile(paths.cert, "utf8"), key: await readFile(paths.key, "utf8"), ca, crl };
+    if (known !== null && isSameTls(tls, known)) return known;
+    // Node takes an empty `ca` as a request to trust all public CAs.
+    if (ca !== undefined && !isIntactBundle(ca)) throw new Error(`${paths.ca} has no certificate, or a damaged one`);
+    if (!new X509Certificate(tls.cert).checkPrivateKey(createPrivateKey(tls.key)))
+      throw new Error("the key does not belong to the certificate");
+    createSecureContext(contextOptions(tls, {}));
+    if (crl === undefined) return tls;
+    const { revokedSerials } = await import("./revocation-list.ts");
+    return { ...tls, revoked: revokedSerials(Buffer.from(crl, "latin1")) };
+  } catch (error) {
+    const names = [...new Set([paths.cert, paths.key, paths.ca, paths.crl])].filter(Boolean).join(", ");
+    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot use the TLS files ${names}: ${(error as Error).message}.`);
+  }
+}
+
+export function contextOptions({ cert, key, ca }: TlsMaterial, policy: TlsPolicy): SecureContextOptions {
+  // Some releases of Node accept a resumed session that never had a client certificate.
+  const secureOptions = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
+  return { cert, key, ...trusting(ca), ...policy, secureOptions };
+}
+
+/** With a CA, the server asks for client certificates. The caller must check each connection with `refusalOf`. */
+export function createTlsServer(material: TlsMaterial, policy: TlsPolicy, options: TlsOptions = {}): Server {
+  const context = { ...contextOptions(material, policy), honorCipherOrder: true, sessionIdContext: "synod" };
+  const requestCert = material.ca !== undefined;
+  const server = createServer({ ...context, requestCert, rejectUnauthorized: false, ...options });
+  // Node's server drops `allowPartialTrustChain`, and has no option that takes a finished context.
+  return Object.assign(server, { _sharedCreds: createSecureContext(context) });
+}
+
+/** Why the certificate of the other side is not accepted. Null if it is, or if there is no CA to check it with. */
+export function refusalOf(socket: TLSSocket, { ca, revoked }: TlsMaterial, allowed: AllowedNames = {}): string | null {
+  if (ca === undefined) return null;
+  if (!socket.authorized) return `the certificate is missing or not trusted (${String(socket.authorizationError)})`;
+  const { commonNames = [], hostnames = [] } = allowed;
+  if (revoked === undefined && commonNames.length + hostnames.length === 0) return null;
+  const leaf = socket.getPeerCertificate(true);
+  const serial = serialsOf(leaf).find((each) => revoked?.has(BigInt(`0x${each.replace("-", "")}`)));
+  if (serial !== undefined) return `the certificate with serial ${serial} is revoked`;
+  if (commonNames.length > 0 && !commonNames.some((name) => name === leaf.subject?.CN))
+    return "the certificate has none of the allowed common names";
+  if (hostnames.length > 0 && !hostnames.some((name) => isValidFor(new X509Certificate(leaf.raw), name)))
+    return "the certificate has none of the allowed host names";
+  return null;
+}
+
+function serialsOf(leaf: DetailedPeerCertificate): string[] {
+  const chain = new Set([leaf]);
+  for (const { issuerCertificate } of chain) if (issuerCertificate !== undefined) chain.add(issuerCertificate);
+  return Array.from(chain, ({ serialNumber }) => serialNumber);
+}
+
+function isValidFor(certificate: X509Certificate, name: string): boolean {
+  if (isIP(name) !== 0) return certificate.checkIP(name) !== undefined;
+  return certificate.checkHost(name, { subject: "never", partialWildcards: false }) !== undefined;
+}

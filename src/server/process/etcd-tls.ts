@@ -1,0 +1,98 @@
+import { join } from "node:path";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { reloadFiles } from "../../base/system/file-reloader.ts";
+import type { SecurityFiles } from "../../security/access/security-files.ts";
+import { autoTls } from "../../security/certificates/auto-tls.ts";
+import { tlsPolicy, type TlsPolicyOptions } from "../../security/certificates/tls-policy.ts";
+import { readTlsFiles, type TlsFiles, type TlsMaterial } from "../../security/certificates/tls-settings.ts";
+import { type Listener, type ListenerOptions, listenersOf, nameOf } from "../etcd/port/listeners.ts";
+
+export interface EtcdTlsOptions extends ListenerOptions, TlsPolicyOptions {
+  readonly etcdCertFile?: string;
+  readonly etcdKeyFile?: string;
+  /** Without those files, the member makes a self-signed certificate. */
+  readonly etcdAutoTls?: boolean;
+  /** The lifetime of that certificate, in years. Default: 1. */
+  readonly selfSignedCertValidity?: number;
+  /** Clients need a certificate from a CA in this file. */
+  readonly etcdTrustedCaFile?: string;
+  /** If false, the common name in that certificate does not identify the client. */
+  readonly etcdClientCertAuth?: boolean;
+  /** Lists the client certificates that are revoked. */
+  readonly etcdCrlFile?: string;
+  /** A client certificate must be valid for one of these names, which are separated by commas. */
+  readonly etcdAllowedHostnames?: string;
+}
+
+/** Returns warnings. Throws `SYNOD_ERR_BAD_REQUEST`. */
+export async function checkEtcdTls(options: EtcdTlsOptions & { readonly keyFolder?: string }): Promise<string[]> {
+  const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca, etcdAutoTls: isAuto = false } = options;
+  const listeners = listenersOf(options);
+  const files = givenFiles(options);
+  const needsTls = listeners.find(({ tls }) => tls === "always" || tls === "optional");
+  const checksClients = Boolean(options.etcdClientCertAuth || options.etcdCrlFile || options.etcdAllowedHostnames);
+  tlsPolicy(options);
+  if (files !== null) await readTlsFiles(files, null);
+  else if ((cert ?? key ?? (isAuto ? undefined : ca)) !== undefined)
+    throw invalid("TLS needs both --etcd-cert-file and --etcd-key-file.");
+  else if (needsTls !== undefined && !isAuto && options.keyFolder === undefined)
+    throw invalid(`TLS on ${nameOf(needsTls.address)} needs a certificate file and a key file.`);
+  if (checksClients && ca === undefined && listeners.some(({ tls }) => tls !== "never"))
+    throw invalid("Client certificates can be checked only with a trusted CA file.");
+  if (files === null && !isAuto && !checksClients) return [];
+  return listeners
+    .filter(({ tls, serves }) => serves !== "metrics" && (tls === "never" || tls === "optional"))
+    .map(({ address }) => `Clients of ${nameOf(address)} need neither TLS nor a certificate, as its URL says.`);
+}
+
+/** The certificates of the etcd port: its own, or those of the key folder. */
+export class EtcdTls {
+  readonly #keyFolder: SecurityFiles;
+  /** The last valid contents of the port's own files. */
+  #own: TlsMaterial | null = null;
+  #stopReloading = (): void => {};
+
+  constructor(keyFolder: SecurityFiles) {
+    this.#keyFolder = keyFolder;
+  }
+
+  /** Reads the port's own files, now and whenever they change. Throws `SYNOD_ERR_BAD_REQUEST`. */
+  async load(options: EtcdTlsOptions & { readonly data: string }, onProblem: (error: Error) => void): Promise<void> {
+    const files = givenFiles(options) ?? (options.etcdAutoTls === true ? await automaticFiles(options) : null);
+    if (files === null) return;
+    const read = async (): Promise<TlsMaterial> => (this.#own = await readTlsFiles(files, this.#own));
+    await read();
+    this.#stopReloading = reloadFiles(read, onProblem);
+  }
+
+  /** Null means no TLS. `closed` means that a certificate is needed, but missing. */
+  of({ tls: mode }: Listener): TlsMaterial | "closed" | null {
+    const { tls: shared, ca, lacksTls } = this.#keyFolder;
+    const tls = this.#own ?? shared;
+    if (mode === "never") return null;
+    if (mode !== "ifConfigured" || this.#own?.ca !== undefined) return tls ?? "closed";
+    // A certificate of the port's own must not turn off the client certificates that the key folder asks for.
+    if (lacksTls) return "closed";
+    return tls === null ? null : { ...tls, ca: ca ?? undefined };
+  }
+
+  close(): void {
+    this.#stopReloading();
+  }
+}
+
+function givenFiles(options: EtcdTlsOptions): TlsFiles | null {
+  const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca, etcdCrlFile: crl } = options;
+  return cert === undefined || key === undefined ? null : { cert, key, ca, crl };
+}
+
+async function automaticFiles(options: EtcdTlsOptions & { readonly data: string }): Promise<TlsFiles> {
+  const hosts = listenersOf(options).flatMap(({ address }) => ("host" in address ? address.host : []));
+  const names = [...new Set(["localhost", "127.0.0.1", ...hosts])];
+  const pair = await autoTls(join(options.data, "fixtures", "client"), names, options.selfSignedCertValidity);
+  return { ...pair, ca: options.etcdTrustedCaFile, crl: options.etcdCrlFile };
+}
+
+function invalid(message: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
+}
