@@ -1,3 +1,4 @@
+import { AlarmTable } from "./alarms.ts";
 import { LeasedKeys } from "./leases/leased-keys.ts";
 import { LeaseTable } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
@@ -21,13 +22,14 @@ export function createTables(limits: StateLimits, revision: number) {
     leasedKeys: new LeasedKeys(),
     users: new UserTable(),
     tokens: new TokenTable(),
+    alarms: new AlarmTable(),
   } satisfies Record<string, StateTable>;
 }
 
 export type StateTables = ReturnType<typeof createTables>;
 
-/** The number of entries in each table, except those for etcd's users. */
-export type StateCounts = Readonly<Record<Exclude<keyof StateTables, "users" | "tokens">, number>>;
+/** The number of entries in each table, except those for etcd's API. */
+export type StateCounts = Readonly<Record<Exclude<keyof StateTables, "users" | "tokens" | "alarms">, number>>;
 
 /** The state's approximate memory use, in bytes. */
 export interface StateBytes {
@@ -67,7 +69,7 @@ export function expiringTables({ idempotencyKeys, sessions }: StateTables): read
   return [idempotencyKeys, sessions];
 }
 
-export function countEntries({ users: _users, tokens: _tokens, ...tables }: StateTables): StateCounts {
+export function countEntries({ users: _users, tokens: _tokens, alarms: _alarms, ...tables }: StateTables): StateCounts {
   return Object.fromEntries(Object.entries(tables).map(([name, { size }]) => [name, size])) as StateCounts;
 }
 

@@ -1,6 +1,7 @@
 import { DecodeError } from "../base/codec/byte-reader.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 import { type CommandCode, COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
+import { alarmChangeOf } from "./alarms.ts";
 import { keyToText } from "./key.ts";
 import { MAX_IDEMPOTENCY_KEY_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "./limits.ts";
 import { type LeaseId, NO_LEASE } from "./records.ts";
@@ -27,6 +28,7 @@ export const UNCONDITIONAL = -1;
  *     renewLeases        type u8, id i64 for each lease
  *     revokeLease        type u8, retry u8, retry fields, id i64
  *     compact            type u8, retry u8, retry fields, revision u53
+ *     setAlarm             type u8, kind u8, member i64, raised u8
  *     upgradeStateVersion  type u8, version u53
  *     changeUsers        type u8, body as in users/user-change.ts
  *
@@ -97,6 +99,8 @@ export class CommandFields {
       case COMMANDS.renewLeases.code:
         if (bytes.length % LEASE_BYTES !== 1) throw new DecodeError("a lease id has eight bytes");
         return;
+      case COMMANDS.setAlarm.code:
+        return void alarmChangeOf(bytes);
       case COMMANDS.compact.code:
         this.bodyStart = this.#parseRetry(bytes);
         this.revision = u53(bytes, this.bodyStart);

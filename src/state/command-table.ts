@@ -143,6 +143,16 @@ export const COMMANDS = {
     sender: "etcdPort",
     metric: "users",
   },
+  setAlarm: {
+    code: 20,
+    since: 1,
+    result: "alarmSet",
+    // The table is tiny, and a full cluster must be able to disarm an alarm.
+    growsState: false,
+    repeatable: "never",
+    sender: "etcdPort",
+    metric: "alarm",
+  },
   // Code 14 is `CALLER_CODE`, and 15 is `OWNER_CODE`.
 } as const satisfies Record<string, CommandTraits>;
 

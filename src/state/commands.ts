@@ -3,6 +3,7 @@ import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { pooledCopy } from "../base/codec/pooled-copy.ts";
 import { LIMITS } from "../base/errors/limits.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
+import { type Alarm, alarmChangeOf, writeAlarm } from "./alarms.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
 import { keyFromText, keyToText } from "./key.ts";
@@ -66,6 +67,7 @@ export type Command =
   | { readonly type: "renewLeases"; readonly ids: readonly LeaseId[] }
   /** Ends a lease and deletes its keys. */
   | { readonly type: "revokeLease"; readonly id: LeaseId; readonly retry: RetryToken }
+  | { readonly type: "setAlarm"; readonly alarm: Alarm; readonly raised: boolean }
   /** Deletes the history before `revision`. */
   | { readonly type: "compact"; readonly revision: number; readonly retry: RetryToken }
   | { readonly type: "changeUsers"; readonly change: UserChange }
@@ -134,6 +136,8 @@ function writeCommand(writer: ByteWriter, command: Command): ByteWriter {
       return writeRetry(writer.u8(COMMANDS.revokeLease.code), command.retry).i64(command.id);
     case "renewLeases":
       return command.ids.reduce((written, id) => written.i64(id), writer.u8(COMMANDS.renewLeases.code));
+    case "setAlarm":
+      return writeAlarm(writer.u8(COMMANDS.setAlarm.code), command.alarm).u8(command.raised ? 1 : 0);
     case "compact":
       return writeRetry(writer.u8(COMMANDS.compact.code), command.retry).u53(command.revision);
     case "changeUsers":
@@ -201,6 +205,8 @@ export function decodeCommand(bytes: Uint8Array): Command {
       return { type: "renewLeases", ids: leasesOf(bytes) };
     case COMMANDS.revokeLease.code:
       return { type: "revokeLease", id: fields.lease, retry: retryOf(fields, bytes) };
+    case COMMANDS.setAlarm.code:
+      return { type: "setAlarm", ...alarmChangeOf(bytes) };
     case COMMANDS.compact.code:
       return { type: "compact", revision: fields.revision, retry: retryOf(fields, bytes) };
     case COMMANDS.changeUsers.code:

@@ -31,6 +31,7 @@ export type Result =
   | { readonly type: "leaseRevoked"; readonly revision: number; readonly deleted: number }
   /** `revision`: the oldest revision that can still be read. */
   | { readonly type: "compacted"; readonly revision: number }
+  | { readonly type: "alarmSet"; readonly changed: boolean }
   | { readonly type: "stateVersionUpgraded"; readonly version: number }
   | { readonly type: "usersChanged" }
   /** etcd's users and roles do not allow the command. Only commands from the etcd port get this result. */
@@ -56,6 +57,7 @@ const STATE_VERSION_UPGRADED = 12;
 const LEASES_RENEWED = 13;
 const USERS_CHANGED = 14;
 const DENIED = 15;
+const ALARM_SET = 30;
 
 export function refused(code: ErrorCode, revision = 0): Result {
   return { type: "refused", code, revision };
@@ -84,6 +86,8 @@ export function mixResult(state: number, result: Result): number {
       return result.results.reduce(mixResult, mix(state, LEASES_RENEWED));
     case "leaseRevoked":
       return mixInteger(mixInteger(mix(state, LEASE_REVOKED), result.revision), result.deleted);
+    case "alarmSet":
+      return mix(mix(state, ALARM_SET), result.changed ? 1 : 0);
     case "compacted":
       return mixInteger(mix(state, COMPACTED), result.revision);
     case "stateVersionUpgraded":
@@ -128,6 +132,8 @@ export function writeResult(writer: ByteWriter, result: Result): ByteWriter {
       return result.results.reduce(writeResult, writer.u8(LEASES_RENEWED).u32(result.results.length));
     case "leaseRevoked":
       return writer.u8(LEASE_REVOKED).u53(result.revision).u53(result.deleted);
+    case "alarmSet":
+      return writer.u8(ALARM_SET).u8(result.changed ? 1 : 0);
     case "compacted":
       return writer.u8(COMPACTED).u53(result.revision);
     case "stateVersionUpgraded":
@@ -175,6 +181,8 @@ export function readResult(reader: ByteReader): Result {
       return { type: "leasesRenewed", results: Array.from({ length: reader.count(1) }, () => readResult(reader)) };
     case LEASE_REVOKED:
       return { type: "leaseRevoked", revision: reader.u53(), deleted: reader.u53() };
+    case ALARM_SET:
+      return { type: "alarmSet", changed: reader.boolean() };
     case COMPACTED:
       return { type: "compacted", revision: reader.u53() };
     case STATE_VERSION_UPGRADED:

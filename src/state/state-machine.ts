@@ -2,10 +2,12 @@ import { assert } from "../base/codec/assert.ts";
 import { DecodeError } from "../base/codec/byte-reader.ts";
 import { STATE_VERSIONS } from "../base/codec/formats.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
+import { type Alarm, alarmChangeOf } from "./alarms.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, stateVersionOf } from "./command-table.ts";
 import { decodeCommand, leasesOf, transactionOf } from "./commands.ts";
 import { Digest, mix, mixInteger } from "./digest.ts";
+import { growsState } from "./growth.ts";
 import { compareKeys } from "./key-range.ts";
 import { type FrozenKeyspace, Keyspace } from "./keyspace.ts";
 import { leaseStatus } from "./leases/lease-table.ts";
@@ -65,8 +67,8 @@ export class StateMachine {
   #unfinished: Steps<Result> | null = null;
   /** The owner of the current command. */
   #owner: Owner = NOBODY;
-  /** The owner of its session or idempotency key. A command from the etcd port uses the member's own session. */
-  #sessionOwner: Owner = NOBODY;
+  /** Whether the current command comes from the etcd port. */
+  #hasCaller = false;
   #slot: number;
   #version: number;
   #logTimeMs: number;
@@ -167,6 +169,10 @@ export class StateMachine {
 
   get tokens(): Pick<TokenTable, "get"> {
     return this.#tables.tokens;
+  }
+
+  get alarms(): readonly Alarm[] {
+    return this.#tables.alarms.raised;
   }
 
   get counts(): StateCounts {
@@ -298,9 +304,8 @@ export class StateMachine {
   }
 
   #applyCommand(command: Uint8Array): Result | Steps<Result> {
-    const hasCaller = command[0] === CALLER_CODE;
-    this.#sessionOwner = hasCaller ? NOBODY : this.#owner;
-    if (hasCaller) return this.#applyForCaller(command);
+    this.#hasCaller = command[0] === CALLER_CODE;
+    if (this.#hasCaller) return this.#applyForCaller(command);
     return this.#parse(command) ? this.#applyParsed(command) : this.#refuseUndecodable(command);
   }
 
@@ -381,6 +386,8 @@ export class StateMachine {
         return { type: "leasesRenewed", results: leasesOf(command).map((id) => this.#renewLease(id)) };
       case COMMANDS.revokeLease.code:
         return this.#earlier(command) ?? this.#recordAfter(this.#revokeLease());
+      case COMMANDS.setAlarm.code:
+        return this.#setAlarm(command);
       case COMMANDS.compact.code:
         return this.#earlier(command) ?? this.#record(this.#compact(fields.revision));
       case COMMANDS.changeUsers.code:
@@ -391,9 +398,24 @@ export class StateMachine {
     }
   }
 
-  /** The original result of a retried write. Null if the write must be executed, and its result recorded. */
+  /**
+   * The original result of a retried write, or else the refusal of an alarm. Null if the write must be executed, and
+   * its result recorded.
+   */
   #earlier(command: Uint8Array): Result | null {
-    return this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs, this.#sessionOwner);
+    // A command from the etcd port uses the member's own session.
+    const owner = this.#hasCaller ? NOBODY : this.#owner;
+    const earlier = this.#retries.answer(command, this.#fields, this.#body, this.#logTimeMs, owner);
+    const { alarms } = this.#tables;
+    if (earlier !== null || !this.#hasCaller || alarms.size === 0) return earlier;
+    if (alarms.has("CORRUPT")) return this.#record(refused("SYNOD_ERR_CORRUPT"));
+    return growsState(command) ? this.#record(refused("SYNOD_ERR_NO_SPACE")) : null;
+  }
+
+  #setAlarm(command: Uint8Array): Result {
+    const { alarm, raised } = alarmChangeOf(command);
+    const outcome = this.#tables.alarms.set(alarm, raised);
+    return outcome === "full" ? refused("SYNOD_ERR_BUSY") : { type: "alarmSet", changed: outcome === "changed" };
   }
 
   #record(result: Result): Result {
@@ -537,6 +559,7 @@ export class StateMachine {
    */
   beginNewCluster(nowMs: number): void {
     for (const { id } of [...this.#tables.leases.all()]) finish(this.#keys.end(id));
+    this.#tables.alarms.clear();
     this.#timeBallot = new Uint8Array();
     this.#tables.tokens.clear();
     this.#store.restartAt(continueAfter(this.#store.revision, nowMs));

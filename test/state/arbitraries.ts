@@ -125,6 +125,11 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ type: type("revokeLease"), id: lease, retry: retryToken }),
   fc.record({ type: type("renewLeases"), ids: fc.array(lease) }),
   fc.record({ type: type("compact"), revision: integer, retry: retryToken }),
+  fc.record({
+    type: type("setAlarm"),
+    alarm: fc.record({ kind: fc.constantFrom("NOSPACE", "CORRUPT"), member: fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n) }),
+    raised: fc.boolean(),
+  }),
   fc.record({ type: type("upgradeStateVersion"), version: integer }),
 );
 
@@ -162,5 +167,6 @@ export const result: fc.Arbitrary<Result> = fc.oneof(
   fc.record({ type: type("leasesRenewed"), results: fc.array(renewal) }),
   fc.record({ type: type("leaseRevoked"), revision: integer, deleted: integer }),
   fc.record({ type: type("compacted"), revision: integer }),
+  fc.record({ type: type("alarmSet"), changed: fc.boolean() }),
   fc.record({ type: type("stateVersionUpgraded"), version: fc.nat() }),
 );

@@ -6,12 +6,13 @@ import { Job } from "../../base/scheduler/job.ts";
 import { laneOf } from "../../base/scheduler/lane.ts";
 import type { COMMANDS } from "../../state/command-table.ts";
 import { type Command, encodeCommand, NO_RETRY } from "../../state/commands.ts";
-import type { Result } from "../../state/results.ts";
+import { refused, type Result } from "../../state/results.ts";
 import { type UserCaller, withCaller } from "../../state/users/caller.ts";
 import { AuthError } from "./users/auth-error.ts";
 import { Identity } from "./users/identity.ts";
 import { EtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
+import { exceedsQuota, refuseOverQuota } from "./quota.ts";
 
 type ResultOf<C extends Command> = Extract<Result, { type: (typeof COMMANDS)[C["type"]]["result"] }>;
 type AnswerTo<Q extends Query> = Extract<QueryResult, { type: Q["type"] }>;
@@ -52,6 +53,10 @@ export class CallContext {
     const session = "retry" in command ? this.member.session() : null;
     const retry = session?.begin(command) ?? NO_RETRY;
     const bytes = encodeCommand(retry === NO_RETRY ? command : ({ ...command, retry } as C));
+    if (exceedsQuota(this.member.host, bytes)) {
+      session?.end(retry, refused("SYNOD_ERR_NO_SPACE"));
+      return refuseOverQuota(this.member);
+    }
     // The leader can only merge renewals that have no caller. Omitting the caller is safe even in a race with `auth
     // enable`, because a renewal changes no key.
     const isPlain = command.type === "renewLease" && !this.member.auth.users.enabled;

@@ -1,6 +1,7 @@
 import Long from "long";
 import type { Service } from "../../api/service.ts";
 import type { MemberStatus } from "../../api/types.ts";
+import type { Alarm } from "../../state/alarms.ts";
 import { ALL_KEYS } from "../../state/key-range.ts";
 import { getQuery } from "../../state/queries.ts";
 import { type AuthState, NO_USERS } from "./users/identity.ts";
@@ -10,9 +11,6 @@ import { hasCode } from "./errors.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
 import { shortId } from "./proto/integers.ts";
 import { WriteSession } from "./write-session.ts";
-
-/** The etcd release whose API we implement. Kubernetes and Patroni use it to decide which features to enable. */
-export const ETCD_VERSION = "3.6.8";
 
 /** What etcd's API needs from the member's process. */
 export interface EtcdHost {
@@ -26,6 +24,13 @@ export interface EtcdHost {
   compactRevision(): number;
   /** The users and tokens that this member has applied. Undefined until it has a state. */
   auth(): AuthState | undefined;
+  alarms(): readonly Alarm[];
+  /** Whether the cluster's memory or this member's disk is full. */
+  isFull(): boolean;
+  /** The size of all keys and their history. */
+  storedBytes(): number;
+  /** The limit that the user has set for `storedBytes`. */
+  readonly quotaBytes: number | undefined;
   memory(): { readonly usedBytes: number; readonly quotaBytes: number };
   /** The URL at which a member serves etcd's API, or null if that is unknown. Never rejects. */
   clientUrl(member: MemberStatus): Promise<string | null>;

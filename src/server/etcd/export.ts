@@ -2,7 +2,7 @@ import type Long from "long";
 import type { Backup } from "../../api/service.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { hashKeys } from "./snapshot/hash.ts";
-import { ETCD_STORAGE_VERSION } from "./snapshot/records.ts";
+import { ETCD_CLUSTER_VERSION } from "./version.ts";
 import { writeSnapshot } from "./snapshot/write-snapshot.ts";
 import type { Job } from "../../base/scheduler/job.ts";
 import type { Steps } from "../../state/steps.ts";
@@ -36,7 +36,7 @@ async function* snapshot(_request: unknown, context: CallContext): AsyncIterable
   const blobs = chunks[Symbol.iterator]();
   for (let next = await job.next(blobs); next.done !== true; next = await job.next(blobs)) {
     remaining -= next.value.length;
-    yield { remaining_bytes: remaining, blob: next.value, version: ETCD_STORAGE_VERSION };
+    yield { remaining_bytes: remaining, blob: next.value, version: ETCD_CLUSTER_VERSION };
   }
 }
 

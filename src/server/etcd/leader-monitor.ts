@@ -1,5 +1,6 @@
-import type { Call } from "../grpc/call.ts";
-import { etcdError } from "./errors.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { type Call, Code } from "../grpc/call.ts";
+import { EtcdError, etcdError } from "./errors.ts";
 
 /** How often to look for a leader. It is only the resolution of `electionMs`. */
 const CHECK_MS = 100;
@@ -12,6 +13,7 @@ export class LeaderMonitor {
   readonly #timer: NodeJS.Timeout;
   /** Counts checks instead of time, so that a pause of this process does not count. */
   #failedChecks = 0;
+  #hadLeader = false;
 
   constructor(member: { readonly hasLeader: boolean }, electionMs: () => number) {
     this.#electionMs = electionMs;
@@ -23,8 +25,19 @@ export class LeaderMonitor {
     return this.#failedChecks > 0 && this.#failedChecks * CHECK_MS > this.#electionMs() && !this.#member.hasLeader;
   }
 
+  /**
+   * The error for a call that needs a leader. On etcd's "no leader", the Go client abandons its watches instead of
+   * reconnecting. So only clients that ask for that error get it, and not from a member that is still starting: etcd
+   * would not have answered them yet.
+   */
+  errorFor(call: Call): EtcdError {
+    if (this.#hadLeader && requiresLeader(call)) return etcdError("no leader");
+    return new EtcdError(Code.unavailable, new SynodError("SYNOD_ERR_NO_LEADER").message);
+  }
+
   /** Ends a stream with "no leader" once the member is cut off. `over` must abort when the stream ends. */
   guard(stream: Call, over: AbortSignal): void {
+    this.#hadLeader ||= this.#member.hasLeader;
     this.#streams.add(stream);
     over.addEventListener("abort", () => this.#streams.delete(stream));
   }
@@ -34,10 +47,14 @@ export class LeaderMonitor {
   }
 
   #check(): void {
+    this.#hadLeader ||= this.#member.hasLeader;
     this.#failedChecks = this.#member.hasLeader ? 0 : this.#failedChecks + 1;
     if (!this.isCutOff) return;
-    const { code, message } = etcdError("no leader");
-    for (const stream of this.#streams) stream.end(code, message);
+    for (const stream of this.#streams) stream.end(Code.unavailable, this.errorFor(stream).message);
     this.#streams.clear();
   }
+}
+
+export function requiresLeader(call: Call): boolean {
+  return call.metadata("hasleader") === "true";
 }

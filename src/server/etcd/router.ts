@@ -1,16 +1,17 @@
 import type { Socket } from "node:net";
 import type { Service } from "../../api/service.ts";
-import { type Call, type CallHandler, type CallListener, Code } from "../grpc/call.ts";
+import { type CallHandler, type CallListener, Code } from "../grpc/call.ts";
 import { laneOf } from "../../base/scheduler/lane.ts";
 import { restricted } from "./users/admit.ts";
 import { AUTH_METHODS } from "./users/methods.ts";
 import { CLUSTER_METHODS } from "./cluster.ts";
 import { ELECTION_METHODS } from "./concurrency/election.ts";
 import { LOCK_METHODS } from "./concurrency/lock.ts";
-import { EtcdError, etcdError, hasCode } from "./errors.ts";
+import { EtcdError, hasCode } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { EXPORT_METHODS } from "./export.ts";
 import { KV_METHODS } from "./kv/methods.ts";
+import { requiresLeader } from "./leader-monitor.ts";
 import { LEASE_METHODS } from "./lease.ts";
 import { MAINTENANCE_METHODS } from "./maintenance.ts";
 import { fail, type Method } from "./method.ts";
@@ -39,7 +40,8 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
     try {
       const method = BY_PATH.get(call.path);
       if (method === undefined) throw new EtcdError(Code.unimplemented, `unknown method ${call.path}`);
-      if (!member.hasLeader && requiresLeader(call)) throw etcdError("no leader");
+      // Calls wait out an ordinary election. The clients of a dead leader arrive right in the middle of it.
+      if (member.leaderMonitor.isCutOff && requiresLeader(call)) throw member.leaderMonitor.errorFor(call);
       const context = new CallContext(member, serviceFor(call.socket), call);
       identifyLane(context);
       const listener = method.serve(context);
@@ -62,8 +64,4 @@ function identifyLane({ member, identity, call, job: { lane } }: CallContext): v
   if (user !== "") lane.identify(`user:${user}`);
   else if (name !== null) lane.identify(`commonName:${name}`);
   else if (enabled) lane.markAsUnauthenticated();
-}
-
-function requiresLeader(call: Call): boolean {
-  return call.metadata("hasleader") === "true";
 }

@@ -24,6 +24,8 @@ export interface EtcdOptions extends EtcdTlsOptions {
   readonly etcdAdvertise?: string;
   /** How often idle watches get a progress notification, in milliseconds. */
   readonly etcdProgressMs?: number;
+  /** A write that takes keys and history beyond this size raises the alarm `NOSPACE`. */
+  readonly etcdQuotaBytes?: number;
 }
 
 export interface EtcdParts extends Pick<EtcdPortOptions, "ledger" | "maxConnections" | "onLimit"> {
@@ -115,6 +117,13 @@ export class EtcdEndpoint {
       replaying: () => service.replaying,
       compactRevision: () => service.member?.state.compactRevision ?? 0,
       auth: () => service.member?.state,
+      alarms: () => service.member?.state.alarms ?? [],
+      isFull: () => service.member !== null && (service.member.memory.full || service.member.diskFull),
+      storedBytes: () => {
+        const { current = 0, history = 0 } = service.member?.state.bytes ?? {};
+        return current + history;
+      },
+      quotaBytes: this.#options.etcdQuotaBytes,
       memory: () => service.member?.memory.own ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },
       clientUrl: async (member) => (member.id === service.identity().id ? this.url : this.#peerUrls.get(member.id)),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),

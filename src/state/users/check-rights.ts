@@ -40,6 +40,7 @@ function mayRun(rights: UserRights, command: Command, leased: LeasedKeys): boole
       return true;
     case "changeUsers":
     case "compact":
+    case "setAlarm":
     case "openSession":
     case "closeSession":
     case "advanceTime":

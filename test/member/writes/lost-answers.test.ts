@@ -53,6 +53,10 @@ const CASES: Record<CommandType, Case> = {
     command: (retry) => ({ type: "compact", revision: 2, retry }),
     meanwhile: (machine) => machine.apply(encodeCommand({ type: "compact", revision: 3, retry: NO_RETRY })),
   },
+  setAlarm: {
+    command: () => ({ type: "setAlarm", alarm: { kind: "NOSPACE", member: 0n }, raised: true }),
+    meanwhile: () => {},
+  },
   openSession: { command: () => ({ type: "openSession" }), meanwhile: (machine) => machine.openSession() },
   closeSession: {
     command: () => ({ type: "closeSession", session: 1 }),

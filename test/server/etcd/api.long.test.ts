@@ -258,7 +258,7 @@ describe("the JSON gateway", () => {
 
   test("an alarm request without a type changes nothing", async () => {
     expect((await post("maintenance/alarm", '{"action": "ACTIVATE"}')).status).toBe(200);
-    expect((await post("maintenance/alarm", '{"action": "ACTIVATE", "alarm": "NOSPACE"}')).status).toBe(501);
+    expect((await client.call("Maintenance/Alarm")).alarms).toBeUndefined();
   });
 
   test("refuses web pages", async () => {

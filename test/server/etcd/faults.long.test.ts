@@ -4,6 +4,7 @@ import { until, withCluster } from "../../process/cluster.ts";
 import { GrpcClient } from "./grpc-client.ts";
 
 const key = Buffer.from("counter");
+const STRICT = { hasleader: "true" };
 
 test("writes through a follower survive the leader's death, and each runs once", async () => {
   await withCluster({ nodes: 3, disk: "real", etcd: true }, async (cluster) => {
@@ -29,23 +30,45 @@ test("writes through a follower survive the leader's death, and each runs once",
   });
 });
 
-test("a watch that opens during an election waits for it", async () => {
+test("calls that open during an election wait for it, even if they require a leader", async () => {
   await withCluster({ nodes: 3, disk: "real", etcd: true }, async (cluster) => {
     for (const name of cluster.names) await cluster.untilServing(name);
     const leader = await cluster.leader();
     const [asked, paused] = cluster.names.filter((name) => name !== leader.name) as [string, string];
     const client = new GrpcClient(cluster.node(asked).etcd ?? "");
+    await client.call("Lease/LeaseGrant", { ID: 1, TTL: 600 });
     await cluster.pause(paused);
     await cluster.kill(leader.name);
     await until("the leader is missed", async () => ((await client.call("Maintenance/Status")).leader ? "no" : null));
-    const call = client.open("Watch/Watch");
-    call.send({ create_request: { key } });
-    // After this round trip, the watch request has arrived.
+    const watches = [client.open("Watch/Watch"), client.open("Watch/Watch", STRICT)];
+    for (const call of watches) call.send({ create_request: { key } });
+    const renewals = client.open("Lease/LeaseKeepAlive", STRICT);
+    renewals.send({ ID: 1 });
+    const others = ["KV/Range", "KV/Put"].map((method) => client.call(method, { key: Buffer.from("other") }, STRICT));
+    // After this round trip, all requests have arrived.
     await client.call("Maintenance/Status");
     await cluster.resume(paused);
-    expect(await call.next()).toMatchObject({ created: true });
+    await Promise.all(others);
+    expect(await renewals.next()).toMatchObject({ TTL: 600 });
+    for (const call of watches) expect(await call.next()).toMatchObject({ created: true });
     const { revision } = (await client.call("KV/Put", { key })).header;
-    expect((await call.next()).events).toMatchObject([{ kv: { mod_revision: revision } }]);
+    for (const call of watches) expect((await call.next()).events).toMatchObject([{ kv: { mod_revision: revision } }]);
+    client.close();
+  });
+});
+
+test("a member that restarts before its peers does not make a client abandon its watch", async () => {
+  await withCluster({ nodes: 2, disk: "real", etcd: true }, async (cluster) => {
+    for (const name of cluster.names) await cluster.untilServing(name);
+    for (const name of cluster.names) await cluster.kill(name);
+    await cluster.start("n1");
+    const client = new GrpcClient(cluster.node("n1").etcd ?? "");
+    // The first call waits for an election, and the second is refused at once.
+    for (let calls = 0; calls < 2; calls++) {
+      const call = client.open("Watch/Watch", STRICT);
+      call.send({ create_request: { key } });
+      await expect(call.next()).rejects.toThrow("14 The cluster has no leader");
+    }
     client.close();
   });
 });

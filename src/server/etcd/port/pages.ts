@@ -1,6 +1,6 @@
-import { ETCD_STORAGE_VERSION } from "../snapshot/records.ts";
-import { ETCD_VERSION, type EtcdMember } from "../etcd-member.ts";
-import { hasNoSpace } from "../maintenance.ts";
+import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from "../version.ts";
+import type { EtcdMember } from "../etcd-member.ts";
+import { alarmsOf } from "../alarms.ts";
 
 export interface Page {
   readonly status: number;
@@ -12,7 +12,7 @@ type PageHandler = (member: EtcdMember, query: URLSearchParams) => Promise<Page>
 type Check = (typeof CHECKS)[number];
 
 const CHECKS = ["data_corruption", "serializable_read", "linearizable_read", "non_learner"] as const;
-const VERSIONS = { etcdserver: ETCD_VERSION, etcdcluster: ETCD_STORAGE_VERSION, storage: ETCD_STORAGE_VERSION };
+const VERSIONS = { etcdserver: ETCD_VERSION, etcdcluster: ETCD_CLUSTER_VERSION, storage: ETCD_CLUSTER_VERSION };
 
 /** The pages that etcd serves besides its API, by path. None of them exposes stored data. */
 export const PAGES = new Map<string, PageHandler>([
@@ -33,7 +33,8 @@ async function health(member: EtcdMember, query: URLSearchParams): Promise<Page>
 }
 
 function findProblem(member: EtcdMember, query: URLSearchParams): string {
-  if (hasNoSpace(member) && !query.getAll("exclude").includes("NOSPACE")) return "ALARM NOSPACE";
+  const alarm = alarmsOf(member).find(({ kind }) => !query.getAll("exclude").includes(kind));
+  if (alarm !== undefined) return `ALARM ${alarm.kind}`;
   // Liveness probes ask in this way, for example those of kubeadm.
   if (query.get("serializable") === "true") return "";
   const { works, ready, reason } = member.host.service.health();
@@ -55,7 +56,7 @@ function probe(checks: readonly Check[]): PageHandler {
       // This is the check of /livez. A restart would bring back neither a quorum nor a disk.
       serializable_read: true,
       linearizable_read: ready,
-      data_corruption: fenced === null,
+      data_corruption: fenced === null && !host.alarms().some(({ kind }) => kind === "CORRUPT"),
       non_learner: role !== "learner",
     };
     const wanted = checks.filter((check) => !query.getAll("exclude").includes(check));

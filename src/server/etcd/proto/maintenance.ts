@@ -28,6 +28,6 @@ message HealthCheckResponse {
 }
 `;
 
-export const AlarmType = { none: 0, noSpace: 1, corrupt: 2 } as const;
+export const AlarmType = { NONE: 0, NOSPACE: 1, CORRUPT: 2 } as const;
 export const AlarmAction = { get: 0, activate: 1, deactivate: 2 } as const;
 export const ServingStatus = { serving: 1, notServing: 2 } as const;

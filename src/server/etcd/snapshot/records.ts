@@ -7,7 +7,7 @@ import type { Entry } from "./bolt-format.ts";
 export const DIGEST_BYTES = 32;
 /** The keys in the `meta` bucket that record the last finished and the last started compaction. */
 export const COMPACTION_KEYS = ["finishedCompactRev", "scheduledCompactRev"];
-/** The version of etcd's file format that we write. */
+/** The version of etcd's file format that we write. Both etcd 3.6 and 3.7 can restore it. */
 export const ETCD_STORAGE_VERSION = "3.6.0";
 
 const REVISION_BYTES = 17;

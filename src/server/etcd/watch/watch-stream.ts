@@ -146,10 +146,7 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
   /** Cancels one watch, or ends the whole stream if the client should try another member. */
   #refuse(response: object, error: unknown): void {
     const { call, member } = this.#context;
-    // On etcd's "no leader" error, the Go client abandons its watches instead of reconnecting. So send that error only
-    // if the client opted in with `hasleader`.
-    if (hasCode(error, "SYNOD_ERR_NO_LEADER") && call.metadata("hasleader") !== "true")
-      return call.end(Code.unavailable, error.message);
+    if (hasCode(error, "SYNOD_ERR_NO_LEADER")) return fail(this.#context, member.leaderMonitor.errorFor(call));
     const known = toEtcdError(error);
     if (known === null || known.code === Code.unavailable) return fail(this.#context, error);
     this.#send({ ...response, header: member.header(), canceled: true, cancel_reason: known.cancelReason });

@@ -3,6 +3,7 @@ import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import { Violation } from "../../scenario/violation.ts";
 import { encodeCommand, NO_RETRY, type RetryToken } from "../../../state/commands.ts";
+import { ALARM_KINDS } from "../../../state/alarms.ts";
 import { encodeOwner } from "../../../state/owners/owner.ts";
 import type { Result } from "../../../state/results.ts";
 import { withCaller } from "../../../state/users/caller.ts";
@@ -64,8 +65,7 @@ export class Tenant {
     this.#count += 1;
     const draw = random.next();
     if (draw < 0.3) return this.#send(this.#drawPut({ kind: "key", key: String(this.#count) }), RETRIES);
-    const command =
-      draw < 0.5 ? this.#drawPut(NO_RETRY) : encodeCommand({ type: "changeUsers", change: this.#drawChange() });
+    const command = draw < 0.5 ? this.#drawPut(NO_RETRY) : this.#drawAdministration();
     this.#send(withCaller({ user: random.pick(USERS), revision: this.#unique }, command), 0);
   }
 
@@ -86,6 +86,13 @@ export class Tenant {
   #drawPut(retry: RetryToken): Uint8Array {
     const key = utf8(`${PREFIX}${this.#deps.random.below(KEYS)}`);
     return encodeCommand({ type: "put", key, value: utf8(String(this.#unique)), prevRevision: null, retry });
+  }
+
+  #drawAdministration(): Uint8Array {
+    const { random } = this.#deps;
+    if (random.next() < 0.85) return encodeCommand({ type: "changeUsers", change: this.#drawChange() });
+    const alarm = { kind: random.pick(ALARM_KINDS), member: 0n };
+    return encodeCommand({ type: "setAlarm", alarm, raised: random.next() < 0.25 });
   }
 
   #drawChange(): UserChange {

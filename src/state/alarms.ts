@@ -1,0 +1,78 @@
+import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteWriter } from "../base/codec/byte-writer.ts";
+import { LIMITS } from "../base/errors/limits.ts";
+import type { FrozenTable, StateTable } from "./state-table.ts";
+
+export const ALARM_KINDS = ["NOSPACE", "CORRUPT"] as const;
+
+/** One of etcd's alarms. It stops writes on the etcd ports of all members, until somebody disarms it. */
+export interface Alarm {
+  readonly kind: (typeof ALARM_KINDS)[number];
+  /** Only a label, as in etcd: no member needs to have this id. A signed 64-bit number. */
+  readonly member: bigint;
+}
+
+const RECORD_KIND = 20;
+
+export class AlarmTable implements StateTable {
+  readonly recordKind = RECORD_KIND;
+  #raised: readonly Alarm[] = [];
+
+  /** The oldest comes first. */
+  get raised(): readonly Alarm[] {
+    return this.#raised;
+  }
+
+  get size(): number {
+    return this.#raised.length;
+  }
+
+  has(kind: Alarm["kind"]): boolean {
+    return this.#raised.some((alarm) => alarm.kind === kind);
+  }
+
+  set(alarm: Alarm, raised: boolean): "changed" | "unchanged" | "full" {
+    const others = this.#raised.filter(({ kind, member }) => kind !== alarm.kind || member !== alarm.member);
+    const wasRaised = others.length < this.size;
+    if (raised === wasRaised) return "unchanged";
+    if (others.length >= LIMITS.alarms.value) return "full";
+    this.#raised = raised ? [...others, alarm] : others;
+    return "changed";
+  }
+
+  clear(): void {
+    this.#raised = [];
+  }
+
+  freeze(): FrozenTable {
+    const { raised, size } = this;
+    return {
+      size,
+      *writeRecords(writer) {
+        for (const alarm of raised) yield void writer.bytes(writeAlarm(new ByteWriter().u8(RECORD_KIND), alarm).view());
+      },
+    };
+  }
+
+  readRecord(reader: ByteReader): void {
+    this.set(readAlarm(reader), true);
+  }
+}
+
+export function writeAlarm(writer: ByteWriter, { kind, member }: Alarm): ByteWriter {
+  return writer.u8(ALARM_KINDS.indexOf(kind)).i64(member);
+}
+
+function readAlarm(reader: ByteReader): Alarm {
+  const kind = ALARM_KINDS[reader.u8()];
+  if (kind === undefined) throw new DecodeError("unknown kind of alarm");
+  return { kind, member: reader.i64() };
+}
+
+/** The fields of a `setAlarm` command. Throws `DecodeError`. */
+export function alarmChangeOf(command: Uint8Array): { readonly alarm: Alarm; readonly raised: boolean } {
+  const reader = new ByteReader(command.subarray(1));
+  const change = { alarm: readAlarm(reader), raised: reader.boolean() };
+  reader.end();
+  return change;
+}
