@@ -3,7 +3,7 @@ import { LIMITS } from "../../src/base/errors/limits.ts";
 import { ALARM_KINDS, type Alarm } from "../../src/state/alarms.ts";
 import { encodeCommand } from "../../src/state/commands.ts";
 import { ANONYMOUS, withCaller } from "../../src/state/users/caller.ts";
-import { Machine, put, restore } from "./helpers.ts";
+import { bytesOfSnapshot, Machine, put, restore } from "./helpers.ts";
 
 const setAlarm = (kind: Alarm["kind"], raised: boolean, member = 0n): Uint8Array =>
   withCaller(ANONYMOUS, encodeCommand({ type: "setAlarm", alarm: { kind, member }, raised }));
@@ -37,7 +37,7 @@ it("alarms are bounded, survive a snapshot, and do not pass to a new cluster", (
   for (let member = 0n; member < LIMITS.alarms.value; member++) machine.apply(setAlarm("NOSPACE", true, -member));
   expect(machine.apply(setAlarm("CORRUPT", true))).toMatchObject({ code: "SYNOD_ERR_BUSY" });
   expect(machine.apply(setAlarm("NOSPACE", false))).toEqual({ type: "alarmSet", changed: true });
-  const restored = restore(machine.state.snapshot().chunks());
+  const restored = restore(bytesOfSnapshot(machine.state.snapshot()));
   expect(restored.alarms).toHaveLength(LIMITS.alarms.value - 1);
   expect(restored.alarms).toEqual(machine.state.alarms);
   restored.beginNewCluster(0);

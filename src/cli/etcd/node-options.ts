@@ -18,6 +18,7 @@ export function nodeOptions(given: Given): NodeOptions {
     ...peerOptions(given),
     ...clientOptions(given),
     ...defined({
+      etcdQuotaBytes: Math.max(0, given.number("quota-backend-bytes") ?? 0) || undefined,
       memoryMib: given.number("memory-mib"),
     }),
     warnings: given.warnings,

@@ -1,5 +1,5 @@
 import { requireDurableFolders } from "../../base/system/platform.ts";
-import { ETCD_VERSION } from "../../server/etcd/etcd-member.ts";
+import { ETCD_VERSION } from "../../server/etcd/version.ts";
 import { runNodeProcess } from "../../server/process/run.ts";
 import { VERSION } from "../../server/process/version.ts";
 import { nodeOptions } from "./node-options.ts";

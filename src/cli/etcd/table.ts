@@ -90,7 +90,10 @@ export const OPTIONS = {
   "max-request-bytes": refused("integer", UNBUILT, ["1572864"]),
 
   // Memory
-  "quota-backend-bytes": refused("integer", UNBUILT, ["0"]),
+  "quota-backend-bytes": honoured(
+    "integer",
+    "Keys and history beyond it raise NOSPACE. Default: only memory limits them.",
+  ),
 
   // History
   "auto-compaction-mode": honoured(["periodic", "revision"], "Whether the retention is a time or counts revisions."),

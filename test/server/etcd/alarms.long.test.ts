@@ -5,6 +5,8 @@ import { startWithEtcdPort, untilHealthy } from "./synod-member.ts";
 
 type Step = readonly [path: string, body?: object];
 
+/** Each server has its own ids. synod also repeats `message` as `error`, for clients that were written for etcd 3.5. */
+const OWN = new Set(["header", "error"]);
 const key = btoa("a");
 const PROBES: readonly Step[] = [
   ["v3/maintenance/alarm", {}],
@@ -24,20 +26,20 @@ const PROBES: readonly Step[] = [
 
 async function answer(url: string, [path, body]: Step): Promise<unknown> {
   const response = await fetch(`${url}/${path}`, body && { method: "POST", body: JSON.stringify(body) });
-  return [response.status, JSON.parse(await response.text(), (name, value) => (name === "header" ? undefined : value))];
+  return [response.status, JSON.parse(await response.text(), (name, value) => (OWN.has(name) ? undefined : value))];
 }
 
-test.skipIf(findEtcd() === null)("alarms that are raised by hand stop the same calls as in etcd", async () => {
-  const members = new SeparateMembers();
-  onTestFinished(() => members.close());
-  const [etcd, url] = await Promise.all([EtcdProcess.start(), startWithEtcdPort(members)]);
-  onTestFinished(() => etcd.stop());
-  await members.bootstrap(["a"]);
-  await untilHealthy(url);
-  for (const alarm of ["NOSPACE", "CORRUPT"])
-    for (const action of ["ACTIVATE", "ACTIVATE", "DEACTIVATE", "DEACTIVATE"]) {
-      const change: Step = ["v3/maintenance/alarm", { action, alarm, memberID: "18446744073709551614" }];
-      for (const step of [change, ...PROBES])
-        expect(await answer(url, step), JSON.stringify([action, alarm, step])).toEqual(await answer(etcd.url, step));
-    }
-});
+test.skipIf(findEtcd() === null)("alarms that are raised by hand stop the same calls as in etcd", () =>
+  SeparateMembers.use(async (members) => {
+    const [etcd, url] = await Promise.all([EtcdProcess.start(), startWithEtcdPort(members)]);
+    onTestFinished(() => etcd.stop());
+    await members.bootstrap();
+    await untilHealthy(url);
+    for (const alarm of ["NOSPACE", "CORRUPT"])
+      for (const action of ["ACTIVATE", "ACTIVATE", "DEACTIVATE", "DEACTIVATE"]) {
+        const change: Step = ["v3/maintenance/alarm", { action, alarm, memberID: "18446744073709551614" }];
+        for (const step of [change, ...PROBES])
+          expect(await answer(url, step), JSON.stringify([action, alarm, step])).toEqual(await answer(etcd.url, step));
+      }
+  }),
+);
