@@ -29,7 +29,7 @@ export const SUITES: readonly Suite[] = [
     name: "etcd's API",
     minutes: 3,
     tests: long("server/{etcd,grpc}/**/*"),
-    subject: "{src,test}/server/{etcd,grpc}/** src/{cli/import,state/users}/*",
+    subject: "{src,test}/server/{etcd,grpc}/** src/{cli/import,server/membership,state/users}/* src/**/roster-*",
   },
   {
     name: "controller",

@@ -4,6 +4,7 @@ import { LeaseTable } from "./leases/lease-table.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
 import { IdempotencyTable } from "./retries/idempotency-table.ts";
 import { SessionTable } from "./retries/session-table.ts";
+import { RosterTable } from "./roster-table.ts";
 import type { ExpiringTable, StateTable } from "./state-table.ts";
 import { KeyStore } from "./store/key-store.ts";
 import { TokenTable } from "./users/token-table.ts";
@@ -23,13 +24,16 @@ export function createTables(limits: StateLimits, revision: number) {
     users: new UserTable(),
     tokens: new TokenTable(),
     alarms: new AlarmTable(),
+    roster: new RosterTable(),
   } satisfies Record<string, StateTable>;
 }
 
 export type StateTables = ReturnType<typeof createTables>;
 
 /** The number of entries in each table, except those for etcd's API. */
-export type StateCounts = Readonly<Record<Exclude<keyof StateTables, "users" | "tokens" | "alarms">, number>>;
+export type StateCounts = Readonly<
+  Record<Exclude<keyof StateTables, "users" | "tokens" | "alarms" | "roster">, number>
+>;
 
 /** The state's approximate memory use, in bytes. */
 export interface StateBytes {
@@ -69,7 +73,13 @@ export function expiringTables({ idempotencyKeys, sessions }: StateTables): read
   return [idempotencyKeys, sessions];
 }
 
-export function countEntries({ users: _users, tokens: _tokens, alarms: _alarms, ...tables }: StateTables): StateCounts {
+export function countEntries({
+  users: _users,
+  tokens: _tokens,
+  alarms: _alarms,
+  roster: _roster,
+  ...tables
+}: StateTables): StateCounts {
   return Object.fromEntries(Object.entries(tables).map(([name, { size }]) => [name, size])) as StateCounts;
 }
 

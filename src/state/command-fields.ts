@@ -5,6 +5,7 @@ import { alarmChangeOf } from "./alarms.ts";
 import { keyToText } from "./key.ts";
 import { MAX_IDEMPOTENCY_KEY_BYTES, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "./limits.ts";
 import { type LeaseId, NO_LEASE } from "./records.ts";
+import { rosterOf } from "./roster-table.ts";
 
 /** The size of a lease's id. */
 const LEASE_BYTES = 8;
@@ -30,6 +31,7 @@ export const UNCONDITIONAL = -1;
  *     compact            type u8, retry u8, retry fields, revision u53
  *     setAlarm             type u8, kind u8, member i64, raised u8
  *     upgradeStateVersion  type u8, version u53
+ *     swapRoster         type u8, body as in roster-table.ts
  *     changeUsers        type u8, body as in users/user-change.ts
  *
  * Two requests are the same request if their bodies are equal; the retry fields do not count.
@@ -108,6 +110,8 @@ export class CommandFields {
       case COMMANDS.upgradeStateVersion.code:
         this.version = u53(bytes, 1);
         return end(bytes, 9);
+      case COMMANDS.swapRoster.code:
+        return void rosterOf(bytes);
       case COMMANDS.changeUsers.code:
         this.bodyStart = 1;
         return;

@@ -154,6 +154,16 @@ export const COMMANDS = {
     metric: "alarm",
   },
   // Code 14 is `CALLER_CODE`, and 15 is `OWNER_CODE`.
+  swapRoster: {
+    code: 16,
+    since: 1,
+    result: "rosterOffered",
+    // The roster is bounded, and a member with a full disk must stay replaceable (rule 15, full disk).
+    growsState: false,
+    repeatable: "always",
+    sender: "etcdPort",
+    metric: "roster",
+  },
 } as const satisfies Record<string, CommandTraits>;
 
 export type CommandType = keyof typeof COMMANDS;

@@ -8,6 +8,7 @@ import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
 import { keyFromText, keyToText } from "./key.ts";
 import { type LeaseId, NO_LEASE } from "./records.ts";
+import { type RosterContents, rosterOf, writeRoster } from "./roster-table.ts";
 import { checkTransaction } from "./transactions/check.ts";
 import { readTransaction, writeTransaction } from "./transactions/transaction-codec.ts";
 import type { Transaction } from "./transactions/transaction.ts";
@@ -70,6 +71,8 @@ export type Command =
   | { readonly type: "setAlarm"; readonly alarm: Alarm; readonly raised: boolean }
   /** Deletes the history before `revision`. */
   | { readonly type: "compact"; readonly revision: number; readonly retry: RetryToken }
+  /** Replaces the roster, if this is its next version. */
+  | { readonly type: "swapRoster"; readonly roster: RosterContents }
   | { readonly type: "changeUsers"; readonly change: UserChange }
   /** See `STATE_VERSIONS`. Does nothing if the state has this version or a later one. */
   | { readonly type: "upgradeStateVersion"; readonly version: number };
@@ -91,7 +94,12 @@ const WRITE_OVERHEAD = 48;
  * the idempotency key has a lone surrogate.
  */
 export function encodeCommand(command: Command): Uint8Array {
-  if (command.type === "transaction" || command.type === "renewLeases" || command.type === "changeUsers")
+  if (
+    command.type === "transaction" ||
+    command.type === "renewLeases" ||
+    command.type === "changeUsers" ||
+    command.type === "swapRoster"
+  )
     return encodeOfAnySize(command);
   const bytes =
     WRITE_OVERHEAD + ("key" in command ? command.key.length : 0) + ("value" in command ? command.value.length : 0);
@@ -140,6 +148,8 @@ function writeCommand(writer: ByteWriter, command: Command): ByteWriter {
       return writeAlarm(writer.u8(COMMANDS.setAlarm.code), command.alarm).u8(command.raised ? 1 : 0);
     case "compact":
       return writeRetry(writer.u8(COMMANDS.compact.code), command.retry).u53(command.revision);
+    case "swapRoster":
+      return writeRoster(writer.u8(COMMANDS.swapRoster.code), command.roster);
     case "changeUsers":
       return writeUserChange(writer.u8(COMMANDS.changeUsers.code), command.change);
     case "upgradeStateVersion":
@@ -209,6 +219,8 @@ export function decodeCommand(bytes: Uint8Array): Command {
       return { type: "setAlarm", ...alarmChangeOf(bytes) };
     case COMMANDS.compact.code:
       return { type: "compact", revision: fields.revision, retry: retryOf(fields, bytes) };
+    case COMMANDS.swapRoster.code:
+      return { type: "swapRoster", roster: rosterOf(bytes) };
     case COMMANDS.changeUsers.code:
       return { type: "changeUsers", change: userChangeOf(bytes) };
     case COMMANDS.upgradeStateVersion.code:

@@ -33,6 +33,8 @@ export type Result =
   | { readonly type: "compacted"; readonly revision: number }
   | { readonly type: "alarmSet"; readonly changed: boolean }
   | { readonly type: "stateVersionUpgraded"; readonly version: number }
+  /** The sender reads the roster to see whether its swap took effect. */
+  | { readonly type: "rosterOffered" }
   | { readonly type: "usersChanged" }
   /** etcd's users and roles do not allow the command. Only commands from the etcd port get this result. */
   | { readonly type: "denied"; readonly reason: Denial }
@@ -58,6 +60,7 @@ const LEASES_RENEWED = 13;
 const USERS_CHANGED = 14;
 const DENIED = 15;
 const ALARM_SET = 30;
+const ROSTER_OFFERED = 16;
 
 export function refused(code: ErrorCode, revision = 0): Result {
   return { type: "refused", code, revision };
@@ -92,6 +95,8 @@ export function mixResult(state: number, result: Result): number {
       return mixInteger(mix(state, COMPACTED), result.revision);
     case "stateVersionUpgraded":
       return mix(mix(state, STATE_VERSION_UPGRADED), result.version);
+    case "rosterOffered":
+      return mix(state, ROSTER_OFFERED);
     case "usersChanged":
       return mix(state, USERS_CHANGED);
     case "denied":
@@ -138,6 +143,8 @@ export function writeResult(writer: ByteWriter, result: Result): ByteWriter {
       return writer.u8(COMPACTED).u53(result.revision);
     case "stateVersionUpgraded":
       return writer.u8(STATE_VERSION_UPGRADED).u32(result.version);
+    case "rosterOffered":
+      return writer.u8(ROSTER_OFFERED);
     case "usersChanged":
       return writer.u8(USERS_CHANGED);
     case "denied":
@@ -187,6 +194,8 @@ export function readResult(reader: ByteReader): Result {
       return { type: "compacted", revision: reader.u53() };
     case STATE_VERSION_UPGRADED:
       return { type: "stateVersionUpgraded", version: reader.u32() };
+    case ROSTER_OFFERED:
+      return { type: "rosterOffered" };
     case USERS_CHANGED:
       return { type: "usersChanged" };
     case DENIED:

@@ -18,6 +18,7 @@ import type { Query, QueryResult } from "./queries.ts";
 import { type Change, type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
 import { refused, mixResult, type Result } from "./results.ts";
 import { Retries } from "./retries/retries.ts";
+import { type RosterContents, rosterOf } from "./roster-table.ts";
 import { StateSnapshot } from "./snapshot.ts";
 import type { StatePosition } from "./snapshot-format.ts";
 import type { ExpiringTable } from "./state-table.ts";
@@ -162,6 +163,10 @@ export class StateMachine {
     return this.#tables.leases.size > 0;
   }
 
+  get roster(): RosterContents {
+    return this.#tables.roster;
+  }
+
   /** etcd's users and roles. */
   get users(): Users {
     return this.#tables.users;
@@ -286,8 +291,13 @@ export class StateMachine {
 
   /** A state with the same position and no keys. It keeps the users, so that the etcd port stays protected. */
   emptied(): StateMachine {
-    const { users, tokens } = this.#tables;
-    return new StateMachine(this.limits, this.position, { ...createTables(this.limits, this.revision), users, tokens });
+    const { roster, users, tokens } = this.#tables;
+    return new StateMachine(this.limits, this.position, {
+      ...createTables(this.limits, this.revision),
+      roster,
+      users,
+      tokens,
+    });
   }
 
   #applyForOwner(bytes: Uint8Array): Result | Steps<Result> {
@@ -390,6 +400,10 @@ export class StateMachine {
         return this.#setAlarm(command);
       case COMMANDS.compact.code:
         return this.#earlier(command) ?? this.#record(this.#compact(fields.revision));
+      case COMMANDS.swapRoster.code:
+        this.#tables.roster.swap(rosterOf(command));
+        this.#checksum = mixInteger(this.#checksum, this.roster.version);
+        return { type: "rosterOffered" };
       case COMMANDS.changeUsers.code:
         // Only a command with a caller can change users.
         return refused("SYNOD_ERR_BAD_REQUEST");
@@ -561,6 +575,7 @@ export class StateMachine {
     for (const { id } of [...this.#tables.leases.all()]) finish(this.#keys.end(id));
     this.#tables.alarms.clear();
     this.#timeBallot = new Uint8Array();
+    this.#tables.roster.clear();
     this.#tables.tokens.clear();
     this.#store.restartAt(continueAfter(this.#store.revision, nowMs));
     this.#tables.sessions.restart((next) => continueAfter(next, nowMs));

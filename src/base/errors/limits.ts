@@ -45,6 +45,7 @@ const STATE = {
   userBytes: bytes(256 * KIB, "One etcd user or role", "The change is refused."),
   usersBytes: bytes(4 * MIB, "All etcd users and roles", "The change is refused."),
   alarms: count(64, "Raised alarms of etcd's API", "SYNOD_ERR_BUSY"),
+  rosterBytes: bytes(256 * KIB, "The URLs of all members on the etcd port", "The change is refused."),
   logInTokens: count(10_000, "Tokens of etcd users", "The oldest expires."),
 };
 
@@ -67,6 +68,7 @@ const REQUEST = {
   tokenBytes: bytes(8 * KIB, "A token", "SYNOD_ERR_UNAUTHENTICATED"),
   etcdRequestBytes: bytes(1536 * KIB, "A request to the etcd port", "The etcd port says: request is too large."),
   etcdFields: count(32_768, "Fields in a request to the etcd port", "The request is refused."),
+  peerUrls: count(8, "Peer URLs in `etcdctl member add` or `update`", "The request is refused."),
   passwordBytes: bytes(KIB, "The password of an etcd user", "The request is refused."),
 };
 

@@ -2,6 +2,7 @@ import type { NodeOptions } from "../../server/process/start.ts";
 import { clientOptions } from "./client-options.ts";
 import { clusterOptions } from "./cluster-options.ts";
 import { defined, type Given } from "./given.ts";
+import { memberOptions } from "./member-options.ts";
 import { peerOptions } from "./peer-options.ts";
 
 /** etcd's default. It only paces notifications. */
@@ -15,6 +16,7 @@ export function nodeOptions(given: Given): NodeOptions {
     name,
     data: given.text("data-dir") ?? `${name}.etcd`,
     ...clusterOptions(given, name),
+    ...memberOptions(given),
     ...peerOptions(given),
     ...clientOptions(given),
     ...defined({

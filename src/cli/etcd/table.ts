@@ -31,8 +31,8 @@ export const OPTIONS = {
 
   // Changes of members
   "initial-cluster-state": honoured(["new", "existing"], "With existing, the member never founds a cluster."),
-  "strict-reconfig-check": needless("boolean", "synod always refuses a change that would lose the quorum."),
-  "max-learners": refused("integer", UNBUILT),
+  "strict-reconfig-check": honoured("boolean", "Refuses changes of members that risk the quorum. Default: true."),
+  "max-learners": honoured("integer", "The most learners that clients may add. Default: 1."),
 
   // The client ports
   "listen-client-urls": honoured("text", "Where to serve clients. Default: http://localhost:2379."),

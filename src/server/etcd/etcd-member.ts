@@ -1,7 +1,9 @@
 import Long from "long";
 import type { Service } from "../../api/service.ts";
-import type { MemberStatus } from "../../api/types.ts";
 import type { Alarm } from "../../state/alarms.ts";
+import type { MemberInfo } from "../../paxos/configuration.ts";
+import type { Roster } from "../membership/roster.ts";
+import type { MemberRules } from "./members/checks.ts";
 import { ALL_KEYS } from "../../state/key-range.ts";
 import { getQuery } from "../../state/queries.ts";
 import { type AuthState, NO_USERS } from "./users/identity.ts";
@@ -32,8 +34,15 @@ export interface EtcdHost {
   /** The limit that the user has set for `storedBytes`. */
   readonly quotaBytes: number | undefined;
   memory(): { readonly usedBytes: number; readonly quotaBytes: number };
-  /** The URL at which a member serves etcd's API, or null if that is unknown. Never rejects. */
-  clientUrl(member: MemberStatus): Promise<string | null>;
+  /** The URLs at which this member serves etcd's API. */
+  clientUrls(): readonly string[];
+  readonly roster: Roster;
+  /** Null unless this member runs under `synod etcd`. */
+  readonly memberRules: MemberRules | null;
+  /** Whether this member has yet to learn the id of its reservation. Clients must never see another one. */
+  joining(): boolean;
+  /** Changes the address of a member in the configuration, or adds it as a learner. */
+  place(member: MemberInfo): Promise<void>;
   /** Reports a bug. */
   onFault(error: unknown, method: string): void;
   /** How often idle watches get a progress notification, in milliseconds. */
@@ -52,7 +61,6 @@ export interface ResponseHeader {
 /** This member as etcd's clients see it. All calls share it. */
 export class EtcdMember {
   readonly host: EtcdHost;
-  readonly id: Long;
   readonly passwords = new Passwords();
   readonly watches: WatchGuard = new WatchGuard(this);
   readonly leaderMonitor: LeaderMonitor;
@@ -61,6 +69,7 @@ export class EtcdMember {
   exports = 0;
   /** Whether `catchUp` has succeeded since the member started. Until then, its state can be hours old. */
   hasCaughtUp = false;
+  #id: Long | null = null;
   #cluster = Long.UZERO;
   #term = 0;
   #hasLeader = false;
@@ -71,7 +80,6 @@ export class EtcdMember {
 
   constructor(host: EtcdHost) {
     this.host = host;
-    this.id = shortId(host.service.identity().id);
     this.leaderMonitor = new LeaderMonitor(this, () => host.electionMs());
     this.#unfollow = host.service.events(() => (this.#stale = true));
   }
@@ -80,6 +88,18 @@ export class EtcdMember {
     this.#unfollow();
     this.watches.close();
     this.leaderMonitor.close();
+  }
+
+  /** It is kept once it is known, because the roster forgets a removed member. */
+  get id(): Long {
+    const id = this.#id ?? this.idOf(this.host.service.identity().id);
+    if (this.#id === null && !this.host.joining() && !this.host.replaying()) this.#id = id;
+    return id;
+  }
+
+  /** The id that etcd's clients see for a member. */
+  idOf(memberId: string): Long {
+    return shortId(this.host.roster.etcdIdOf(memberId));
   }
 
   get auth(): AuthState {

@@ -4,7 +4,6 @@ import { ALARM_METHOD, alarmsOf, describeAlarm } from "./alarms.ts";
 import { databaseSize } from "./quota.ts";
 import { etcdError } from "./errors.ts";
 import { type Method, serverStream, unary, unsupported } from "./method.ts";
-import { shortId } from "./proto/integers.ts";
 import { ServingStatus } from "./proto/maintenance.ts";
 import type { CallContext } from "./call-context.ts";
 
@@ -44,7 +43,7 @@ async function status(_request: unknown, { member }: CallContext): Promise<objec
     dbSize,
     dbSizeInUse: dbSize,
     dbSizeQuota: quotaBytes,
-    leader: leaderId === null ? 0 : shortId(leaderId),
+    leader: leaderId === null ? 0 : member.idOf(leaderId),
     raftIndex: chosen,
     raftAppliedIndex: applied,
     raftTerm: header.raft_term,

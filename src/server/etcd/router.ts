@@ -4,7 +4,7 @@ import { type CallHandler, type CallListener, Code } from "../grpc/call.ts";
 import { laneOf } from "../../base/scheduler/lane.ts";
 import { restricted } from "./users/admit.ts";
 import { AUTH_METHODS } from "./users/methods.ts";
-import { CLUSTER_METHODS } from "./cluster.ts";
+import { CLUSTER_METHODS } from "./members/methods.ts";
 import { ELECTION_METHODS } from "./concurrency/election.ts";
 import { LOCK_METHODS } from "./concurrency/lock.ts";
 import { EtcdError, hasCode } from "./errors.ts";
@@ -42,6 +42,7 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
       if (method === undefined) throw new EtcdError(Code.unimplemented, `unknown method ${call.path}`);
       // Calls wait out an ordinary election. The clients of a dead leader arrive right in the middle of it.
       if (member.leaderMonitor.isCutOff && requiresLeader(call)) throw member.leaderMonitor.errorFor(call);
+      if (member.host.joining()) throw new EtcdError(Code.unavailable, "This member has not joined its cluster yet.");
       const context = new CallContext(member, serviceFor(call.socket), call);
       identifyLane(context);
       const listener = method.serve(context);

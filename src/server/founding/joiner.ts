@@ -22,6 +22,8 @@ const MAX_PAUSE_MS = 1_000;
 
 const NO_LEADER =
   "The cluster exists, but no leader answers. Start its other members. If most of them have lost their data, use synod recover.";
+const NEEDS_RESERVATION =
+  "To join a cluster, it needs `etcdctl member add` with its peer URL, and --initial-cluster-state=existing. If it has lost its data, run `etcdctl member remove` first.";
 const LOST_DATA = "This member has lost its data, and replaces its old self. Check that its folder survives restarts.";
 
 /** The calls to a listed member. Each has a timeout, and proves the cluster key if there is one. */
@@ -38,6 +40,8 @@ export interface JoinerParts {
   /** Sorted by name. The first one writes the founding record. */
   readonly peers: readonly Peer[];
   readonly existing: boolean;
+  /** The list serves only to found a cluster. To join one, the member waits until the leader admits it. */
+  readonly onlyFounds?: boolean;
   readonly hasKey: boolean;
   /** This member's durable bootstrap record. */
   record(): BootstrapRecord | null;
@@ -75,8 +79,8 @@ export class Joiner {
 
   /** Only a running member has a `configuration`. */
   status(configuration?: Configuration): Pick<Status, "founding" | "waiting" | "mismatch"> {
-    const { self, peers, existing } = this.#parts;
-    const mismatch = configuration === undefined ? null : describeMismatch(self.id, peers, configuration);
+    const { self, peers, existing, onlyFounds = false } = this.#parts;
+    const mismatch = configuration === undefined || onlyFounds ? null : describeMismatch(self.id, peers, configuration);
     const record = this.#parts.record();
     const founders = record?.configurationSlot === 0 ? record.configuration.voters : [];
     return {
@@ -102,7 +106,9 @@ export class Joiner {
 
   /** Takes at most one step. Returns why the member waits, or null after a step. */
   async #round(): Promise<string | null> {
-    const { self, peers } = this.#parts;
+    const { self, peers, existing, onlyFounds = false } = this.#parts;
+    this.#done = onlyFounds && this.#parts.record() !== null;
+    if (this.#done) return null;
     const found = await survey(peers, (address) => this.#parts.call(address).status());
     this.#seenEmpty = [];
     const empty = this.#parts.record() === null;
@@ -111,6 +117,8 @@ export class Joiner {
     if (!found.answers.some(({ report }) => report.id === self.id))
       return [`This process does not answer at its listed address, ${self.address}.`, ...found.missing].join(" ");
     const holders = found.answers.filter(({ report }) => report.cluster !== null);
+    if (onlyFounds && !empty) return null;
+    if (onlyFounds && (existing || holders.length > 0)) return NEEDS_RESERVATION;
     return empty && holders.length === 0 ? this.#found(found) : this.#replace(holders, found.missing);
   }
 

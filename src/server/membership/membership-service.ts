@@ -3,7 +3,7 @@ import type { ChangePlan, Membership, Members } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { askNewcomer, sendBootstrapRecord } from "../../api/calls/newcomer.ts";
 import type { Fetch } from "../../api/calls/http-call.ts";
-import { allMembers, type Configuration, isVoter } from "../../paxos/configuration.ts";
+import { allMembers, type Configuration, isVoter, type MemberInfo } from "../../paxos/configuration.ts";
 import { type MemberId, isMemberId, slot } from "../../paxos/ids.ts";
 import type { MemberProgress } from "../../paxos/leader.ts";
 import type { ConfigurationChange } from "../../paxos/configuration-change.ts";
@@ -70,6 +70,11 @@ export class MembershipService implements Membership {
     const { configuration, configurationSlot } = view;
     await sendBootstrapRecord(this.#deps.fetch, url, memberId, { cluster, configuration, configurationSlot });
     return { ...this.#describe(view), added: memberId };
+  }
+
+  /** Like `add`, but the member need not run: it is neither asked nor bootstrapped. */
+  async place(member: MemberInfo): Promise<void> {
+    await this.#change({ type: "addLearner", member }, {});
   }
 
   /**

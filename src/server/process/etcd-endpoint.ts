@@ -4,16 +4,13 @@ import type { Logger } from "pino";
 import type { Gate } from "../gate/gate.ts";
 import type { Service } from "../../api/service.ts";
 import { parseHostPort } from "../../base/system/host-port.ts";
-import type { Status } from "../../api/types.ts";
 import type { EtcdHost } from "../etcd/etcd-member.ts";
 import { commonNameOf } from "../etcd/port/common-name.ts";
 import { EtcdPort, type EtcdPortOptions } from "../etcd/port/etcd-port.ts";
 import { type Listener, listenersOf, nameOf, splitList } from "../etcd/port/listeners.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
-import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
 import type { MemoryPlan } from "../../member/memory/memory-plan.ts";
 import type { MemberService } from "../service/member-service.ts";
-import { PeerUrls } from "./peer-urls.ts";
 import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
 
 /** The interval that kubeadm configures. etcd's own default is ten minutes. */
@@ -28,15 +25,16 @@ export interface EtcdOptions extends EtcdTlsOptions {
   readonly etcdQuotaBytes?: number;
 }
 
-export interface EtcdParts extends Pick<EtcdPortOptions, "ledger" | "maxConnections" | "onLimit"> {
+export interface EtcdParts
+  extends
+    Pick<EtcdPortOptions, "ledger" | "maxConnections" | "onLimit">,
+    Pick<EtcdHost, "roster" | "memberRules" | "joining"> {
   readonly service: MemberService;
   readonly gate: Gate;
   readonly memory: MemoryPlan;
   readonly electionTimeoutMs: number;
   readonly log: Logger;
   ownAddress(): string | null;
-  /** Null if the peer does not respond. */
-  askStatus(peer: MemberInfo): Promise<Status | null>;
 }
 
 /** Connects the etcd port to the member of this process. Only members that serve the port load this module. */
@@ -44,7 +42,6 @@ export class EtcdEndpoint {
   readonly #options: EtcdOptions;
   readonly #parts: EtcdParts;
   readonly #port: EtcdPort;
-  readonly #peerUrls: PeerUrls;
   readonly #tls: EtcdTls;
   /** The open listeners that serve gRPC. */
   readonly #listening: Listener[] = [];
@@ -61,11 +58,6 @@ export class EtcdEndpoint {
       usesCommonNames: options.etcdClientCertAuth !== false,
       onRefusal: (socket, reason) => parts.gate.refusedConnection(socket.remoteAddress, reason),
       serviceFor: (socket) => this.#serviceFor(socket),
-    });
-    const { service } = parts;
-    this.#peerUrls = new PeerUrls({
-      peers: () => allMembers(service.configuration).filter(({ id }) => id !== service.identity().id),
-      askStatus: (peer) => parts.askStatus(peer),
     });
   }
 
@@ -91,13 +83,16 @@ export class EtcdEndpoint {
     return [...new Set(urls)].join() || null;
   }
 
+  get urls(): string[] {
+    return this.url?.split(",") ?? [];
+  }
+
   drain(): void {
     this.#port.drain();
   }
 
   close(): Promise<void> {
     this.#tls.close();
-    this.#peerUrls.close();
     return this.#port.close();
   }
 
@@ -125,7 +120,11 @@ export class EtcdEndpoint {
       },
       quotaBytes: this.#options.etcdQuotaBytes,
       memory: () => service.member?.memory.own ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },
-      clientUrl: async (member) => (member.id === service.identity().id ? this.url : this.#peerUrls.get(member.id)),
+      clientUrls: () => this.urls,
+      roster: this.#parts.roster,
+      memberRules: this.#parts.memberRules,
+      joining: () => this.#parts.joining(),
+      place: (member) => service.membership.place(member),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
       progressMs,
       electionMs: () => service.member?.electionMs ?? 2 * electionTimeoutMs,

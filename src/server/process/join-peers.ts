@@ -20,6 +20,7 @@ const NEXT_WARNING_MS = 60_000;
 
 /** Gives a `Joiner` the real disk, network and clock. Null for a member without a list of peers. */
 export function createJoiner(parts: {
+  readonly options: { readonly etcdMembers?: object };
   readonly settings: Settings;
   readonly folder: MemberFolder;
   readonly service: MemberService;
@@ -35,6 +36,7 @@ export function createJoiner(parts: {
     self: { id, ...ownEntry(peers, name) },
     peers,
     existing,
+    onlyFounds: parts.options.etcdMembers !== undefined,
     hasKey: settings.keys !== null,
     record: () => folder.bootstrap,
     accept: (record) => service.bootstrap(record, id),

@@ -9,6 +9,8 @@ export interface RunningNode {
   readonly url: string;
   /** Resolves when the process must exit and be started again. Absent if that never happens. */
   readonly reset?: Promise<void>;
+  /** Resolves when the process should exit for good. */
+  readonly removed?: Promise<void>;
   stop(): Promise<void>;
   /** How long a graceful stop may take before the process is killed, in milliseconds. */
   stopTimeoutMs(): number;
@@ -57,6 +59,7 @@ export async function runNodeProcess(
     const node = await started;
     // Do not use process.stdout: it blocks while nothing reads from it.
     write(1, listeningLine(options.name, node.url), () => {});
+    void node.removed?.then(stop);
     void node.reset?.then(() => stopWith(RESTART_EXIT_CODE));
   } catch (error) {
     // Nothing else keeps the process alive: it exits by itself, after the caller has handled the error.

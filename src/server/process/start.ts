@@ -7,7 +7,6 @@ import { HostNames } from "../http/host-names.ts";
 import { selfSigned } from "../../security/certificates/self-signed.ts";
 import { type Api, createApi } from "../http/server.ts";
 import { listenError } from "../../base/system/host-port.ts";
-import { MemberClient } from "../../api/calls/member-client.ts";
 import { readSearchDomains } from "../../base/system/search-domains.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -28,6 +27,9 @@ import { announceReady } from "./announce-ready.ts";
 import { collectUnderPressure } from "./collect-under-pressure.ts";
 import { collectGarbage } from "./process-memory.ts";
 import { fetchMembers } from "../membership/reset.ts";
+import { Roster } from "../membership/roster.ts";
+import type { MemberRules } from "../etcd/members/checks.ts";
+import { RosterKeeper } from "./roster-keeper.ts";
 import { MemberService } from "../service/member-service.ts";
 import { PeerAddresses } from "./peer-addresses.ts";
 import { Relocation } from "./relocation.ts";
@@ -57,8 +59,6 @@ import { Lane } from "../../base/scheduler/lane.ts";
 
 /** How long a stopping process waits until its last log lines are written. */
 const LOG_FLUSH_MS = 500;
-/** How long to wait for the status of a peer. The call takes four round trips and no sync. */
-const PEER_STATUS_MS = 3_000;
 const WATCHES_LANE = new Lane("watches");
 
 export interface NodeOptions extends EtcdOptions {
@@ -74,6 +74,8 @@ export interface NodeOptions extends EtcdOptions {
   readonly peers?: string;
   /** With `peers`: never found a cluster. */
   readonly existing?: boolean;
+  /** Members change as in etcd: its clients add and remove them, and `peers` serves only to found the cluster. */
+  readonly etcdMembers?: MemberRules & { readonly peerUrls: readonly string[] };
   /** A JSON file that maps member names to host:port, read again on every dial. */
   readonly peersFile?: string;
   /** A folder with the cluster's keys, laid out like a mounted Secret. Without it, peers and callers need no key. */
@@ -117,6 +119,8 @@ export interface RunningNode {
   readonly service: MemberService;
   /** Resolves once the member's data is marked for deletion. The process must then exit and start again. */
   readonly reset: Promise<void>;
+  /** With `etcdMembers`: resolves once the member's removal is done. The process should then exit. */
+  readonly removed: Promise<void>;
   /** Hands leadership over, answers open requests, and closes all sockets and files. */
   stop(): Promise<void>;
   /** How long `stop` may take at the measured speed of disks and links, in milliseconds. */
@@ -171,6 +175,8 @@ class Node {
   readonly #ledger: Ledger;
   readonly #api: Api;
   readonly #joiner: Joiner | null;
+  readonly #roster: Roster;
+  readonly #rosterKeeper: RosterKeeper;
   readonly #joining = new AbortController();
   /** Null until the member is bootstrapped. */
   #transport: Transport | null = null;
@@ -205,6 +211,17 @@ class Node {
     this.#api = this.#createApi();
     const fetch = fetchByName(this.#names, parts.settings.keys);
     this.#joiner = createJoiner({ ...parts, service: this.#service, fetch, signal: this.#joining.signal });
+    const peerUrls = parts.options.etcdMembers?.peerUrls;
+    this.#roster = new Roster(this.#service, peerUrls);
+    this.#rosterKeeper = new RosterKeeper({
+      service: this.#service,
+      roster: this.#roster,
+      fetch,
+      log: this.#log,
+      signal: this.#joining.signal,
+      peerUrls,
+      clientUrls: () => this.#etcd?.urls ?? [],
+    });
   }
 
   async start(): Promise<RunningNode> {
@@ -229,11 +246,14 @@ class Node {
     this.#stopFolderMonitor = monitorFolder(fileSystem, options.data, systemClock, (error) => disk.onSyncFailed(error));
     if (settings.peers !== null) this.#stopListMonitor = monitorList(this.#service, this.#log, options.onVoteLost);
     void this.#joiner?.run();
-    if (options.asEtcd === true) void announceReady(this.#service, this.#log, this.#joining.signal);
+    this.#rosterKeeper.start();
+    if (options.asEtcd === true)
+      void this.#rosterKeeper.published.then(() => announceReady(this.#service, this.#log, this.#joining.signal));
     return {
       url,
       service: this.#service,
       reset: this.#reset.promise,
+      removed: this.#rosterKeeper.removed,
       stop: () => (this.#stopping ??= this.#stop()),
       stopTimeoutMs: () => this.#service.member?.waitMs("stop") ?? WAITS.stop.leastMs,
     };
@@ -317,7 +337,6 @@ class Node {
     const { options, settings, limits } = this.#parts;
     if (options.etcdListen === undefined) return;
     const { EtcdEndpoint } = await import("./etcd-endpoint.ts");
-    const fetch = fetchByName(this.#names, settings.keys);
     this.#etcd = new EtcdEndpoint(options, {
       service: this.#service,
       gate: this.#access,
@@ -326,11 +345,10 @@ class Node {
       electionTimeoutMs: settings.timings.electionTimeoutMs,
       log: this.#log,
       ownAddress: () => this.#ownAddress(),
-      askStatus: async (peer) => {
-        const address = await this.#addresses.find(peer);
-        if (address === null) return null;
-        return new MemberClient(`http://${address}`, { timeoutMs: PEER_STATUS_MS, fetch }).status().catch(() => null);
-      },
+      roster: this.#roster,
+      memberRules: options.etcdMembers ?? null,
+      joining: () =>
+        options.etcdMembers !== undefined && settings.existing && !this.#service.hasJoined && !this.#service.replaying,
       maxConnections: this.#maxConnections(),
       onLimit: () => limits.report("connections"),
     });

@@ -31,6 +31,7 @@ import type { PaxosEvent } from "../../paxos/interface.ts";
 import { Job } from "../../base/scheduler/job.ts";
 import { Lane } from "../../base/scheduler/lane.ts";
 import { throttle } from "../../base/scheduler/throttle.ts";
+import type { RosterContents } from "../../state/roster-table.ts";
 import { type Fence, fenceError } from "../../storage/folder/fence-file.ts";
 import type { BootstrapRecord, MemberFolder } from "../../storage/interface.ts";
 import { isNoSpace } from "../../storage/errors.ts";
@@ -275,6 +276,15 @@ export class MemberService implements Service {
     return this.#member?.status().configuration ?? this.#storage.bootstrap?.configuration ?? NO_MEMBERS;
   }
 
+  get roster(): RosterContents {
+    return this.#member?.state.roster ?? { version: 0, entries: [] };
+  }
+
+  /** Whether this member has applied the log up to the change that added it. */
+  get hasJoined(): boolean {
+    return (this.#member?.appliedSlot ?? 0) >= (this.#storage.bootstrap?.configurationSlot ?? Infinity);
+  }
+
   #peers(configuration: Configuration): Status["peers"] {
     const links = new Map(this.#links().map((link) => [link.peer, link]));
     return allMembers(configuration)
@@ -341,6 +351,12 @@ export class MemberService implements Service {
   }
 
   async reset(memberId: MemberId): Promise<void> {
+    await this.checkUnneeded(memberId);
+    await this.#options.reset();
+  }
+
+  /** Throws while the cluster may still need this member's data. */
+  async checkUnneeded(memberId = this.#storage.identity.id): Promise<void> {
     await checkReset(memberId, {
       self: this.#storage.identity.id,
       fence: this.fence,
@@ -348,7 +364,6 @@ export class MemberService implements Service {
       left: this.#member?.left === true ? this.#member.status() : null,
       askMembers: (member) => this.#options.askMembers(member),
     });
-    await this.#options.reset();
   }
 
   health(): Health {

@@ -41,6 +41,7 @@ function mayRun(rights: UserRights, command: Command, leased: LeasedKeys): boole
     case "changeUsers":
     case "compact":
     case "setAlarm":
+    case "swapRoster":
     case "openSession":
     case "closeSession":
     case "advanceTime":

@@ -67,6 +67,10 @@ const CASES: Record<CommandType, Case> = {
     meanwhile: (machine) => machine.advanceTo(200),
   },
   upgradeStateVersion: { command: () => ({ type: "upgradeStateVersion", version: 1 }), meanwhile: () => {} },
+  swapRoster: {
+    command: () => ({ type: "swapRoster", roster: { version: 1, entries: [] } }),
+    meanwhile: (machine) => machine.apply(encodeCommand({ type: "swapRoster", roster: { version: 2, entries: [] } })),
+  },
   changeUsers: {
     command: () => ({ type: "changeUsers", change: { kind: "addRole", role: "r" } }),
     meanwhile: (machine) =>
@@ -85,7 +89,16 @@ const TOKENS: Record<RetryToken["kind"], RetryToken> = {
 function observable({ state }: Machine): unknown {
   const { revision, compactRevision, logTimeMs, users, counts } = state;
   const leases = state.answer({ type: "leases" });
-  return { keys: contents(state), leases, revision, compactRevision, logTimeMs, users: users.revision, counts };
+  return {
+    keys: contents(state),
+    leases,
+    revision,
+    compactRevision,
+    logTimeMs,
+    users: users.revision,
+    roster: state.roster.version,
+    counts,
+  };
 }
 
 describe.each(Object.keys(COMMANDS) as CommandType[])("a forwarded %s whose answer is lost", (type) => {

@@ -105,3 +105,16 @@ it("restores etcd's users, but not their tokens", async () => {
   expect([users.enabled, tokens.get("token")]).toEqual([true, undefined]);
   expect(users.allUsers()).toEqual(machine.state.users.allUsers());
 });
+
+it("keeps reservations in a snapshot, but not in a restored cluster", async () => {
+  const machine = new Machine();
+  const urls = { peerUrls: ["http://new:1"], clientUrls: [] };
+  const roster = { version: 1, entries: [{ etcdId: "e".repeat(16), memberId: null, autoPromote: true, ...urls }] };
+  machine.apply(encodeCommand({ type: "swapRoster", roster }));
+  expect(backupOf(machine).state.roster).toMatchObject(roster);
+  const files = new FlippedFiles(new Map());
+  await restore(files.fileSystem(), machine);
+  const storage = await open(files.fileSystem());
+  expect((await restoreState(storage)).roster.entries).toEqual([]);
+  await storage.close();
+});

@@ -1,0 +1,81 @@
+import type { Fetch } from "../../api/calls/http-call.ts";
+import { MemberClient } from "../../api/calls/member-client.ts";
+import type { Membership } from "../../api/service.ts";
+import { isMemberId, type MemberId } from "../../paxos/ids.ts";
+import { addressOf, type Listed, type Roster, withEntry } from "./roster.ts";
+
+/** A question takes a few round trips and no sync. */
+const QUESTION_MS = 3_000;
+const MAX_ANSWER_BYTES = 256 * 1024;
+
+export interface AdmissionParts {
+  readonly roster: Roster;
+  readonly membership: Membership;
+  readonly fetch: Fetch;
+  readonly signal: AbortSignal;
+}
+
+/** Whether the leader still has work to do for this reservation. */
+export function awaitsAdmission({ votes, autoPromote, clientUrls, etcdId, memberId }: Listed): boolean {
+  const wasReserved = memberId?.startsWith(etcdId) !== true;
+  return wasReserved && !votes && (autoPromote || clientUrls.length === 0);
+}
+
+/**
+ * Takes the next steps that turn a reservation into a member (rule 17, learner first). Each step is durable and can be
+ * repeated, so the next leader resumes. The cluster calls the newcomer, so no stranger can ask to join.
+ */
+export async function admit(parts: AdmissionParts, listed: Listed): Promise<void> {
+  const { roster, membership } = parts;
+  // A member that has published its URLs has applied the log.
+  if (listed.info !== null && listed.clientUrls.length > 0) return void (await membership.promote(listed.info.id, {}));
+  const newcomer = await findNewcomer(parts, listed);
+  if (newcomer === null) return;
+  await roster.edit((entries) => {
+    const entry = entries.find(({ etcdId }) => etcdId === listed.etcdId);
+    if (entry?.peerUrls.some((url) => addressOf(url) === newcomer.address) !== true)
+      throw new Error("Its reservation has changed.");
+    if (entry.memberId === newcomer.id) return entries;
+    if (entry.memberId !== null) throw new Error("It has lost its data. Remove it, and add it again.");
+    if (roster.list().some(({ memberId }) => memberId === newcomer.id))
+      throw new Error(`The process at ${newcomer.address} is a member already.`);
+    return withEntry(entries, { ...entry, memberId: newcomer.id });
+  });
+  await membership.add(newcomer, {});
+}
+
+/** The empty process at one of the reserved addresses. Throws if no address answers. */
+async function findNewcomer(
+  { fetch, signal }: AdmissionParts,
+  { peerUrls, memberId }: Listed,
+): Promise<{ readonly address: string; readonly id: MemberId } | null> {
+  const ask = async (address: string) => ({
+    address,
+    status: await new MemberClient(`http://${address}`, {
+      fetch: bounded(fetch),
+      signal,
+      timeoutMs: QUESTION_MS,
+    }).status(),
+  });
+  const { address, status } = await Promise.any(peerUrls.flatMap((url) => addressOf(url) ?? []).map(ask)).catch(
+    ({ errors }: AggregateError) => Promise.reject(errors[0]),
+  );
+  const { id, cluster, fenced, founding } = status;
+  if (id === memberId && cluster !== null) return null;
+  // Without `existing`, the process may be about to found a cluster of its own.
+  if (typeof id === "string" && isMemberId(id) && cluster === null && fenced === null && founding?.existing === true)
+    return { address, id };
+  throw new Error(`The process at ${address} needs an empty folder and --initial-cluster-state=existing.`);
+}
+
+/** A client chose the address, so any program may answer there. */
+function bounded(fetch: Fetch): Fetch {
+  return async (url, init) => {
+    const response = await fetch(url, { ...init, redirect: "error" });
+    const { headers } = response;
+    if (Number(headers.get("content-length") ?? Infinity) <= MAX_ANSWER_BYTES && !headers.has("content-encoding"))
+      return response;
+    await response.body?.cancel();
+    throw new Error("it does not answer like a synod member");
+  };
+}

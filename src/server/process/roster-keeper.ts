@@ -1,0 +1,133 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Logger } from "pino";
+import type { Fetch } from "../../api/calls/http-call.ts";
+import { systemClock } from "../../base/system/system-clock.ts";
+import { admit, awaitsAdmission } from "../membership/admission.ts";
+import { addressOf, type Listed, type Roster, withEntry } from "../membership/roster.ts";
+import type { MemberService } from "../service/member-service.ts";
+
+/** It only limits the load: no timeout depends on it. */
+const CHECK_MS = 200;
+/** These two pace the log for its reader: a short failure is normal, and a long one needs a reminder. */
+const FIRST_WARNING_MS = 5_000;
+const NEXT_WARNING_MS = 60_000;
+
+export interface RosterKeeperParts {
+  readonly service: MemberService;
+  readonly roster: Roster;
+  readonly fetch: Fetch;
+  readonly log: Logger;
+  readonly signal: AbortSignal;
+  /** Only a member under `synod etcd` has them. They count at its first start alone. */
+  readonly peerUrls: readonly string[] | undefined;
+  clientUrls(): readonly string[];
+}
+
+/**
+ * Keeps this member's URLs in the roster. On the leader, it also admits the processes at reserved addresses. Under
+ * `synod etcd`, it tells when the member has started and when it may exit.
+ */
+export class RosterKeeper {
+  readonly #parts: RosterKeeperParts;
+  readonly #published = Promise.withResolvers<void>();
+  readonly #removed = Promise.withResolvers<void>();
+  /** Resolves once the member is listed with its URLs, and votes or could be promoted. */
+  readonly published = this.#published.promise;
+  /** Resolves once the cluster no longer needs this member (rule 18, leaver still helps). */
+  readonly removed = this.#removed.promise;
+  readonly #running = new Set<string>();
+  readonly #warnAtMs = new Map<string, number>();
+  #isPublished = false;
+
+  constructor(parts: RosterKeeperParts) {
+    this.#parts = parts;
+  }
+
+  start(): void {
+    const { service, signal } = this.#parts;
+    const stopTimer = systemClock.every(CHECK_MS, () => this.#check());
+    const unfollow = service.events(({ type }) => {
+      if (type === "leaderChanged") setImmediate(() => this.#check());
+    });
+    for (const stop of [stopTimer, unfollow]) signal.addEventListener("abort", () => stop());
+    this.#check();
+  }
+
+  #check(): void {
+    const tasks = new Map(this.#dueTasks());
+    for (const goal of this.#warnAtMs.keys()) if (!tasks.has(goal)) this.#warnAtMs.delete(goal);
+    for (const [goal, task] of tasks) {
+      if (this.#running.has(goal)) continue;
+      this.#running.add(goal);
+      void task()
+        .catch((error: unknown) => this.#warn(goal, error))
+        .finally(() => this.#running.delete(goal));
+    }
+  }
+
+  *#dueTasks(): Iterable<[goal: string, task: () => Promise<void>]> {
+    const { service, roster, signal, peerUrls } = this.#parts;
+    if (signal.aborted || service.member === null) return;
+    if (service.member.left) {
+      if (peerUrls !== undefined) yield ["exit", () => this.#confirmRemoval()];
+      return;
+    }
+    const { leaderId } = service.leaderNews();
+    if (leaderId === null || service.replaying) return;
+    if (!this.#hasOwnUrls() || (peerUrls !== undefined && !this.#isPublished))
+      yield ["publish its URLs", () => this.#publish()];
+    if (leaderId !== service.identity().id) return;
+    if (roster.hasLeftovers) yield ["forget removed members", () => roster.edit((entries) => entries)];
+    for (const listed of roster.list().filter(awaitsAdmission))
+      yield [
+        `admit the member ${listed.etcdId}`,
+        () => admit({ ...this.#parts, membership: service.membership }, listed),
+      ];
+  }
+
+  #own(): Listed | undefined {
+    const { service, roster } = this.#parts;
+    return roster.list().find(({ info }) => info?.id === service.identity().id);
+  }
+
+  #hasOwnUrls(): boolean {
+    return isDeepStrictEqual(this.#own()?.clientUrls ?? [], this.#parts.clientUrls());
+  }
+
+  async #publish(): Promise<void> {
+    const { roster, peerUrls: initial = [] } = this.#parts;
+    await roster.edit((entries) => {
+      const own = this.#own();
+      if (own === undefined) return entries;
+      const peerUrls = initial.some((url) => addressOf(url) === own.info?.address) ? initial : own.peerUrls;
+      const entry = entries.find(({ etcdId }) => etcdId === own.etcdId) ?? { ...own, peerUrls };
+      return withEntry(entries, { ...entry, clientUrls: this.#parts.clientUrls() });
+    });
+    this.#isPublished ||= await this.#hasStarted();
+    if (this.#isPublished) this.#published.resolve();
+  }
+
+  async #hasStarted(): Promise<boolean> {
+    const own = this.#own();
+    if (own === undefined) return false;
+    if (own.votes || own.autoPromote) return own.votes;
+    const { members } = await this.#parts.service.membership.members();
+    return members.some(({ id, caughtUp }) => id === own.memberId && caughtUp === true);
+  }
+
+  async #confirmRemoval(): Promise<void> {
+    const { service, log } = this.#parts;
+    await service.checkUnneeded();
+    // Scripts look for etcd's words.
+    log.warn("the member has been permanently removed from the cluster. Empty its folder before you add it again.");
+    this.#removed.resolve();
+  }
+
+  #warn(goal: string, error: unknown): void {
+    const nowMs = systemClock.nowMs();
+    const atMs = this.#warnAtMs.get(goal) ?? nowMs + FIRST_WARNING_MS;
+    this.#warnAtMs.set(goal, nowMs < atMs ? atMs : nowMs + NEXT_WARNING_MS);
+    if (nowMs >= atMs)
+      this.#parts.log.warn(`This member cannot ${goal} yet. ${error instanceof Error ? error.message : ""}`);
+  }
+}

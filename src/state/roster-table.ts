@@ -1,0 +1,98 @@
+import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
+import { ByteWriter } from "../base/codec/byte-writer.ts";
+import { LIMITS } from "../base/errors/limits.ts";
+import type { FrozenTable, StateTable } from "./state-table.ts";
+
+/** What etcd's clients know about a member beyond the configuration. No quorum depends on it. */
+export interface RosterEntry {
+  /** The id that etcd's clients see, as 16 hex digits. */
+  readonly etcdId: string;
+  /** Null while the entry is a reservation. It is set only once (rule 13, lost disk, new member). */
+  readonly memberId: string | null;
+  /** Whether the leader promotes the member as soon as it has caught up. */
+  readonly autoPromote: boolean;
+  readonly peerUrls: readonly string[];
+  readonly clientUrls: readonly string[];
+}
+
+export interface RosterContents {
+  /** Grows by one with each change. */
+  readonly version: number;
+  readonly entries: readonly RosterEntry[];
+}
+
+const RECORD_KIND = 11;
+
+/** The roster is small and rarely changes, so a compare-and-swap of the whole is its only operation. */
+export class RosterTable implements StateTable, RosterContents {
+  readonly recordKind = RECORD_KIND;
+  version = 0;
+  entries: readonly RosterEntry[] = [];
+
+  get size(): number {
+    return this.entries.length;
+  }
+
+  /** Does nothing unless `version` is the next one. */
+  swap({ version, entries }: RosterContents): void {
+    if (version !== this.version + 1) return;
+    this.version = version;
+    this.entries = entries;
+  }
+
+  clear(): void {
+    this.entries = [];
+  }
+
+  freeze(): FrozenTable {
+    const { version, entries } = this;
+    return {
+      size: entries.length,
+      writeCounters: (writer) => void writer.u53(version),
+      *writeRecords(writer) {
+        for (const entry of entries)
+          yield void writer.bytes(writeEntry(new ByteWriter().u8(RECORD_KIND), entry).view());
+      },
+    };
+  }
+
+  readCounters(reader: ByteReader): void {
+    this.version = reader.u53();
+  }
+
+  readRecord(reader: ByteReader): void {
+    this.entries = [...this.entries, readEntry(reader)];
+  }
+}
+
+export function writeRoster(writer: ByteWriter, { version, entries }: RosterContents): ByteWriter {
+  return entries.reduce(writeEntry, writer.u53(version));
+}
+
+/** Decodes the roster in a `swapRoster` command. Throws `DecodeError`. */
+export function rosterOf(command: Uint8Array): RosterContents {
+  if (command.length > LIMITS.rosterBytes.value) throw new DecodeError("the roster is too large");
+  const reader = new ByteReader(command.subarray(1));
+  const version = reader.u53();
+  const entries: RosterEntry[] = [];
+  while (reader.remaining > 0) entries.push(readEntry(reader));
+  return { version, entries };
+}
+
+function writeEntry(writer: ByteWriter, entry: RosterEntry): ByteWriter {
+  writer.text(entry.etcdId).text(entry.memberId ?? "");
+  writer.u8(entry.autoPromote ? 1 : 0);
+  for (const urls of [entry.peerUrls, entry.clientUrls]) {
+    writer.u32(urls.length);
+    for (const url of urls) writer.text(url);
+  }
+  return writer;
+}
+
+function readEntry(reader: ByteReader): RosterEntry {
+  const [etcdId, memberId] = [reader.text(), reader.text() || null];
+  if (!/^[0-9a-f]{16}$/.test(etcdId) || (memberId !== null && !/^[0-9a-f]{32}$/.test(memberId)))
+    throw new DecodeError("an id in the roster is malformed");
+  const readUrls = (): string[] => Array.from({ length: reader.count(4) }, () => reader.text());
+  return { etcdId, memberId, autoPromote: reader.boolean(), peerUrls: readUrls(), clientUrls: readUrls() };
+}
