@@ -2,6 +2,10 @@
 #
 #   docker build -t synod:dev .
 #
+# A second one takes the place of etcd's image.
+#
+#   docker build -t synod:dev-etcd --target etcd .
+#
 # The lock file names the version and the checksum of every package. `npm install` takes exactly these versions, too.
 # `npm ci` would also need the packages of all other platforms, which few mirrors of the registry have.
 #
@@ -45,7 +49,7 @@ COPY LICENSE ./
 COPY bin ./bin
 COPY --from=compiled /opt/synod/dist ./dist
 
-FROM ${NODE_IMAGE}
+FROM ${NODE_IMAGE} AS synod
 LABEL org.opencontainers.image.title="synod" \
   org.opencontainers.image.description="Paxos you can deploy: member, controller and the jobs of the chart" \
   org.opencontainers.image.licenses="Apache-2.0"
@@ -60,7 +64,8 @@ RUN --mount=type=secret,id=apt-sources,target=/etc/apt/sources.list.d/debian.sou
   && groupadd --gid 65532 synod \
   && useradd --uid 65532 --gid 65532 --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin synod \
   && install -d -o synod -g 0 -m 0775 /data /var/lib/synod \
-  && ln -s /opt/synod/bin/synod.mjs /usr/local/bin/synod
+  && ln -s /opt/synod/bin/synod.mjs /usr/local/bin/synod \
+  && ln -s /opt/synod/bin/etcd.mjs /usr/local/bin/etcd
 COPY --from=installed /opt/synod /opt/synod
 # For `kubectl exec` and `docker exec`: commands ask the member in the same container.
 ENV NODE_ENV=production SYNOD_ENDPOINT=http://localhost:7400
@@ -69,3 +74,23 @@ WORKDIR /opt/synod
 EXPOSE 7400
 ENTRYPOINT ["/usr/bin/tini", "--", "synod"]
 CMD ["--help"]
+
+# Files that were written for etcd's image count on its user, its folder and its command. Their volumes and certificates
+# belong to root, and their health checks run etcdctl. /bitnami/etcd is the volume of Bitnami's image.
+FROM synod AS etcd
+LABEL org.opencontainers.image.description="synod in the place of etcd's image"
+USER 0:0
+RUN --mount=type=secret,id=apt-sources,target=/etc/apt/sources.list.d/debian.sources \
+  apt-get update \
+  && apt-get install -y --no-install-recommends etcd-client \
+  && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/* /var/log/apt /var/log/dpkg.log \
+  && ln -s /usr/bin/etcdctl /usr/local/bin/etcdctl \
+  && install -d -o synod -g 0 -m 0775 /var/lib/etcd /bitnami/etcd
+ENV SYNOD_ENDPOINT=http://localhost:2380
+WORKDIR /var/lib/etcd
+EXPOSE 2379 2380
+ENTRYPOINT ["/usr/bin/tini", "--"]
+CMD ["/usr/local/bin/etcd"]
+
+# The last stage is the default.
+FROM synod

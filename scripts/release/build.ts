@@ -4,7 +4,7 @@ import { ROOT, run } from "../programs.ts";
 import { buildChart } from "./chart.ts";
 import { buildImage } from "./image.ts";
 import { buildPackages } from "./packages.ts";
-import { type Plan, PLAN_FILE, planRelease, releaseNotes } from "./plan.ts";
+import { IMAGES, type Plan, PLAN_FILE, planRelease, releaseNotes } from "./plan.ts";
 
 export const CHECKSUMS = "SHA256SUMS";
 
@@ -20,8 +20,8 @@ export async function build(output: string, architectures: readonly string[]): P
   await buildChart(plan, output);
   console.log("Building the npm packages");
   await buildPackages(plan, output);
-  console.log(`Building the image for ${architectures.join(" and ")}`);
-  await buildImage(plan, output, architectures);
+  console.log(`Building the images for ${architectures.join(" and ")}`);
+  for (const image of IMAGES) await buildImage(plan, image, output, architectures);
   const checksums = await run("sha256sum", await readdir(output), { cwd: output });
   await writeFile(join(output, CHECKSUMS), `${checksums}\n`);
   console.log(`${checksums}\nThese files are in ${output}. Nothing was published.`);

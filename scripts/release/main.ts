@@ -5,7 +5,7 @@ import { addToolsToPath } from "../tools/path.ts";
 import { build, readBuild } from "./build.ts";
 import { OWN_ARCHITECTURE } from "./image.ts";
 import { tryChart, tryPackages, waitForNpm } from "./install.ts";
-import { chartFile, chartRegistry, imageReference, packageFile, packageName, PACKAGES } from "./plan.ts";
+import { chartFile, chartRegistry, imageReference, IMAGES, packageFile, packageName, PACKAGES } from "./plan.ts";
 import { publish } from "./publish.ts";
 
 const USAGE = `Choose one step. docs/contributing/releasing.md explains them.
@@ -24,7 +24,7 @@ async function verify(folder: string): Promise<void> {
   const files = [chartFile(plan), ...PACKAGES.map((name) => packageFile(plan, name))];
   for (const subject of [
     ...files,
-    `oci://${imageReference(plan)}`,
+    ...IMAGES.map((image) => `oci://${imageReference(plan, image)}`),
     `oci://${chartRegistry(plan)}/synod:${plan.version}`,
   ]) {
     await run("gh", ["attestation", "verify", subject, "--repo", new URL(plan.source).pathname.slice(1)], {

@@ -10,18 +10,24 @@ export interface Plan {
   readonly npmScope: string | null;
 }
 
+/** The targets of the Dockerfile. */
+export const IMAGES = ["synod", "etcd"] as const;
+export type Image = (typeof IMAGES)[number];
+
 /** The names of the npm packages, without a scope. */
 export const PACKAGES = ["synod", "synod-client"];
 
 export const PLAN_FILE = "release.json";
 export const packageFile = (plan: Plan, name: string): string => `${name}-${plan.version}.npm.tgz`;
 export const chartFile = (plan: Plan): string => `synod-${plan.version}.chart.tgz`;
-export const imageFile = (plan: Plan): string => `synod-${plan.version}.image.tar`;
+export const imageFile = (plan: Plan, image: Image = "synod"): string => `synod-${imageTag(plan, image)}.image.tar`;
 
 export const packageName = ({ npmScope }: Plan, name: string): string => (npmScope ? `@${npmScope}/${name}` : name);
 export const chartRegistry = (plan: Plan): string => `${plan.registry}/charts`;
 export const imageRepository = (plan: Plan): string => `${plan.registry}/${plan.imageName}`;
-export const imageReference = (plan: Plan): string => `${imageRepository(plan)}:${plan.version}`;
+export const imageReference = (plan: Plan, image: Image = "synod"): string =>
+  `${imageRepository(plan)}:${imageTag(plan, image)}`;
+const imageTag = ({ version }: Plan, image: Image): string => (image === "synod" ? version : `${version}-${image}`);
 
 /** Takes the names from the variables that GitHub gives to a workflow. */
 export function planRelease(version: string, env: NodeJS.ProcessEnv): Plan {

@@ -6,21 +6,23 @@ import { readBuild } from "./build.ts";
 import {
   chartFile,
   chartRegistry,
+  type Image,
   imageFile,
   imageReference,
   imageRepository,
+  IMAGES,
   packageFile,
   packageName,
   PACKAGES,
   type Plan,
 } from "./plan.ts";
 
-/** Uploads a finished build. Prints the digests of the image and the chart, in the format of `sha256sum`. */
+/** Uploads a finished build. Prints the digests of the images and the chart, in the format of `sha256sum`. */
 export async function publish(folder: string): Promise<void> {
   const plan = await readBuild(folder);
   if (plan.source === null) throw new Error("This build names no registry. Build it with GITHUB_REPOSITORY set.");
   // The image goes first, because the chart names it. npm goes last, because it takes each version only once.
-  console.log(`${await pushImage(plan, folder)}  ${imageRepository(plan)}`);
+  for (const image of IMAGES) console.log(`${await pushImage(plan, image, folder)}  ${imageRepository(plan)}`);
   console.log(`${await pushChart(plan, folder)}  ${chartRegistry(plan)}/synod`);
   if (plan.npmScope === null) return console.error("Nothing goes to npm, because NPM_SCOPE was not set for the build.");
   for (const name of PACKAGES) await pushPackage(plan, name, join(folder, packageFile(plan, name)));
@@ -28,14 +30,19 @@ export async function publish(folder: string): Promise<void> {
 
 const manifestOf = (place: string): Promise<string> => run("skopeo", ["inspect", "--raw", place]);
 
-function pushImage(plan: Plan, folder: string): Promise<string> {
+function pushImage(plan: Plan, image: Image, folder: string): Promise<string> {
   return inTemporaryFolder(async (scratch) => {
     const digest = join(scratch, "digest");
-    const [from, to] = [`oci-archive:${join(folder, imageFile(plan))}`, `docker://${imageReference(plan)}`];
+    const [from, to] = [
+      `oci-archive:${join(folder, imageFile(plan, image))}`,
+      `docker://${imageReference(plan, image)}`,
+    ];
     // Each build has other bytes, and the registry would let them replace those of the release.
     const published = await manifestOf(to).catch(() => null);
     if (published !== null && published !== (await manifestOf(from))) {
-      throw new Error(`Another build has published ${imageReference(plan)}. Nothing was changed. Use a new version.`);
+      throw new Error(
+        `Another build has published ${imageReference(plan, image)}. Nothing was changed. Use a new version.`,
+      );
     }
     await run("skopeo", ["copy", "--all", "--preserve-digests", `--digestfile=${digest}`, from, to]);
     return (await readFile(digest, "utf8")).replace("sha256:", "").trim();

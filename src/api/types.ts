@@ -109,6 +109,8 @@ export interface FoundingStatus {
   readonly peers: string;
   /** Whether it forbids a new cluster. */
   readonly existing: boolean;
+  /** Under `synod etcd`, the SHA-256 of its cluster token. */
+  readonly tokenHash?: string;
   /** The ids of all listed members, if it has just found them all empty. */
   readonly seenEmpty: readonly string[];
   /** The first voters of its cluster, if it is one of them. */

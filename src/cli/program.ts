@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { refuseEtcdData, type Successor } from "../server/process/etcd-data.ts";
 import { VERSION } from "../server/process/version.ts";
 import { backupCommand } from "./backup-command.ts";
 import { bootstrapCommand } from "./bootstrap-command.ts";
@@ -76,6 +77,9 @@ export function buildProgram(finished?: AbortSignal): Command {
   }
   program.commandsGroup("Help:");
   program.hook("preAction", (_program, command) => refuseMisspelledVariables(command));
+  program.hook("preAction", (_program, command) => {
+    if (command.getOptionValue("data") !== undefined) refuseEtcdData(command.opts<Successor>());
+  });
   prepare(program, "synod");
   acceptKubernetes(program, finished);
   checkValues(program);

@@ -5,6 +5,7 @@ import type { Result } from "../state/results.ts";
 import type { StateMachine } from "../state/state-machine.ts";
 import type { Fence } from "../storage/folder/fence-file.ts";
 import type { BootstrapRecord, Storage } from "../storage/interface.ts";
+import type { Retention } from "./memory/history-keeper.ts";
 import type { MemoryPlan } from "./memory/memory-plan.ts";
 import type { PeerCodec } from "./peers/peer-codec.ts";
 import type { PeerMessage } from "./peers/peer-messages.ts";
@@ -82,8 +83,8 @@ export interface MemberParts {
   readonly memory?: MemoryPlan;
   /** Frees the memory of objects that are no longer in use. Default: leave that to the process. */
   readonly collectGarbage?: () => void;
-  /** How long history is kept, in milliseconds. Default: 10 minutes. */
-  readonly keepHistoryMs?: number;
+  /** How much history is kept. Default: 10 minutes. */
+  readonly retention?: Retention;
   /** How many bytes the log grows between two snapshots. */
   readonly snapshotBytes?: number;
   /** Bytes of a snapshot per message. Default 192 KiB; only the simulator sends less. */

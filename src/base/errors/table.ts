@@ -208,6 +208,7 @@ export const ERRORS = {
 
   // Starting a member
   SYNOD_ERR_FOLDER_LOCKED: final(409, "Another process is using this data folder. Stop it first."),
+  SYNOD_ERR_ETCD_DATA: final(409, "The data folder has etcd's data. Nothing was changed. Import a snapshot of etcd."),
   SYNOD_ERR_VERSION: final(
     409,
     "This release of synod does not know the format of the data folder, or the state version of the cluster. Nothing was changed. Use the release that wrote the data.",

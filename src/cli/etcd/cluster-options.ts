@@ -1,12 +1,49 @@
+import { networkInterfaces } from "node:os";
+import { badRequest } from "../../base/input/checks.ts";
 import type { NodeOptions } from "../../server/process/start.ts";
 import type { Given } from "./given.ts";
 import { parseUrl } from "./urls.ts";
 
 /** How the member founds or finds its cluster. */
 export function clusterOptions(given: Given, name: string): Partial<NodeOptions> {
-  const own = given.list("initial-advertise-peer-urls")?.[0] ?? "http://localhost:2380";
-  const peers = (given.list("initial-cluster") ?? [`${name}=${own}`]).map((entry) =>
-    entry.replace(/(?<==).*/, (url) => parseUrl("initial-cluster", url).address),
-  );
-  return { peers: peers.join(), existing: given.text("initial-cluster-state") === "existing" };
+  const peers = [...initialCluster(given, name)].map(([peer, urls]) => `${peer}=${dialAddress(urls)}`);
+  return {
+    peers: peers.join(),
+    existing: given.text("initial-cluster-state") === "existing",
+    clusterToken: given.text("initial-cluster-token") ?? "etcd-cluster",
+  };
+}
+
+/** The peer URLs of each member. A name that the list repeats has several. */
+function initialCluster(given: Given, name: string): Map<string, string[]> {
+  const members = listedMembers(given);
+  return members.size > 0 ? members : new Map([[name, ownPeerUrls(given, name)]]);
+}
+
+function listedMembers(given: Given): Map<string, string[]> {
+  const members = new Map<string, string[]>();
+  for (const entry of given.list("initial-cluster")?.filter((each) => each !== "") ?? []) {
+    const [, name, url = ""] = /^([^=]*)=(.*)$/.exec(entry) ?? [];
+    if (name === undefined)
+      throw badRequest(`--initial-cluster needs entries such as a=http://10.0.0.1:2380, not ${JSON.stringify(entry)}.`);
+    members.set(name, [...(members.get(name) ?? []), url]);
+  }
+  return members;
+}
+
+export function ownPeerUrls(given: Given, name: string): string[] {
+  const known = given.list("initial-advertise-peer-urls") ?? listedMembers(given).get(name);
+  if (known !== undefined) return known;
+  const [listen = "http://localhost:2380"] = given.list("listen-peer-urls") ?? [];
+  return [listen.replace(/\/\/(0\.0\.0\.0|\[::\]):/, () => `//${machineAddress()}:`).replace(/:0$/, ":2380")];
+}
+
+function machineAddress(): string {
+  const addresses = Object.values(networkInterfaces()).flat();
+  return addresses.find((each) => each?.family === "IPv4" && !each.internal)?.address ?? "localhost";
+}
+
+/** Peers dial the first URL. etcd's release notes advertise 0.0.0.0, which Go dials as this machine. */
+export function dialAddress([url = ""]: readonly string[]): string {
+  return parseUrl("initial-cluster", url).address.replace(/^(0\.0\.0\.0|\[::\]):/, "127.0.0.1:");
 }

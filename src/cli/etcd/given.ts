@@ -1,6 +1,7 @@
 import { badRequest } from "../../base/input/checks.ts";
-import { nearest } from "../../base/input/nearest.ts";
+import { editDistance, nearest } from "../../base/input/nearest.ts";
 import { describeKind, parseValue } from "./go-values.ts";
+import { isAboutSecurity } from "./option.ts";
 import { type OptionName, OPTIONS } from "./table.ts";
 
 /** Undefined for an unknown name. Many options had the prefix `experimental-` until etcd 3.6. */
@@ -11,6 +12,12 @@ export function findOption(name: string): OptionName | undefined {
 export function suggestion(name: string): string {
   const meant = nearest(name, Object.keys(OPTIONS));
   return meant === undefined ? "" : ` Did you mean ${meant}?`;
+}
+
+/** The option about security from which an unknown name differs by a typo. */
+export function misspelledSecurity(name: string): OptionName | undefined {
+  const meant = findOption(nearest(name, Object.keys(OPTIONS).filter(isAboutSecurity)) ?? "");
+  return meant !== undefined && editDistance(name, meant) <= Math.min(2, meant.length / 4) ? meant : undefined;
 }
 
 interface Entry {

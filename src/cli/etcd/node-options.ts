@@ -1,12 +1,12 @@
 import type { NodeOptions } from "../../server/process/start.ts";
 import { clientOptions } from "./client-options.ts";
 import { clusterOptions } from "./cluster-options.ts";
+import { dataFolder } from "./data-folder.ts";
 import { defined, type Given } from "./given.ts";
 import { memberOptions } from "./member-options.ts";
+import { logOptions } from "./log-options.ts";
 import { peerOptions } from "./peer-options.ts";
-
-/** etcd's default. It only paces notifications. */
-const PROGRESS_MS = 600_000;
+import { timeOptions } from "./time-options.ts";
 
 /** Turns etcd's options into those of a member. Throws `SYNOD_ERR_BAD_REQUEST`. */
 export function nodeOptions(given: Given): NodeOptions {
@@ -14,7 +14,7 @@ export function nodeOptions(given: Given): NodeOptions {
   return {
     asEtcd: true,
     name,
-    data: given.text("data-dir") ?? `${name}.etcd`,
+    data: dataFolder(given, name),
     ...clusterOptions(given, name),
     ...memberOptions(given),
     ...peerOptions(given),
@@ -24,12 +24,7 @@ export function nodeOptions(given: Given): NodeOptions {
       memoryMib: given.number("memory-mib"),
     }),
     warnings: given.warnings,
-    timings: defined({
-      heartbeatMs: given.number("heartbeat-interval"),
-      electionTimeoutMs: given.number("election-timeout"),
-    }),
-    etcdProgressMs: given.number("watch-progress-notify-interval") || PROGRESS_MS,
-    logLevel: given.text("log-level")?.replace("panic", "fatal") ?? "info",
-    logOutput: { fd: 2 },
+    ...timeOptions(given),
+    ...logOptions(given),
   };
 }

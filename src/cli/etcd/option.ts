@@ -23,3 +23,8 @@ export function needless(kind: Kind, text: string): EtcdOption {
 export function refused(kind: Kind, text: string, harmless = kind === "boolean" ? ["false"] : []): EtcdOption {
   return { kind, treatment: "refused", text, harmless };
 }
+
+/** Whether a name, known or not, is about who may connect, log in or listen in. */
+export function isAboutSecurity(name: string): boolean {
+  return /cert|key|tls|ca.file|crl|cipher|auth|password|bcrypt|cors|whitelist|allowed|secur|verif/.test(name);
+}

@@ -1,41 +1,41 @@
 import { badRequest } from "../../base/input/checks.ts";
-import { findOption, Given, suggestion } from "./given.ts";
+import { followBitnami } from "./bitnami.ts";
+import { readConfigFile } from "./config-file.ts";
+import { readFlags } from "./flags.ts";
+import type { Given } from "./given.ts";
+import { isAboutSecurity } from "./option.ts";
 import { OPTIONS } from "./table.ts";
+import { addVariables } from "./variables.ts";
 
-/** Reads flags and variables as etcd does. Throws `SYNOD_ERR_BAD_REQUEST`, also for a refused option. */
+/** The options that etcd lacks. No file for etcd has them, so they count beside such a file. */
+const OWN_OPTION = /^(root-password|memory-mib)/;
+
+/** Reads flags, variables and file as etcd does. Throws `SYNOD_ERR_BAD_REQUEST`, also for a refused option. */
 export function readOptions(args: readonly string[], env: NodeJS.ProcessEnv): Given {
-  const given = readFlags(args);
-  if (given.boolean("version") === true) return given;
-  addVariables(given, env);
+  const direct = readFlags(args);
+  if (direct.boolean("version") === true) return direct;
+  addVariables(direct, env);
+  followBitnami(direct, env);
+  const path = direct.text("config-file");
+  const given = path === undefined ? direct : replaceByFile(direct, path);
   applyTreatments(given);
+  if (env["NOTIFY_SOCKET"] !== undefined) given.warnings.push("synod does not notify systemd. Use Type=exec.");
   return given;
 }
 
-/** Go's syntax: one or two dashes, and a switch takes a value only after `=`. */
-function readFlags(args: readonly string[]): Given {
-  const given = new Given();
-  const rest = [...args];
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    const [, written, inline] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
-    if (written === undefined)
-      throw badRequest(`${JSON.stringify(word)} is not a valid flag. A switch takes its value as in --pre-vote=true.`);
-    const name = findOption(written);
-    if (name === undefined) throw badRequest(`The flag --${written} is unknown.${suggestion(written)}`);
-    const text = inline ?? (OPTIONS[name].kind === "boolean" ? "true" : rest.shift());
-    if (text === undefined) throw badRequest(`--${written} needs a value.`);
-    given.set(name, text, `--${written}`);
+/** As in etcd, the file replaces flags and variables. But it may not drop one about security. */
+function replaceByFile(direct: Given, path: string): Given {
+  const given = readConfigFile(path);
+  given.warnings.push(...direct.warnings);
+  for (const [name, entry] of direct.entries) {
+    const inFile = given.entries.get(name);
+    if (name === "config-file" || inFile?.value === entry.value) continue;
+    const dropped = `${entry.source} has no effect beside a configuration file.`;
+    if (OWN_OPTION.test(name) && inFile === undefined) given.entries.set(name, entry);
+    else if (isAboutSecurity(name)) throw badRequest(`${dropped} Move it into ${path}.`);
+    else given.warnings.push(dropped);
   }
   return given;
-}
-
-function addVariables(given: Given, env: NodeJS.ProcessEnv): void {
-  for (const [variable, text = ""] of Object.entries(env)) {
-    if (!variable.startsWith("ETCD_") || text === "" || variable === "ETCD_VERSION") continue;
-    const name = findOption(variable.slice("ETCD_".length).toLowerCase().replaceAll("_", "-"));
-    if (name === undefined) given.warnings.push(`The variable ${variable} is unknown, and has no effect.`);
-    else if (given.entries.has(name)) throw badRequest(`${variable} conflicts with --${name}. Remove one of them.`);
-    else given.set(name, text, variable);
-  }
 }
 
 /** Names all refused options at once, so that nobody has to find them by one start after another. */

@@ -11,7 +11,7 @@ const NO_TRACES = "synod sends no traces.";
 const IN_METRICS = "The metrics show slow requests.";
 const NO_V2 = "synod has no v2 API, like etcd since 3.6.";
 
-/** Every option of `synod etcd`. The parser, the help and the reference all read this table. */
+/** Every option of `synod etcd`. The parsers, the help and the reference all read this table. */
 export const OPTIONS = {
   "config-file": honoured("text", "A YAML file with options. As in etcd, it replaces all flags and variables."),
   version: honoured("boolean", "Prints the version of etcd's API, and synod's own."),
@@ -27,7 +27,7 @@ export const OPTIONS = {
   // Founding
   "initial-cluster": honoured("text", "All members, as NAME=URL. Default: only this one."),
   "initial-advertise-peer-urls": honoured("text", "Where peers reach this member."),
-  "initial-cluster-token": needless("text", "Each cluster gets a random id."),
+  "initial-cluster-token": honoured("text", "Members found a cluster only if their tokens are equal."),
 
   // Changes of members
   "initial-cluster-state": honoured(["new", "existing"], "With existing, the member never founds a cluster."),
@@ -97,7 +97,7 @@ export const OPTIONS = {
 
   // History
   "auto-compaction-mode": honoured(["periodic", "revision"], "Whether the retention is a time or counts revisions."),
-  "auto-compaction-retention": refused("text", UNBUILT, ["0"]),
+  "auto-compaction-retention": honoured("text", "How much history to keep. Default: all that fits in memory."),
   "compaction-batch-limit": needless("integer", OWN_PACE),
   "compaction-sleep-interval": needless("duration", OWN_PACE),
   "watch-progress-notify-interval": honoured("duration", "How often idle watches hear of progress. Default: 10m."),
@@ -121,7 +121,7 @@ export const OPTIONS = {
 
   // Logs, metrics and traces
   "log-level": honoured(["debug", "info", "warn", "error", "panic", "fatal"], "The least level that is logged."),
-  "log-outputs": needless("text", "The log goes to standard error."),
+  "log-outputs": honoured("text", "A list of stdout, stderr and files. Default: stderr."),
   logger: needless("text", "The log always has one JSON object on each line."),
   "log-format": needless(["json", "console"], "The log always has one JSON object on each line."),
   "enable-log-rotation": refused("boolean", "synod does not rotate logs. Use logrotate with copytruncate."),
@@ -158,6 +158,14 @@ export const OPTIONS = {
 
   // Only in older releases of etcd
   "enable-v2": needless("boolean", NO_V2),
+  "experimental-enable-v2v3": needless("text", NO_V2),
+  proxy: refused("text", NO_V2, ["off"]),
+  "experimental-initial-corrupt-check": needless("boolean", OWN_CHECKS),
+  "experimental-compact-hash-check-enabled": needless("boolean", OWN_CHECKS),
+  "experimental-enable-lease-checkpoint": needless("boolean", "A new leader never restarts the TTL of leases."),
+  "experimental-enable-lease-checkpoint-persist": needless("boolean", "A new leader never restarts the TTL of leases."),
+  "experimental-stop-grpc-service-on-defrag": needless("boolean", NO_BOLT),
+  "experimental-txn-mode-write-with-shared-buffer": needless("boolean", NO_BOLT),
 
   // Not in etcd
   "memory-mib": honoured("integer", "The memory of the process, as for synod node. etcd lacks this flag."),

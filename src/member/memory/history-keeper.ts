@@ -10,6 +10,12 @@ import type { MemoryGuard } from "./memory-guard.ts";
  */
 export const DEFAULT_KEEP_HISTORY_MS = 10 * 60 * 1_000;
 
+/** How much history to keep while it fits in memory. The time can be infinite. */
+export type Retention = { readonly ms: number } | { readonly revisions: number };
+
+/** etcd counts revisions at this interval, so its clients expect that a burst of writes does not end their watches. */
+const COUNT_REVISIONS_MS = 5 * 60 * 1_000;
+
 /** How many times the keeper samples the revision per retention period. */
 const NOTES = 10;
 
@@ -23,42 +29,50 @@ export class HistoryKeeper {
   readonly #context: Context;
   readonly #writes: WriteRouter;
   readonly #memory: MemoryGuard;
-  readonly #keepMs: number;
+  readonly #retention: Retention;
   /** Revision samples, oldest first. */
   readonly #notes: { readonly atMs: number; readonly revision: number }[] = [];
+  #counted: { readonly atMs: number; readonly revision: number } | null = null;
   #compacting = false;
 
   constructor(context: Context, writes: WriteRouter, memory: MemoryGuard) {
     this.#context = context;
     this.#writes = writes;
     this.#memory = memory;
-    this.#keepMs = context.parts.keepHistoryMs ?? DEFAULT_KEEP_HISTORY_MS;
+    this.#retention = context.parts.retention ?? { ms: DEFAULT_KEEP_HISTORY_MS };
   }
 
   /** Call this often: the shorter the interval, the sooner memory is freed. */
   tick(): void {
     const history = this.#context.state;
-    this.#note(history.revision);
+    const keep = this.#retention;
+    const expired = "ms" in keep ? this.#olderThan(keep.ms) : this.#beyond(keep.revisions);
     if (this.#compacting || !this.#context.mayPropose) return;
-    const revision = Math.max(this.#expired(), this.#surplus(history));
+    const revision = Math.max(expired, this.#surplus(history));
     if (revision <= history.compactRevision) return;
     this.#compacting = true;
     this.#writes.submitOwn({ type: "compact", revision, retry: NO_RETRY }, () => (this.#compacting = false));
   }
 
-  #note(revision: number): void {
+  /** History before the returned revision has expired. Returns 0 if nothing has. */
+  #olderThan(keepMs: number): number {
+    const { revision } = this.#context.state;
     const nowMs = this.#context.clock.nowMs();
     const last = this.#notes.at(-1);
-    if (last === undefined || nowMs - last.atMs >= this.#keepMs / NOTES) this.#notes.push({ atMs: nowMs, revision });
+    if (last === undefined || nowMs - last.atMs >= keepMs / NOTES) this.#notes.push({ atMs: nowMs, revision });
     // Keep only the newest of the samples that are past the retention period.
-    while (this.#notes[1] !== undefined && nowMs - this.#notes[1].atMs >= this.#keepMs) this.#notes.shift();
+    while (this.#notes[1] !== undefined && nowMs - this.#notes[1].atMs >= keepMs) this.#notes.shift();
+    const [oldest] = this.#notes;
+    return oldest !== undefined && nowMs - oldest.atMs >= keepMs ? oldest.revision : 0;
   }
 
-  /** History before the returned revision has expired. Returns 0 if nothing has. */
-  #expired(): number {
-    const [oldest] = this.#notes;
-    const expired = oldest !== undefined && this.#context.clock.nowMs() - oldest.atMs >= this.#keepMs;
-    return expired ? oldest.revision : 0;
+  /** The same for a number of revisions. */
+  #beyond(revisions: number): number {
+    const atMs = this.#context.clock.nowMs();
+    this.#counted ??= { atMs, revision: 0 };
+    if (atMs - this.#counted.atMs >= COUNT_REVISIONS_MS)
+      this.#counted = { atMs, revision: this.#context.state.revision - revisions };
+    return this.#counted.revision;
   }
 
   /** The revision to compact to so that history fits its memory budget; 0 if it already fits. */

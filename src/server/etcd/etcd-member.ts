@@ -49,6 +49,8 @@ export interface EtcdHost {
   readonly progressMs: number;
   /** How long an ordinary election may take now, in milliseconds. */
   electionMs(): number;
+  /** Replaces the default for the shortest TTL of a lease, in seconds. */
+  readonly minLeaseTtl?: number | undefined;
 }
 
 export interface ResponseHeader {

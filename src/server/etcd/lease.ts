@@ -48,7 +48,7 @@ export async function grantLease(context: CallContext, wanted: LeaseId, ttl: num
 }
 
 async function grant(request: LeaseRequest & { readonly TTL: Long }, context: CallContext): Promise<object> {
-  const TTL = Math.max(MIN_TTL, toCount(request.TTL));
+  const TTL = Math.max(context.member.host.minLeaseTtl ?? MIN_TTL, toCount(request.TTL));
   if (TTL > MAX_TTL) throw etcdError("too large lease TTL");
   const id = await grantLease(context, toLeaseId(request.ID), TTL);
   return { header: context.member.header(), ID: fromLeaseId(id), TTL };

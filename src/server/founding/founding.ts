@@ -63,6 +63,8 @@ export function obstacles(peers: readonly Peer[], { answers, missing }: Survey):
     if (founding.peers !== list) return `${name} has another list of peers: ${founding.peers}.`;
     return [];
   });
+  const tokens = new Set(answers.flatMap(({ report: { founding } }) => (founding ? [founding.tokenHash] : [])));
+  if (tokens.size > 1) objections.push("The listed members differ in --initial-cluster-token.");
   return [...missing, ...objections];
 }
 

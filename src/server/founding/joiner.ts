@@ -42,6 +42,7 @@ export interface JoinerParts {
   readonly existing: boolean;
   /** The list serves only to found a cluster. To join one, the member waits until the leader admits it. */
   readonly onlyFounds?: boolean;
+  readonly tokenHash?: string;
   readonly hasKey: boolean;
   /** This member's durable bootstrap record. */
   record(): BootstrapRecord | null;
@@ -79,12 +80,18 @@ export class Joiner {
 
   /** Only a running member has a `configuration`. */
   status(configuration?: Configuration): Pick<Status, "founding" | "waiting" | "mismatch"> {
-    const { self, peers, existing, onlyFounds = false } = this.#parts;
+    const { self, peers, existing, tokenHash, onlyFounds = false } = this.#parts;
     const mismatch = configuration === undefined || onlyFounds ? null : describeMismatch(self.id, peers, configuration);
     const record = this.#parts.record();
     const founders = record?.configurationSlot === 0 ? record.configuration.voters : [];
     return {
-      founding: { peers: formatPeers(peers), existing, seenEmpty: this.#seenEmpty, founders },
+      founding: {
+        peers: formatPeers(peers),
+        existing,
+        seenEmpty: this.#seenEmpty,
+        founders,
+        ...(tokenHash && { tokenHash }),
+      },
       ...(this.#waiting === null ? {} : { waiting: this.#waiting }),
       ...(mismatch === null ? {} : { mismatch }),
     };

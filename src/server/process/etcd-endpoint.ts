@@ -23,6 +23,8 @@ export interface EtcdOptions extends EtcdTlsOptions {
   readonly etcdProgressMs?: number;
   /** A write that takes keys and history beyond this size raises the alarm `NOSPACE`. */
   readonly etcdQuotaBytes?: number;
+  /** The shortest TTL of a lease, in seconds. */
+  readonly etcdMinLeaseTtl?: number;
 }
 
 export interface EtcdParts
@@ -127,6 +129,7 @@ export class EtcdEndpoint {
       place: (member) => service.membership.place(member),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
       progressMs,
+      minLeaseTtl: this.#options.etcdMinLeaseTtl,
       electionMs: () => service.member?.electionMs ?? 2 * electionTimeoutMs,
     };
   }

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Fetch } from "../../api/calls/http-call.ts";
@@ -20,7 +21,7 @@ const NEXT_WARNING_MS = 60_000;
 
 /** Gives a `Joiner` the real disk, network and clock. Null for a member without a list of peers. */
 export function createJoiner(parts: {
-  readonly options: { readonly etcdMembers?: object };
+  readonly options: { readonly etcdMembers?: object; readonly asEtcd?: boolean; readonly clusterToken?: string };
   readonly settings: Settings;
   readonly folder: MemberFolder;
   readonly service: MemberService;
@@ -32,16 +33,20 @@ export function createJoiner(parts: {
   const { peers, existing } = settings;
   if (peers === null) return null;
   const { id, name } = folder.identity;
+  const { asEtcd, clusterToken } = parts.options;
+  // A single etcd never dials its peer URL, so many start commands have one that leads nowhere.
+  const alone = asEtcd === true && peers.length === 1 ? { status: async () => service.status() } : {};
   return new Joiner({
     self: { id, ...ownEntry(peers, name) },
     peers,
     existing,
     onlyFounds: parts.options.etcdMembers !== undefined,
+    ...(clusterToken === undefined ? {} : { tokenHash: hash("sha256", clusterToken) }),
     hasKey: settings.keys !== null,
     record: () => folder.bootstrap,
     accept: (record) => service.bootstrap(record, id),
     wantsVote: () => !signal.aborted && service.status().role === "learner",
-    call: (address) => peerCalls(`http://${address}`, fetch, signal),
+    call: (address) => ({ ...peerCalls(`http://${address}`, fetch, signal), ...alone }),
     drawClusterId,
     nowMs: () => systemClock.nowMs(),
     pause: (ms) => pause(ms, undefined, { signal }).catch(() => {}),

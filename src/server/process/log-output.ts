@@ -8,6 +8,8 @@ const DEFAULT_MAX_BYTES = 1024 * 1024;
 export interface LogOutputOptions {
   /** The file descriptor to write to; standard output by default. */
   readonly fd?: number;
+  /** Further file descriptors. Each has its own queue. */
+  readonly copyTo?: readonly number[];
   /** The maximum number of bytes waiting to be written. Further lines are dropped. */
   readonly maxBytes?: number;
 }
@@ -19,6 +21,7 @@ export interface LogOutputOptions {
 export class LogOutput {
   readonly #fd: number;
   readonly #maxBytes: number;
+  readonly #copies: readonly LogOutput[];
   #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
   #dropped = 0;
@@ -26,9 +29,10 @@ export class LogOutput {
   #writing = false;
   #whenIdle: (() => void)[] = [];
 
-  constructor({ fd = STANDARD_OUTPUT, maxBytes = DEFAULT_MAX_BYTES }: LogOutputOptions = {}) {
+  constructor({ fd = STANDARD_OUTPUT, copyTo = [], maxBytes = DEFAULT_MAX_BYTES }: LogOutputOptions = {}) {
     this.#fd = fd;
     this.#maxBytes = maxBytes;
+    this.#copies = copyTo.map((copy) => new LogOutput({ fd: copy, maxBytes }));
   }
 
   /** The number of lines dropped, because too much was waiting or a write failed. */
@@ -38,6 +42,7 @@ export class LogOutput {
 
   /** Queues one line, including its newline. */
   write(line: string): void {
+    for (const copy of this.#copies) copy.write(line);
     const bytes = Buffer.from(line);
     if (this.#waitingBytes + bytes.length > this.#maxBytes) {
       this.#dropped += 1;
@@ -49,7 +54,12 @@ export class LogOutput {
   }
 
   /** Resolves with true once everything is written, or with false after `timeoutMs`. */
-  flush(timeoutMs: number): Promise<boolean> {
+  async flush(timeoutMs: number): Promise<boolean> {
+    const written = await Promise.all([this, ...this.#copies].map((output) => output.#flushOwn(timeoutMs)));
+    return written.every(Boolean);
+  }
+
+  #flushOwn(timeoutMs: number): Promise<boolean> {
     if (!this.#writing) this.#next();
     if (!this.#writing) return Promise.resolve(true);
     return new Promise((resolve) => {

@@ -27,7 +27,8 @@ const AMPLE_BYTES = 2_048 * MIB;
 export function sizeHeap(): void {
   const args = process.argv.slice(1);
   const options = { "memory-mib": { type: "string" } } as const;
-  const mib = Number(parseArgs({ args, options, strict: false }).values["memory-mib"]);
+  const variable = args[1] === "etcd" ? process.env["ETCD_MEMORY_MIB"] || undefined : undefined;
+  const mib = Number(parseArgs({ args, options, strict: false }).values["memory-mib"] ?? variable);
   const processBytes = Number.isSafeInteger(mib) && mib <= MAX_MEMORY_MIB ? mib * MIB : availableBytes();
   const flags = heapFlags(processBytes, [...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" "));
   if (flags.length === 0 || !canRestart(args)) return;

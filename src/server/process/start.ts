@@ -22,6 +22,7 @@ import type { LinkStatus } from "../transport/link-status.ts";
 import { NameLookup } from "../transport/name-lookup.ts";
 import type { Transport } from "../transport/transport.ts";
 import { restoreState } from "../../member/apply/restore-state.ts";
+import type { Retention } from "../../member/memory/history-keeper.ts";
 import { Member } from "../../member/member.ts";
 import { announceReady } from "./announce-ready.ts";
 import { collectUnderPressure } from "./collect-under-pressure.ts";
@@ -37,6 +38,7 @@ import { codecUpTo, type PeerCodec } from "../../member/peers/peer-codec.ts";
 import { CpuThrottling, SAMPLE_MS } from "../health/cpu-throttling.ts";
 import { LimitReports } from "../health/limit-reports.ts";
 import type { EtcdEndpoint, EtcdOptions } from "./etcd-endpoint.ts";
+import { refuseEtcdData } from "./etcd-data.ts";
 import { monitorFolder } from "./folder-monitor.ts";
 import { followAccess } from "./follow-access.ts";
 import type { Joiner } from "../founding/joiner.ts";
@@ -76,6 +78,8 @@ export interface NodeOptions extends EtcdOptions {
   readonly existing?: boolean;
   /** Members change as in etcd: its clients add and remove them, and `peers` serves only to found the cluster. */
   readonly etcdMembers?: MemberRules & { readonly peerUrls: readonly string[] };
+  /** With `peers`: found a cluster only with members that have the same token. */
+  readonly clusterToken?: string;
   /** A JSON file that maps member names to host:port, read again on every dial. */
   readonly peersFile?: string;
   /** A folder with the cluster's keys, laid out like a mounted Secret. Without it, peers and callers need no key. */
@@ -108,6 +112,8 @@ export interface NodeOptions extends EtcdOptions {
   readonly memoryMib?: number;
   /** How long the history of keys is kept, in minutes. Default: 10. */
   readonly historyMinutes?: number;
+  /** Replaces `historyMinutes`. */
+  readonly retention?: Retention;
   readonly snapshotBytes?: number;
   readonly storage?: StorageOptions;
   /** Replaces the machine's disk in tests. */
@@ -132,6 +138,7 @@ export interface RunningNode {
  * member with a fenced folder starts too: it refuses all requests, but its status gives the reason.
  */
 export async function startNode(options: NodeOptions): Promise<RunningNode> {
+  refuseEtcdData(options);
   const output = new LogOutput(options.logOutput);
   const log = pino({ name: "synod", level: options.logLevel ?? "info", base: { memberName: options.name } }, output);
   const settings = await readSettings(options);
@@ -428,7 +435,7 @@ class Node {
       thrifty: true,
       memory: settings.memory,
       collectGarbage,
-      keepHistoryMs: settings.keepHistoryMs,
+      retention: options.retention ?? { ms: settings.keepHistoryMs },
       ...(options.snapshotBytes === undefined ? {} : { snapshotBytes: options.snapshotBytes }),
     });
     disk.attach(storageListener(member, this.#service, this.#log));

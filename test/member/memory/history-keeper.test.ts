@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { HistoryKeeper } from "../../../src/member/memory/history-keeper.ts";
+import { HistoryKeeper, type Retention } from "../../../src/member/memory/history-keeper.ts";
 import { fake } from "../fake.ts";
 
 const MINUTE = 60_000;
@@ -16,31 +16,35 @@ class World {
   /** The compactions that were proposed. */
   readonly proposed: number[] = [];
   finish: () => void = () => {};
-  readonly keeper = new HistoryKeeper(
-    fake(() => ({
-      parts: { keepHistoryMs: 10 * MINUTE },
-      plan: { historyBytes: 100 },
-      clock: { nowMs: () => this.nowMs },
-      state: {
-        revision: this.revision,
-        compactRevision: this.compactRevision,
-        bytes: { history: this.historyBytes ?? this.revision - this.compactRevision },
-      },
-      mayPropose: this.leads,
-      applier: { freeing: this.isFreeing },
-    })),
-    fake(() => ({
-      submitOwn: (command, done) => {
-        if (command.type !== "compact") return;
-        this.proposed.push(command.revision);
-        this.finish = () => {
-          this.compactRevision = command.revision;
-          (done as () => void)();
-        };
-      },
-    })),
-    fake(() => ({ tight: this.isTight })),
-  );
+  readonly keeper: HistoryKeeper;
+
+  constructor(retention: Retention = { ms: 10 * MINUTE }) {
+    this.keeper = new HistoryKeeper(
+      fake(() => ({
+        parts: { retention },
+        plan: { historyBytes: 100 },
+        clock: { nowMs: () => this.nowMs },
+        state: {
+          revision: this.revision,
+          compactRevision: this.compactRevision,
+          bytes: { history: this.historyBytes ?? this.revision - this.compactRevision },
+        },
+        mayPropose: this.leads,
+        applier: { freeing: this.isFreeing },
+      })),
+      fake(() => ({
+        submitOwn: (command, done) => {
+          if (command.type !== "compact") return;
+          this.proposed.push(command.revision);
+          this.finish = () => {
+            this.compactRevision = command.revision;
+            (done as () => void)();
+          };
+        },
+      })),
+      fake(() => ({ tight: this.isTight })),
+    );
+  }
 
   /** One write a minute. */
   passes(minutes: number): void {
@@ -61,6 +65,20 @@ describe("history is compacted", () => {
     expect(world.proposed).toEqual([1]);
     world.passes(3);
     expect(world.proposed).toEqual([1, 2, 3, 4]);
+  });
+
+  it("only for lack of memory, if the retention has no end", () => {
+    const world = new World({ ms: Infinity });
+    world.passes(98);
+    expect(world.proposed).toEqual([]);
+    world.passes(1);
+    expect(world.proposed).toEqual([50]);
+  });
+
+  it("every five minutes, if the retention counts revisions", () => {
+    const world = new World({ revisions: 7 });
+    world.passes(19);
+    expect(world.proposed).toEqual([4, 9]);
   });
 
   it("not at all while nothing new is written", () => {

@@ -69,12 +69,16 @@ export const status = shape<Status>(
     diskFull: boolean,
     cpuThrottled: number,
     timings: shape({ syncMs: number, electionTimeoutMs: number, diskStallMs: number }),
-    founding: shape<FoundingStatus>({
-      peers: text,
-      existing: boolean,
-      seenEmpty: listOf(readMemberId),
-      founders: listOf(shape(MEMBER)),
-    }),
+    founding: shape<FoundingStatus>(
+      {
+        peers: text,
+        existing: boolean,
+        tokenHash: text,
+        seenEmpty: listOf(readMemberId),
+        founders: listOf(shape(MEMBER)),
+      },
+      ["tokenHash"],
+    ),
     waiting: text,
     mismatch: text,
     etcd: text,

@@ -1,0 +1,30 @@
+import type { EtcdOption } from "../../src/cli/etcd/option.ts";
+import { OPTIONS } from "../../src/cli/etcd/table.ts";
+import { code, page, prose } from "./markdown.ts";
+
+const INTRODUCTION = `[\`synod etcd\`](../how-to/replace-etcd.md) knows every option of etcd 3.7. Each is a flag, a variable
+such as \`ETCD_DATA_DIR\`, and a key of the configuration file. The old prefix \`experimental-\` is allowed.`;
+
+export function etcdOptionsReference(): Promise<string> {
+  return page("Options of synod etcd", "src/cli/etcd/table.ts", [
+    INTRODUCTION,
+    "## Honoured",
+    table("honoured", "Effect"),
+    "## Needless",
+    "The member starts, and logs one line for each.",
+    table("needless", "Reason"),
+    "## Refused",
+    "The member does not start, unless the value is empty.",
+    table("refused", "Reason"),
+  ]);
+}
+
+function table(wanted: EtcdOption["treatment"], title: string): string {
+  const rows = Object.entries(OPTIONS)
+    .filter(([, { treatment }]) => treatment === wanted)
+    .map(([name, { text, harmless }]) => {
+      const allowed = harmless.length === 0 ? "" : ` Allowed: ${harmless.map(code).join(", ")}.`;
+      return `| ${code(`--${name}`)} | ${prose(text)}${allowed} |`;
+    });
+  return [`| Option | ${title} |`, "| - | - |", ...rows].join("\n");
+}

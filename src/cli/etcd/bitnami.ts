@@ -1,0 +1,34 @@
+import { existsSync } from "node:fs";
+import { badRequest } from "../../base/input/checks.ts";
+import type { Given } from "./given.ts";
+
+/** Our image for etcd has this folder, and Compose files for Bitnami's image mount their volume on it. */
+const VOLUME = "/bitnami/etcd";
+const CONFIG_FILE = "/opt/bitnami/etcd/conf/etcd.yaml";
+const YES = /^(1|yes|true)$/i;
+
+/**
+ * Follows the start script of Bitnami's image, whose users give no command. That script demands a root password or
+ * ALLOW_NONE_AUTHENTICATION, so these tell its users from those of etcd's own image.
+ */
+export function followBitnami(given: Given, env: NodeJS.ProcessEnv): void {
+  for (const variable of ["ETCD_START_FROM_SNAPSHOT", "ETCD_DISASTER_RECOVERY"])
+    if (YES.test(env[variable] ?? ""))
+      throw badRequest(`${variable} is refused. Restore a snapshot with synod import.`);
+  const allowNone = env["ALLOW_NONE_AUTHENTICATION"] ?? "";
+  const hasPassword = [...given.entries.keys()].some((name) => name.startsWith("root-password"));
+  if (allowNone === "" && !hasPassword) return;
+  if (!hasPassword && !YES.test(allowNone))
+    throw badRequest("ALLOW_NONE_AUTHENTICATION forbids a start without a password. Set ETCD_ROOT_PASSWORD.");
+  if (!hasPassword) given.warnings.push("ALLOW_NONE_AUTHENTICATION is set, so this member needs no root password.");
+  if (existsSync(VOLUME)) addDefaults(given);
+}
+
+function addDefaults(given: Given): void {
+  const defaults = [
+    ["data-dir", `${VOLUME}/data`],
+    ["listen-client-urls", "http://0.0.0.0:2379"],
+    ["config-file", existsSync(CONFIG_FILE) ? CONFIG_FILE : ""],
+  ] as const;
+  for (const [name, text] of defaults) if (!given.entries.has(name)) given.set(name, text, `Bitnami's ${name}`);
+}

@@ -1,0 +1,74 @@
+import { readFileSync } from "node:fs";
+import { loadAll } from "js-yaml";
+import { badRequest } from "../../base/input/checks.ts";
+import { findOption, Given, misspelledSecurity, suggestion } from "./given.ts";
+import { isAboutSecurity } from "./option.ts";
+import { type OptionName, OPTIONS } from "./table.ts";
+
+/** The sections of the file, and the flag for each key in them. */
+const SECTIONS = new Map<string, (key: string) => string>([
+  ["client-transport-security", (key) => key.replace(/^allowed-/, "client-cert-allowed-")],
+  ["peer-transport-security", (key) => `peer-${key.replace(/^allowed-/, "cert-allowed-")}`],
+  ["socket-options", (key) => `socket-${key}`],
+  ["discovery-config", (key) => `discovery-${key}`],
+]);
+
+/** Reads etcd's YAML file. etcd skips unknown keys. Here, one that may be about security is an error. */
+export function readConfigFile(path: string): Given {
+  const given = new Given();
+  for (const [key, value] of entriesOf(parseYaml(path), path)) {
+    const source = `${key} in ${path}`;
+    const flagOf = SECTIONS.get(key);
+    if (flagOf !== undefined)
+      for (const [inner, each] of entriesOf(value, source))
+        add(given, flagOf(inner), each, `${key}.${inner} in ${path}`);
+    else if (findOption(key) !== undefined || mayProtect(key, value)) add(given, key, value, source);
+    else given.warnings.push(`${source} is unknown, and has no effect.`);
+  }
+  return given;
+}
+
+function mayProtect(key: string, value: unknown): boolean {
+  return isMapping(value) || isAboutSecurity(key) || misspelledSecurity(key) !== undefined;
+}
+
+function parseYaml(path: string): unknown {
+  try {
+    const documents = loadAll(readFileSync(path, "utf8")).filter((document) => document !== null);
+    if (documents.length > 1) throw new Error("it has several YAML documents");
+    return documents[0] ?? {};
+  } catch (error) {
+    // Further lines quote the file, which can hold a password.
+    throw badRequest(`Cannot read the configuration file ${path}: ${(error as Error).message.split("\n")[0]}.`);
+  }
+}
+
+function isMapping(value: unknown): value is object {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** Leaves out the keys without a value, of which etcd's sample file has many. */
+function entriesOf(mapping: unknown, source: string): [string, unknown][] {
+  if (!isMapping(mapping)) throw badRequest(`${source} must have keys with values.`);
+  return Object.entries(mapping)
+    .filter(([, value]) => value !== null && value !== "")
+    .map(([key, value]) => [key.toLowerCase(), value]);
+}
+
+function add(given: Given, flag: string, value: unknown, source: string): void {
+  const name = findOption(flag);
+  if (name === undefined || name === "config-file") throw badRequest(`${source} is unknown.${suggestion(flag)}`);
+  if ([value].flat().some((item) => typeof item === "object")) throw badRequest(`${source} must be a value or a list.`);
+  const earlier = given.entries.get(name);
+  given.set(name, asFlagValue(name, value), source);
+  if (earlier !== undefined && earlier.value !== given.entries.get(name)?.value)
+    throw badRequest(`${source} conflicts with ${earlier.source}. Remove one of them.`);
+}
+
+function asFlagValue(name: OptionName, value: unknown): string {
+  const { kind } = OPTIONS[name];
+  const text = String(value);
+  if (kind === "duration" && typeof value === "number") return `${text}ns`;
+  // etcd reads YAML 1.1, which has more words for true and false.
+  return kind === "boolean" ? text.replace(/^(y|yes|on)$/i, "true").replace(/^(n|no|off)$/i, "false") : text;
+}

@@ -1,0 +1,17 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { etcdDataError, hasEtcdData } from "../../server/process/etcd-data.ts";
+import { IDENTITY_FILE } from "../../storage/folder/folder-layout.ts";
+import { dialAddress, ownPeerUrls } from "./cluster-options.ts";
+import type { Given } from "./given.ts";
+
+/** Throws `SYNOD_ERR_ETCD_DATA`. Call it before a log file or a certificate can be written into the folder. */
+export function dataFolder(given: Given, name: string): string {
+  const data = given.text("data-dir") ?? `${name}.etcd`;
+  // After an import, the start command can still name etcd's old log.
+  const wal = existsSync(join(data, IDENTITY_FILE)) ? undefined : given.text("wal-dir");
+  const found = [data, wal].find((folder) => folder !== undefined && hasEtcdData(folder));
+  if (found === undefined) return data;
+  const [endpoint] = given.list("advertise-client-urls") ?? given.list("listen-client-urls") ?? [];
+  throw etcdDataError(found, { data, name, address: dialAddress(ownPeerUrls(given, name)), endpoint });
+}

@@ -1,0 +1,27 @@
+import { badRequest } from "../../base/input/checks.ts";
+import { findOption, Given, suggestion } from "./given.ts";
+import { OPTIONS } from "./table.ts";
+
+/** Go's syntax: one or two dashes, and a switch takes a value only after `=`. */
+export function readFlags(args: readonly string[]): Given {
+  if (args[0] === "gateway" || args[0] === "grpc-proxy")
+    throw badRequest(`synod has no ${args[0]}. Run it with etcd's own program.`);
+  const given = new Given();
+  const rest = [...args];
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    const [, written, inline] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+    if (written === undefined)
+      throw badRequest(`${JSON.stringify(word)} is not a valid flag. A switch takes its value as in --pre-vote=true.`);
+    const name = findOption(written);
+    if (name === undefined) throw badRequest(`The flag --${written} is unknown.${suggestion(written)}`);
+    const text = inline ?? (OPTIONS[name].kind === "boolean" ? "true" : rest.shift());
+    // Go would take the next flag as the value, and an unset shell variable could so swallow --client-cert-auth.
+    if (text === undefined || (inline === undefined && isFlag(text))) throw badRequest(`--${written} needs a value.`);
+    given.set(name, text, `--${written}`);
+  }
+  return given;
+}
+
+function isFlag(word: string): boolean {
+  return findOption(/^--?([^=]+)/.exec(word)?.[1] ?? "") !== undefined;
+}
