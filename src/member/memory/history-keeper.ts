@@ -3,15 +3,13 @@ import type { StateMachine } from "../../state/state-machine.ts";
 import { NO_RETRY } from "../../state/commands.ts";
 import type { WriteRouter } from "../writes/write-router.ts";
 import type { MemoryGuard } from "./memory-guard.ts";
+import type { Retention } from "./memory-plan.ts";
 
 /**
  * Ten minutes. Watchers reconnect within seconds. Every five minutes, the Kubernetes API server compacts history older
  * than five minutes. Its requests fail if history is compacted sooner.
  */
 export const DEFAULT_KEEP_HISTORY_MS = 10 * 60 * 1_000;
-
-/** How much history to keep while it fits in memory. The time can be infinite. */
-export type Retention = { readonly ms: number } | { readonly revisions: number };
 
 /** etcd counts revisions at this interval, so its clients expect that a burst of writes does not end their watches. */
 const COUNT_REVISIONS_MS = 5 * 60 * 1_000;

@@ -22,7 +22,7 @@ import type { LinkStatus } from "../transport/link-status.ts";
 import { NameLookup } from "../transport/name-lookup.ts";
 import type { Transport } from "../transport/transport.ts";
 import { restoreState } from "../../member/apply/restore-state.ts";
-import type { Retention } from "../../member/memory/history-keeper.ts";
+import type { Retention } from "../../member/memory/memory-plan.ts";
 import { Member } from "../../member/member.ts";
 import { announceReady } from "./announce-ready.ts";
 import { collectUnderPressure } from "./collect-under-pressure.ts";

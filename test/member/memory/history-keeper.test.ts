@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { HistoryKeeper, type Retention } from "../../../src/member/memory/history-keeper.ts";
+import { HistoryKeeper } from "../../../src/member/memory/history-keeper.ts";
+import type { Retention } from "../../../src/member/memory/memory-plan.ts";
 import { fake } from "../fake.ts";
 
 const MINUTE = 60_000;
