@@ -32,6 +32,12 @@ export const SUITES: readonly Suite[] = [
     subject: "{src,test}/server/{etcd,grpc}/** src/{cli/import,server/membership,state/users}/* src/**/roster-*",
   },
   {
+    name: "etcd's command line",
+    minutes: 0.7,
+    tests: long("cli/etcd/*"),
+    subject: "{src,test}/cli/etcd/* bin/* src/server/process/{etcd-*,join-peers.ts}",
+  },
+  {
     name: "controller",
     minutes: 5,
     tests: e2e("first-start rolling scale quiet controllers leader"),

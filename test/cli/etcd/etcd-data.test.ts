@@ -1,0 +1,47 @@
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { expect, test } from "vitest";
+import { commandsBelow } from "../../../scripts/reference/cli.ts";
+import { buildProgram } from "../../../src/cli/program.ts";
+import { hasEtcdData } from "../../../src/server/process/etcd-data.ts";
+import { startNode } from "../../../src/server/process/start.ts";
+import { temporaryFolder } from "./machine.ts";
+
+const WAL = "0000000000000000-0000000000000000.wal";
+const REFUSED = { code: "SYNOD_ERR_ETCD_DATA" };
+
+function folderWith(file: string): string {
+  const folder = temporaryFolder();
+  mkdirSync(dirname(join(folder, file)), { recursive: true });
+  writeFileSync(join(folder, file), "");
+  return folder;
+}
+
+test.for(["member/snap/db", `member/wal/${WAL}`, "member/wal.tmp/0.tmp", "snap/db", `wal/${WAL}`, WAL])(
+  "a member refuses a folder with only %s",
+  async (file) => {
+    const data = folderWith(file);
+    await expect(startNode({ name: "a", data, listen: "127.0.0.1:0" })).rejects.toMatchObject(REFUSED);
+    expect(readdirSync(data)).toHaveLength(1);
+  },
+);
+
+test.for(["member", "member/identity.json", "snap/firefox", "config"])("%s is not etcd's data", (file) => {
+  expect(hasEtcdData(folderWith(file))).toBe(false);
+});
+
+test("every command with a data folder refuses etcd's", async () => {
+  const data = folderWith("member/snap/db");
+  const commands = commandsBelow(buildProgram()).filter(({ options }) => options.some(({ long }) => long === "--data"));
+  expect(commands.map((command) => command.name())).toEqual(expect.arrayContaining(["node", "import", "recover"]));
+  for (const command of commands) {
+    const flags = command.options
+      .filter(({ mandatory, long }) => mandatory && long !== "--data")
+      .map(({ long }) => `${long}=${long === "--address" ? "localhost:1" : "n1"}`);
+    const words = command.registeredArguments.filter(({ required }) => required).map(() => "n1");
+    const path = [command.parent?.name() ?? "", command.name()].filter((name) => name !== "synod");
+    const run = buildProgram().parseAsync([...path, ...words, ...flags, "--data", data], { from: "user" });
+    await expect(run, path.join(" ")).rejects.toMatchObject(REFUSED);
+  }
+  expect(readdirSync(data)).toEqual(["member"]);
+});
