@@ -42,12 +42,13 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "server/etcd": `${BASICS} ${FAIRNESS} base/input base/system state security/certificates api server/grpc
     paxos server/http server/membership server/etcd/snapshot`,
   "server/health": "base/ledger paxos state storage api api/calls member server/metrics server/transport",
+  "server/peer-port": "base/errors security/certificates security/credentials",
   "server/founding": "base/errors base/input base/system paxos storage api",
   "server/service": `base/errors ${FAIRNESS} paxos state storage storage/backup security/access security/cluster-key
     api api/calls member server/metrics server/transport server/http server/health server/membership`,
   "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos storage ${KEYS} ${RULES} api api/calls member
     server/transport server/gate server/http server/etcd server/health server/founding server/membership
-    server/service`,
+    server/service server/peer-port`,
   "server/recovery": `${BASICS} base/system paxos state storage storage/backup api api/calls member server/process`,
   client: `${BASICS} ${TIME} base/input paxos state ${KEYS} api api/calls`,
   "client/bootstrap": "base/errors paxos storage security/cluster-key api api/calls client",

@@ -1,11 +1,77 @@
 import { badRequest } from "../../base/input/checks.ts";
 import type { NodeOptions } from "../../server/process/start.ts";
-import type { Given } from "./given.ts";
+import { defined, type Given } from "./given.ts";
+import type { OptionName } from "./table.ts";
 import { listenAddress, parseUrl } from "./urls.ts";
+
+const DEFAULT_URLS = ["http://localhost:2380"];
+
+/** The first option of each pair would have no effect without the second. etcd ignores some of them in silence. */
+const NEEDS: readonly (readonly [OptionName, OptionName])[] = [
+  ["peer-cert-file", "peer-key-file"],
+  ["peer-key-file", "peer-cert-file"],
+  ["peer-client-cert-file", "peer-client-key-file"],
+  ["peer-client-key-file", "peer-client-cert-file"],
+  ["peer-client-cert-file", "peer-cert-file"],
+  ["peer-trusted-ca-file", "peer-cert-file"],
+  ["peer-client-cert-auth", "peer-trusted-ca-file"],
+  ["peer-crl-file", "peer-trusted-ca-file"],
+  ["peer-cert-allowed-cn", "peer-trusted-ca-file"],
+  ["peer-cert-allowed-hostname", "peer-trusted-ca-file"],
+];
 
 /** The port for peers, and its TLS. */
 export function peerOptions(given: Given): Partial<NodeOptions> {
-  const url = parseUrl("listen-peer-urls", given.text("listen-peer-urls") ?? "http://localhost:2380");
-  if (url.tls) throw badRequest("synod does not support https peer URLs.");
-  return { listen: listenAddress(url) };
+  checkCombination(given);
+  const peerTls = readPeerTls(given);
+  checkSchemes(given, peerTls !== undefined);
+  const urls = given.list("listen-peer-urls") ?? DEFAULT_URLS;
+  const [listen, ...alsoListen] = new Set(urls.map((url) => listenAddress(parseUrl("listen-peer-urls", url))));
+  return defined({ listen, alsoListen, peerTls });
+}
+
+function checkCombination(given: Given): void {
+  const has = (name: OptionName): boolean => given.boolean(name) ?? given.text(name) !== undefined;
+  for (const [option, needed] of NEEDS)
+    if (has(option) && !has(needed)) throw badRequest(`--${option} needs --${needed}.`);
+  if (has("peer-cert-allowed-cn") && has("peer-cert-allowed-hostname"))
+    throw badRequest("Give either --peer-cert-allowed-cn or --peer-cert-allowed-hostname, not both.");
+  if (has("peer-auto-tls") && has("peer-cert-file"))
+    given.warnings.push("The member uses --peer-cert-file, so --peer-auto-tls makes no certificate.");
+}
+
+function readPeerTls(given: Given): NodeOptions["peerTls"] {
+  const own = pair(given.text("peer-cert-file"), given.text("peer-key-file"));
+  if (own === undefined) return given.boolean("peer-auto-tls") === true ? {} : undefined;
+  return defined({
+    files: { ...own, ...defined({ ca: given.text("peer-trusted-ca-file"), crl: given.text("peer-crl-file") }) },
+    clientFiles: pair(given.text("peer-client-cert-file"), given.text("peer-client-key-file")),
+    allowed: defined({
+      commonNames: given.list("peer-cert-allowed-cn"),
+      hostnames: given.list("peer-cert-allowed-hostname"),
+    }),
+    anyAddress: given.boolean("peer-skip-client-san-verification"),
+  });
+}
+
+function pair(cert: string | undefined, key: string | undefined): { cert: string; key: string } | undefined {
+  return cert === undefined || key === undefined ? undefined : { cert, key };
+}
+
+/** A single plain URL would let anybody act as a member, whatever the certificates say. */
+function checkSchemes(given: Given, hasTls: boolean): void {
+  const lists = [
+    ["listen-peer-urls", given.list("listen-peer-urls") ?? DEFAULT_URLS],
+    ["initial-advertise-peer-urls", given.list("initial-advertise-peer-urls")],
+    ["initial-cluster", given.list("initial-cluster")?.map((entry) => entry.slice(entry.indexOf("=") + 1))],
+  ] as const;
+  for (const [option, urls] of lists) {
+    const odd = urls?.find((url) => url.startsWith(hasTls ? "http:" : "https:"));
+    if (odd === undefined) continue;
+    throw badRequest(
+      hasTls
+        ? `With TLS for peers, all peer URLs must use https, but --${option} has ${odd}.`
+        : `--${option} has ${odd}, which needs --peer-cert-file or --peer-auto-tls.`,
+    );
+  }
 }

@@ -8,5 +8,11 @@ export function revokedSerials(file: Buffer): Set<bigint> {
   const begun = text.split("-----BEGIN").length - 1;
   const lists = begun === 0 ? [new Uint8Array(file)] : PemConverter.decode(text);
   if (lists.length < begun) throw new Error("a revocation list is incomplete");
-  return new Set(lists.flatMap((der) => new X509Crl(der).entries.map((entry) => BigInt(`0x${entry.serialNumber}`))));
+  return new Set(lists.flatMap((der) => serialsOf(new X509Crl(der))));
+}
+
+function serialsOf(list: X509Crl): bigint[] {
+  // RFC 5280 requires this field. Without it, the parser finds no entries, and revoked certificates would pass.
+  if (list.nextUpdate === undefined) throw new Error("a revocation list lacks the time of its next update");
+  return list.entries.map((entry) => BigInt(`0x${entry.serialNumber}`));
 }

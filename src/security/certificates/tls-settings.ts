@@ -98,7 +98,8 @@ function serialsOf(leaf: DetailedPeerCertificate): string[] {
   return Array.from(chain, ({ serialNumber }) => serialNumber);
 }
 
-function isValidFor(certificate: X509Certificate, name: string): boolean {
+/** Whether the certificate is for this host name or IP address. As in Go, the common name does not count. */
+export function isValidFor(certificate: X509Certificate, name: string): boolean {
   if (isIP(name) !== 0) return certificate.checkIP(name) !== undefined;
   return certificate.checkHost(name, { subject: "never", partialWildcards: false }) !== undefined;
 }

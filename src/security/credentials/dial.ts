@@ -34,10 +34,15 @@ export async function dial(
     const keys = "keys" in credentials ? credentials.keys : new KeyRing(parseKeys(credentials.key, "credentials.key"));
     return { socket: await dialWithKeys(url, keys, signal, handshake), headers: {} };
   } catch (error) {
-    signal.throwIfAborted();
-    if (error instanceof SynodError) throw error;
-    throw new SynodError("SYNOD_ERR_UNREACHABLE", `Cannot reach ${url.origin} (${reasonOf(error as Error)}).`);
+    throw dialError(url, error as Error, signal);
   }
+}
+
+/** What to throw if no connection was made. */
+export function dialError(url: URL, error: Error, signal: AbortSignal): unknown {
+  if (signal.aborted) return signal.reason;
+  if (error instanceof SynodError) return error;
+  return new SynodError("SYNOD_ERR_UNREACHABLE", `Cannot reach ${url.origin} (${reasonOf(error)}).`);
 }
 
 async function dialWithToken(url: URL, credentials: string | TokenCredentials, signal: AbortSignal): Promise<Dialed> {
@@ -89,7 +94,8 @@ async function readHead(socket: Socket, signal: AbortSignal): Promise<string> {
   throw new Error("the connection was closed");
 }
 
-async function opened(socket: Socket, event: string, signal: AbortSignal): Promise<Socket> {
+/** Waits for `event`. Destroys the socket if it fails first, or if `signal` aborts. */
+export async function opened(socket: Socket, event: string, signal: AbortSignal): Promise<Socket> {
   // An error can arrive before a request has taken over the socket.
   socket.setNoDelay().on("error", () => {});
   try {
@@ -105,7 +111,7 @@ function isSecure({ protocol }: URL): boolean {
   return protocol === "https:" || protocol === "wss:";
 }
 
-function addressOf(url: URL): { readonly host: string; readonly port: number } {
+export function addressOf(url: URL): { readonly host: string; readonly port: number } {
   return { host: url.hostname.replace(/^\[|\]$/g, ""), port: Number(url.port || (isSecure(url) ? 443 : 80)) };
 }
 

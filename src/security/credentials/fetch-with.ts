@@ -1,7 +1,7 @@
 import { type IncomingMessage, request } from "node:http";
 import type { KeyRing } from "../cluster-key/key-ring.ts";
 import { type AnyCredentials, defaultCredentials } from "./credentials.ts";
-import { dial } from "./dial.ts";
+import { dial, type Dialed } from "./dial.ts";
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
@@ -21,13 +21,20 @@ export function fetchWith(
   credentials: AnyCredentials,
   handshakeMs?: number,
 ): (url: string, init?: RequestInit) => Promise<Response> {
+  return fetchOver((url, signal) => dial(url, credentials, signal, handshakeMs));
+}
+
+/** A `fetch` that sends each request over a new connection from `open`. */
+export function fetchOver(
+  open: (url: URL, signal: AbortSignal) => Promise<Dialed>,
+): (url: string, init?: RequestInit) => Promise<Response> {
   return async (target, init = {}) => {
     const url = new URL(target);
     const signal = init.signal ?? new AbortController().signal;
     const body = (init.body ?? undefined) as string | Uint8Array | undefined;
     const given = Object.fromEntries(new Headers(init.headers));
     const length = body === undefined ? {} : { "content-length": Buffer.byteLength(body) };
-    const { socket, headers } = await dial(url, credentials, signal, handshakeMs);
+    const { socket, headers } = await open(url, signal);
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         const options = {

@@ -1,6 +1,8 @@
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
-import { createServer, type Server as TlsServer } from "node:tls";
+import { createServer, type Server as TlsServer, type TLSSocket } from "node:tls";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { refuseSocket } from "./http-errors.ts";
 import { takeListener } from "../../base/ledger/http-server.ts";
 import type { CertifiedKey } from "../../security/certificates/pem.ts";
 
@@ -19,10 +21,53 @@ export interface TlsEvents {
   secured(socket: Socket, secure: Socket): void;
 }
 
-/** Lets `server` accept TLS on the same port as plain HTTP. The first byte of a connection tells the two apart. */
+/** The rules of a port that serves nothing without TLS. */
+export interface RequiredTls {
+  /** Makes the next handshake. The object is replaced whenever the certificates change. */
+  server(): TlsServer;
+  /** Why this caller may not use the port, or null if it may. */
+  refusalOf(secure: TLSSocket): Promise<string | null>;
+  refused(address: string | undefined, reason: string): void;
+}
+
+/** Lets `server` accept TLS on the same port as plain HTTP. */
 export function acceptTls(server: Server, credentials: CertifiedKey, events?: TlsEvents): void {
   const readHttp = takeListener(server);
-  const handshakes = new Handshakes(credentials, events, readHttp);
+  const tls = createServer({ ...credentials, minVersion: MIN_VERSION, ALPNProtocols: ["http/1.1"] });
+  let inUse = credentials;
+  const renewed = (): TlsServer => {
+    const current = events?.certificate?.() ?? inUse;
+    if (current !== inUse) tls.setSecureContext({ ...current, minVersion: MIN_VERSION });
+    inUse = current;
+    return tls;
+  };
+  sortConnections(server, new Handshakes({ server: renewed, events, done: readHttp }), readHttp);
+}
+
+/** Lets `server` read requests only from callers that pass `rules`. */
+export function requireTls(server: Server, rules: RequiredTls, events: TlsEvents): void {
+  const readHttp = takeListener(server);
+  const refuse = (socket: Socket, code: "SYNOD_ERR_TLS_REQUIRED" | "SYNOD_ERR_UNAUTHORIZED", reason: string): void => {
+    rules.refused(socket.remoteAddress, reason);
+    refuseSocket(socket.resume(), new SynodError(code, `The peer port refuses this caller: ${reason}.`));
+  };
+  const check = async (secure: TLSSocket): Promise<void> => {
+    secure.on("error", () => {});
+    const reason = await rules.refusalOf(secure).catch((error: Error) => error.message);
+    if (reason !== null) refuse(secure, "SYNOD_ERR_UNAUTHORIZED", reason);
+    else if (!secure.destroyed) readHttp(secure);
+  };
+  const handshakes = new Handshakes({
+    server: () => rules.server(),
+    events,
+    done: (secure) => void check(secure),
+    failed: ({ code, message }, secure) => rules.refused(secure.remoteAddress, `TLS failed with ${code ?? message}`),
+  });
+  sortConnections(server, handshakes, (socket) => refuse(socket, "SYNOD_ERR_TLS_REQUIRED", "it does not use TLS"));
+}
+
+/** The first byte of a connection tells TLS from plain HTTP. */
+function sortConnections(server: Server, handshakes: Handshakes, plain: (socket: Socket) => void): void {
   server.on("connection", (socket: Socket) => {
     socket.on("error", () => {});
     socket.once("readable", () => {
@@ -30,32 +75,44 @@ export function acceptTls(server: Server, credentials: CertifiedKey, events?: Tl
       if (first === null) return void socket.destroy();
       socket.unshift(first);
       if (first[0] === TLS_HANDSHAKE) handshakes.add(socket);
-      else readHttp(socket);
+      else plain(socket);
     });
   });
 }
 
+interface HandshakeParts {
+  server(): TlsServer;
+  readonly events: TlsEvents | undefined;
+  done(secure: TLSSocket): void;
+  failed?(error: NodeJS.ErrnoException, secure: TLSSocket): void;
+}
+
 class Handshakes {
-  readonly #tls: TlsServer;
-  readonly #events: TlsEvents | undefined;
+  readonly #parts: HandshakeParts;
   /** Handshakes that have not begun. */
   readonly #waiting: Socket[] = [];
   /** Handshakes that have begun, by remote address and port. */
   readonly #begun = new Map<string, Socket>();
+  #tls: TlsServer | null = null;
 
-  #credentials: CertifiedKey;
+  constructor(parts: HandshakeParts) {
+    this.#parts = parts;
+  }
 
-  constructor(credentials: CertifiedKey, events: TlsEvents | undefined, done: (secure: Socket) => void) {
-    this.#events = events;
-    this.#credentials = credentials;
-    this.#tls = createServer({ ...credentials, minVersion: MIN_VERSION, ALPNProtocols: ["http/1.1"] });
-    this.#tls.on("tlsClientError", (_error, secure) => secure.destroy());
-    this.#tls.on("secureConnection", (secure) => {
+  #server(): TlsServer {
+    const tls = this.#parts.server();
+    if (tls === this.#tls) return tls;
+    this.#tls = tls;
+    tls.on("tlsClientError", (error, secure) => {
+      this.#parts.failed?.(error, secure);
+      secure.destroy();
+    });
+    return tls.on("secureConnection", (secure) => {
       const socket = this.#begun.get(otherEnd(secure));
       if (socket === undefined) return void secure.destroy();
       this.#begun.delete(otherEnd(secure));
-      events?.secured(socket, secure);
-      done(secure);
+      this.#parts.events?.secured(socket, secure);
+      this.#parts.done(secure);
     });
   }
 
@@ -65,9 +122,6 @@ class Handshakes {
   }
 
   #beginSome(): void {
-    const current = this.#events?.certificate?.() ?? this.#credentials;
-    if (current !== this.#credentials) this.#tls.setSecureContext({ ...current, minVersion: MIN_VERSION });
-    this.#credentials = current;
     for (const socket of this.#waiting.splice(0, PER_TURN)) if (!socket.destroyed) this.#begin(socket);
     if (this.#waiting.length > 0) setImmediate(() => this.#beginSome());
   }
@@ -78,12 +132,12 @@ class Handshakes {
     socket.once("close", () => {
       if (this.#begun.get(name) === socket) this.#begun.delete(name);
     });
-    this.#events?.begins(socket);
-    this.#tls.emit("connection", socket);
+    this.#parts.events?.begins(socket);
+    this.#server().emit("connection", socket);
   }
 }
 
-/** The remote address and port are unique among the open connections to one local address. */
-export function otherEnd({ remoteAddress, remotePort, localAddress }: Socket): string {
-  return `${remoteAddress} ${remotePort} ${localAddress}`;
+/** The remote address and port are unique among the open connections to one local address and port. */
+export function otherEnd({ remoteAddress, remotePort, localAddress, localPort }: Socket): string {
+  return `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
 }

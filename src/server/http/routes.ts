@@ -57,6 +57,7 @@ export interface Route<Params = Checks, Query = Checks, Headers = Checks, Body =
 
 declare module "fastify" {
   interface FastifyContextConfig {
+    readonly id?: string;
     readonly probe?: boolean;
     readonly access?: Route["access"];
   }
@@ -73,7 +74,7 @@ export function route<Params, Query, Headers, Body>(typed: Route<Params, Query, 
 
 export function addRoutes(app: FastifyInstance, routes: readonly Route[]): void {
   for (const route of routes) {
-    const { method, path, access, head = false, probe = false, bodyLimit, handler } = route;
+    const { id, method, path, access, head = false, probe = false, bodyLimit, handler } = route;
     app.route({
       method,
       url: path,
@@ -82,7 +83,7 @@ export function addRoutes(app: FastifyInstance, routes: readonly Route[]): void 
         if (method === "GET" || method === "DELETE") refuseBody(request);
         return handler({ ...parametersOf(route, request), body: bodyOf(route, request) }, request, reply);
       },
-      config: { probe, access },
+      config: { id, probe, access },
       ...(head ? { exposeHeadRoute: true } : {}),
       ...(bodyLimit === undefined ? {} : { bodyLimit }),
     });

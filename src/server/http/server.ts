@@ -1,8 +1,14 @@
 import type { IncomingMessage, RequestListener, Server, ServerOptions, ServerResponse } from "node:http";
-import type { Socket } from "node:net";
+import { once } from "node:events";
+import { createServer, type Server as Listener, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { TLSSocket } from "node:tls";
-import fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
+import fastify, {
+  type FastifyContextConfig,
+  type FastifyInstance,
+  type FastifyReply,
+  type FastifyRequest,
+} from "fastify";
 import { PROOF_HEADER, PROOF_PATH } from "../../security/cluster-key/call-proof.ts";
 import { listenOptions } from "../../base/system/host-port.ts";
 import { CLIENT_PATH } from "../../api/protocol.ts";
@@ -12,7 +18,7 @@ import { about, badRequest, text } from "../../base/input/checks.ts";
 import { createCountedServer } from "../../base/ledger/http-server.ts";
 import { CHUNK_BYTES, Ledger } from "../../base/ledger/ledger.ts";
 import { laneOf } from "../../base/scheduler/lane.ts";
-import { acceptTls } from "./accept-tls.ts";
+import { acceptTls, type RequiredTls, requireTls, type TlsEvents } from "./accept-tls.ts";
 import { BackupStream, type BackupTimes } from "./backup-stream.ts";
 import { WebSocketEndpoint } from "./websocket-endpoint.ts";
 import { Connections } from "./connections.ts";
@@ -56,6 +62,7 @@ const TOO_MANY_CONNECTIONS =
   "Clients have reached their connection limit on this member. The request was not executed. Ask another member, and close connections that you no longer need.";
 const PROOF = { [PROOF_HEADER]: about("The proof of the caller. It holds only for this connection.", text) };
 const NO_HTTPS = "This member has no certificate for clients. Use http://, or put tls.pem into its key folder.";
+const PEERS_ONLY = "This is the peer port of `synod etcd`. Send requests to its client URL, with a client for etcd.";
 /** For clients to close their connections. Open requests extend it; see `Api.close`. */
 const DEFAULT_CLOSE_GRACE_MS = 1000;
 /** Keeps an idle stream open through proxies. It waits for nothing. */
@@ -74,6 +81,10 @@ export interface ApiOptions {
   };
   /** If set, the port also accepts TLS. These credentials are used for peers until the gate has a certificate. */
   readonly credentials?: CertifiedKey;
+  /** If set, the port accepts only TLS, by these rules instead of `credentials`. */
+  readonly requiredTls?: RequiredTls | undefined;
+  /** If set, the port serves only links and the routes with these ids. */
+  readonly onlyRoutes?: ReadonlySet<string> | undefined;
   /** Called with errors that are bugs in synod. The client only gets `SYNOD_ERR_INTERNAL`. */
   readonly onFault?: (error: unknown, request: { readonly method: string; readonly url: string }) => void;
   /** Decides who may do what. If absent, everybody may do everything. */
@@ -106,7 +117,7 @@ export interface Api {
   readonly routes: readonly Route[];
   /**
    * Port 0 selects a free port, which the result reports. Rejects with the error from `net.Server`, for example
-   * EADDRINUSE.
+   * EADDRINUSE. Each further call adds an address.
    */
   listen(address: {
     readonly host: string;
@@ -148,6 +159,7 @@ class ApiServer implements Api {
   readonly #connections: Connections;
   readonly #ledger: Ledger;
   readonly #closeSilent: NodeJS.Timeout;
+  readonly #moreListeners: Listener[] = [];
   #closed: Promise<void> | null = null;
 
   constructor(service: Service, options: ApiOptions) {
@@ -204,15 +216,17 @@ class ApiServer implements Api {
     readonly port: number;
   }): Promise<{ host: string; port: number }> {
     await this.#app.ready();
-    await new Promise<void>((resolve, reject) => {
-      this.server.once("error", reject);
-      this.server.listen(listenOptions({ host, port }), () => {
-        this.server.off("error", reject);
-        resolve();
-      });
-    });
-    const address = this.server.address();
+    const listener = this.server.listening ? this.#addListener() : this.server;
+    await once(listener.listen(listenOptions({ host, port })), "listening");
+    const address = listener.address();
     return { host, port: typeof address === "object" && address !== null ? address.port : port };
+  }
+
+  /** Its sockets have the options that Node's HTTP server gives to its own. */
+  #addListener(): Listener {
+    const listener = createServer({ allowHalfOpen: true, noDelay: true });
+    this.#moreListeners.push(listener);
+    return listener.on("connection", (socket) => this.server.emit("connection", socket));
   }
 
   close(answered = Promise.resolve()): Promise<void> {
@@ -221,7 +235,8 @@ class ApiServer implements Api {
   }
 
   async #close(answered: Promise<void>): Promise<void> {
-    const ended = new Promise<void>((resolve) => void this.server.close(() => resolve()));
+    const listeners = [this.server, ...this.#moreListeners];
+    const ended = Promise.all(listeners.map((listener) => new Promise((closed) => void listener.close(closed))));
     this.#streams.close();
     this.#watches.close();
     this.#gateway.close();
@@ -264,14 +279,14 @@ class ApiServer implements Api {
         const server = createCountedServer(this.#ledger, options, (request, response) =>
           this.#handle(request, response, handler),
         );
-        const { credentials } = this.#options;
-        if (credentials !== undefined) {
-          acceptTls(server, credentials, {
-            certificate: () => this.#gate.certificate,
-            begins: (socket) => this.#connections.beginsTls(socket),
-            secured: (socket, secure) => this.#connections.secured(socket, secure),
-          });
-        }
+        const { credentials, requiredTls } = this.#options;
+        const events: TlsEvents = {
+          certificate: () => this.#gate.certificate,
+          begins: (socket) => this.#connections.beginsTls(socket),
+          secured: (socket, secure) => this.#connections.secured(socket, secure),
+        };
+        if (requiredTls !== undefined) requireTls(server, requiredTls, events);
+        else if (credentials !== undefined) acceptTls(server, credentials, events);
         return server;
       },
       clientErrorHandler: (error, socket) => this.#refuseConnection(error, socket),
@@ -295,7 +310,7 @@ class ApiServer implements Api {
         void reply.header("connection", "close");
         return done(new SynodError("SYNOD_ERR_STOPPING"));
       }
-      const refusal = this.#refuseClient(request.raw, request.routeOptions.config.probe === true);
+      const refusal = this.#refuseClient(request.raw, request.routeOptions.config);
       if (refusal !== null) {
         void reply.header("connection", "close");
         return done(refusal);
@@ -313,11 +328,17 @@ class ApiServer implements Api {
   }
 
   /** Returns the reason for refusing a client request, or null to accept it. Not used for peers. */
-  #refuseClient({ socket, headers, rawHeaders, url }: IncomingMessage, isProbe: boolean): SynodError | null {
+  #refuseClient(
+    { socket, headers, rawHeaders, url }: IncomingMessage,
+    { id = "", probe = false }: FastifyContextConfig,
+  ): SynodError | null {
+    const { onlyRoutes, requiredTls } = this.#options;
+    if (onlyRoutes?.has(id) === false) return new SynodError("SYNOD_ERR_FORBIDDEN", PEERS_ONLY);
     if (rawHeaders.length > 2 * MAX_HEADERS) return badRequest(`A request can have at most ${MAX_HEADERS} headers.`);
-    const lacksCertificate = socket instanceof TLSSocket && this.#gate.certificate === null;
+    const lacksCertificate =
+      socket instanceof TLSSocket && this.#gate.certificate === null && requiredTls === undefined;
     if (lacksCertificate && url !== PROOF_PATH && !this.#gate.hasKey(socket)) return badRequest(NO_HTTPS);
-    if (isProbe) return null;
+    if (probe) return null;
     if (this.#options.allowsHost?.(headers.host) === false) return new SynodError("SYNOD_ERR_HOST_NAME");
     if (this.#connections.refusesClients()) return new SynodError("SYNOD_ERR_BUSY", TOO_MANY_CONNECTIONS);
     return null;
@@ -388,7 +409,7 @@ class ApiServer implements Api {
       return refuseSocket(socket, badRequest("Web pages from another origin cannot connect."));
     if (path === CLIENT_PATH) {
       if (request.url !== path) return refuseSocket(socket, badRequest(`${path} takes no query parameters.`));
-      const refusal = this.#refuseClient(request, false);
+      const refusal = this.#refuseClient(request, {});
       if (refusal !== null) return refuseSocket(socket, refusal);
       return this.#admit(request, (caller) => {
         if (caller instanceof Error) refuseSocket(socket, toSynodError(caller) ?? new SynodError("SYNOD_ERR_INTERNAL"));

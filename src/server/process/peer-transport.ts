@@ -6,6 +6,7 @@ import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
 import type { BootstrapRecord, Storage } from "../../storage/interface.ts";
+import type { PeerTls } from "../peer-port/peer-tls.ts";
 import { CLOSE } from "../transport/handshake.ts";
 import type { NameLookup } from "../transport/name-lookup.ts";
 import { Transport } from "../transport/transport.ts";
@@ -39,9 +40,9 @@ export function fetchByName(names: NameLookup, keys: KeyRing | null): Fetch {
 /**
  * Connects `member` to its peers. The caller starts the transport.
  *
- * With keys, every peer has proved that it belongs to the cluster, even if this member does not know it yet (rule 18,
- * leaver still helps). Without keys, anybody can claim that. So the member then accepts only known peers, and ignores
- * claims that its folder is a copy.
+ * With keys or verified certificates, every peer has proved that it belongs to the cluster, even if this member does
+ * not know it yet (rule 18, leaver still helps). Without them, anybody can claim that. So the member then accepts only
+ * known peers, and ignores claims that its folder is a copy.
  */
 export function createTransport(parts: {
   readonly storage: Storage;
@@ -51,10 +52,12 @@ export function createTransport(parts: {
   readonly log: Logger;
   readonly gate: Pick<Gate, "refusedLink">;
   readonly keys: KeyRing | null;
+  readonly tls: PeerTls | null;
   readonly names: NameLookup;
   readonly addresses: PeerAddresses;
 }): Transport {
-  const { storage, bootstrap, member, codec, log, gate, keys, names, addresses } = parts;
+  const { storage, bootstrap, member, codec, log, gate, keys, tls, names, addresses } = parts;
+  const verifiesPeers = keys !== null || tls?.verifiesPeers === true;
   const boot = randomBytes(8).toString("hex");
   const isDue = repeatFilter(() => systemClock.nowMs());
   return new Transport({
@@ -72,11 +75,12 @@ export function createTransport(parts: {
     resolve: (peer) => addresses.find(peer),
     random: () => systemClock.random(),
     keys,
-    believesRecords: keys !== null,
+    connectTls: tls?.connect.bind(tls),
+    believesRecords: verifiesPeers,
     names,
     listener: {
       onMessage: (from, message) => {
-        if (keys !== null || member.knows(from)) member.receive(from, message);
+        if (verifiesPeers || member.knows(from)) member.receive(from, message);
       },
       onLinkUp: (peer, hello) => {
         log.info({ peer: hello.memberName }, "link up");
@@ -94,7 +98,7 @@ export function createTransport(parts: {
           return gate.refusedLink(refusal.address, refusal.message);
         if (isDue([refusal.by, refusal.code, refusal.dialled, refusal.hello?.memberId].join()))
           log.warn({ refusal }, "link refused");
-        if (keys !== null && refusal.by === "peer" && refusal.code === CLOSE.copied)
+        if (verifiesPeers && refusal.by === "peer" && refusal.code === CLOSE.copied)
           member.fence({ kind: "copied", reason: refusal.message });
       },
     },

@@ -6,6 +6,8 @@ import { keyPaths, readKeyFolder, warningsAboutKeys } from "../../security/clust
 import { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { checkEtcdTls } from "./etcd-tls.ts";
+import { PeerTls, type PeerTlsOptions } from "../peer-port/peer-tls.ts";
+import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
 import { type Place, type PlaceOptions, readPlace } from "./place.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
 import { DEFAULT_KEEP_HISTORY_MS } from "../../member/memory/history-keeper.ts";
@@ -18,6 +20,8 @@ export interface Settings extends Place {
   readonly timings: Timings;
   /** Null when the cluster has no keys. */
   readonly keys: KeyRing | null;
+  /** Null unless certificates protect the links. */
+  readonly peerTls: PeerTls | null;
   readonly security: SecurityFiles;
   /** One sentence for each risk, such as a key file that other users can read. */
   readonly warnings: readonly string[];
@@ -33,6 +37,7 @@ export async function readSettings(
       readonly timings?: Partial<Timings>;
       readonly keyFolder?: string;
       readonly keys?: readonly Key[];
+      readonly peerTls?: PeerTlsOptions;
       readonly secure?: boolean;
       readonly memoryMib?: number;
       readonly historyMinutes?: number;
@@ -47,12 +52,17 @@ export async function readSettings(
     throw invalid("A secure member needs a key folder: --key-folder FOLDER.");
   const security = await SecurityFiles.read(options.keyFolder, options.secure);
   const { keyFolder, etcdKeyFile } = options;
+  const peerTls = options.peerTls === undefined ? null : await PeerTls.read(options.peerTls, tlsPolicy(options));
+  const peerKeys = [options.peerTls?.files?.key, options.peerTls?.clientFiles?.key];
   const inFolder = keyFolder === undefined ? [] : [...keyPaths(keyFolder), join(keyFolder, TLS_FILE)];
-  const warnings = [...(await checkEtcdTls(options)), ...(await warningsAboutKeys([...inFolder, etcdKeyFile]))];
+  const warnings = [
+    ...(await checkEtcdTls(options)),
+    ...(await warningsAboutKeys([...inFolder, ...peerKeys, etcdKeyFile])),
+  ];
   const memory = planProcessMemory(options.memoryMib === undefined ? undefined : checkMemory(options.memoryMib));
   const { historyMinutes } = options;
   const keepHistoryMs = historyMinutes === undefined ? DEFAULT_KEEP_HISTORY_MS : checkHistory(historyMinutes);
-  return { ...place, timings, keys, security, warnings, memory, keepHistoryMs };
+  return { ...place, timings, keys, peerTls, security, warnings, memory, keepHistoryMs };
 }
 
 /** The bounds of a flag. They only catch a wrong unit. */

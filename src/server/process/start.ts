@@ -6,7 +6,7 @@ import { readKeyFolder } from "../../security/cluster-key/key-folder.ts";
 import { HostNames } from "../http/host-names.ts";
 import { selfSigned } from "../../security/certificates/self-signed.ts";
 import { type Api, createApi } from "../http/server.ts";
-import { listenError } from "../../base/system/host-port.ts";
+import { type HostPort, listenError } from "../../base/system/host-port.ts";
 import { readSearchDomains } from "../../base/system/search-domains.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -33,6 +33,10 @@ import type { MemberRules } from "../etcd/members/checks.ts";
 import { RosterKeeper } from "./roster-keeper.ts";
 import { MemberService } from "../service/member-service.ts";
 import { PeerAddresses } from "./peer-addresses.ts";
+import type { Fetch } from "../../api/calls/http-call.ts";
+import { peerFetch } from "../peer-port/peer-fetch.ts";
+import type { PeerTlsOptions } from "../peer-port/peer-tls.ts";
+import { followPeerPort, peerPortOptions } from "./peer-port.ts";
 import { Relocation } from "./relocation.ts";
 import { codecUpTo, type PeerCodec } from "../../member/peers/peer-codec.ts";
 import { CpuThrottling, SAMPLE_MS } from "../health/cpu-throttling.ts";
@@ -72,6 +76,10 @@ export interface NodeOptions extends EtcdOptions {
   readonly data: string;
   /** host:port to listen on; port 0 picks a free one. The default follows from this member's entry in `peers`. */
   readonly listen?: string;
+  /** More addresses that serve the same as `listen`. */
+  readonly alsoListen?: readonly string[];
+  /** With `asEtcd`: certificates protect the traffic between members. */
+  readonly peerTls?: PeerTlsOptions;
   /** All members, as in `a=host:port,b=host:port`. They found their cluster, and return after the loss of a disk. */
   readonly peers?: string;
   /** With `peers`: never found a cluster. */
@@ -143,7 +151,7 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const log = pino({ name: "synod", level: options.logLevel ?? "info", base: { memberName: options.name } }, output);
   const settings = await readSettings(options);
   for (const warning of [...(options.warnings ?? []), ...settings.warnings]) log.warn(warning);
-  await tryPorts(settings.address, options);
+  await tryPorts([settings.address, ...settings.moreAddresses], options);
   const disk = new DeferredListener();
   const limits = new LimitReports(log, () => systemClock.nowMs());
   const fileSystem = options.fileSystem ?? new NodeFileSystem(() => limits.report("files"));
@@ -216,7 +224,7 @@ class Node {
       metrics: this.#service.memberMetrics.access,
     });
     this.#api = this.#createApi();
-    const fetch = fetchByName(this.#names, parts.settings.keys);
+    const fetch = this.#peerFetch();
     this.#joiner = createJoiner({ ...parts, service: this.#service, fetch, signal: this.#joining.signal });
     const peerUrls = parts.options.etcdMembers?.peerUrls;
     this.#roster = new Roster(this.#service, peerUrls);
@@ -233,11 +241,10 @@ class Node {
 
   async start(): Promise<RunningNode> {
     const { folder, settings, fileSystem, options, disk } = this.#parts;
-    const { host, port } = await this.#api.listen(settings.address).catch((error: Error) => {
-      throw listenError(settings.address, error);
-    });
-    const url = `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
+    const { host, port } = await this.#listen(settings.address);
+    const url = `${settings.peerTls === null ? "http" : "https"}://${host.includes(":") ? `[${host}]` : host}:${port}`;
     try {
+      for (const address of settings.moreAddresses) await this.#listen(address);
       await this.#serveEtcd();
       await this.#beginUnlessFenced();
     } catch (error) {
@@ -246,7 +253,7 @@ class Node {
       throw error;
     }
     this.#log.info({ url, memberId: folder.identity.id, cluster: folder.bootstrap?.cluster ?? null }, "listening");
-    this.#stopKeys = this.#followKeys();
+    this.#stopKeys = options.asEtcd === true ? this.#followPeerPort() : this.#followKeys();
     this.#stopAccess = followAccess(this.#access, this.#log, this.#service);
     this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
     this.#stopSampling = systemClock.every(SAMPLE_MS, () => void this.#cpu.sample());
@@ -264,6 +271,16 @@ class Node {
       stop: () => (this.#stopping ??= this.#stop()),
       stopTimeoutMs: () => this.#service.member?.waitMs("stop") ?? WAITS.stop.leastMs,
     };
+  }
+
+  #listen(address: HostPort): Promise<HostPort> {
+    return this.#api.listen(address).catch((error: Error) => Promise.reject(listenError(address, error)));
+  }
+
+  /** Every HTTP call to another member must use this, so that it is as safe as a link. */
+  #peerFetch(): Fetch {
+    const { keys, peerTls } = this.#parts.settings;
+    return peerTls === null ? fetchByName(this.#names, keys) : peerFetch(peerTls, this.#names.forSocket);
   }
 
   /** This member's address in the configuration; null if it is not a member. */
@@ -304,7 +321,7 @@ class Node {
 
   #createService(): MemberService {
     const { folder, settings } = this.#parts;
-    const fetch = fetchByName(this.#names, settings.keys);
+    const fetch = this.#peerFetch();
     return new MemberService({
       storage: folder,
       version: VERSION,
@@ -363,6 +380,7 @@ class Node {
   }
 
   #createApi(): Api {
+    const { options, settings } = this.#parts;
     const names = this.#hostNames();
     return createApi(this.#service, {
       credentials: selfSigned(),
@@ -380,6 +398,7 @@ class Node {
       maxConnections: this.#maxConnections(),
       onLimit: () => this.#parts.limits.report("connections"),
       onFault: (error, request) => this.#log.error({ err: error, ...request }, "a request failed unexpectedly"),
+      ...(options.asEtcd === true ? peerPortOptions(settings.peerTls, this.#names, this.#access) : {}),
     });
   }
 
@@ -447,6 +466,7 @@ class Node {
       log: this.#log,
       gate: this.#access,
       keys: settings.keys,
+      tls: settings.peerTls,
       names: this.#names,
       addresses: this.#addresses,
     });
@@ -475,6 +495,13 @@ class Node {
       "reset: at the next start the data is deleted and the member gets a new id",
     );
     this.#reset.resolve();
+  }
+
+  #followPeerPort(): () => void {
+    const { options, settings } = this.#parts;
+    const checksClients = (): boolean =>
+      options.etcdTrustedCaFile !== undefined || this.#service.member?.state.users.enabled === true;
+    return followPeerPort(settings.peerTls, checksClients, this.#log);
   }
 
   /** Picks up new keys from the key folder. Returns a function that stops the polling. */

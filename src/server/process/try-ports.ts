@@ -9,11 +9,14 @@ import { type ListenerOptions, listenersOf } from "../etcd/port/listeners.ts";
  * Throws `SYNOD_ERR_BAD_REQUEST` if a new member cannot listen, so that it leaves no data folder behind. With an
  * existing folder it tries nothing: the previous process may still hold both the folder and the ports.
  */
-export async function tryPorts(listen: HostPort, options: ListenerOptions & { readonly data: string }): Promise<void> {
+export async function tryPorts(
+  own: readonly HostPort[],
+  options: ListenerOptions & { readonly data: string },
+): Promise<void> {
   if (existsSync(options.data)) return;
   const servers = [];
   try {
-    for (const address of [listen, ...listenersOf(options).map((listener) => listener.address)]) {
+    for (const address of [...own, ...listenersOf(options).map((listener) => listener.address)]) {
       if ("path" in address && dirname(resolve(address.path)) === resolve(options.data)) continue;
       const server = createServer((socket) => socket.destroy());
       servers.push(server);

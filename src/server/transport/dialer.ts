@@ -1,5 +1,6 @@
 import type { Socket } from "node:net";
 import type { WebSocket } from "ws";
+import { SynodError } from "../../base/errors/synod-error.ts";
 import { peerUrl } from "./address.ts";
 import type { Cancel, Timers } from "../../base/time/clock.ts";
 import type { TransportLimits } from "./limits.ts";
@@ -20,8 +21,8 @@ export interface DialerOptions {
   resolve(): string | null | Promise<string | null>;
   /** Opens a WebSocket. The caller must track when it closes. */
   connect(url: URL): WebSocket;
-  /** The other side does not speak TLS. The dialer tries again later. */
-  refusedTls?(): void;
+  /** The other side does not speak our TLS, or its certificate has this `problem`. The dialer tries again later. */
+  refusedTls?(problem?: string): void;
   /** The WebSocket is open. The dialer does nothing until it is told to dial again. */
   opened(ws: WebSocket, socket: Socket): void;
 }
@@ -111,8 +112,10 @@ export class Dialer {
     this.#connecting = ws;
     let socket: Socket | null = null;
     ws.once("upgrade", (response) => (socket = response.socket));
-    ws.once("error", ({ code }: NodeJS.ErrnoException) => {
-      if (attempt === this.#attempt && NOT_TLS.has(code)) this.#options.refusedTls?.();
+    ws.once("error", (error: NodeJS.ErrnoException) => {
+      if (attempt !== this.#attempt) return;
+      if (error instanceof SynodError) this.#options.refusedTls?.(error.message);
+      else if (NOT_TLS.has(error.code)) this.#options.refusedTls?.();
     });
     ws.once("close", () => this.#failed(attempt));
     ws.once("open", () => this.#opened(attempt, ws, socket));

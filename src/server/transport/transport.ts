@@ -17,11 +17,12 @@ import type { LinkStatus } from "./link-status.ts";
 import { NameLookup } from "./name-lookup.ts";
 import { Peer } from "./peer.ts";
 import type { Lane } from "./send-queue.ts";
-import { WsFactory } from "./ws-factory.ts";
+import { type ConnectTls, WsFactory } from "./ws-factory.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 
 /** The reason for closing a second connection between the same two members. */
 const DUPLICATE_LINK = "the two members already have another link";
+const NO_COMMON_TLS = "the peer does not speak TLS, or has no version or cipher suite in common with this member";
 
 /** A link that one side refused. It is retried with backoff. */
 export interface Refusal extends Rejection {
@@ -55,6 +56,8 @@ export interface TransportOptions {
    * links are unencrypted, and only established with members that have none either.
    */
   readonly keys?: LinkKeys | null;
+  /** Encrypts the links of a cluster without keys. The HTTP server then checks the peers that dial us. */
+  readonly connectTls?: ConnectTls | undefined;
   /**
    * Whether to refuse a peer that comes back with fewer records than it claimed before. An attacker could claim any
    * number, and the real peer would be refused from then on. Default: true.
@@ -235,16 +238,17 @@ export class Transport {
   }
 
   #dialer(peer: Peer): Dialer {
+    const { keys = null, connectTls } = this.#options;
     return new Dialer({
-      encrypts: (this.#options.keys ?? null) !== null,
+      encrypts: keys !== null || connectTls !== undefined,
       limits: this.#limits,
       clock: this.#clock,
       random: () => this.#options.random(),
       resolve: () => (peer.info === null ? null : this.#options.resolve(peer.info)),
-      connect: (url) => this.#ws.connect(url),
-      refusedTls: () => {
-        peer.refused = NOT_ENCRYPTED;
-        const refusal = { code: CLOSE.unproven, message: NOT_ENCRYPTED, hello: null };
+      connect: (url) => this.#ws.connect(url, connectTls),
+      refusedTls: (message = keys === null ? NO_COMMON_TLS : NOT_ENCRYPTED) => {
+        peer.refused = message;
+        const refusal = { code: CLOSE.unproven, message, hello: null };
         this.#listener.onRefused?.({ ...refusal, dialled: peer.memberId, by: "us" });
       },
       opened: (ws, socket) => {

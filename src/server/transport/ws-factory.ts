@@ -1,4 +1,5 @@
 import type { IncomingMessage } from "node:http";
+import type { LookupFunction, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { WebSocket, WebSocketServer } from "ws";
 import { answerPings, BOUNDED_WEBSOCKET } from "../../base/ledger/websocket.ts";
@@ -7,6 +8,9 @@ import type { NameLookup } from "./name-lookup.ts";
 
 /** Peers authenticate with the cluster's key (`link-proof.ts`), and not with a certificate. */
 const ANY_CERTIFICATE = { rejectUnauthorized: false, minVersion: "TLSv1.3" } as const;
+
+/** Opens a TLS connection. The socket fails with a `SynodError` if the peer's certificate is not good enough. */
+export type ConnectTls = (host: string, port: number, lookup: LookupFunction) => Socket;
 
 /** Creates every WebSocket of a transport, with the same options, and tracks which are still open. */
 export class WsFactory {
@@ -28,13 +32,17 @@ export class WsFactory {
   }
 
   /** Opens a WebSocket to `url`. */
-  connect(url: URL): WebSocket {
+  connect(url: URL, connectTls?: ConnectTls): WebSocket {
     // Masking protects proxies from malicious scripts in browsers. Members do not need it, and a zero mask saves a copy
     // of every frame.
     const generateMask = (mask: Buffer): void => void mask.fill(0);
-    return this.#track(
-      new WebSocket(url, { ...this.#common, ...ANY_CERTIFICATE, lookup: this.#names.forSocket, generateMask }),
-    );
+    const lookup = this.#names.forSocket;
+    const host = url.hostname.replace(/^\[|\]$/g, "");
+    const socket =
+      connectTls === undefined
+        ? { ...ANY_CERTIFICATE, lookup }
+        : { createConnection: () => connectTls(host, Number(url.port || 443), lookup) };
+    return this.#track(new WebSocket(url, { ...this.#common, ...socket, generateMask }));
   }
 
   /** Responds to an upgrade request. `opened` is called only if the request is valid. */

@@ -1,0 +1,125 @@
+import { isIP, type LookupFunction } from "node:net";
+import { connect, createSecureContext, type SecureContext, type Server, type TLSSocket } from "node:tls";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { selfSigned } from "../../security/certificates/self-signed.ts";
+import {
+  type AllowedNames,
+  contextOptions,
+  createTlsServer,
+  isValidFor,
+  readTlsFiles,
+  refusalOf,
+  type TlsFiles,
+  type TlsMaterial,
+} from "../../security/certificates/tls-settings.ts";
+import type { TlsPolicy } from "../../security/certificates/tls-policy.ts";
+import { type Dns, namesCaller } from "./certificate-names.ts";
+
+export interface PeerTlsOptions {
+  /** Without files, the member makes up a certificate, and checks none. */
+  readonly files?: TlsFiles;
+  /** The certificate with which this member dials, if that is another one. */
+  readonly clientFiles?: Pick<TlsFiles, "cert" | "key">;
+  /** Each peer needs one of these names. */
+  readonly allowed?: AllowedNames;
+  /** Accepts a certificate from a caller whose address it does not name. */
+  readonly anyAddress?: boolean;
+}
+
+/** One version of the files, ready for use. */
+interface Loaded {
+  readonly serving: TlsMaterial;
+  readonly dialling: TlsMaterial;
+  readonly server: Server;
+  readonly dialContext: SecureContext;
+}
+
+/**
+ * TLS between members that have certificates instead of a cluster key. A link carries messages in both directions, so
+ * the CA, the revocations and the allowed names apply to both of its ends.
+ */
+export class PeerTls {
+  readonly #options: PeerTlsOptions;
+  readonly #policy: TlsPolicy;
+  #loaded: Loaded;
+
+  /** Throws `SYNOD_ERR_BAD_REQUEST` if the files are invalid. */
+  static async read(options: PeerTlsOptions, policy: TlsPolicy): Promise<PeerTls> {
+    return new PeerTls(options, policy, await load(options, policy, null));
+  }
+
+  private constructor(options: PeerTlsOptions, policy: TlsPolicy, loaded: Loaded) {
+    this.#options = options;
+    this.#policy = policy;
+    this.#loaded = loaded;
+  }
+
+  /** Whether every connection, in either direction, has a certificate of the trusted CA at its other end. */
+  get verifiesPeers(): boolean {
+    return this.#options.files?.ca !== undefined;
+  }
+
+  get server(): Server {
+    return this.#loaded.server;
+  }
+
+  /** Applies to new connections. If it rejects, the last valid files stay in use. */
+  async reload(): Promise<void> {
+    this.#loaded = await load(this.#options, this.#policy, this.#loaded);
+  }
+
+  /** Why the other end of an inbound connection is no peer, or null if it counts as one. */
+  async refusalOfCaller(socket: TLSSocket, dns: Dns): Promise<string | null> {
+    if (!this.verifiesPeers) return null;
+    const refusal = refusalOf(socket, this.#loaded.serving, this.#options.allowed);
+    if (refusal !== null || this.#options.anyAddress === true) return refusal;
+    const { remoteAddress = "" } = socket;
+    const certificate = socket.getPeerX509Certificate();
+    if (certificate !== undefined && (await namesCaller(certificate, remoteAddress, dns))) return null;
+    return `the certificate does not name the caller's address, ${remoteAddress}`;
+  }
+
+  /** Dials a peer. A refused socket is destroyed before other listeners hear of its handshake. */
+  connect(host: string, port: number, lookup: LookupFunction): TLSSocket {
+    const socket = connect({
+      host,
+      port,
+      lookup,
+      servername: isIP(host) === 0 ? host : undefined,
+      secureContext: this.#loaded.dialContext,
+      // `#refusalOfServer` makes these checks, with etcd's rules for names.
+      rejectUnauthorized: false,
+      checkServerIdentity: () => undefined,
+    });
+    return socket.once("secureConnect", () => {
+      const refusal = this.#refusalOfServer(socket, host);
+      if (refusal === null) return;
+      const error = new SynodError("SYNOD_ERR_UNAUTHORIZED", `Cannot trust ${host}, port ${port}: ${refusal}.`);
+      socket.destroy(error);
+    });
+  }
+
+  #refusalOfServer(socket: TLSSocket, host: string): string | null {
+    if (this.#options.files === undefined) return null;
+    if (!socket.authorized) return `the certificate is invalid (${String(socket.authorizationError)})`;
+    const refusal = refusalOf(socket, this.#loaded.dialling, this.#options.allowed);
+    if (refusal !== null) return refusal;
+    const certificate = socket.getPeerX509Certificate();
+    const isNamed = certificate !== undefined && isValidFor(certificate, host.replace(/\.$/, ""));
+    return isNamed ? null : "the certificate names another host";
+  }
+}
+
+async function load({ files, clientFiles }: PeerTlsOptions, policy: TlsPolicy, known: Loaded | null): Promise<Loaded> {
+  const serving =
+    files === undefined ? (known?.serving ?? selfSigned()) : await readTlsFiles(files, known?.serving ?? null);
+  const dialling =
+    clientFiles === undefined ? serving : await readTlsFiles({ ...files, ...clientFiles }, known?.dialling ?? null);
+  if (serving === known?.serving && dialling === known.dialling) return known;
+  return {
+    serving,
+    dialling,
+    server: createTlsServer(serving, policy, { ALPNProtocols: ["http/1.1"] }),
+    dialContext: createSecureContext(contextOptions(dialling, policy)),
+  };
+}

@@ -1,0 +1,108 @@
+import { once } from "node:events";
+import { cpSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
+import { connect, createServer, type Server } from "node:net";
+import { pipeline } from "node:stream";
+import { expect, it, onTestFinished } from "vitest";
+import { CA, issue, revocationList, ROOT_CA } from "./authority.ts";
+import { certified, file, type Flags, folder, freeUrl, PATIENCE, start } from "./members.ts";
+
+const portOf = (url: string): number => Number(new URL(url).port);
+
+async function listen(server: Server, url: string): Promise<void> {
+  onTestFinished(() => void server.close());
+  await once(server.listen(portOf(url), "127.0.0.1"), "listening");
+}
+
+/** Returns a URL that leads to `target`. Adds what each side of each connection sends to `streams`. */
+async function tap(target: string, streams: Buffer[][]): Promise<string> {
+  const url = await freeUrl();
+  const server = createServer((caller) => {
+    const member = connect(portOf(target), "127.0.0.1");
+    pipeline(caller, member, caller, () => {});
+    for (const side of [caller, member]) {
+      const chunks: Buffer[] = [];
+      side.once("data", () => streams.push(chunks)).on("data", (chunk: Buffer) => chunks.push(chunk));
+    }
+  });
+  await listen(server, url);
+  return url;
+}
+
+async function startPair(flags: Flags, advertise = async (url: string) => url) {
+  const [urlA, urlB] = [await freeUrl(), await freeUrl()];
+  const [toA, toB] = [await advertise(urlA), await advertise(urlB)];
+  const common = { ...flags, "initial-cluster": `a=${toA},b=${toB}` };
+  const a = await start(toA, { ...common, "listen-peer-urls": urlA });
+  const b = await start(toB, { ...common, "listen-peer-urls": urlB, name: "b" });
+  await Promise.all([a.ready(), b.ready()]);
+  return { a, b };
+}
+
+async function twoCertificates(): Promise<Flags> {
+  const { cert, key } = await issue(CA, { only: "clientAuth" });
+  const serving = certified(await issue(CA, { only: "serverAuth", hosts: ["localhost"] }));
+  return { ...serving, "peer-client-cert-file": file(cert), "peer-client-key-file": file(key) };
+}
+
+it.each([
+  ["--peer-auto-tls", async () => ({ "peer-auto-tls": "true" })],
+  ["a certificate for each direction", twoCertificates],
+])("with %s, members found a cluster and send nothing in clear text", async (_how, flags) => {
+  const streams: Buffer[][] = [];
+  const advertise = async (url: string) => (await tap(url, streams)).replace("127.0.0.1", "localhost");
+  const { a, b } = await startPair(await flags(), advertise);
+  const entry = { key: btoa("key"), value: btoa("top secret") };
+  await a.etcd("kv/put", entry);
+  expect(await b.etcd("kv/range", { key: entry.key })).toMatchObject({ kvs: [entry] });
+  await b.etcd("cluster/member/list");
+  const TLS_HANDSHAKE = 0x16;
+  expect(new Set(streams.map(([first]) => first?.[0]))).toEqual(new Set([TLS_HANDSHAKE]));
+  expect(Buffer.concat(streams.flat()).includes("top secret")).toBe(false);
+});
+
+it("neither a link nor a call goes to an impostor at a peer's address", async () => {
+  const revoked = await issue(CA);
+  const crl = file(await revocationList(CA, revoked));
+  const flags = { ...certified(), "peer-crl-file": crl, "peer-cert-allowed-cn": "peer" };
+  const { a, b } = await startPair(flags);
+  await b.stop();
+  const url = await freeUrl();
+  const founder = await start(url, { ...flags, "initial-cluster": `a=${url},b=${b.url}` });
+  const impostors = [
+    [await issue(ROOT_CA), /UNABLE_TO/],
+    [await issue(CA, { expired: true }), /EXPIRED/],
+    [await issue(CA, { hosts: ["10.0.0.1"] }), /another host/],
+    [await issue(CA, { name: "client" }), /common names/],
+    [revoked, /revoked/],
+    [null, /does not (speak|serve) TLS/],
+  ] as const;
+  for (const [certificate, reason] of impostors) {
+    const requests: unknown[] = [];
+    const server = certificate === null ? http.createServer() : https.createServer(certificate);
+    server.on("request", (request) => requests.push(request.url));
+    await listen(server, b.url);
+    await expect.poll(() => a.service.status().peers[0]?.refused, PATIENCE).toMatch(reason);
+    await expect.poll(() => founder.service.status().waiting, PATIENCE).toMatch(reason);
+    await once(server.close(), "close");
+    expect(requests).toEqual([]);
+  }
+});
+
+it("verified peers fence a member that returns with an old copy of its folder", async () => {
+  const { a, b } = await startPair(certified());
+  await b.stop();
+  const copy = folder();
+  cpSync(b.flags["data-dir"], copy, { recursive: true });
+  const newer = await start(b.url, b.flags);
+  await newer.ready();
+  await a.etcd("kv/put", { key: btoa("key") });
+  await newer.stop();
+  // The hello of this start tells the peer how many records the folder has.
+  const newest = await start(b.url, b.flags);
+  await newest.ready();
+  await newest.stop();
+  const restored = await start(b.url, { ...b.flags, "data-dir": copy });
+  await expect.poll(() => restored.service.status().fence?.kind, PATIENCE).toBe("copied");
+});
