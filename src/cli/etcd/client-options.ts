@@ -12,7 +12,7 @@ export function clientOptions(given: Given): Partial<NodeOptions> {
     throw badRequest("--client-cert-auth needs --trusted-ca-file.");
   return defined({
     etcdListen: listenAddress(url),
-    etcdAdvertise: given.list("advertise-client-urls")?.[0],
+    etcdAdvertise: given.text("advertise-client-urls"),
     etcdCertFile: given.text("cert-file"),
     etcdKeyFile: given.text("key-file"),
     etcdTrustedCaFile: given.text("trusted-ca-file"),

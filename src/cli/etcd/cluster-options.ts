@@ -1,16 +1,27 @@
+import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { badRequest } from "../../base/input/checks.ts";
 import type { NodeOptions } from "../../server/process/start.ts";
+import { BOOTSTRAP_FILE, join } from "../../storage/folder/folder-layout.ts";
 import type { Given } from "./given.ts";
 import { parseUrl } from "./urls.ts";
 
-/** How the member founds or finds its cluster. */
-export function clusterOptions(given: Given, name: string): Partial<NodeOptions> {
-  const peers = [...initialCluster(given, name)].map(([peer, urls]) => `${peer}=${dialAddress(urls)}`);
+/** How the member founds or finds its cluster, and how clients may change the members. */
+export function clusterOptions(given: Given, name: string, data: string): Partial<NodeOptions> {
+  const peerUrls = ownPeerUrls(given, name);
+  // As in etcd, a member with data ignores its list, which may be years old.
+  const hasCluster = existsSync(join(data, BOOTSTRAP_FILE));
+  const members = hasCluster ? new Map([[name, peerUrls]]) : initialCluster(given, name);
+  const existing = hasCluster || given.text("initial-cluster-state") === "existing";
+  // etcdctl prints other unstarted members without a name.
+  if (existing) members.delete("");
+  const maxLearners = given.number("max-learners") ?? 1;
+  if (maxLearners < 0) throw badRequest("--max-learners must not be negative.");
   return {
-    peers: peers.join(),
-    existing: given.text("initial-cluster-state") === "existing",
+    peers: [...members].map(([peer, urls]) => `${peer}=${dialAddress(urls)}`).join(),
+    existing,
     clusterToken: given.text("initial-cluster-token") ?? "etcd-cluster",
+    etcdMembers: { peerUrls, maxLearners, strictReconfigCheck: given.boolean("strict-reconfig-check") ?? true },
   };
 }
 

@@ -3,7 +3,6 @@ import { clientOptions } from "./client-options.ts";
 import { clusterOptions } from "./cluster-options.ts";
 import { dataFolder } from "./data-folder.ts";
 import { defined, type Given } from "./given.ts";
-import { memberOptions } from "./member-options.ts";
 import { logOptions } from "./log-options.ts";
 import { peerOptions } from "./peer-options.ts";
 import { timeOptions } from "./time-options.ts";
@@ -11,12 +10,12 @@ import { timeOptions } from "./time-options.ts";
 /** Turns etcd's options into those of a member. Throws `SYNOD_ERR_BAD_REQUEST`. */
 export function nodeOptions(given: Given): NodeOptions {
   const name = given.text("name") ?? "default";
+  const data = dataFolder(given, name);
   return {
     asEtcd: true,
     name,
-    data: dataFolder(given, name),
-    ...clusterOptions(given, name),
-    ...memberOptions(given),
+    data,
+    ...clusterOptions(given, name, data),
     ...peerOptions(given),
     ...clientOptions(given),
     ...defined({

@@ -42,7 +42,6 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
       if (method === undefined) throw new EtcdError(Code.unimplemented, `unknown method ${call.path}`);
       // Calls wait out an ordinary election. The clients of a dead leader arrive right in the middle of it.
       if (member.leaderMonitor.isCutOff && requiresLeader(call)) throw member.leaderMonitor.errorFor(call);
-      if (member.host.joining()) throw new EtcdError(Code.unavailable, "This member has not joined its cluster yet.");
       const context = new CallContext(member, serviceFor(call.socket), call);
       identifyLane(context);
       const listener = method.serve(context);

@@ -371,8 +371,7 @@ class Node {
       ownAddress: () => this.#ownAddress(),
       roster: this.#roster,
       memberRules: options.etcdMembers ?? null,
-      joining: () =>
-        options.etcdMembers !== undefined && settings.existing && !this.#service.hasJoined && !this.#service.replaying,
+      joining: () => options.etcdMembers !== undefined && settings.existing && this.#service.isJoining,
       maxConnections: this.#maxConnections(),
       onLimit: () => limits.report("connections"),
     });

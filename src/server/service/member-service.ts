@@ -280,9 +280,11 @@ export class MemberService implements Service {
     return this.#member?.state.roster ?? { version: 0, entries: [] };
   }
 
-  /** Whether this member has applied the log up to the change that added it. */
-  get hasJoined(): boolean {
-    return (this.#member?.appliedSlot ?? 0) >= (this.#storage.bootstrap?.configurationSlot ?? Infinity);
+  /** Whether this member has yet to apply the change that added it. */
+  get isJoining(): boolean {
+    return (
+      this.fence === null && (this.#member?.appliedSlot ?? 0) < (this.#storage.bootstrap?.configurationSlot ?? Infinity)
+    );
   }
 
   #peers(configuration: Configuration): Status["peers"] {

@@ -40,6 +40,8 @@ export function restricted(method: Method): Method {
   const isLocal = LOCAL_METHODS.test(method.path);
   const isWatch = method.path === "/etcdserverpb.Watch/Watch";
   const serveNow = (context: CallContext): CallListener => {
+    if (context.member.host.joining())
+      throw new EtcdError(Code.unavailable, "This member has not joined its cluster yet.");
     const reason = check(context, audience);
     if (reason !== null) throw new AuthError(reason);
     admitConnection(context);
