@@ -37,6 +37,11 @@ export interface StatePosition {
   readonly checksum: number;
 }
 
+/** The position of a state to which nothing has been applied. */
+export function emptyState(version = STATE_VERSIONS.first): StatePosition {
+  return { slot: 0, version, revision: 1, logTimeMs: 0, timeBallot: new Uint8Array(), checksum: 0 };
+}
+
 /** `scratch` holds the record until its length is known. */
 export function writeHeader(
   writer: ByteWriter,

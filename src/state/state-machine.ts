@@ -20,7 +20,7 @@ import { refused, mixResult, type Result } from "./results.ts";
 import { Retries } from "./retries/retries.ts";
 import { type RosterContents, rosterOf } from "./roster-table.ts";
 import { StateSnapshot } from "./snapshot.ts";
-import type { StatePosition } from "./snapshot-format.ts";
+import { emptyState, type StatePosition } from "./snapshot-format.ts";
 import type { ExpiringTable } from "./state-table.ts";
 import {
   countEntries,
@@ -595,9 +595,4 @@ export class StateMachine {
     sum = mix(mix(mix(sum, users.enabled ? 1 : 0), users.bytes), tokens.size);
     this.#checksum = mixResult(sum, result);
   }
-}
-
-/** The position of a state to which nothing has been applied. */
-export function emptyState(version = STATE_VERSIONS.first): StatePosition {
-  return { slot: 0, version, revision: 1, logTimeMs: 0, timeBallot: new Uint8Array(), checksum: 0 };
 }

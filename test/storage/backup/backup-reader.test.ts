@@ -8,7 +8,8 @@ import {
 } from "../../../src/storage/backup/backup-format.ts";
 import { BackupReader, type ReadBackup } from "../../../src/storage/backup/backup-reader.ts";
 import { BACKUP_FORMAT } from "../../../src/base/codec/formats.ts";
-import { emptyState, StateMachine } from "../../../src/state/state-machine.ts";
+import { emptyState } from "../../../src/state/snapshot-format.ts";
+import { StateMachine } from "../../../src/state/state-machine.ts";
 import { contents, del, Machine, put } from "../../state/helpers.ts";
 
 const FACTS = { cluster: "c", member: "m1", revision: 4, keys: 1, takenAt: "2026-01-01T00:00:00Z", release: "0.1.0" };

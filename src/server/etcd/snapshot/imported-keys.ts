@@ -4,7 +4,8 @@ import { MIN_TTL_MS } from "../../../state/commands.ts";
 import { ALL_KEYS } from "../../../state/key-range.ts";
 import { DEFAULT_STATE_LIMITS, MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../../state/limits.ts";
 import { FORGOTTEN, type KeyVersion, NO_LEASE } from "../../../state/records.ts";
-import { emptyState, StateMachine } from "../../../state/state-machine.ts";
+import { emptyState } from "../../../state/snapshot-format.ts";
+import { StateMachine } from "../../../state/state-machine.ts";
 import { createTables } from "../../../state/all-tables.ts";
 import type { EtcdLease } from "./records.ts";
 
