@@ -8,6 +8,8 @@ import { OWN_ARCHITECTURE } from "../../scripts/release/image.ts";
 import { tryChart, tryPackages } from "../../scripts/release/install.ts";
 import { chartFile, imageFile, packageFile, type Plan } from "../../scripts/release/plan.ts";
 import { findTool } from "../../scripts/tools/path.ts";
+import { tryEtcdImage } from "../cli/etcd/try-image.ts";
+import { hasNetworks } from "../support/own-network.ts";
 import { testCluster } from "./cluster/chosen.ts";
 import { SLOW } from "./cluster/test-cluster.ts";
 import { scene } from "./support/scene.ts";
@@ -39,6 +41,10 @@ describe.runIf(findTool("buildah") && findTool("syft"))("the files of a release 
     await testCluster.loadArchive(join(folder, imageFile(plan)));
     await tryChart(plan, join(folder, chartFile(plan)), here().place.namespace);
   });
+
+  test.runIf(hasNetworks())("take the place of etcd's image (needs root)", () =>
+    tryEtcdImage(`oci-archive:${join(folder, imageFile(plan, "etcd"))}`),
+  );
 
   test("list what synod needs to run, and no tools for development", async () => {
     for (const file of [packageFile(plan, "synod"), `${imageFile(plan)}.${OWN_ARCHITECTURE}`]) {

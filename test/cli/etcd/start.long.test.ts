@@ -2,7 +2,17 @@ import { describe, expect, test } from "vitest";
 import { findTool } from "../../../scripts/tools/path.ts";
 import { hasNetworks } from "../../support/own-network.ts";
 import { Machine, READY } from "./machine.ts";
-import * as commands from "./start-commands.ts";
+import {
+  APISIX,
+  clusteringGuide,
+  CONTAINER_GUIDE,
+  K3S_FILE,
+  KUBEADM,
+  MILVUS,
+  patroni,
+  RELEASE_NOTES,
+  SAMPLE_FILE,
+} from "./start-commands.ts";
 
 const MAKE_CERTIFICATE = `openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=etcd \
   -addext subjectAltName=IP:127.0.0.1,IP:10.0.1.1 -keyout tls.key -out tls.crt`;
@@ -21,27 +31,27 @@ describe.runIf(hasNetworks() && findTool("etcdctl"))("synod etcd (needs root and
     expect(await machine.run("etcd -version")).toMatch(/^etcd Version: 3\.7\.\d+\n/);
   });
 
-  test.for(["MILVUS", "APISIX", "RELEASE_NOTES", "CONTAINER_GUIDE"] as const)(
+  test.for(Object.entries({ MILVUS, APISIX, RELEASE_NOTES, CONTAINER_GUIDE }))(
     "runs the command of %s",
-    async (name) => {
+    async ([, command]) => {
       const [machine] = await Machine.create(1);
-      await machine.start(commands[name]).prints(READY);
+      await machine.start(command).prints(READY);
       expect(await machine.run("etcdctl endpoint health >&2 && etcdctl --endpoints etcd1:2379 put a b")).toBe("OK");
     },
   );
 
-  test.for(["patroni", "clusteringGuide"] as const)("forms the cluster of %s", async (name) => {
+  test.for(Object.entries({ patroni, clusteringGuide }))("forms the cluster of %s", async ([, command]) => {
     const machines = await Machine.create(3);
-    await Promise.all(machines.map((machine, index) => machine.start(commands[name](index + 1)).prints(READY)));
+    await Promise.all(machines.map((machine, index) => machine.start(command(index + 1)).prints(READY)));
     expect((await machines[0].run("etcdctl endpoint health --cluster 2>&1")).match(/is healthy/g)).toHaveLength(3);
   });
 
   test.for([
-    ["kubeadm", commands.KUBEADM],
+    ["kubeadm", KUBEADM],
     ["k3s", "etcd --config-file k3s.yaml"],
   ] as const)("asks for certificates with the options of %s", async ([, command]) => {
     const [machine] = await Machine.create(1);
-    machine.write("k3s.yaml", commands.K3S_FILE);
+    machine.write("k3s.yaml", K3S_FILE);
     await machine.run(MAKE_CERTIFICATE);
     await machine.start(command).prints(READY);
     const put = "etcdctl --endpoints https://10.0.1.1:2379 --cacert tls.crt put a b";
@@ -52,7 +62,7 @@ describe.runIf(hasNetworks() && findTool("etcdctl"))("synod etcd (needs root and
 
   test("reads a file like etcd's sample", async () => {
     const [machine] = await Machine.create(1);
-    machine.write("etcd.yaml", commands.SAMPLE_FILE);
+    machine.write("etcd.yaml", SAMPLE_FILE);
     const { output } = await machine.start("ETCD_CONFIG_FILE=etcd.yaml etcd").prints(READY);
     expect(output.match(/enable-pprof in etcd.yaml is needless/g)).toHaveLength(1);
   });
@@ -60,8 +70,7 @@ describe.runIf(hasNetworks() && findTool("etcdctl"))("synod etcd (needs root and
   test("founds no cluster with a member that has another token", async () => {
     const machines = await Machine.create(2);
     const command = (n: number): string =>
-      commands
-        .patroni(n)
+      patroni(n)
         .replace(/,etcd3\S+/, "")
         .replace("tutorial", `t${n}`);
     const members = machines.map((machine, index) => machine.start(command(index + 1)));
