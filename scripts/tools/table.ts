@@ -13,7 +13,7 @@ export type Tool =
   | { readonly from: "apt"; readonly name: string };
 
 // conda-forge has only etcd 3.4, and Prometheus 2 without promtool. So Go compiles them.
-const ETCD = { from: "go", version: "v3.6.8" } as const;
+const ETCD = { from: "go", version: "v3.7.5" } as const;
 /** The module version of Prometheus 3.13.5. The tags leave out the libraries of all cloud providers. */
 const PROMETHEUS = { from: "go", version: "v0.313.5", tags: "remove_all_sd,enable_kubernetes_sd" } as const;
 

@@ -1,0 +1,49 @@
+// The tests that synod does not have to pass, or does not pass yet.
+import type { SuiteName } from "./suites.ts";
+
+export interface Entry {
+  readonly suite: SuiteName;
+  readonly reason: string;
+  /** Names of tests or subtests, separated by white space. `*` stands for any characters. */
+  readonly tests: string;
+}
+
+/** These do not run, with either server. */
+export const LEFT_OUT: readonly Entry[] = [
+  {
+    suite: "common",
+    reason: "They are empty, and skip themselves.",
+    tests: "TestDowngradeWith* TestMoveLeaderWith* TestSnapshotWith*",
+  },
+  {
+    suite: "e2e",
+    reason: "They read or write etcd's files, or start a server on a folder that etcdutl has written.",
+    tests: `TestEtcdCorruptHash TestPeriodicCheckDetectsCorruption TestCompactHashCheckDetectCorruption
+      TestCompactHashCheckDetectCorruptionWithFeatureGate TestCtlV3DefragOffline TestIssue6361
+      TestRestoreCompactionRevBump TestBreakConsistentIndexNewerThanSnapshot TestForceNewCluster_* TestEtctlutlMigrate`,
+  },
+  { suite: "e2e", reason: "They are about etcd's v2 store.", tests: "TestV2Deprecation*" },
+  {
+    suite: "e2e",
+    reason: "They expect lines of etcd's log.",
+    tests: `TestCompactHashCheckDetectCorruptionInterrupt* TestBootstrapDefragFlag TestSnapshotCatchupEntriesFlag
+      TestEtcdDeprecatedFlags TestWarningApplyDuration TestServerJsonLogging TestConnectionRejectMessage`,
+  },
+  {
+    suite: "e2e",
+    reason: "They run etcd 3.6 on the same files or in the same cluster.",
+    tests: "TestDowngrade* TestMixVersions* TestReleaseUpgrade* TestClusterUpgradeAfterPromotingMembers",
+  },
+  {
+    suite: "e2e",
+    reason: "They need failpoints inside etcd's code. A normal build of etcd skips them too.",
+    tests: `TestDefragNoSpace TestFailoverOnDefrag TestRecoverSnapshotBackend TestReproduce17780 TestReproduce19406
+      TestIssue20271 TestSnapDB* TestLeaseRevoke_* TestLeaseRevokeDuringRenew TestResumeCompactionOnTombstone`,
+  },
+];
+
+/** These run and may fail, because they test a quirk of etcd that no user can want. */
+export const QUIRKS: readonly Entry[] = [];
+
+/** These fail because synod lacks something. They fail the command too. Only CI's turns skip them. */
+export const GAPS: readonly Entry[] = [];

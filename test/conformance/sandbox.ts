@@ -1,0 +1,52 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdir, open, readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { inTemporaryFolder, run } from "../../scripts/programs.ts";
+import type { Outcomes } from "./outcomes.ts";
+
+/** One process of a suite. */
+export interface Job {
+  readonly name: string;
+  readonly tests: readonly string[];
+  readonly cwd: string;
+  /** The size of the cluster that the tests expect on port 2379. Most tests start their own. */
+  readonly members?: number;
+  /** `bin` is the folder with the programs `etcd`, `etcdctl` and `etcdutl`. */
+  command(bin: string): string[];
+  outcomes(output: string, succeeded: boolean): Outcomes;
+}
+
+/** The default timeout of `go test`, which etcd and Kubernetes give to whole packages or raise. */
+const JOB_TIMEOUT_MS = 600_000;
+
+/** The tests use fixed ports, send signals to processes that they find by name, and leave servers behind. */
+const NAMESPACES = [
+  ...(process.getuid?.() === 0 ? [] : ["--map-root-user"]),
+  ..."--net --pid --mount-proc --kill-child".split(" "),
+];
+/** `setpriv` ends the sandbox when the runner dies. */
+const SANDBOX = ["--pdeathsig=KILL", "unshare", ...NAMESPACES, join(import.meta.dirname, "sandbox.sh")];
+
+export async function checkSandbox(): Promise<void> {
+  await run("setpriv", [...SANDBOX, "0", "true"]).catch((cause: Error) => {
+    throw new Error(`The suites need Linux, and either root or user namespaces.\n${cause.message}`);
+  });
+}
+
+/** Runs a job with a network and processes of its own, and writes its output to the file `log`. */
+export async function runInSandbox(job: Job, bin: string, log: string): Promise<Outcomes> {
+  await mkdir(dirname(log), { recursive: true });
+  await using file = await open(log, "w");
+  const [code] = await inTemporaryFolder((folder) => {
+    const child = spawn("setpriv", [...SANDBOX, String(job.members ?? 0), ...job.command(bin)], {
+      cwd: job.cwd,
+      env: { PATH: `${bin}:${process.env["PATH"]}`, HOME: folder, TMPDIR: folder, LANG: "C.UTF-8" },
+      stdio: ["ignore", file.fd, file.fd],
+      timeout: JOB_TIMEOUT_MS,
+      killSignal: "SIGKILL",
+    });
+    return once(child, "exit");
+  });
+  return job.outcomes(await readFile(log, "utf8"), code === 0);
+}
