@@ -4,7 +4,7 @@ import type { SuiteName } from "./suites.ts";
 export interface Entry {
   readonly suite: SuiteName;
   readonly reason: string;
-  /** Names of tests or subtests, separated by white space. `*` stands for any characters. */
+  /** Names of tests or subtests, separated by white space. `*` stands for any characters but `/`. */
   readonly tests: string;
 }
 

@@ -14,10 +14,10 @@ export interface Job {
   readonly members?: number;
   /** `bin` is the folder with the programs `etcd`, `etcdctl` and `etcdutl`. */
   command(bin: string): string[];
-  outcomes(output: string, succeeded: boolean): Outcomes;
+  outcomes(output: string): Outcomes;
 }
 
-/** The default timeout of `go test`, which etcd and Kubernetes give to whole packages or raise. */
+/** The default timeout of `go test`. */
 const JOB_TIMEOUT_MS = 600_000;
 
 /** The tests use fixed ports, send signals to processes that they find by name, and leave servers behind. */
@@ -38,7 +38,7 @@ export async function checkSandbox(): Promise<void> {
 export async function runInSandbox(job: Job, bin: string, log: string): Promise<Outcomes> {
   await mkdir(dirname(log), { recursive: true });
   await using file = await open(log, "w");
-  const [code] = await inTemporaryFolder((folder) => {
+  await inTemporaryFolder((folder) => {
     const child = spawn("setpriv", [...SANDBOX, String(job.members ?? 0), ...job.command(bin)], {
       cwd: job.cwd,
       env: { PATH: `${bin}:${process.env["PATH"]}`, HOME: folder, TMPDIR: folder, LANG: "C.UTF-8" },
@@ -48,5 +48,5 @@ export async function runInSandbox(job: Job, bin: string, log: string): Promise<
     });
     return once(child, "exit");
   });
-  return job.outcomes(await readFile(log, "utf8"), code === 0);
+  return job.outcomes(await readFile(log, "utf8"));
 }

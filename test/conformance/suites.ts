@@ -35,7 +35,7 @@ const goJob = (test: string, cwd: string, command: Job["command"]): Job => ({
   tests: [test],
   cwd,
   command: (bin) => [...command(bin), "-test.v", `-test.run=^${test.replaceAll("/", "$/^")}$`],
-  outcomes: (output, succeeded) => goOutcomes(test, output, succeeded),
+  outcomes: goOutcomes,
 });
 
 /** etcd's tests find these files by relative paths. */

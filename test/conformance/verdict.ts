@@ -1,3 +1,4 @@
+import { matchesGlob } from "node:path";
 import type { Entry } from "./exceptions.ts";
 import type { Outcomes } from "./outcomes.ts";
 import type { SuiteName } from "./suites.ts";
@@ -12,7 +13,7 @@ export interface Result {
 
 /** The reason of the entry that names this test, or a test above it. */
 export function reasonFor(entries: readonly Entry[], suite: SuiteName, test: string): string | undefined {
-  const matches = (name: string) => new RegExp(`^${name.split("*").map(RegExp.escape).join(".*")}(/|$)`).test(test);
+  const matches = (name: string) => matchesGlob(test, `${name}{,/**}`);
   return entries.find((entry) => entry.suite === suite && entry.tests.split(/\s+/).some(matches))?.reason;
 }
 
