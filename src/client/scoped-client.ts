@@ -114,7 +114,7 @@ export class Client<Value = string> {
     });
   }
 
-  /** Writes a key of up to 1 KiB with a value of up to 1.5 MiB. Resolves with its new revision. */
+  /** Writes a key of up to 8 KiB with a value of up to 1.5 MiB. Resolves with its new revision. */
   put(key: Bytes, value: Value, options: PutOptions = {}): Promise<{ readonly revision: number }> {
     return traceCall(this.#scope, arguments, 3, (scope) => {
       const { raw, namespace, format, guards } = scope;

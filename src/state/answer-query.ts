@@ -5,7 +5,7 @@ import { leaseStatus } from "./leases/lease-table.ts";
 import type { Query, QueryResult } from "./queries.ts";
 import { MAX_ANSWER_BYTES, readRange } from "./read-range.ts";
 import type { LeaseId, RangeQuery, RangeResult } from "./records.ts";
-import { KEYS_PER_STEP, type Steps } from "./steps.ts";
+import type { Steps } from "./steps.ts";
 import { revisionError } from "./transactions/run.ts";
 
 /** The maximum number of leases, or keys attached to one lease, that a response lists. */
@@ -41,13 +41,13 @@ export function* answerQuery(keys: Keyspace, query: Query, logTimeMs: number): S
 function keysOfLease(keyspace: Keyspace, id: LeaseId, after?: Uint8Array): { keys: Uint8Array[]; more: boolean } {
   const keys: Uint8Array[] = [];
   for (let bytes = 0; ;) {
-    const page = keyspace.keysOf(id, KEYS_PER_STEP, keys.at(-1) ?? after);
+    const page = keyspace.keysOf(id, keyspace.store.keysPerStep, keys.at(-1) ?? after);
     for (const key of page) {
       bytes += key.length;
       if (keys.length === MAX_LISTED || bytes > MAX_ANSWER_BYTES) return { keys, more: true };
       keys.push(key);
     }
-    if (page.length < KEYS_PER_STEP) return { keys, more: false };
+    if (page.length < keyspace.store.keysPerStep) return { keys, more: false };
   }
 }
 

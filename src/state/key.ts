@@ -7,7 +7,8 @@ import { SynodError } from "../base/errors/synod-error.ts";
  */
 export type ByteString = string;
 
-const CHUNK = 1024;
+/** The longest key fits, so its string is flat. A much larger chunk could overflow the stack. */
+const CHUNK = 8192;
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** The bytes from `start` to `end` as a byte string. */

@@ -2,7 +2,7 @@ import type { LeasedKeys } from "./leases/leased-keys.ts";
 import type { Lease, LeaseTable } from "./leases/lease-table.ts";
 import { PrefixSizes } from "./owners/prefix-sizes.ts";
 import { type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
-import { KEYS_PER_STEP, type Steps } from "./steps.ts";
+import type { Steps } from "./steps.ts";
 import type { FrozenStore } from "./store/frozen-store.ts";
 import type { KeyStore } from "./store/key-store.ts";
 
@@ -70,7 +70,7 @@ export class Keyspace {
   *end(lease: LeaseId): Steps<number> {
     let deleted = 0;
     for (;;) {
-      const keys = this.#leasedKeys.first(lease, KEYS_PER_STEP);
+      const keys = this.#leasedKeys.first(lease, this.store.keysPerStep);
       if (keys.length === 0) break;
       for (const key of keys) this.delete(key);
       deleted += keys.length;

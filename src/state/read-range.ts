@@ -32,7 +32,7 @@ export function* readRange(
   // Sorting by value needs the values, even if they are not returned.
   const fields = only === "keys" && order?.by !== "value" ? ({ only } as const) : {};
   // Fetch one item beyond the limit to find out whether there are more.
-  const pageSize = filter === undefined && order === undefined ? Math.min(limit + 1, KEYS_PER_STEP) : KEYS_PER_STEP;
+  const pageSize = Math.min(store.keysPerStep, filter === undefined && order === undefined ? limit + 1 : Infinity);
   const range = { start: query.start, end: query.end, revision, limit: pageSize, ...fields };
   const first = readPage(store, range);
   const counts = first.next !== null && query.skipsCount !== true;

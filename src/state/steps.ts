@@ -7,6 +7,11 @@ export type Steps<T> = Generator<void, T, undefined>;
 /** The number of keys that one step reads or writes. */
 export const KEYS_PER_STEP = 256;
 
+/** Comparing or copying a long key takes as long as this many ordinary keys. */
+export function weightOfKey(bytes: number): number {
+  return 1 + (bytes >> 10);
+}
+
 /** Runs all steps at once. */
 export function finish<T>(steps: Steps<T>): T {
   for (;;) {

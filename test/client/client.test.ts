@@ -166,7 +166,7 @@ describe("a client", () => {
     });
     const { requests } = service;
     expect(await codeOf(client.put("", "1"))).toBe("SYNOD_ERR_KEY_LENGTH");
-    expect(await codeOf(client.get("x".repeat(1025)))).toBe("SYNOD_ERR_KEY_LENGTH");
+    expect(await codeOf(client.get("x".repeat(8193)))).toBe("SYNOD_ERR_KEY_LENGTH");
     expect(await codeOf(client.put("a", "x".repeat(1536 * 1024 + 1)))).toBe("SYNOD_ERR_VALUE_TOO_LARGE");
     expect(await codeOf(client.put("a", "1", { prevRevision: -1 }))).toBe("SYNOD_ERR_BAD_REQUEST");
     expect(await codeOf(client.put("a", "1", { idempotencyKey: "" }))).toBe("SYNOD_ERR_BAD_REQUEST");

@@ -42,7 +42,7 @@ it("long keys fill no more than one answer about their lease, and hide no lock b
 });
 
 it("a list goes on after a page that ends with a key of the greatest length", async () => {
-  await fill(client, 1_100, (number) => `longest/${number}`.padEnd(1_024, "x"));
+  await fill(client, 1_100, (number) => `longest/${number}`.padEnd(8_192, "x"));
   await expect.soft(readLevel(new Reader(raw, [""]), "longest/", "")).resolves.toMatchObject({ keys: 1_100 });
   const keys = new Set<string>();
   for await (const { key } of client.list("longest/")) keys.add(key);

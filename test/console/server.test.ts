@@ -48,6 +48,6 @@ it("the console's token changes nothing", async () => {
 });
 
 it("a bad query is refused", async () => {
-  for (const query of ["limit=0", "revision=-1", "prefix=%zz", `prefix=${"a".repeat(1025)}`])
+  for (const query of ["limit=0", "revision=-1", "prefix=%zz", `prefix=${"a".repeat(8193)}`])
     expect(await statusOf("GET", `/console/api/level?${query}`, OWN)).toBe(400);
 });

@@ -138,7 +138,7 @@ describe("invalid commands", () => {
 
   test("are refused when they exceed a limit", () => {
     const machine = new Machine();
-    expect(machine.apply(put("k".repeat(1025), ""))).toMatchObject({ code: "SYNOD_ERR_KEY_LENGTH" });
+    expect(machine.apply(put("k".repeat(8193), ""))).toMatchObject({ code: "SYNOD_ERR_KEY_LENGTH" });
     expect(machine.apply(put("", ""))).toMatchObject({ code: "SYNOD_ERR_KEY_LENGTH" });
     expect(machine.apply(put("k", "v".repeat(1536 * 1024 + 1)))).toMatchObject({ code: "SYNOD_ERR_VALUE_TOO_LARGE" });
     expect(machine.state.counts.keys).toBe(0);

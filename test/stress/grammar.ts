@@ -34,7 +34,7 @@ const GRAMMAR = {
   holds: [true, false],
   watches: [1, 100, 5_000],
   /** The ranges of these watches share their start. Each has an end of its own, which is this much longer. */
-  endBytes: [0, 4, 1_000],
+  endBytes: [0, 4, 1_000, 8_000],
 } as const;
 
 type Grammar = typeof GRAMMAR;

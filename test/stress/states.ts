@@ -1,6 +1,7 @@
 import type { SynodClient } from "../../src/client/client.ts";
 import type { Step } from "../../src/api/transaction-request.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
+import { MAX_KEY_BYTES } from "../../src/state/limits.ts";
 
 /** Requests touch only keys with this prefix. */
 export const PREFIX = "stress/keys/";
@@ -11,6 +12,7 @@ export const FIRST_LEASE = 0x5757_0000_0000;
 export const STATES = {
   "tiny keys": { keys: 40_000, valueBytes: 1, versions: 1, leases: 1 },
   "huge values": { keys: 48, valueBytes: 1_000 * 1024, versions: 1, leases: 1 },
+  "long keys": { keys: 4_000, valueBytes: 1, versions: 1, leases: 2 },
   "long history": { keys: 8, valueBytes: 100, versions: 4_000, leases: 1 },
   "many leases": { keys: 10_000, valueBytes: 1, versions: 1, leases: 10_000 },
 } as const;
@@ -39,10 +41,11 @@ export async function fill(client: SynodClient, name: StateName): Promise<Revisi
       .grantLease({ id: (FIRST_LEASE + index).toString(16), ttlMs: LEASE_TTL_MS })
       .catch(except("SYNOD_ERR_LEASE_EXISTS")),
   );
+  const keyBytes = name === "long keys" ? MAX_KEY_BYTES : 0;
   const value = "v".repeat(valueBytes);
   // Half of the leased keys share the first lease.
-  const lease = (index: number) => (leases === 1 ? {} : { lease: (FIRST_LEASE + (index % 2) * index).toString(16) });
-  const put = (index: number): Step => ({ put: keyAt(index), value, ...lease(index) });
+  const lease = (index: number) => (leases === 1 ? {} : { lease: (FIRST_LEASE + (((index % 2) * index) % leases)).toString(16) });
+  const put = (index: number): Step => ({ put: keyAt(index).padEnd(keyBytes, "k"), value, ...lease(index) });
   const perBatch = valueBytes > 1024 ? 1 : 128;
   const batches = Math.ceil(keys / perBatch);
   await times(batches * versions, AT_ONCE, (batch) => {

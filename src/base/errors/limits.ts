@@ -27,7 +27,7 @@ const time: Row = (value, what, beyond) => ({ value, unit: "milliseconds", what,
  * one needs a new version of the state (rule 25a, rolling updates).
  */
 const STATE = {
-  keyBytes: bytes(KIB, "A key", "SYNOD_ERR_KEY_LENGTH"),
+  keyBytes: bytes(8 * KIB, "A key", "SYNOD_ERR_KEY_LENGTH"),
   valueBytes: bytes(1536 * KIB, "A value", "SYNOD_ERR_VALUE_TOO_LARGE"),
   scannedKeys: count(50_000, "Keys that one transaction scans", "SYNOD_ERR_TOO_EXPENSIVE"),
   copiedBytes: bytes(1536 * KIB, "Values that the puts of one transaction keep", "SYNOD_ERR_TOO_EXPENSIVE"),
@@ -63,6 +63,8 @@ const REQUEST = {
   messageFragments: count(64, "Fragments of a WebSocket message", "The connection is closed."),
   rangeLimit: count(10_000, "The limit of a page, except on the etcd port", "SYNOD_ERR_BAD_REQUEST"),
   headers: count(256, "Headers of an HTTP request", "SYNOD_ERR_BAD_REQUEST"),
+  // A URL can have three keys, and each of their bytes can take three characters.
+  headBytes: bytes(88 * KIB, "The URL and headers of an HTTP request", "SYNOD_ERR_BAD_REQUEST"),
   transactionBodyBytes: bytes(4 * MIB, "The JSON body of a transaction", "The request is refused."),
   messageBytes: bytes(2 * MIB, "A WebSocket message", "The connection is closed."),
   tokenBytes: bytes(8 * KIB, "A token", "SYNOD_ERR_UNAUTHENTICATED"),

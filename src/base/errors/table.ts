@@ -28,7 +28,7 @@ const repeatable: Row = (status, meaning) => ({ status, retryable: true, outcome
 export const ERRORS = {
   // Reading and writing keys
   SYNOD_ERR_NOT_FOUND: final(404, "The key does not exist."),
-  SYNOD_ERR_KEY_LENGTH: final(400, "A key must be 1 to 1,024 bytes long."),
+  SYNOD_ERR_KEY_LENGTH: final(400, "A key must be 1 to 8,192 bytes long."),
   SYNOD_ERR_VALUE_TOO_LARGE: final(413, "A value can be at most 1,572,864 bytes long."),
   SYNOD_ERR_PRECONDITION: final(
     412,

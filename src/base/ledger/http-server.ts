@@ -51,7 +51,7 @@ export function createCountedServer(
   const mayPipeline = perTurn(PIPELINED_PER_TURN);
   return server.on("connection", (socket: Socket) => {
     attachParser(socket);
-    feeders.set(socket, new Feeder(socket, ledger.of(socket), mayPipeline));
+    feeders.set(socket, new Feeder(socket, ledger.of(socket), mayPipeline, options.maxHeaderSize ?? maxHeaderSize));
   });
 }
 
@@ -76,6 +76,7 @@ class Feeder {
   readonly #socket: Socket;
   readonly #account: Account;
   readonly #mayPipeline: () => boolean;
+  readonly #maxHeaderBytes: number;
   readonly #parse: (bytes: Buffer) => void;
   readonly #onData = (chunk: Buffer): void => this.#read(chunk);
   /** The newest request, until it is complete. */
@@ -91,7 +92,8 @@ class Feeder {
   /** The charge for unfinished headers and for a paused socket. */
   #charged = 0;
 
-  constructor(socket: Socket, account: Account, mayPipeline: () => boolean) {
+  constructor(socket: Socket, account: Account, mayPipeline: () => boolean, maxHeaderBytes: number) {
+    this.#maxHeaderBytes = maxHeaderBytes;
     this.#socket = socket;
     this.#account = account;
     this.#mayPipeline = mayPipeline;
@@ -169,14 +171,14 @@ class Feeder {
     const isSkipped = before?.account === null && this.#bodyLeft === 0;
     if (isSkipped && (this.#skippedBytes += piece.length) > PIECE_BYTES) this.#socket.end();
     if (this.#bodyLeft > 0) this.#bodyLeft -= piece.length;
-    else this.#headerBytes = Math.min(this.#headerBytes + piece.length, maxHeaderSize);
+    else this.#headerBytes = Math.min(this.#headerBytes + piece.length, this.#maxHeaderBytes);
     this.#parse(piece);
     const request = this.#request;
     if (request === null) return false;
     const isNew = request !== before;
     const bodyBytes = request.receivedBytes - (isNew ? 0 : receivedBefore);
     if (isNew) this.#bodyLeft = Number(request.headers["content-length"] ?? 0) - bodyBytes;
-    if (isNew || bodyBytes > 0) this.#headerBytes = Math.min(piece.length - bodyBytes, maxHeaderSize);
+    if (isNew || bodyBytes > 0) this.#headerBytes = Math.min(piece.length - bodyBytes, this.#maxHeaderBytes);
     if (request.complete) [this.#request, this.#headerBytes] = [null, 0];
     // Only an upgrade has no response. None of ours has a body.
     const isUpgraded = isNew && request.account === null;

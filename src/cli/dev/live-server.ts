@@ -3,6 +3,7 @@ import { HostNames } from "../../server/http/host-names.ts";
 import { refuseUnrouted, sendError, toSynodError } from "../../server/http/http-errors.ts";
 import { isCrossOrigin } from "../../server/http/request-fields.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { LIMITS } from "../../base/errors/limits.ts";
 import { createCountedServer } from "../../base/ledger/http-server.ts";
 import { Ledger, SMALL_SERVER_BYTES } from "../../base/ledger/ledger.ts";
 import { addConsoleRoutes, type ConsoleOptions } from "./console-routes.ts";
@@ -34,7 +35,7 @@ export async function serveLive(nodes: LiveNodes, options: LiveServerOptions): P
   const app = Fastify({
     forceCloseConnections: true,
     serverFactory: (handler) =>
-      createCountedServer(new Ledger(SMALL_SERVER_BYTES), { keepAliveTimeout: KEEP_ALIVE_MS }, handler),
+      createCountedServer(new Ledger(SMALL_SERVER_BYTES), { keepAliveTimeout: KEEP_ALIVE_MS, maxHeaderSize: LIMITS.headBytes.value }, handler),
   });
   app.setErrorHandler((error, _request, reply) => {
     sendError(reply, toSynodError(error) ?? new SynodError("SYNOD_ERR_INTERNAL", String(error)));

@@ -1,6 +1,5 @@
 import type { WatchReader } from "../../api/service.ts";
 import { type ChangeBatch, type HistoryPosition, isBefore, type WatchQuery } from "../../api/watch-types.ts";
-import { byteStringOf } from "../../state/key.ts";
 import type { KeyRange } from "../../state/key-range.ts";
 import type { Change } from "../../state/records.ts";
 import { RangeIndex } from "./range-index.ts";
@@ -167,7 +166,7 @@ export class Scan {
   /** Starts to serve a watcher whose position is reached, unless its group must be sent its changes first. */
   #admit(watcher: Watcher): void {
     const { start, end, only } = watcher.query;
-    const name = `${only ?? ""}/${start.length}/${byteStringOf(start)}${byteStringOf(end)}`;
+    const name = `${only ?? ""}/${start.length}/${end.length}/${packed(start)}${packed(end)}`;
     const group = this.#groups.get(name) ?? this.#addGroup({ name, start, end, only });
     // The new watcher has already received these changes.
     if (group.changes.length > 0) return void (this.#sending = this.#send([group]));
@@ -261,4 +260,11 @@ function wants({ only }: Group, { record }: Change): boolean {
 function isFull(group: Group, change: Change): boolean {
   if (group.bytes < FULL_BYTES || !wants(group, change)) return false;
   return group.bytes >= SPLIT_BYTES || group.changes.at(-1)?.revision !== change.revision;
+}
+
+/** Two bytes in each character. V8 gives all strings of the same length one hash if they exceed 16,383 characters. */
+function packed(bytes: Uint8Array): string {
+  const pairs: number[] = [];
+  for (let at = 0; at < bytes.length; at += 2) pairs.push(((bytes[at] as number) << 8) | (bytes[at + 1] ?? 0));
+  return String.fromCharCode(...pairs);
 }

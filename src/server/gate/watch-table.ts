@@ -1,9 +1,10 @@
 import type { OpenWatches } from "../../api/types.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import type { KeyRange } from "../../state/key-range.ts";
-import { MAX_KEY_BYTES } from "../../state/limits.ts";
 
 const MAX_LISTED = LIMITS.listedWatches.value;
+/** Longer bounds are cut off, so that a list stays below 1 MiB. */
+const MAX_BOUND_BYTES = 1_024;
 
 /** The open watches of each client on one member. */
 export class WatchTable {
@@ -46,7 +47,6 @@ function first<T>(items: Iterable<T>, count: number): T[] {
   return found;
 }
 
-/** A client may send a bound that is far longer than any key. */
 function bound(bytes: Uint8Array): string {
-  return Buffer.from(bytes.subarray(0, MAX_KEY_BYTES)).toString("base64");
+  return Buffer.from(bytes.subarray(0, MAX_BOUND_BYTES)).toString("base64");
 }

@@ -1,16 +1,13 @@
 import { MAX_RANGE_LIMIT } from "../../api/protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { isOneKey } from "../../state/key-range.ts";
-import { MAX_KEY_BYTES } from "../../state/limits.ts";
 import { checkRange } from "../../state/transactions/check.ts";
 import type { Query, QueryResult } from "../../api/service.ts";
 
 /** Checks the bounds of a query. Throws `SYNOD_ERR_KEY_LENGTH`, or `SYNOD_ERR_BAD_REQUEST` for an invalid limit. */
 export function checkQuery(query: Query): void {
   if (query.type !== "range") return;
-  // The next page starts at the last key plus a zero byte, even if that key has the greatest length.
-  const isNextPage = !isOneKey(query) && query.start[MAX_KEY_BYTES] === 0;
-  checkRange(isNextPage ? { ...query, start: query.start.subarray(0, -1) } : query);
+  checkRange(query);
   if (isOneKey(query) || query.only === "count") return;
   if (query.limit < 1 || query.limit > MAX_RANGE_LIMIT) throw badRequest(`limit must be from 1 to ${MAX_RANGE_LIMIT}.`);
 }

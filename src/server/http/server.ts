@@ -42,7 +42,6 @@ import type { CertifiedKey } from "../../security/certificates/pem.ts";
 
 /** Methods that change nothing. Web pages of any origin may use them. */
 const READS: ReadonlySet<string> = new Set(["GET", "HEAD"]);
-const MAX_URL_PART_LENGTH = 8192;
 /** Node silently drops headers beyond its own limit, and an idempotency key could be among them. */
 const MAX_HEADERS = LIMITS.headers.value;
 /** Against clients that hold a connection without a request. Headers need a few round trips at most. */
@@ -273,7 +272,7 @@ class ApiServer implements Api {
       exposeHeadRoutes: false,
       return503OnClosing: false,
       forceCloseConnections: false,
-      routerOptions: { maxParamLength: MAX_URL_PART_LENGTH, querystringParser: () => ({}) },
+      routerOptions: { maxParamLength: LIMITS.headBytes.value, querystringParser: () => ({}) },
       serverFactory: (handler) => {
         const options = serverOptions(this.#headersTimeoutMs);
         const server = createCountedServer(this.#ledger, options, (request, response) =>
@@ -453,6 +452,7 @@ function useOriginForm(request: IncomingMessage): void {
 /** Only WebSocket handshakes count as upgrades. Tools that offer h2c, for example, get a response over HTTP/1.1. */
 function serverOptions(headersTimeoutMs: number): ServerOptions {
   return {
+    maxHeaderSize: LIMITS.headBytes.value,
     headersTimeout: headersTimeoutMs,
     // By default Node checks only every 30 s, so a shorter timeout would not fire on time.
     connectionsCheckingInterval: headersTimeoutMs / 10,

@@ -1,7 +1,7 @@
 import { quotaBytesOf } from "../../base/errors/limits.ts";
 import { byteStringOf, type ByteString } from "../key.ts";
 import { keysWithPrefix, rangeAfter } from "../key-range.ts";
-import { KEYS_PER_STEP, type Steps } from "../steps.ts";
+import type { Steps } from "../steps.ts";
 import type { KeyStore } from "../store/key-store.ts";
 import type { ByteQuota } from "./owner.ts";
 
@@ -62,7 +62,7 @@ export class PrefixSizes {
     let range = keysWithPrefix(prefix);
     let size = 0;
     for (;;) {
-      const { items, more } = this.#store.page({ ...range, revision: 0, limit: KEYS_PER_STEP });
+      const { items, more } = this.#store.page({ ...range, revision: 0, limit: this.#store.keysPerStep });
       for (const { key, value } of items) size += quotaBytesOf(key, value.length);
       if (!more) break;
       range = rangeAfter(range, items.at(-1)?.key);

@@ -11,7 +11,7 @@ import {
   type RangeItem,
 } from "../records.ts";
 import type { StateTable } from "../state-table.ts";
-import { finish, type Steps } from "../steps.ts";
+import { finish, KEYS_PER_STEP, type Steps, weightOfKey } from "../steps.ts";
 import { FrozenStore } from "./frozen-store.ts";
 import { History } from "./history.ts";
 import { KeyCursor } from "./key-cursor.ts";
@@ -86,6 +86,8 @@ export class KeyStore implements StateTable {
   #currentBytes = 0;
   /** The total length of the keys that exist. */
   #keyBytes = 0;
+  /** The length of the longest key since this store was created or restored. */
+  #longestKey = 0;
   /** During a restore: the number of changes in the snapshot, and how many have been read so far. */
   #expectedChanges = 0;
   #restoredChanges = 0;
@@ -120,6 +122,15 @@ export class KeyStore implements StateTable {
   /** The number of changes since the last compaction. It does not depend on how far `reclaim` has come. */
   get keptChanges(): number {
     return this.#history.end - this.#history.since(this.compactRevision);
+  }
+
+  /** Fewer than `KEYS_PER_STEP` if there are long keys. It can differ between members, so no result depends on it. */
+  get keysPerStep(): number {
+    return Math.ceil(KEYS_PER_STEP / weightOfKey(this.#longestKey));
+  }
+
+  get #visitsPerStep(): number {
+    return Math.ceil(VISITS_PER_STEP / weightOfKey(this.#longestKey));
   }
 
   get bytes(): StoreBytes {
@@ -169,9 +180,10 @@ export class KeyStore implements StateTable {
     const [since, end] = [this.#history.since(revision + 1), this.#history.end];
     let count = this.#countNewest(range);
     if (end - since > count) return yield* this.#countEach(range, revision);
-    for (let from = since; from < end && revision >= this.compactRevision; from += VISITS_PER_STEP) {
-      count -= this.#growth(range, from, Math.min(end, from + VISITS_PER_STEP));
-      if (from + VISITS_PER_STEP < end) yield;
+    const visits = this.#visitsPerStep;
+    for (let from = since; from < end && revision >= this.compactRevision; from += visits) {
+      count -= this.#growth(range, from, Math.min(end, from + visits));
+      if (from + visits < end) yield;
     }
     return count;
   }
@@ -184,7 +196,7 @@ export class KeyStore implements StateTable {
     if (isOneKey(range) || this.#isNewest(revision)) return null;
     const cursor = new KeyCursor(this.#tree, range.start);
     let number = cursor.next();
-    for (let visits = 0; visits < VISITS_PER_STEP && number !== 0; visits++) number = cursor.next();
+    for (let visits = this.#visitsPerStep; visits > 0 && number !== 0; visits--) number = cursor.next();
     return number !== 0 && this.#isBeforeEnd(number, range) ? this.#versions.key(this.#versions.newest(number)) : null;
   }
 
@@ -392,7 +404,10 @@ export class KeyStore implements StateTable {
   #countBytes(before: number, at: number, exists: boolean): void {
     if (before !== 0) this.#currentBytes -= this.#versions.size(before);
     if (exists) this.#currentBytes += this.#versions.size(at);
-    if (exists !== (before !== 0)) this.#keyBytes += (exists ? 1 : -1) * this.#versions.keyLength(at);
+    if (exists === (before !== 0)) return;
+    const keyBytes = this.#versions.keyLength(at);
+    this.#keyBytes += exists ? keyBytes : -keyBytes;
+    if (keyBytes > this.#longestKey) this.#longestKey = keyBytes;
   }
 
   /** The number of a key that exists or has history; otherwise 0. */

@@ -6,8 +6,8 @@ import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
  * The memory layout of a version, by word offset from its address:
  *
  *     0  its id                      4  revision, low 32 bits
- *     1  the number of its key       5  revision, high 21 bits, and flags
- *     2  id of the next version      6  length of the key (11 bits) and of the value (21 bits), in bytes
+ *     1  the number of its key       5  revision, high 21 bits; length of the key, high 3 bits; flags
+ *     2  id of the next version      6  length of the key, low 11 bits; length of the value, 21 bits
  *     3  position in the log of changes, low 32 bits
  *
  * Then come the bytes of the key and the value, padded to a word boundary. If the flag `DETAILED` is set, the create
@@ -37,8 +37,11 @@ export const KEPT = 1 << 28;
 export const LEASED = 1 << 29;
 export const DETAILED = 1 << 30;
 export const DELETED = 1 << 31;
+/** The high bits of the key's length in `FLAGS`, and how far they are shifted. */
+const LONG_KEY = 7 << 21;
+const LONG_KEY_SHIFT = 10;
 /** These bits are always 0 in a snapshot. */
-const UNUSED = ~(HIGH_BITS | LEASED | DETAILED | DELETED);
+const UNUSED = ~(HIGH_BITS | LONG_KEY | LEASED | DETAILED | DELETED);
 
 const VALUE_BITS = 21;
 const VALUE_MASK = (1 << VALUE_BITS) - 1;
@@ -49,8 +52,13 @@ export function sizesOf(keyBytes: number, valueBytes: number): number {
   return ((keyBytes << VALUE_BITS) | valueBytes) >>> 0;
 }
 
-export function keyBytesOf(sizes: number): number {
-  return sizes >>> VALUE_BITS;
+/** The part of a key's length that belongs in `FLAGS`, because `SIZES` has no room for it. */
+export function flagsOf(keyBytes: number): number {
+  return (keyBytes << LONG_KEY_SHIFT) & LONG_KEY;
+}
+
+export function keyBytesOf(sizes: number, flags: number): number {
+  return (sizes >>> VALUE_BITS) | ((flags & LONG_KEY) >>> LONG_KEY_SHIFT);
 }
 
 export function valueBytesOf(sizes: number): number {
@@ -58,8 +66,8 @@ export function valueBytesOf(sizes: number): number {
 }
 
 /** Where the details or the lease of a version begin, counted from its address. */
-export function tailOf(sizes: number): number {
-  return HEADER + (((sizes >>> VALUE_BITS) + (sizes & VALUE_MASK) + 3) >>> 2);
+export function tailOf(sizes: number, flags: number): number {
+  return HEADER + ((keyBytesOf(sizes, flags) + (sizes & VALUE_MASK) + 3) >>> 2);
 }
 
 /** The total length of a version in words, given its tail offset and flags. */
@@ -75,10 +83,11 @@ export function checkedLength(words: Uint32Array, start: number, end: number): n
   const fields = start - POSITION;
   const flags = words[fields + FLAGS] ?? 0;
   const sizes = words[fields + SIZES] ?? 0;
-  const tail = tailOf(sizes);
+  const tail = tailOf(sizes, flags);
   const length = lengthOf(tail, flags) - POSITION;
   const isDeletion = (flags & DELETED) !== 0;
-  const isPossible = keyBytesOf(sizes) > 0 && (flags & UNUSED) === 0 && !(isDeletion && valueBytesOf(sizes) > 0);
+  const keyBytes = keyBytesOf(sizes, flags);
+  const isPossible = keyBytes > 0 && keyBytes <= MAX_KEY_BYTES && (flags & UNUSED) === 0 && !(isDeletion && valueBytesOf(sizes) > 0);
   if (length > end - start || !isPossible || ((flags & DETAILED) !== 0 && !hasDetails(words, fields + tail)))
     throw new DecodeError("the store has an impossible version");
   return length;

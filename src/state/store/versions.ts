@@ -12,6 +12,7 @@ import {
   DETAILED,
   DETAILS,
   FLAGS,
+  flagsOf,
   HEADER,
   HIGH_BITS,
   ID,
@@ -182,16 +183,18 @@ export class Versions implements KeyNames {
   /** A view of the key's bytes, which never change. */
   key(at: number): Uint8Array {
     const start = ((at & this.#mask) + HEADER) * 4;
-    return this.#bytes(at).subarray(start, start + keyBytesOf(this.#word(at, SIZES)));
+    return this.#bytes(at).subarray(start, start + this.keyLength(at));
   }
 
   keyLength(at: number): number {
-    return keyBytesOf(this.#word(at, SIZES));
+    const words = this.#slabs.words[at >>> this.#shift] as Uint32Array;
+    const start = at & this.#mask;
+    return keyBytesOf(words[start + SIZES] as number, words[start + FLAGS] as number);
   }
 
   /** A view of the value's bytes, which never change. */
   value(at: number): Uint8Array {
-    const start = ((at & this.#mask) + HEADER) * 4 + keyBytesOf(this.#word(at, SIZES));
+    const start = ((at & this.#mask) + HEADER) * 4 + this.keyLength(at);
     return this.#bytes(at).subarray(start, start + valueBytesOf(this.#word(at, SIZES)));
   }
 
@@ -227,7 +230,7 @@ export class Versions implements KeyNames {
     const at = this.#newest.get(number);
     const bytes = this.#bytes(at);
     const start = ((at & this.#mask) + HEADER) * 4;
-    const length = keyBytesOf(this.#word(at, SIZES));
+    const length = this.keyLength(at);
     const common = Math.min(length, key.length);
     for (let index = from; index < common; index++) {
       const difference = (bytes[start + index] as number) - (key[index] as number);
@@ -240,13 +243,13 @@ export class Versions implements KeyNames {
   headOf(number: number, skip: number): number {
     const at = this.#newest.get(number);
     const start = ((at & this.#mask) + HEADER) * 4;
-    return headOf(this.#bytes(at), start + skip, start + keyBytesOf(this.#word(at, SIZES)));
+    return headOf(this.#bytes(at), start + skip, start + this.keyLength(at));
   }
 
   /** Compares the keys of two versions. */
   compareVersions(left: number, right: number): number {
-    const leftLength = keyBytesOf(this.#word(left, SIZES));
-    const rightLength = keyBytesOf(this.#word(right, SIZES));
+    const leftLength = this.keyLength(left);
+    const rightLength = this.keyLength(right);
     const common = Math.min(leftLength, rightLength);
     // Compare whole words first: keys are word-aligned, and neighboring keys share most of their words.
     let words = 0;
@@ -266,7 +269,7 @@ export class Versions implements KeyNames {
   isKey(number: number, key: Uint8Array): boolean {
     const at = this.#newest.get(number);
     const length = key.length;
-    if (keyBytesOf(this.#word(at, SIZES)) !== length) return false;
+    if (this.keyLength(at) !== length) return false;
     const bytes = this.#bytes(at);
     const start = ((at & this.#mask) + HEADER) * 4;
     for (let index = 0; index < length; index++) if (bytes[start + index] !== key[index]) return false;
@@ -311,14 +314,15 @@ export class Versions implements KeyNames {
     const { key, value, revision } = version;
     const isDetailed = isRewritten || version.version !== 1 || version.createRevision !== revision;
     const sizes = sizesOf(key.length, value === null ? 0 : value.length);
-    const tail = tailOf(sizes);
+    const flags = flagsOf(key.length) | (value === null ? DELETED : 0);
+    const tail = tailOf(sizes, flags);
     const leaseStart = tail + (isDetailed ? DETAILS : 0);
     const at = this.#slabs.allocate(leaseStart + (version.lease === NO_LEASE ? 0 : 2));
 
     const words = this.#slabs.words[at >>> this.#shift] as Uint32Array;
     const start = at & this.#mask;
     words[start + REVISION] = revision;
-    words[start + FLAGS] = (revision / WORD) | (value === null ? DELETED : 0);
+    words[start + FLAGS] = (revision / WORD) | flags;
     words[start + SIZES] = sizes;
     const bytes = this.#bytes(at);
     copy(key, bytes, (start + HEADER) * 4);
@@ -471,7 +475,7 @@ export class Versions implements KeyNames {
 
   /** The first word after the bytes of the key and the value. */
   #tail(at: number): number {
-    return tailOf(this.#word(at, SIZES));
+    return tailOf(this.#word(at, SIZES), this.#word(at, FLAGS));
   }
 
   #length(at: number): number {

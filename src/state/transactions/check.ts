@@ -84,9 +84,10 @@ function checkOperation(operation: Operation, allowed: number): void {
 }
 
 /** Throws `SYNOD_ERR_KEY_LENGTH` if a bound is too long, or the start is empty. */
-export function checkRange({ start, end }: KeyRange): void {
-  checkKey(start);
-  if (end.length > MAX_KEY_BYTES) throw new SynodError("SYNOD_ERR_KEY_LENGTH");
+export function checkRange(range: KeyRange): void {
+  if (isOneKey(range)) return checkKey(range.start);
+  // The bound after a key is that key plus a zero byte, even if the key has the greatest length.
+  for (const bound of [range.start, range.end]) checkKey(bound[MAX_KEY_BYTES] === 0 ? bound.subarray(0, -1) : bound);
 }
 
 function checkKey(key: Uint8Array): void {

@@ -1,6 +1,6 @@
 import { compareKeys, isOneKey, keyAfter } from "../key-range.ts";
 import { type KeyRecord, NO_LEASE } from "../records.ts";
-import { KEYS_PER_STEP, type Steps } from "../steps.ts";
+import type { Steps } from "../steps.ts";
 import type { KeyStore } from "../store/key-store.ts";
 import type { Compare, Relation } from "./transaction.ts";
 
@@ -20,7 +20,7 @@ function* holdsForRange(store: KeyStore, compare: Compare): Steps<boolean> {
   let { start } = compare;
   for (;;) {
     yield;
-    const page = store.page({ start, end: compare.end, revision: 0, limit: KEYS_PER_STEP, ...only });
+    const page = store.page({ start, end: compare.end, revision: 0, limit: store.keysPerStep, ...only });
     if (page.items.length === 0 && start === compare.start) return holdsFor(compare, null);
     if (!page.items.every((item) => holdsFor(compare, item))) return false;
     const last = page.items.at(-1);

@@ -2,6 +2,7 @@ import { LIMITS } from "../../base/errors/limits.ts";
 import { isOneKey, type KeyRange } from "../key-range.ts";
 import { sizeOf } from "../read-range.ts";
 import type { RangeQuery } from "../records.ts";
+import { weightOfKey } from "../steps.ts";
 import type { KeyStore } from "../store/key-store.ts";
 import { countOperations } from "./check.ts";
 import type { Compare, Operation, Transaction } from "./transaction.ts";
@@ -44,7 +45,7 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
   const ofCompare = (compare: Compare): number => {
     if (isOneKey(compare)) return 0;
     const comparedBytes = compare.target === "value" ? compare.operand.length : 0;
-    return store.count(compare) * (1 + Math.floor(comparedBytes / COMPARED_BYTES_PER_KEY));
+    return store.count(compare) * (weightOfBounds(compare) + Math.floor(comparedBytes / COMPARED_BYTES_PER_KEY));
   };
   const ofRange = (query: RangeQuery): number => {
     const { revision, order, filter, only } = query;
@@ -53,7 +54,7 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
     if (isOneKey(query) || !readsAll) return 0;
     // A read of the past also passes the keys that have been deleted since the last compaction.
     const keys = keysIn(query) + (revision === 0 ? 0 : Math.floor(store.keptChanges / CHANGES_PER_KEY));
-    return order?.by === "value" ? keys + ofSortByValue(query, keys) : keys;
+    return keys * weightOfBounds(query) + (order?.by === "value" ? ofSortByValue(query, keys) : 0);
   };
   const ofSortByValue = (query: RangeQuery, keys: number): number => {
     sortedValues += keys;
@@ -80,6 +81,11 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
 
 export function isOverBudget({ scannedKeys, copiedBytes }: Cost): boolean {
   return scannedKeys > LIMITS.scannedKeys.value || copiedBytes > LIMITS.copiedBytes.value;
+}
+
+/** A scan compares each key with the bounds of its range. */
+function weightOfBounds({ start, end }: KeyRange): number {
+  return weightOfKey(Math.max(start.length, end.length));
 }
 
 function sum(steps: readonly Operation[], costOfStep: (step: Operation) => Cost): Cost {

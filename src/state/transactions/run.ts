@@ -127,6 +127,7 @@ class TransactionRun {
       else if (operation.type === "transaction") results.push(yield* this.#nested(nested));
       else if (isOneKey(operation) && !operation.returnPrevious) results.push(this.#deleteKey(operation.start));
       else results.push(yield* this.#delete(operation));
+      if (results.length % KEYS_PER_STEP === 0) yield;
     }
     return results;
   }
@@ -156,13 +157,13 @@ class TransactionRun {
     let deleted = 0;
     let start = first;
     for (;;) {
-      const range = { start, end, revision: this.#keys.writing, limit: KEYS_PER_STEP, ...only };
+      const range = { start, end, revision: this.#keys.writing, limit: this.#keys.store.keysPerStep, ...only };
       const { items } = this.#keys.store.page(range);
       for (const { key } of items) this.#keys.delete(key);
       deleted += items.length;
       if (returnPrevious) previous.push(...this.#take(items));
       const last = items.at(-1);
-      if (items.length < KEYS_PER_STEP || last === undefined || isOneKey(range)) break;
+      if (items.length < range.limit || last === undefined || isOneKey(range)) break;
       start = keyAfter(last.key);
       yield;
     }

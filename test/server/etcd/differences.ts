@@ -86,7 +86,7 @@ export const DIFFERENCES: Readonly<Record<string, Difference>> = {
   },
   "the longest key": {
     why: "etcd limits only the whole request. Long keys would make every member's index large.",
-    requests: [{ type: "put", key: new Uint8Array(1_025), value: bytes("v") }],
+    requests: [{ type: "put", key: new Uint8Array(8_193), value: bytes("v") }],
     etcd: { type: "written", revision: 2 },
     synod: refused("SYNOD_ERR_KEY_LENGTH"),
   },

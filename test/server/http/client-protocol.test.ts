@@ -98,7 +98,7 @@ describe("a client connection", () => {
 
   it.each([
     ["a command that is none", Uint8Array.of(99), "SYNOD_ERR_BAD_REQUEST"],
-    ["a key that is too large", put("x".repeat(1025)), "SYNOD_ERR_KEY_LENGTH"],
+    ["a key that is too large", put("x".repeat(8193)), "SYNOD_ERR_KEY_LENGTH"],
     ["a value that is too large", put("a", new Uint8Array(1536 * 1024 + 1)), "SYNOD_ERR_VALUE_TOO_LARGE"],
     [
       "the leader's own command",

@@ -87,8 +87,8 @@ describe("PUT, GET and DELETE of a key", () => {
     ["100%25", "100%"],
     ["%2525", "%25"],
     ["a+b", "a+b"],
-    ["x".repeat(1024), "x".repeat(1024)],
-    ["%78".repeat(1024), "x".repeat(1024)],
+    ["x".repeat(8192), "x".repeat(8192)],
+    ["%78".repeat(8192), "x".repeat(8192)],
   ])("accepts %.20s as a key", async (path, key) => {
     const { url } = await startApi();
     expect((await put(url, path, "v")).status).toBe(200);
@@ -102,7 +102,7 @@ describe("PUT, GET and DELETE of a key", () => {
     ["a%2", "SYNOD_ERR_BAD_REQUEST"],
     ["%ff", "SYNOD_ERR_BAD_REQUEST"],
     ["", "SYNOD_ERR_KEY_LENGTH"],
-    ["x".repeat(1025), "SYNOD_ERR_KEY_LENGTH"],
+    ["x".repeat(8193), "SYNOD_ERR_KEY_LENGTH"],
   ])("rejects %.20s as a key", async (path, code) => {
     const { url, service } = await startApi();
     expect(await errorOf(put(url, path, "v"))).toMatchObject({
@@ -281,7 +281,7 @@ describe("the listing", () => {
     "prefix=%ff",
     "cursor=",
     "cursor=a/b",
-    `after=${"x".repeat(1025)}`,
+    `after=${"x".repeat(8193)}`,
   ])("refuses %.30s", async (query) => {
     const { url } = await startApi();
     expect((await errorOf(fetch(`${url}/v1/kv?${query}`))).status).toBe(400);

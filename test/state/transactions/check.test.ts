@@ -70,17 +70,17 @@ describe("a key", () => {
     ];
   };
 
-  test("has 1 to 1,024 bytes, wherever it appears; an empty end means one key", () => {
+  test("has 1 to 8,192 bytes, wherever it appears; an empty end means one key", () => {
     const code = "SYNOD_ERR_KEY_LENGTH";
-    expect(lengths(new Uint8Array(1024).fill(1))).toEqual([undefined, undefined, undefined, undefined]);
-    expect(lengths(new Uint8Array(1025))).toEqual([code, code, code, code]);
+    expect(lengths(new Uint8Array(8192).fill(1))).toEqual([undefined, undefined, undefined, undefined]);
+    expect(lengths(new Uint8Array(8193).fill(1))).toEqual([code, code, code, code]);
     expect(lengths(ONE_KEY)).toEqual([code, code, undefined, code]);
   });
 
   test("is checked in nested transactions and in both branches", () => {
     const long: Step = { range: { start: "a", end: "b" }, order: { by: "key", descending: false } };
     expect(check({ then: [long] })).toBeNull();
-    const put = { type: "put", key: new Uint8Array(1025), value: null, lease: null, returnPrevious: false } as const;
+    const put = { type: "put", key: new Uint8Array(8193).fill(1), value: null, lease: null, returnPrevious: false } as const;
     const inner: Operation = { type: "transaction", compares: [], success: [], failure: [put] };
     expect(refusalOf({ compares: [], success: [], failure: [inner] })?.code).toBe("SYNOD_ERR_KEY_LENGTH");
   });

@@ -127,7 +127,7 @@ describe.skipIf(!HAS_TOOLS)("a migration (needs etcd, etcdctl and etcdutl)", () 
 
   it("refuses another etcd, and a key that is too long", () =>
     SeparateMembers.use(async ({ folder }) => {
-      const other = await savedEtcd(folder, [run(put("k".repeat(1_025)))]);
+      const other = await savedEtcd(folder, [run(put("k".repeat(8_193)))]);
       await expectEnd(startImport(folder), 1, 'SYNOD_ERR_KEY_LENGTH: The key "kkk');
       await savedEtcd(folder, [run(put("a"))]);
       await expectEnd(startImport(folder, "--follow", other), 1, "The snapshot is not from the etcd at");
