@@ -88,6 +88,8 @@ export function nodeCommand(): Command {
     .option("--etcd-cert-file <file>", "certificate for that port (default: tls.pem in the key folder)")
     .option("--etcd-key-file <file>", "private key of that certificate")
     .option("--etcd-trusted-ca-file <file>", "require client certificates from a CA in this file")
+    .option("--etcd-max-txn-ops <count>", "most operations in a transaction (default: 128)", parseCount)
+    .option("--etcd-max-request-bytes <bytes>", "largest request (default: 1572864)", parseCount)
     .option("--etcd-progress-ms <ms>", "interval of progress notifications to idle watches (default: 5000)", parseCount)
     .addOption(logLevelOption())
     .option("--stop-with-parent", "stop when standard input closes")

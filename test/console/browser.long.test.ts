@@ -96,7 +96,9 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
       await shows(hostile, "Open the full link");
       await second.goto(page.url());
       await shows(second, "Round trips");
-      await hostile.evaluate(() => [..."abcdefghijklmnopqrstuvwxyz"].map((name) => (document.cookie = `${name}=${"x".repeat(4_000)}`)));
+      await hostile.evaluate(() =>
+        [..."abcdefghijklmnopqrstuvwxyz"].map((name) => (document.cookie = `${name}=${"x".repeat(4_000)}`)),
+      );
       await go(page, "leases");
       await shows(page, /\d+ leases?/);
     });

@@ -44,7 +44,8 @@ export async function fill(client: SynodClient, name: StateName): Promise<Revisi
   const keyBytes = name === "long keys" ? MAX_KEY_BYTES : 0;
   const value = "v".repeat(valueBytes);
   // Half of the leased keys share the first lease.
-  const lease = (index: number) => (leases === 1 ? {} : { lease: (FIRST_LEASE + (((index % 2) * index) % leases)).toString(16) });
+  const lease = (index: number) =>
+    leases === 1 ? {} : { lease: (FIRST_LEASE + (((index % 2) * index) % leases)).toString(16) };
   const put = (index: number): Step => ({ put: keyAt(index).padEnd(keyBytes, "k"), value, ...lease(index) });
   const perBatch = valueBytes > 1024 ? 1 : 128;
   const batches = Math.ceil(keys / perBatch);

@@ -69,6 +69,8 @@ const REQUEST = {
   messageBytes: bytes(2 * MIB, "A WebSocket message", "The connection is closed."),
   tokenBytes: bytes(8 * KIB, "A token", "SYNOD_ERR_UNAUTHENTICATED"),
   etcdRequestBytes: bytes(1536 * KIB, "A request to the etcd port", "The etcd port says: request is too large."),
+  highestRequestBytes: bytes(4 * MIB, "The same with `--etcd-max-request-bytes`", "The request is refused."),
+  highestTxnOps: count(10_240, "Steps of a branch with `--etcd-max-txn-ops`", "The request is refused."),
   etcdFields: count(32_768, "Fields in a request to the etcd port", "The request is refused."),
   peerUrls: count(8, "Peer URLs in `etcdctl member add` or `update`", "The request is refused."),
   passwordBytes: bytes(KIB, "The password of an etcd user", "The request is refused."),

@@ -35,7 +35,11 @@ export async function serveLive(nodes: LiveNodes, options: LiveServerOptions): P
   const app = Fastify({
     forceCloseConnections: true,
     serverFactory: (handler) =>
-      createCountedServer(new Ledger(SMALL_SERVER_BYTES), { keepAliveTimeout: KEEP_ALIVE_MS, maxHeaderSize: LIMITS.headBytes.value }, handler),
+      createCountedServer(
+        new Ledger(SMALL_SERVER_BYTES),
+        { keepAliveTimeout: KEEP_ALIVE_MS, maxHeaderSize: LIMITS.headBytes.value },
+        handler,
+      ),
   });
   app.setErrorHandler((error, _request, reply) => {
     sendError(reply, toSynodError(error) ?? new SynodError("SYNOD_ERR_INTERNAL", String(error)));

@@ -6,6 +6,8 @@ import { defined, type Given } from "./given.ts";
 import { logOptions } from "./log-options.ts";
 import { peerOptions } from "./peer-options.ts";
 import { timeOptions } from "./time-options.ts";
+import { requestOptions } from "./request-options.ts";
+
 
 /** Turns etcd's options into those of a member. Throws `SYNOD_ERR_BAD_REQUEST`. */
 export function nodeOptions(given: Given): NodeOptions {
@@ -17,6 +19,7 @@ export function nodeOptions(given: Given): NodeOptions {
     data,
     ...clusterOptions(given, name, data),
     ...peerOptions(given),
+    ...requestOptions(given),
     ...clientOptions(given),
     ...defined({
       etcdQuotaBytes: Math.max(0, given.number("quota-backend-bytes") ?? 0) || undefined,

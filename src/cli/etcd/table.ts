@@ -89,8 +89,8 @@ export const OPTIONS = {
   "bcrypt-cost": refused("integer", UNBUILT),
 
   // Requests
-  "max-txn-ops": refused("integer", UNBUILT, ["128"]),
-  "max-request-bytes": refused("integer", UNBUILT, ["1572864"]),
+  "max-txn-ops": honoured("integer", "The most operations in a transaction, up to 10,240. Default: 128."),
+  "max-request-bytes": honoured("integer", "The largest request, up to 4 MiB. One value has at most 1.5 MiB."),
 
   // Memory
   "quota-backend-bytes": honoured(

@@ -12,6 +12,7 @@ import { WatchGuard } from "./users/watch-guard.ts";
 import { hasCode } from "./errors.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
 import { shortId } from "./proto/integers.ts";
+import type { RequestLimits } from "./request-limits.ts";
 import { WriteSession } from "./write-session.ts";
 
 /** What etcd's API needs from the member's process. */
@@ -47,6 +48,7 @@ export interface EtcdHost {
   onFault(error: unknown, method: string): void;
   /** How often idle watches get a progress notification, in milliseconds. */
   readonly progressMs: number;
+  readonly limits: RequestLimits;
   /** How long an ordinary election may take now, in milliseconds. */
   electionMs(): number;
   /** Replaces the default for the shortest TTL of a lease, in seconds. */

@@ -1,16 +1,10 @@
 import type { Type } from "protobufjs";
-import { LIMITS } from "../../base/errors/limits.ts";
 import { type Call, type CallListener, Code } from "../grpc/call.ts";
 import { EtcdError, etcdError, toEtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { encode, messageType } from "./proto/schema.ts";
 import { checkProtobufFields } from "./request-size.ts";
 import type { CallContext } from "./call-context.ts";
-
-/** etcd's limit on a request, in bytes. */
-const MAX_REQUEST_BYTES = LIMITS.etcdRequestBytes.value;
-/** The transport's limit is higher, so that a slightly oversized request gets the etcd error that clients expect. */
-export const MAX_MESSAGE_BYTES = MAX_REQUEST_BYTES + 512 * 1024;
 
 /** The gRPC name, the path in the JSON gateway below `/v3/` (if any), and the types of request and response. */
 type Signature = readonly [name: string, gatewayPath: string | null, request: string, response: string];
@@ -143,9 +137,10 @@ class Decoder<Request> implements CallListener {
   }
 
   #decode(bytes: Buffer): Request {
-    if (bytes.length > MAX_REQUEST_BYTES) throw etcdError("request is too large");
+    const { limits } = this.#context.member.host;
+    if (bytes.length > limits.bytes) throw etcdError("request is too large");
     try {
-      checkProtobufFields(this.#type, bytes);
+      checkProtobufFields(this.#type, bytes, limits.fields);
       return this.#type.decode(bytes) as Request;
     } catch (error) {
       if (error instanceof EtcdError) throw error;

@@ -5,13 +5,11 @@ import { etcdError } from "./errors.ts";
 // A request of a million empty operations is small on the wire. Decoding it would take seconds and hundreds of
 // megabytes, so these checks come first (rule 26, bounded work).
 
-/** The largest valid transaction has fewer fields than this. */
-const MAX_FIELDS = LIMITS.etcdFields.value;
 const LENGTH_DELIMITED = 2;
 
 /** Throws an `EtcdError` if a protobuf message has too many fields. May throw another error if it is malformed. */
-export function checkProtobufFields(type: Type, bytes: Uint8Array): void {
-  if (bytes.length <= MAX_FIELDS) return;
+export function checkProtobufFields(type: Type, bytes: Uint8Array, maxFields = LIMITS.etcdFields.value): void {
+  if (bytes.length <= maxFields) return;
   const messages = [{ type, bytes }];
   let fields = 0;
   for (const message of messages) {
@@ -23,14 +21,14 @@ export function checkProtobufFields(type: Type, bytes: Uint8Array): void {
       // A packed list has up to one number for each byte.
       else if (nested instanceof protobuf.Enum) fields += reader.bytes().length;
       else reader.skipType(tag & 7);
-      if (++fields > MAX_FIELDS) throw tooManyFields(type);
+      if (++fields > maxFields) throw tooManyFields(type);
     }
   }
 }
 
 /** Throws an `EtcdError` if a JSON text has too many values. Long strings are base64, so they add no values. */
-export function checkJsonFields(type: Type, text: string): void {
-  if (text.length > MAX_FIELDS && text.split(/[,[{]/, MAX_FIELDS + 1).length > MAX_FIELDS) throw tooManyFields(type);
+export function checkJsonFields(type: Type, text: string, maxFields = LIMITS.etcdFields.value): void {
+  if (text.length > maxFields && text.split(/[,[{]/, maxFields + 1).length > maxFields) throw tooManyFields(type);
 }
 
 function tooManyFields({ name }: Type): Error {

@@ -5,6 +5,7 @@ import type { Gate } from "../gate/gate.ts";
 import type { Service } from "../../api/service.ts";
 import { parseHostPort } from "../../base/system/host-port.ts";
 import type { EtcdHost } from "../etcd/etcd-member.ts";
+import { requestLimits, type RequestOptions } from "../etcd/request-limits.ts";
 import { commonNameOf } from "../etcd/port/common-name.ts";
 import { EtcdPort, type EtcdPortOptions } from "../etcd/port/etcd-port.ts";
 import { type Listener, listenersOf, nameOf, splitList } from "../etcd/port/listeners.ts";
@@ -16,7 +17,7 @@ import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
 /** The interval that kubeadm configures. etcd's own default is ten minutes. */
 const DEFAULT_PROGRESS_MS = 5_000;
 
-export interface EtcdOptions extends EtcdTlsOptions {
+export interface EtcdOptions extends RequestOptions, EtcdTlsOptions {
   /** The URLs for clients, separated by commas. Default: the listeners, with the host of the member's address. */
   readonly etcdAdvertise?: string;
   /** How often idle watches get a progress notification, in milliseconds. */
@@ -130,6 +131,7 @@ export class EtcdEndpoint {
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
       progressMs,
       minLeaseTtl: this.#options.etcdMinLeaseTtl,
+      limits: requestLimits(this.#options),
       electionMs: () => service.member?.electionMs ?? 2 * electionTimeoutMs,
     };
   }

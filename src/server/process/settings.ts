@@ -4,6 +4,7 @@ import { SecurityFiles } from "../../security/access/security-files.ts";
 import type { Key } from "../../security/cluster-key/key.ts";
 import { keyPaths, readKeyFolder, warningsAboutKeys } from "../../security/cluster-key/key-folder.ts";
 import { KeyRing } from "../../security/cluster-key/key-ring.ts";
+import { LIMITS } from "../../base/errors/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { checkEtcdTls } from "./etcd-tls.ts";
 import { PeerTls, type PeerTlsOptions } from "../peer-port/peer-tls.ts";
@@ -75,6 +76,14 @@ function checkEtcdOptions(options: EtcdOptions): void {
     throw invalid("The options for the etcd port need --etcd-listen.");
   if (progressMs !== undefined && (progressMs < MIN_PROGRESS_MS || progressMs > MAX_PROGRESS_MS))
     throw invalid("--etcd-progress-ms must be from 100 ms to one hour.");
+  for (const [what, given, { value: highest }] of [
+    ["operations of a transaction", options.etcdMaxTxnOps, LIMITS.highestTxnOps],
+    ["bytes of a request", options.etcdMaxRequestBytes, LIMITS.highestRequestBytes],
+  ] as const) {
+    if (given === undefined) continue;
+    if (options.etcdListen === undefined) throw invalid(`A limit on the ${what} needs --etcd-listen.`);
+    if (given < 1 || given > highest) throw invalid(`The limit on the ${what} must be from 1 to ${highest}.`);
+  }
 }
 
 const MIN_MEMORY_MIB = 192;

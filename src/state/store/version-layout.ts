@@ -87,7 +87,8 @@ export function checkedLength(words: Uint32Array, start: number, end: number): n
   const length = lengthOf(tail, flags) - POSITION;
   const isDeletion = (flags & DELETED) !== 0;
   const keyBytes = keyBytesOf(sizes, flags);
-  const isPossible = keyBytes > 0 && keyBytes <= MAX_KEY_BYTES && (flags & UNUSED) === 0 && !(isDeletion && valueBytesOf(sizes) > 0);
+  const isPossible =
+    keyBytes > 0 && keyBytes <= MAX_KEY_BYTES && (flags & UNUSED) === 0 && !(isDeletion && valueBytesOf(sizes) > 0);
   if (length > end - start || !isPossible || ((flags & DETAILED) !== 0 && !hasDetails(words, fields + tail)))
     throw new DecodeError("the store has an impossible version");
   return length;

@@ -5,35 +5,38 @@ import { isOneKey, isToTheEnd, keyAfter, type KeyRange } from "../key-range.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
 import type { Operation, Transaction } from "./transaction.ts";
 
-/**
- * The maximum number of compares, and of steps in a branch. A nested transaction may use only the part of this limit
- * that its parents have not used.
- */
-export const MAX_OPERATIONS = LIMITS.branchSteps.value;
+/** Checking a transaction must not hold up the event loop (rule 26, bounded work). */
+export interface TransactionLimits {
+  /** The compares, and the steps of a branch. A nested transaction may use only what its parents have not used. */
+  readonly branchSteps: number;
+  /** These count all branches together, including those of nested transactions. */
+  readonly totalSteps: number;
+  readonly totalConditions: number;
+}
 
-/**
- * The maximum number of steps in all branches together, including those of nested transactions. Checking them must not
- * hold up the event loop (rule 26, bounded work).
- */
-const MAX_TOTAL_OPERATIONS = LIMITS.totalSteps.value;
+export const TRANSACTION_LIMITS: TransactionLimits = {
+  branchSteps: LIMITS.branchSteps.value,
+  totalSteps: LIMITS.totalSteps.value,
+  totalConditions: LIMITS.totalConditions.value,
+};
 
 /**
  * Checks a transaction before it is proposed, with etcd's rules. Throws `SYNOD_ERR_TRANSACTION`, `SYNOD_ERR_KEY_LENGTH`
  * or `SYNOD_ERR_VALUE_TOO_LARGE`.
  */
-export function checkTransaction(transaction: Transaction): void {
-  checkSizes(transaction, MAX_OPERATIONS);
-  checkTotals(countOperations(transaction), countCompares(transaction));
+export function checkTransaction(transaction: Transaction, limits = TRANSACTION_LIMITS): void {
+  checkSizes(transaction, 0, limits.branchSteps);
+  checkTotals(countOperations(transaction), countCompares(transaction), limits);
   for (const branch of [transaction.success, transaction.failure])
     if (canConflict(branch)) changesOf(branch, [...new Set(putKeys(branch))].sort());
 }
 
 /** Throws `SYNOD_ERR_TRANSACTION` if all branches together cannot have this many steps or conditions. */
-export function checkTotals(steps: number, conditions: number): void {
-  if (steps > MAX_TOTAL_OPERATIONS)
-    throw invalid(`It has more than ${MAX_TOTAL_OPERATIONS} steps in all branches together. Split it.`);
-  if (conditions > LIMITS.totalConditions.value)
-    throw invalid(`It has more than ${LIMITS.totalConditions.value} conditions in all branches together. Split it.`);
+export function checkTotals(steps: number, conditions: number, limits = TRANSACTION_LIMITS): void {
+  if (steps > limits.totalSteps)
+    throw invalid(`It has more than ${limits.totalSteps} steps in all branches together. Split it.`);
+  if (conditions > limits.totalConditions)
+    throw invalid(`It has more than ${limits.totalConditions} conditions in all branches together. Split it.`);
 }
 
 /** Most branches have a single write, which cannot conflict with another. */
@@ -42,15 +45,13 @@ function canConflict(branch: readonly Operation[]): boolean {
   return writes.length > 1 || writes[0]?.type === "transaction";
 }
 
-function checkSizes({ compares, success, failure }: Transaction, allowed: number): void {
+function checkSizes({ compares, success, failure }: Transaction, used: number, limit: number): void {
   const largest = Math.max(compares.length, success.length, failure.length);
-  if (largest > allowed) {
-    throw invalid(
-      `It has more than ${MAX_OPERATIONS} conditions or steps, counting those of enclosing transactions. Split it.`,
-    );
+  if (used + largest > limit) {
+    throw invalid(`It has more than ${limit} conditions or steps, counting those of enclosing transactions. Split it.`);
   }
   for (const { start, end } of compares) checkRange({ start, end });
-  for (const operation of [...success, ...failure]) checkOperation(operation, allowed - largest);
+  for (const operation of [...success, ...failure]) checkOperation(operation, used + largest, limit);
 }
 
 /** The number of steps in all branches, including those of nested transactions. */
@@ -69,7 +70,7 @@ export function countCompares({ compares, success, failure }: Transaction): numb
   return count;
 }
 
-function checkOperation(operation: Operation, allowed: number): void {
+function checkOperation(operation: Operation, used: number, limit: number): void {
   switch (operation.type) {
     case "put":
       checkKey(operation.key);
@@ -79,7 +80,7 @@ function checkOperation(operation: Operation, allowed: number): void {
     case "range":
       return checkRange(operation);
     case "transaction":
-      return checkSizes(operation, allowed);
+      return checkSizes(operation, used, limit);
   }
 }
 

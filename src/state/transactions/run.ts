@@ -64,10 +64,9 @@ function errorOf(keys: Keyspace, operation: Operation, owner: Owner): ErrorCode 
   const { key, value, lease } = operation;
   if (key.length < 1 || key.length > MAX_KEY_BYTES) return "SYNOD_ERR_KEY_LENGTH";
   if (value !== null && value.length > MAX_VALUE_BYTES) return "SYNOD_ERR_VALUE_TOO_LARGE";
-  if ((value === null || lease === null) && keys.store.get(key) === null) return "SYNOD_ERR_NOT_FOUND";
-  if (lease === null || lease === NO_LEASE) return null;
-  const found = keys.leases.usableBy(owner, lease);
-  return typeof found === "string" ? found : null;
+  const found = lease === null || lease === NO_LEASE ? null : keys.leases.usableBy(owner, lease);
+  if (typeof found === "string") return found;
+  return (value === null || lease === null) && keys.store.get(key) === null ? "SYNOD_ERR_NOT_FOUND" : null;
 }
 
 /** The puts that bring a value, and the deletes of single keys. The delete of a range makes no room for its puts. */

@@ -25,8 +25,8 @@ const HAS_VALUE = 1;
 const HAS_LEASE = 2;
 const RETURN_PREVIOUS = 4;
 
-/** The maximum nesting depth, so that malicious input cannot overflow the stack. etcd's own limits are stricter. */
-const MAX_DEPTH = 128;
+/** The maximum nesting depth, so that malicious input cannot overflow the stack. */
+export const MAX_DEPTH = 128;
 const MINIMUM_COMPARE_BYTES = 13;
 const MINIMUM_OPERATION_BYTES = 6;
 

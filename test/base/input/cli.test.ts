@@ -198,6 +198,8 @@ it.each([
   { etcdTrustedCaFile: "ca.crt" },
   { etcdListen: "h:1", etcdCertFile: "tls.crt" },
   { etcdListen: "h:1", etcdProgressMs: 0 },
+  { etcdListen: "h:1", etcdMaxTxnOps: 10_241 },
+  { etcdListen: "h:1", etcdMaxRequestBytes: 0 },
 ])("a member refuses %j before it creates its folder", async (options) => {
   await expect(readSettings({ listen: "h:1", ...options })).rejects.toThrow("--etcd-");
 });

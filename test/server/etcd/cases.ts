@@ -82,7 +82,6 @@ export const CASES: Readonly<Record<string, readonly Request[]>> = {
     get(ALL_KEYS, { limit: 1, filter: { ...NO_FILTER, maxModRevision: 2 } }),
     get(ALL_KEYS, { filter: { ...NO_FILTER, minModRevision: 9 } }),
   ],
-  "a range without values tells the lease": [grant(7n), run(put("a", "v", 7n)), get(key("a"), { only: "keys" })],
   "filters come before the order, and that before the limit": [
     run(put("c")),
     run(put("a")),

@@ -1,7 +1,7 @@
 import { isToTheEnd } from "../../../src/state/key-range.ts";
-import { NO_LEASE } from "../../../src/state/records.ts";
+import { NO_LEASE, type RangeResult } from "../../../src/state/records.ts";
 import type { Operation, OperationResult, Transaction } from "../../../src/state/transactions/transaction.ts";
-import { bytes, compact, del, from, grant, key, put, puts, run, watch, when } from "./builders.ts";
+import { bytes, compact, del, from, get, grant, key, put, puts, run, watch, when } from "./builders.ts";
 import { type Answer, refused, type Request } from "./requests.ts";
 
 interface Difference {
@@ -16,7 +16,15 @@ const written = { type: "put", revision: 2, previous: null } as const;
 const first = { value: bytes("v"), createRevision: 2, modRevision: 2, version: 1, lease: NO_LEASE };
 const deleted = { key: bytes("a"), revision: 3, record: null };
 
-/** Where synod differs from etcd on purpose. */
+const withoutValue = (lease: bigint): Answer => ({
+  ...{ type: "range", revision: 2, more: false, count: 1 },
+  items: [{ ...first, key: bytes("a"), value: bytes(""), lease }],
+});
+
+/**
+ * Where synod's own API differs from etcd on purpose. The etcd port hides four of these: the revision of a nested
+ * transaction, the previous value at the compacted revision, and both bounds of a time to live.
+ */
 export const DIFFERENCES: Readonly<Record<string, Difference>> = {
   "the revision of a nested transaction": {
     why: "etcd leaves it out. In synod it means the same as in any other step.",
@@ -55,7 +63,7 @@ export const DIFFERENCES: Readonly<Record<string, Difference>> = {
     synod: refused("SYNOD_ERR_TRANSACTION"),
   },
   "the number of steps in all branches together": {
-    why: "etcd has no limit on it. synod compares each put with each delete, which takes time.",
+    why: "etcd has no limit on it. In synod, nesting cannot make one request hold up all other clients.",
     requests: [
       when(
         [],
@@ -71,6 +79,12 @@ export const DIFFERENCES: Readonly<Record<string, Difference>> = {
     requests: [run(put("a")), run(del(key("a"))), compact(3), watch(3)],
     etcd: { type: "changes", changes: [{ ...deleted, previous: null }] },
     synod: { type: "changes", changes: [{ ...deleted, previous: first }] },
+  },
+  "the lease in a range without values": {
+    why: "etcd leaves it out since 3.7. A program that was written for an older etcd would take the key for permanent.",
+    requests: [grant(7n), run(put("a", "v", 7n)), get(key("a"), { only: "keys" })],
+    etcd: withoutValue(NO_LEASE),
+    synod: withoutValue(7n),
   },
   "the shortest time to live": {
     why: "etcd raises it to 2 seconds, which follow from its election timeout. synod counts log time.",
@@ -128,7 +142,8 @@ function hasNestedSiblings({ success, failure }: Transaction): boolean {
 
 /** The part of an answer that must be equal. `compactRevision` is the oldest revision that can be read. */
 export function comparable(answer: Answer, compactRevision: number): Answer {
-  if (answer.type === "transaction") return { ...answer, results: answer.results.map(withoutNestedRevision) };
+  if (answer.type === "transaction") return { ...answer, results: answer.results.map(comparableResult) };
+  if (answer.type === "range") return withoutLeasesOfKeys(answer);
   if (answer.type !== "changes") return answer;
   const changes = answer.changes.map((change) =>
     change.revision === compactRevision ? { ...change, previous: null } : change,
@@ -136,7 +151,12 @@ export function comparable(answer: Answer, compactRevision: number): Answer {
   return { ...answer, changes };
 }
 
-function withoutNestedRevision(result: OperationResult): OperationResult {
+function withoutLeasesOfKeys<T extends Pick<RangeResult, "items">>(range: T): T {
+  return { ...range, items: range.items.map((item) => (item.value.length > 0 ? item : { ...item, lease: NO_LEASE })) };
+}
+
+function comparableResult(result: OperationResult): OperationResult {
+  if (result.type === "range") return withoutLeasesOfKeys(result);
   if (result.type !== "transaction") return result;
-  return { ...result, revision: 0, results: result.results.map(withoutNestedRevision) };
+  return { ...result, revision: 0, results: result.results.map(comparableResult) };
 }

@@ -14,6 +14,12 @@ import { startWithEtcdPort, untilHealthy } from "./synod-member.ts";
 const RANDOM = { seed: Number(process.env["SYNOD_ETCD_SEED"] ?? 1), numRuns: 30 };
 const IDENTITY = new Set(["cluster_id", "member_id", "raft_term"]);
 
+/** `differences.ts` explains why a record without a value can lack its lease. */
+function comparableField(name: string, value: unknown): unknown {
+  if (name === "kvs") return (value as object[]).map((kv) => ("value" in kv ? kv : { ...kv, lease: undefined }));
+  return IDENTITY.has(name) ? undefined : value;
+}
+
 /** Remembers the last response to a request for keys, or the last error text. */
 class RecordingGateway extends Gateway {
   last: unknown = null;
@@ -23,7 +29,7 @@ class RecordingGateway extends Gateway {
       // etcd's hash can depend on whether a compaction has finished.
       const response = await super.call<T>(path, path === "kv/compaction" ? { ...body, physical: true } : body);
       const json = path.startsWith("lease/") ? "null" : JSON.stringify(response);
-      this.last = JSON.parse(json, (name, value: unknown) => (IDENTITY.has(name) ? undefined : value));
+      this.last = JSON.parse(json, comparableField);
       return response;
     } catch (error) {
       this.last = (error as Error).message;

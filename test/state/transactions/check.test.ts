@@ -80,7 +80,13 @@ describe("a key", () => {
   test("is checked in nested transactions and in both branches", () => {
     const long: Step = { range: { start: "a", end: "b" }, order: { by: "key", descending: false } };
     expect(check({ then: [long] })).toBeNull();
-    const put = { type: "put", key: new Uint8Array(8193).fill(1), value: null, lease: null, returnPrevious: false } as const;
+    const put = {
+      type: "put",
+      key: new Uint8Array(8193).fill(1),
+      value: null,
+      lease: null,
+      returnPrevious: false,
+    } as const;
     const inner: Operation = { type: "transaction", compares: [], success: [], failure: [put] };
     expect(refusalOf({ compares: [], success: [], failure: [inner] })?.code).toBe("SYNOD_ERR_KEY_LENGTH");
   });

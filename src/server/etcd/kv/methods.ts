@@ -1,10 +1,10 @@
 import type Long from "long";
 import { NO_RETRY } from "../../../state/commands.ts";
-import { MAX_KEY_BYTES } from "../../../state/limits.ts";
+import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../../state/limits.ts";
 import { NO_LEASE } from "../../../state/records.ts";
 import { countCompares, countOperations } from "../../../state/transactions/check.ts";
 import type { Operation, OperationResult } from "../../../state/transactions/transaction.ts";
-import { etcdError } from "../errors.ts";
+import { etcdError, hasCode } from "../errors.ts";
 import { type Method, serverStream, unary } from "../method.ts";
 import { toCount } from "../proto/integers.ts";
 import type { DeleteRangeRequest, PutRequest, TxnRequest } from "../proto/kv.ts";
@@ -32,7 +32,13 @@ export const KV_METHODS: readonly Method[] = [
 async function put(request: PutRequest, context: CallContext): Promise<object> {
   const operation = toPut(request);
   const { key, value, lease, returnPrevious } = operation;
-  if (value === null || lease !== NO_LEASE || returnPrevious || key.length > MAX_KEY_BYTES)
+  if (
+    value === null ||
+    lease !== NO_LEASE ||
+    returnPrevious ||
+    key.length > MAX_KEY_BYTES ||
+    value.length > MAX_VALUE_BYTES
+  )
     return run(context, operation);
   // A plain put is cheaper than a transaction on every member.
   const { revision } = await context.write({ type: "put", key, value, prevRevision: null, retry: NO_RETRY });
@@ -50,7 +56,7 @@ async function run(context: CallContext, operation: Operation): Promise<object> 
 }
 
 async function txn(request: TxnRequest, context: CallContext): Promise<object> {
-  const transaction = toTransaction(request);
+  const transaction = toTransaction(request, context.member.host.limits.transaction.branchSteps);
   const parts = countOperations(transaction) + countCompares(transaction);
   if (parts > FREE_PARTS) context.reserve(parts * PART_BYTES, () => etcdError("too many requests"));
   context.job.keepSeat();
@@ -72,7 +78,14 @@ function isSerializable({ success, failure }: TxnRequest): boolean {
 }
 
 async function compact(request: { readonly revision: Long }, context: CallContext): Promise<object> {
-  await context.write({ type: "compact", revision: toCount(request.revision), retry: NO_RETRY });
+  try {
+    await context.write({ type: "compact", revision: toCount(request.revision), retry: NO_RETRY });
+  } catch (error) {
+    if (!request.revision.isZero() || !hasCode(error, "SYNOD_ERR_COMPACTED")) throw error;
+    // etcd accepts revision 0 before the first compaction. It changes nothing.
+    await context.member.catchUp();
+    if (context.member.host.compactRevision() > 0) throw error;
+  }
   // The client's next watch on this member must find the history compacted.
   await context.member.catchUp().catch(() => {});
   return { header: context.member.header() };

@@ -1,5 +1,6 @@
 import { compareKeys, includesKey, type KeyRange, oneKey } from "../../../state/key-range.ts";
 import type { RangeItem } from "../../../state/records.ts";
+import type { Steps } from "../../../state/steps.ts";
 import type {
   Operation,
   OperationResult,
@@ -31,20 +32,19 @@ export async function addRecords(
   all: boolean,
 ): Promise<TransactionResult> {
   const steps = stepsOf(transaction, outcome);
-  const before = steps.some((step) => changedBy(step) !== null) ? outcome.revision - 1 : outcome.revision;
+  const changes = steps.map(changedBy);
+  const before = changes.some((range) => range !== null) ? outcome.revision - 1 : outcome.revision;
   const results: OperationResult[] = [];
-  for (const [index, step] of steps.entries()) {
-    const [earlier, later] = [changedByAll(steps.slice(0, index)), changedByAll(steps.slice(index + 1))];
-    results.push(all || isIncomplete(step) ? await reread(context, step, { before, earlier, later }) : step.result);
-  }
+  for (const [index, step] of steps.entries())
+    results.push(all || isIncomplete(step) ? await reread(context, step, { before, changes, index }) : step.result);
   return withResults(outcome, results);
 }
 
-/** The revision before the transaction, and the keys that it changed before and after one of its steps. */
+/** The revision before the transaction, the keys that each of its steps changed, and the index of one step. */
 interface Place {
   readonly before: number;
-  readonly earlier: readonly KeyRange[];
-  readonly later: readonly KeyRange[];
+  readonly changes: readonly (KeyRange | null)[];
+  readonly index: number;
 }
 
 async function reread(context: CallContext, { operation, result }: Step, place: Place): Promise<OperationResult> {
@@ -60,14 +60,28 @@ async function reread(context: CallContext, { operation, result }: Step, place: 
 /** Only deletes may overlap in a transaction, so any key here that an earlier step changed is already deleted. */
 async function previousItems(context: CallContext, { start, end }: KeyRange, place: Place): Promise<RangeItem[]> {
   const { items } = await readWholeRange(context, { start, end, revision: place.before, limit: 0 });
-  return items.filter(({ key }) => !place.earlier.some((range) => includesKey(range, key)));
+  return context.job.compute(without(items, place.changes.slice(0, place.index), { start, end }));
+}
+
+function* without(items: readonly RangeItem[], changes: Place["changes"], range: KeyRange): Steps<RangeItem[]> {
+  const earlier = overlapping(changes, range);
+  const kept: RangeItem[] = [];
+  for (const item of items) {
+    if (!earlier.some((changed) => includesKey(changed, item.key))) kept.push(item);
+    if (earlier.length > 0) yield;
+  }
+  return kept;
 }
 
 /** Throws if the range changed both before and after the read, because no revision holds that state. */
-function revisionSeenBy(range: KeyRange, { before, earlier, later }: Place): number {
-  if (!earlier.some((changed) => overlap(changed, range))) return before;
-  if (!later.some((changed) => overlap(changed, range))) return before + 1;
+function revisionSeenBy(range: KeyRange, { before, changes, index }: Place): number {
+  if (overlapping(changes.slice(0, index), range).length === 0) return before;
+  if (overlapping(changes.slice(index + 1), range).length === 0) return before + 1;
   throw etcdError("request timed out");
+}
+
+function overlapping(changes: Place["changes"], range: KeyRange): KeyRange[] {
+  return changes.filter((changed): changed is KeyRange => changed !== null && overlap(changed, range));
 }
 
 function overlap(a: KeyRange, b: KeyRange): boolean {
@@ -77,10 +91,6 @@ function overlap(a: KeyRange, b: KeyRange): boolean {
 function changedBy({ operation, result }: Step): KeyRange | null {
   if (operation.type === "put") return oneKey(operation.key);
   return operation.type === "delete" && result.type === "delete" && result.deleted > 0 ? operation : null;
-}
-
-function changedByAll(steps: readonly Step[]): KeyRange[] {
-  return steps.map(changedBy).filter((range) => range !== null);
 }
 
 function isIncomplete({ operation, result }: Step): boolean {

@@ -2,7 +2,7 @@ import type Long from "long";
 import { Code } from "../../grpc/call.ts";
 import type { KeyRange } from "../../../state/key-range.ts";
 import type { RangeOrder, RangeQuery, RevisionFilter } from "../../../state/records.ts";
-import { MAX_OPERATIONS } from "../../../state/transactions/check.ts";
+import { MAX_DEPTH } from "../../../state/transactions/transaction-codec.ts";
 import type { Compare, Operation, Relation, Transaction } from "../../../state/transactions/transaction.ts";
 import { EtcdError, etcdError } from "../errors.ts";
 import { toCount, toLeaseId } from "../proto/integers.ts";
@@ -63,18 +63,23 @@ export function toDelete(request: Proto.DeleteRangeRequest): Operation {
 }
 
 /** `allowed` is how much of the operation limit remains after the enclosing transactions. */
-export function toTransaction({ compare, success, failure }: Proto.TxnRequest, allowed = MAX_OPERATIONS): Transaction {
+export function toTransaction(
+  { compare, success, failure }: Proto.TxnRequest,
+  allowed: number,
+  depth = 1,
+): Transaction {
   const left = allowed - Math.max(compare.length, success.length, failure.length);
-  if (left < 0) throw etcdError("too many operations in txn request");
-  const convert = (request: Proto.RequestOp): Operation => toOperation(request, left);
+  if (left < 0 || depth > MAX_DEPTH) throw etcdError("too many operations in txn request");
+  const convert = (request: Proto.RequestOp): Operation => toOperation(request, left, depth);
   return { compares: compare.map(toCompare), success: success.map(convert), failure: failure.map(convert) };
 }
 
-function toOperation(request: Proto.RequestOp, allowed: number): Operation {
+function toOperation(request: Proto.RequestOp, allowed: number, depth: number): Operation {
   if (request.request_put !== null) return toPut(request.request_put);
   if (request.request_range !== null) return toRange(request.request_range);
   if (request.request_delete_range !== null) return toDelete(request.request_delete_range);
-  if (request.request_txn !== null) return { type: "transaction", ...toTransaction(request.request_txn, allowed) };
+  if (request.request_txn !== null)
+    return { type: "transaction", ...toTransaction(request.request_txn, allowed, depth + 1) };
   throw etcdError("key not found");
 }
 

@@ -1,6 +1,10 @@
-import { LIMITS } from "../../../base/errors/limits.ts";
 import { NO_RETRY } from "../../../state/commands.ts";
-import { checkTransaction, countCompares, countOperations } from "../../../state/transactions/check.ts";
+import {
+  checkTransaction,
+  countCompares,
+  countOperations,
+  type TransactionLimits,
+} from "../../../state/transactions/check.ts";
 import type { Operation, Transaction, TransactionResult } from "../../../state/transactions/transaction.ts";
 import { etcdError, hasCode, toEtcdError } from "../errors.ts";
 import type { CallContext } from "../call-context.ts";
@@ -13,7 +17,8 @@ export function only(operation: Operation): Transaction {
 
 /** Checks and runs a transaction. Its result has all records that were asked for, whatever their size. */
 export async function transact(context: CallContext, transaction: Transaction): Promise<TransactionResult> {
-  check(transaction);
+  // `toTransaction` has checked the branches of a client's transaction. A low limit must not refuse those of locks.
+  check(transaction, { ...context.member.host.limits.transaction, branchSteps: Infinity });
   let outcome;
   try {
     outcome = await context.write({ type: "transaction", transaction, retry: NO_RETRY });
@@ -31,14 +36,13 @@ function failAfterWrite(error: unknown): never {
   throw toEtcdError(error) === null ? error : etcdError("request timed out");
 }
 
-function check(transaction: Transaction): void {
+function check(transaction: Transaction, limits: TransactionLimits): void {
   try {
-    checkTransaction(transaction);
+    checkTransaction(transaction, limits);
   } catch (error) {
     if (!hasCode(error, "SYNOD_ERR_TRANSACTION")) throw error;
     const tooMany =
-      countOperations(transaction) > LIMITS.totalSteps.value ||
-      countCompares(transaction) > LIMITS.totalConditions.value;
+      countOperations(transaction) > limits.totalSteps || countCompares(transaction) > limits.totalConditions;
     throw etcdError(tooMany ? "too many operations in txn request" : "duplicate key given in txn request");
   }
 }

@@ -9,7 +9,6 @@ import { GrpcServer } from "../../grpc/server.ts";
 import { createCountedServer, takeListener } from "../../../base/ledger/http-server.ts";
 import type { Ledger } from "../../../base/ledger/ledger.ts";
 import { type EtcdHost, EtcdMember } from "../etcd-member.ts";
-import { MAX_MESSAGE_BYTES } from "../method.ts";
 import { handleCalls } from "../router.ts";
 import { commonNameOf, identifyByCertificate } from "./common-name.ts";
 import { JsonGateway } from "./json-gateway.ts";
@@ -57,7 +56,7 @@ export class EtcdPort {
     const { ledger } = options;
     this.#connections = new Connections(ledger, options.maxConnections, () => options.onLimit());
     const handler = handleCalls(this.#member, (socket) => options.serviceFor(socket));
-    this.#grpc = new GrpcServer(handler, { maxMessageBytes: MAX_MESSAGE_BYTES, ledger });
+    this.#grpc = new GrpcServer(handler, { maxMessageBytes: host.limits.messageBytes, ledger });
     this.#gateway = new JsonGateway(this.#member, handler);
   }
 

@@ -8,14 +8,15 @@ import { laneOf, SMALL_REQUEST_BYTES } from "../../../base/scheduler/lane.ts";
 import { scheduler } from "../../../base/scheduler/scheduler.ts";
 import { finish } from "../../../state/steps.ts";
 import { EtcdError, etcdError } from "../errors.ts";
-import { MAX_MESSAGE_BYTES, type Method } from "../method.ts";
+import type { Method } from "../method.ts";
+import type { RequestLimits } from "../request-limits.ts";
 import { JsonOutput } from "./json-output.ts";
 import { fromJson, JsonSplitter } from "./json.ts";
 
 /** The HTTP status for each gRPC code. */
 const HTTP_STATUS = [200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401];
 /** Base64 and field names make a request larger than its protobuf. */
-const MAX_JSON_LENGTH = 2 * MAX_MESSAGE_BYTES;
+const JSON_GROWTH = 2;
 
 /** Adapts a JSON gateway request to the interface of a gRPC call. */
 export class GatewayCall implements Call {
@@ -25,6 +26,7 @@ export class GatewayCall implements Call {
   readonly #method: Method;
   readonly #request: CountedRequest;
   readonly #response: ServerResponse;
+  readonly #limits: RequestLimits;
   readonly #splitter = new JsonSplitter();
   readonly #output: JsonOutput;
   #listener: CallListener | undefined;
@@ -35,7 +37,14 @@ export class GatewayCall implements Call {
   #yields = false;
   #over = false;
 
-  constructor(method: Method, request: CountedRequest, response: ServerResponse, account: Account) {
+  constructor(
+    method: Method,
+    request: CountedRequest,
+    response: ServerResponse,
+    account: Account,
+    limits: RequestLimits,
+  ) {
+    this.#limits = limits;
     this.path = method.path;
     this.socket = request.socket;
     this.#method = method;
@@ -118,7 +127,7 @@ export class GatewayCall implements Call {
     if (this.#over) return;
     this.#splitter.push(text);
     this.#deliverAll();
-    if (this.#splitter.length > MAX_JSON_LENGTH) this.#fail(etcdError("request is too large"));
+    if (this.#splitter.length > JSON_GROWTH * this.#limits.messageBytes) this.#fail(etcdError("request is too large"));
   }
 
   /** Delivers requests, and then the end of the body, until the call is paused. */
@@ -162,7 +171,8 @@ export class GatewayCall implements Call {
     this.#hasRequest = true;
     if (this.#method.streams)
       this.#request.countOnly(json.length + this.#splitter.length + this.#request.readableLength);
-    const convert = (text: string): ReturnType<typeof fromJson> => fromJson(this.#method.request, text);
+    const convert = (text: string): ReturnType<typeof fromJson> =>
+      fromJson(this.#method.request, text, this.#limits.fields);
     if (json.length <= SMALL_REQUEST_BYTES) return this.#handOver(finish(convert(json)));
     const proceed = this.#yield();
     parseInTurns(this.socket, json, convert, (outcome) =>

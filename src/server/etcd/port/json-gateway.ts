@@ -45,7 +45,7 @@ export class JsonGateway {
     if (method === undefined || serves === "grpc" || serves === "metrics")
       return send(json(404, { code: Code.notFound, message: "Not Found" }));
     if (request.method !== "POST") return send(json(501, { code: Code.unimplemented, message: "Method Not Allowed" }));
-    const call = new GatewayCall(method, request, response, account);
+    const call = new GatewayCall(method, request, response, account, this.#member.host.limits);
     this.#calls.add(call);
     response.once("close", () => this.#calls.delete(call));
     call.start(this.#handler);

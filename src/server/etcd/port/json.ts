@@ -20,9 +20,9 @@ const ALTERNATIVES: Readonly<Record<string, readonly string[]>> = {
  * Encodes a request of the JSON gateway as protobuf. `received` has one character for each byte. Returns an `EtcdError`
  * if it is malformed. Ignores unknown fields, as etcd does.
  */
-export function* fromJson(type: Type, received: string): Steps<Buffer | EtcdError> {
+export function* fromJson(type: Type, received: string, maxFields?: number): Steps<Buffer | EtcdError> {
   try {
-    checkJsonFields(type, received);
+    checkJsonFields(type, received, maxFields);
     const bytes = Buffer.from(received, "latin1");
     if (!isUtf8(bytes)) throw new Error("it is not UTF-8");
     if (received.startsWith("\xef\xbb\xbf")) throw new Error("it begins with a byte order mark");
