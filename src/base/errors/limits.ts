@@ -63,8 +63,8 @@ const REQUEST = {
   messageFragments: count(64, "Fragments of a WebSocket message", "The connection is closed."),
   rangeLimit: count(10_000, "The limit of a page, except on the etcd port", "SYNOD_ERR_BAD_REQUEST"),
   headers: count(256, "Headers of an HTTP request", "SYNOD_ERR_BAD_REQUEST"),
-  // A URL can have three keys, and each of their bytes can take three characters.
-  headBytes: bytes(88 * KIB, "The URL and headers of an HTTP request", "SYNOD_ERR_BAD_REQUEST"),
+  // A URL can have two keys, and each of their bytes can take three characters.
+  headBytes: bytes(64 * KIB, "The URL and headers of an HTTP request", "SYNOD_ERR_BAD_REQUEST"),
   transactionBodyBytes: bytes(4 * MIB, "The JSON body of a transaction", "The request is refused."),
   messageBytes: bytes(2 * MIB, "A WebSocket message", "The connection is closed."),
   tokenBytes: bytes(8 * KIB, "A token", "SYNOD_ERR_UNAUTHENTICATED"),

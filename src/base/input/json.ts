@@ -26,6 +26,8 @@ const WORDS: ReadonlyMap<string, unknown> = new Map([
 export interface JsonRules {
   /** Whether an object may have this field twice. The second then counts. Default: no. */
   readonly mayRepeat?: (field: string) => boolean;
+  /** Default: `MAX_JSON_PARTS`. */
+  readonly maxParts?: number;
   /** The value for the text of a number. */
   readonly number?: (source: string) => unknown;
 }
@@ -179,7 +181,8 @@ class JsonParser {
   }
 
   #countPart(): void {
-    if (++this.#parts > MAX_JSON_PARTS) throw badRequest(`The JSON has more than ${MAX_JSON_PARTS} parts.`);
+    const { maxParts = MAX_JSON_PARTS } = this.#rules;
+    if (++this.#parts > maxParts) throw badRequest(`The JSON has more than ${maxParts} parts.`);
   }
 
   #malformed(): Error {

@@ -8,7 +8,6 @@ import { peerOptions } from "./peer-options.ts";
 import { timeOptions } from "./time-options.ts";
 import { requestOptions } from "./request-options.ts";
 
-
 /** Turns etcd's options into those of a member. Throws `SYNOD_ERR_BAD_REQUEST`. */
 export function nodeOptions(given: Given): NodeOptions {
   const name = given.text("name") ?? "default";

@@ -83,14 +83,15 @@ async function* batchesOf(pairs: AsyncIterable<Pair>): AsyncGenerator<Pair[], vo
   let bytes = 0;
   for await (const pair of pairs) {
     const name = keyText(pair.key);
-    const fits = batch.size < BATCH_KEYS && bytes + pair.value.length <= BATCH_BYTES && !batch.has(name);
+    const size = pair.key.length + pair.value.length;
+    const fits = batch.size < BATCH_KEYS && bytes + size <= BATCH_BYTES && !batch.has(name);
     if (!fits && batch.size > 0) {
       yield [...batch.values()];
       batch.clear();
       bytes = 0;
     }
     batch.set(name, pair);
-    bytes += pair.value.length;
+    bytes += size;
   }
   if (batch.size > 0) yield [...batch.values()];
 }

@@ -79,8 +79,8 @@ test("the longest key works in every kind of request", async () => {
   expect((await strict.call("Lock/Lock", { name: btoa(name.slice(2)), lease: 1 })).key).toHaveLength(LONGEST);
   await strict.call("Auth/RoleAdd", { name: "role" });
   await strict.call("Auth/RoleGrantPermission", { name: "role", perm: { key, range_end: after } });
-  const [low, high] = ["%01", "%FE"].map((byte) => byte.repeat(LONGEST));
-  expect((await fetch(`${members.urls[0]}/v1/kv?start=${low}&after=${low}&end=${high}`)).status).toBe(200);
+  const escaped = "%01".repeat(LONGEST);
+  expect((await fetch(`${members.urls[0]}/v1/kv?prefix=${escaped}&after=${escaped}`)).status).toBe(200);
   expect((await strict.call("KV/DeleteRange", { key, range_end: after })).deleted).toBe(1);
   await expect(strict.call("KV/Put", { key: after })).rejects.toThrow("1 to 8,192 bytes");
 });

@@ -57,7 +57,7 @@ describe("an invalid request", () => {
   it.each([
     ["not HTTP", "hello\r\n\r\n"],
     ["a method that does not exist", "BREW /v1/status HTTP/1.1\r\nHost: x\r\n\r\n"],
-    ["headers that are too large", `GET /v1/status HTTP/1.1\r\nHost: x\r\nX: ${"x".repeat(91_000)}\r\n\r\n`],
+    ["headers that are too large", `GET /v1/status HTTP/1.1\r\nHost: x\r\nX: ${"x".repeat(66_000)}\r\n\r\n`],
     ["3,000 headers", `GET /v1/status HTTP/1.1\r\nHost: x\r\n${"a:b\r\n".repeat(3_000)}\r\n`],
     [
       "a length and chunks",

@@ -27,7 +27,8 @@ export function* fromJson(type: Type, received: string, maxFields?: number): Ste
     if (!isUtf8(bytes)) throw new Error("it is not UTF-8");
     if (received.startsWith("\xef\xbb\xbf")) throw new Error("it begins with a byte order mark");
     const mayRepeat = (name: string): boolean => !knownNames(type).has(name);
-    const json = yield* parseJsonInSteps(bytes.toString(), { mayRepeat, number: keepExact });
+    // The check above has limited the parts.
+    const json = yield* parseJsonInSteps(bytes.toString(), { mayRepeat, number: keepExact, maxParts: Infinity });
     yield;
     const message = toMessage(type, json);
     yield;
