@@ -102,7 +102,7 @@ describe("watches of one connection", () => {
 
   it.each([
     ["an empty key", { start: ONE_KEY, end: ONE_KEY }, "SYNOD_ERR_KEY_LENGTH"],
-    ["an end that is too long", { start: Uint8Array.of(9), end: new Uint8Array(2000) }, "SYNOD_ERR_KEY_LENGTH"],
+    ["an end that is too long", { start: Uint8Array.of(9), end: new Uint8Array(9000) }, "SYNOD_ERR_KEY_LENGTH"],
   ])("are refused with %s", async (_, range, code) => {
     const { endpoint } = await startApi();
     const client = await RawClient.open(endpoint);
