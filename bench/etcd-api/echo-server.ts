@@ -20,7 +20,7 @@ function serve(call: Call): CallListener {
 /** Starts a gRPC server in this process that responds at once. */
 export async function startEchoServer(): Promise<{ readonly url: string; close(): Promise<void> }> {
   const grpc = new GrpcServer(serve, { maxMessageBytes: 2 ** 21, ledger: new Ledger(2 ** 28) });
-  const listener = createServer((socket) => grpc.accept(socket));
+  const listener = createServer((socket) => grpc.accept(socket, { grpc: true, http: (_, other) => other.destroy() }));
   await once(listener.listen(0, "127.0.0.1"), "listening");
   return {
     url: `http://127.0.0.1:${(listener.address() as AddressInfo).port}`,

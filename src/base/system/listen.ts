@@ -5,13 +5,13 @@ import { SynodError } from "../errors/synod-error.ts";
 import { type HostPort, listenError, listenOptions } from "./host-port.ts";
 
 /** A TCP port, or the path of a Unix socket. */
-export type ListenAddress = (HostPort & { readonly reusePort?: boolean }) | { readonly path: string };
+export type ListenAddress = HostPort | { readonly path: string };
 
 /** Throws `SYNOD_ERR_BAD_REQUEST` if the address cannot be used. */
 export async function listenOn(server: Server, address: ListenAddress): Promise<void> {
   try {
     if ("path" in address) await removeStaleSocket(address.path);
-    const options = "path" in address ? address : { ...listenOptions(address), reusePort: address.reusePort };
+    const options = "path" in address ? address : listenOptions(address);
     await once(server.listen(options), "listening");
   } catch (error) {
     if (!("path" in address)) throw listenError(address, error as Error);

@@ -1,20 +1,54 @@
 import { badRequest } from "../../base/input/checks.ts";
 import type { NodeOptions } from "../../server/process/start.ts";
 import { defined, type Given } from "./given.ts";
-import { listenAddress, parseUrl } from "./urls.ts";
+import type { OptionName } from "./table.ts";
 
-/** The ports for clients, and their TLS. */
+const DEFAULT_URL = "http://localhost:2379";
+/** The dates in a certificate end with the year 9999. */
+const MAX_VALIDITY_YEARS = 1_000;
+
+/** The ports for clients. */
 export function clientOptions(given: Given): Partial<NodeOptions> {
-  const url = parseUrl("listen-client-urls", given.text("listen-client-urls") ?? "http://localhost:2379");
-  if (url.tls !== (given.text("cert-file") !== undefined))
-    throw badRequest("An https client URL and --cert-file need each other.");
-  if (given.boolean("client-cert-auth") === true && given.text("trusted-ca-file") === undefined)
-    throw badRequest("--client-cert-auth needs --trusted-ca-file.");
+  const maxStreams = given.number("max-concurrent-streams") ?? 0;
+  if (maxStreams < 0) throw badRequest("--max-concurrent-streams must not be negative.");
   return defined({
-    etcdListen: listenAddress(url),
-    etcdAdvertise: given.text("advertise-client-urls"),
-    etcdCertFile: given.text("cert-file"),
-    etcdKeyFile: given.text("key-file"),
-    etcdTrustedCaFile: given.text("trusted-ca-file"),
+    etcdListen: urls(given, "listen-client-urls") ?? DEFAULT_URL,
+    etcdListenHttp: urls(given, "listen-client-http-urls"),
+    etcdListenMetrics: urls(given, "listen-metrics-urls"),
+    etcdAdvertise: urls(given, "advertise-client-urls"),
+    etcdGateway: given.boolean("enable-grpc-gateway"),
+    etcdCors: given.text("cors"),
+    etcdHostWhitelist: given.text("host-whitelist"),
+    etcdMaxStreams: maxStreams || undefined,
+    ...tlsOptions(given),
   });
+}
+
+function tlsOptions(given: Given): Partial<NodeOptions> {
+  const years = given.number("self-signed-cert-validity");
+  if (years !== undefined && (years < 1 || years > MAX_VALIDITY_YEARS))
+    throw badRequest(`--self-signed-cert-validity must be from 1 to ${MAX_VALIDITY_YEARS} years.`);
+  const [cert, key, isAuto] = [given.text("cert-file"), given.text("key-file"), given.boolean("auto-tls")];
+  if ((cert === undefined) !== (key === undefined)) throw badRequest("--cert-file and --key-file need each other.");
+  if (given.text("trusted-ca-file") !== undefined && cert === undefined && isAuto !== true)
+    throw badRequest("--trusted-ca-file needs --cert-file and --key-file.");
+  return defined({
+    etcdCertFile: cert,
+    etcdKeyFile: key,
+    etcdAutoTls: isAuto,
+    etcdTrustedCaFile: given.text("trusted-ca-file"),
+    etcdClientCertAuth: given.boolean("client-cert-auth") ?? false,
+    etcdCrlFile: given.text("client-crl-file"),
+    etcdAllowedHostnames: given.text("client-cert-allowed-hostname"),
+    selfSignedCertValidity: years,
+    cipherSuites: given.text("cipher-suites"),
+    tlsMinVersion: given.text("tls-min-version"),
+    tlsMaxVersion: given.text("tls-max-version"),
+  });
+}
+
+function urls(given: Given, option: OptionName): string | undefined {
+  const wrong = given.list(option)?.find((url) => !/^(https?:\/\/[^/]*:\d+|unixs?:\/\/.+)$/.test(url));
+  if (wrong === undefined) return given.list(option)?.join();
+  throw badRequest(`--${option} needs URLs such as ${DEFAULT_URL} or unix://PATH, not ${JSON.stringify(wrong)}.`);
 }

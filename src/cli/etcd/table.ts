@@ -7,6 +7,7 @@ const OWN_LINKS = "Timeouts between members follow the measured round trips.";
 const OWN_CHECKS = "Members always verify checksums and compare their states.";
 const OWN_PACE = "synod paces compactions by itself.";
 const NO_DISCOVERY = "synod has no discovery. List the members in --initial-cluster.";
+const NO_SELF_CALLS = "The gateway runs inside the member, so it needs no certificate of its own.";
 const NO_TRACES = "synod sends no traces.";
 const IN_METRICS = "The metrics show slow requests.";
 const NO_V2 = "synod has no v2 API, like etcd since 3.6.";
@@ -37,32 +38,32 @@ export const OPTIONS = {
   // The client ports
   "listen-client-urls": honoured("text", "Where to serve clients. Default: http://localhost:2379."),
   "advertise-client-urls": honoured("text", "The client URLs in the member list."),
-  "listen-client-http-urls": refused("text", UNBUILT),
-  "listen-metrics-urls": refused("text", UNBUILT),
-  "enable-grpc-gateway": refused("boolean", UNBUILT, ["true"]),
-  "max-concurrent-streams": refused("integer", UNBUILT),
+  "listen-client-http-urls": honoured("text", "Where to serve the gateway. The client URLs then serve only gRPC."),
+  "listen-metrics-urls": honoured("text", "More URLs that serve only metrics and health."),
+  "enable-grpc-gateway": honoured("boolean", "Serves the API as JSON too. Default: true."),
+  "max-concurrent-streams": honoured("integer", "The most open calls on a connection. Default and maximum: 16,384."),
   "grpc-keepalive-min-time": needless("duration", "synod does not punish clients for pings."),
-  "grpc-keepalive-interval": refused("duration", UNBUILT),
-  "grpc-keepalive-timeout": refused("duration", UNBUILT),
+  "grpc-keepalive-interval": needless("duration", "A client gets a ping after 30 s of silence."),
+  "grpc-keepalive-timeout": needless("duration", "A client has 30 s to answer a ping."),
   "socket-reuse-port": needless("boolean", "Only one process can use the data folder, so no other needs the port."),
   "socket-reuse-address": needless("boolean", "SO_REUSEADDR is always set."),
   "cert-file": honoured("text", "The certificate for https client URLs."),
   "key-file": honoured("text", "The private key of that certificate."),
   "trusted-ca-file": honoured("text", "Clients need a certificate from a CA in this file."),
-  "client-cert-auth": honoured("boolean", "Clients need a certificate."),
-  "client-cert-file": refused("text", UNBUILT),
-  "client-key-file": refused("text", UNBUILT),
-  "client-crl-file": refused("text", UNBUILT),
-  "client-cert-allowed-hostname": refused("text", UNBUILT),
-  "auto-tls": refused("boolean", UNBUILT),
-  cors: refused("text", UNBUILT, ["*"]),
-  "host-whitelist": refused("text", UNBUILT, ["*"]),
+  "client-cert-auth": honoured("boolean", "The common name in a client's certificate counts as its user."),
+  "client-cert-file": needless("text", NO_SELF_CALLS),
+  "client-key-file": needless("text", NO_SELF_CALLS),
+  "client-crl-file": honoured("text", "Refuses new connections with the certificates that this list revokes."),
+  "client-cert-allowed-hostname": honoured("text", "A client's certificate must be valid for one of these names."),
+  "auto-tls": honoured("boolean", "Without --cert-file, makes a self-signed certificate in the data folder."),
+  cors: honoured("text", "The origins of web pages that may use the gateway, or `*`. Default: none."),
+  "host-whitelist": honoured("text", "The host names that HTTP requests without TLS may use. Default: all."),
 
   // TLS on all ports
-  "self-signed-cert-validity": refused("integer", UNBUILT, ["1"]),
-  "cipher-suites": refused("text", UNBUILT),
-  "tls-min-version": refused("text", UNBUILT, ["TLS1.2"]),
-  "tls-max-version": refused("text", UNBUILT, ["TLS1.3"]),
+  "self-signed-cert-validity": honoured("integer", "The lifetime of self-signed certificates in years. Default: 1."),
+  "cipher-suites": honoured("text", "The cipher suites for TLS 1.2. RC4 and 3DES are never offered."),
+  "tls-min-version": honoured("text", "TLS1.2 or TLS1.3. Default: TLS1.2."),
+  "tls-max-version": honoured("text", "TLS1.2 or TLS1.3. Default: TLS1.3."),
 
   // The peer port
   "listen-peer-urls": honoured("text", "Where to listen for peers. Default: http://localhost:2380."),

@@ -2,11 +2,15 @@ import type { Socket } from "node:net";
 import type { Cancel, Timers } from "../../base/time/clock.ts";
 import { type CallHandler, Code } from "./call.ts";
 import { Connection, type ConnectionHost } from "./http2/connection.ts";
-import type { Stream } from "./http2/stream.ts";
+import type { Stream, StreamListener } from "./http2/stream.ts";
 import { Inflater } from "./inflater.ts";
 import type { Ledger } from "../../base/ledger/ledger.ts";
-import { isGrpc, refuseRequest } from "./not-grpc.ts";
-import { ServerCall } from "./server-call.ts";
+import type { HttpHandler } from "./http-messages.ts";
+import type { RequestHead } from "./http2/header-fields.ts";
+import { MAX_STREAMS } from "./http2/settings.ts";
+import { StreamRequest } from "./stream-request.ts";
+import { StreamResponse } from "./stream-response.ts";
+import { type CallContext, ServerCall } from "./server-call.ts";
 import { evictSlowReader } from "./slow-readers.ts";
 import { encodeStatus } from "./status.ts";
 import { Uploads } from "./uploads.ts";
@@ -24,14 +28,24 @@ export interface GrpcLimits {
   readonly maxMessageBytes: number;
   /** Counts the memory of connections and calls. Its limit should be large enough for several messages. */
   readonly ledger: Ledger;
+  /** Lowers the limit for open streams on one connection. */
+  readonly maxStreams?: number | undefined;
 }
 
-/** Serves gRPC on sockets that the caller has accepted. */
+/** What one connection may ask for. */
+export interface Routes {
+  /** If false, `http` gets gRPC calls too. */
+  readonly grpc: boolean;
+  readonly http: HttpHandler;
+}
+
+/** Serves HTTP/2 on sockets that the caller has accepted: gRPC, and other requests. */
 export class GrpcServer {
   readonly #timers: Timers;
   readonly #ledger: Ledger;
   readonly #uploads: Uploads;
-  readonly #host: ConnectionHost;
+  readonly #context: CallContext;
+  readonly #host: Omit<ConnectionHost, "serve">;
   readonly #connections = new Set<Connection>();
   readonly #owingPongs = new Set<Connection>();
   readonly #refused = new Set<Stream>();
@@ -46,7 +60,7 @@ export class GrpcServer {
     this.#timers = timers;
     this.#ledger = ledger;
     this.#uploads = new Uploads(ledger);
-    const context = {
+    this.#context = {
       handler,
       maxMessageBytes: limits.maxMessageBytes,
       uploads: this.#uploads,
@@ -54,7 +68,7 @@ export class GrpcServer {
       refused: this.#refused,
     };
     this.#host = {
-      serve: (stream) => (isGrpc(stream.head) ? new ServerCall(stream, context) : refuseRequest(stream)),
+      maxStreams: Math.min(limits.maxStreams ?? MAX_STREAMS, MAX_STREAMS),
       flushSoon: (connection) => {
         if (this.#toFlush.push(connection) === 1) setImmediate(() => this.#flush());
       },
@@ -67,13 +81,14 @@ export class GrpcServer {
   }
 
   /** Takes over a TCP or TLS socket, which may be paused. Its HTTP/2 preface must still be unread. */
-  accept(socket: Socket): void {
+  accept(socket: Socket, routes: Routes): void {
     const account = this.#ledger.of(socket);
     if (this.#closing || socket.destroyed) {
       socket.destroy();
       return;
     }
-    this.#connections.add(new Connection(this.#host, socket, account));
+    const host = { ...this.#host, serve: (stream: Stream) => this.#serve(stream, routes) };
+    this.#connections.add(new Connection(host, socket, account));
     this.#cancelTick ??= this.#timers.schedule(TICK_MS, () => this.#tick());
   }
 
@@ -97,6 +112,13 @@ export class GrpcServer {
     }, CLOSE_TIMEOUT_MS);
     await this.#allClosed.promise;
     clearTimeout(timeout);
+  }
+
+  #serve(stream: Stream, { grpc, http }: Routes): StreamListener {
+    if (grpc && isGrpc(stream.head)) return new ServerCall(stream, this.#context);
+    const response = new StreamResponse(stream, new StreamRequest(stream, this.#uploads));
+    http(response.req, response);
+    return response;
   }
 
   #forget(connection: Connection): void {
@@ -132,4 +154,8 @@ export class GrpcServer {
     if (this.#refused.size > 0) evictSlowReader(this.#connections, this.#ledger);
     this.#endRefused();
   }
+}
+
+function isGrpc({ method, contentType }: RequestHead): boolean {
+  return method === "POST" && (contentType === "application/grpc" || /^application\/grpc[+;]/.test(contentType));
 }

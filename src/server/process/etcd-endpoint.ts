@@ -8,6 +8,7 @@ import type { EtcdHost } from "../etcd/etcd-member.ts";
 import { requestLimits, type RequestOptions } from "../etcd/request-limits.ts";
 import { commonNameOf } from "../etcd/port/common-name.ts";
 import { EtcdPort, type EtcdPortOptions } from "../etcd/port/etcd-port.ts";
+import type { GatewayOptions } from "../etcd/port/json-gateway.ts";
 import { type Listener, listenersOf, nameOf, splitList } from "../etcd/port/listeners.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
 import type { MemoryPlan } from "../../member/memory/memory-plan.ts";
@@ -17,9 +18,11 @@ import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
 /** The interval that kubeadm configures. etcd's own default is ten minutes. */
 const DEFAULT_PROGRESS_MS = 5_000;
 
-export interface EtcdOptions extends RequestOptions, EtcdTlsOptions {
+export interface EtcdOptions extends RequestOptions, GatewayOptions, EtcdTlsOptions {
   /** The URLs for clients, separated by commas. Default: the listeners, with the host of the member's address. */
   readonly etcdAdvertise?: string;
+  /** Lowers the limit for open streams on one connection. */
+  readonly etcdMaxStreams?: number;
   /** How often idle watches get a progress notification, in milliseconds. */
   readonly etcdProgressMs?: number;
   /** A write that takes keys and history beyond this size raises the alarm `NOSPACE`. */
@@ -56,6 +59,8 @@ export class EtcdEndpoint {
     this.#port = new EtcdPort(this.#host(), {
       ...parts,
       tls: (listener) => this.#tls.of(listener),
+      gateway: options,
+      maxStreams: options.etcdMaxStreams,
       policy: tlsPolicy(options),
       allowed: { hostnames: splitList(options.etcdAllowedHostnames) },
       usesCommonNames: options.etcdClientCertAuth !== false,

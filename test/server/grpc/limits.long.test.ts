@@ -190,7 +190,7 @@ describe("memory", () => {
     const honest = server.connect();
     await expectEcho(honest);
     const idle = Array.from({ length: 1100 }, () => new Socket());
-    for (const socket of idle) server.grpc.accept(socket);
+    for (const socket of idle) server.accept(socket);
     // Strangers get a quarter, and a connection takes 9 KiB with its first frames.
     expect(idle.filter(({ destroyed }) => !destroyed)).toHaveLength(Math.floor(BUDGET / 4 / (9 * 1024)));
     for (const socket of idle) socket.destroy();

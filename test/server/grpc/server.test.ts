@@ -59,10 +59,10 @@ it.each([
   await expectEcho(session);
 });
 
-it("tells other HTTP/2 clients to use HTTP/1.1", async () => {
+it("passes other requests to their own handler", async () => {
   const { headers, body } = await response((await TestServer.start()).connect().request({ ":path": "/health" }));
-  expect(headers[":status"]).toBe(415);
-  expect(String(body)).toContain("HTTP/1.1");
+  expect(headers[":status"]).toBe(200);
+  expect(String(body)).toBe("GET /health");
 });
 
 it("accepts any authority", async () => {

@@ -9,6 +9,7 @@ import {
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { expect, onTestFinished, vi } from "vitest";
 import { type Call, type CallListener, Code } from "../../../src/server/grpc/call.ts";
+import type { HttpHandler } from "../../../src/server/grpc/http-messages.ts";
 import { GrpcServer } from "../../../src/server/grpc/server.ts";
 import { Ledger } from "../../../src/base/ledger/ledger.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
@@ -42,13 +43,15 @@ export class TestServer {
   readonly calls: SeenCall[] = [];
   readonly sockets: Socket[] = [];
   port = 0;
+  /** Serves the requests that are not gRPC. */
+  http: HttpHandler = (request, answer) => request.once("end", () => answer.end(`${request.method} ${request.url}`));
 
   /** After the test, it checks that all calls were closed once and all memory was given back. */
   static async start(): Promise<TestServer> {
     const server = new TestServer();
     const listener = createServer({ pauseOnConnect: true }, (socket) => {
       server.sockets.push(socket);
-      server.grpc.accept(socket);
+      server.accept(socket);
     });
     await once(listener.listen(0, "127.0.0.1"), "listening");
     server.port = (listener.address() as AddressInfo).port;
@@ -62,6 +65,10 @@ export class TestServer {
       );
     });
     return server;
+  }
+
+  accept(socket: Socket): void {
+    this.grpc.accept(socket, { grpc: true, http: (request, answer) => this.http(request, answer) });
   }
 
   connect(settings: Settings = {}): ClientHttp2Session {

@@ -11,7 +11,7 @@ import type { Ledger } from "../../../base/ledger/ledger.ts";
 import { type EtcdHost, EtcdMember } from "../etcd-member.ts";
 import { handleCalls } from "../router.ts";
 import { commonNameOf, identifyByCertificate } from "./common-name.ts";
-import { JsonGateway } from "./json-gateway.ts";
+import { type GatewayOptions, JsonGateway } from "./json-gateway.ts";
 import type { Listener } from "./listeners.ts";
 import { type HandshakeOptions, TlsHandshakes } from "./tls-handshakes.ts";
 
@@ -35,6 +35,9 @@ export interface EtcdPortOptions extends HandshakeOptions {
    * The member's `Service`, restricted to the rights of this connection's client. Throws if the client has no access.
    */
   serviceFor(socket: Socket): Service;
+  readonly gateway: GatewayOptions;
+  /** Lowers the limit for open streams on one connection. */
+  readonly maxStreams: number | undefined;
   readonly maxConnections: number;
   /** A connection was closed because of `maxConnections`. */
   onLimit(): void;
@@ -56,8 +59,8 @@ export class EtcdPort {
     const { ledger } = options;
     this.#connections = new Connections(ledger, options.maxConnections, () => options.onLimit());
     const handler = handleCalls(this.#member, (socket) => options.serviceFor(socket));
-    this.#grpc = new GrpcServer(handler, { maxMessageBytes: host.limits.messageBytes, ledger });
-    this.#gateway = new JsonGateway(this.#member, handler);
+    this.#grpc = new GrpcServer(handler, { maxMessageBytes: host.limits.messageBytes, ledger, maxStreams: options.maxStreams });
+    this.#gateway = new JsonGateway(this.#member, handler, options.gateway);
   }
 
   /** Resolves with the address that the listener got. Throws `SYNOD_ERR_BAD_REQUEST` if it cannot be used. */
@@ -135,9 +138,14 @@ export class EtcdPort {
     peek(socket, (start) => {
       if (start[0] === TLS_START) return this.#refuse(socket, "the client uses TLS, and this port does not");
       if (!start.equals(HTTP2_START)) return readHttp(socket);
-      if (listener.serves === "http" || listener.serves === "metrics") return void socket.destroy();
+      const { serves } = listener;
+      const account = this.#options.ledger.of(socket);
       this.#connections.began(socket);
-      this.#grpc.accept(socket);
+      if (serves === "metrics") this.#connections.servesPublic(socket);
+      this.#grpc.accept(socket, {
+        grpc: serves === "all" || serves === "grpc",
+        http: (request, response) => this.#gateway.serve(request, response, account, listener),
+      });
     });
   }
 

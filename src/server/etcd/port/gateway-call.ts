@@ -1,8 +1,8 @@
-import { type ServerResponse, STATUS_CODES } from "node:http";
+import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { parseInTurns } from "../../http/parse-in-turns.ts";
 import { type Call, type CallHandler, type CallListener, Code } from "../../grpc/call.ts";
-import type { CountedRequest } from "../../../base/ledger/http-messages.ts";
+import type { HttpRequest, HttpResponse } from "../../grpc/http-messages.ts";
 import type { Account } from "../../../base/ledger/ledger.ts";
 import { laneOf, SMALL_REQUEST_BYTES } from "../../../base/scheduler/lane.ts";
 import { scheduler } from "../../../base/scheduler/scheduler.ts";
@@ -24,26 +24,22 @@ export class GatewayCall implements Call {
   readonly socket: Socket;
   readonly account: Account;
   readonly #method: Method;
-  readonly #request: CountedRequest;
-  readonly #response: ServerResponse;
+  readonly #request: HttpRequest;
+  readonly #response: HttpResponse;
   readonly #limits: RequestLimits;
   readonly #splitter = new JsonSplitter();
   readonly #output: JsonOutput;
   #listener: CallListener | undefined;
   #body: "open" | "ended" | "delivered" = "open";
+  /** A large request that waits for its turn. A cancelled call drops it, because the ledger no longer counts it. */
+  #unparsed = "";
   #hasRequest = false;
   #paused = false;
   /** Whether further requests wait for the connection's next turn. */
   #yields = false;
   #over = false;
 
-  constructor(
-    method: Method,
-    request: CountedRequest,
-    response: ServerResponse,
-    account: Account,
-    limits: RequestLimits,
-  ) {
+  constructor(method: Method, request: HttpRequest, response: HttpResponse, account: Account, limits: RequestLimits) {
     this.#limits = limits;
     this.path = method.path;
     this.socket = request.socket;
@@ -56,15 +52,18 @@ export class GatewayCall implements Call {
 
   start(handler: CallHandler): void {
     this.#response.setHeader("content-type", "application/json");
+    // nginx would hold events back until its buffer is full.
+    if (this.#method.streams) this.#response.setHeader("x-accel-buffering", "no");
     const listener = handler(this);
     this.#listener = listener;
-    this.#response.once("close", () => {
+    this.#response.on("close", () => {
       this.#over = true;
+      this.#splitter.rest();
+      this.#unparsed = "";
       listener.closed();
     });
     // Node would replace bytes that are not UTF-8. `fromJson` refuses them.
-    this.#request.setEncoding("latin1");
-    this.#request.on("data", (text: string) => this.#read(text));
+    this.#request.on("data", (chunk) => this.#read(chunk.toString("latin1")));
     this.#request.once("end", () => {
       this.#body = "ended";
       this.#deliverAll();
@@ -175,8 +174,11 @@ export class GatewayCall implements Call {
       fromJson(this.#method.request, text, this.#limits.fields);
     if (json.length <= SMALL_REQUEST_BYTES) return this.#handOver(finish(convert(json)));
     const proceed = this.#yield();
-    parseInTurns(this.socket, json, convert, (outcome) =>
+    this.#unparsed = json;
+    const parse = (): ReturnType<typeof fromJson> => convert(this.#unparsed);
+    parseInTurns(this.socket, null, parse, (outcome) =>
       laneOf(this.socket).defer(() => {
+        this.#unparsed = "";
         this.#handOver(outcome);
         proceed();
       }),

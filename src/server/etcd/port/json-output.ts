@@ -1,6 +1,6 @@
-import type { ServerResponse } from "node:http";
 import type { Account } from "../../../base/ledger/ledger.ts";
 import { laneOf } from "../../../base/scheduler/lane.ts";
+import type { HttpResponse } from "../../grpc/http-messages.ts";
 import type { Method } from "../method.ts";
 import { JsonPieces, PIECE_BYTES, toJson } from "./json-pieces.ts";
 
@@ -18,7 +18,7 @@ interface Entry {
 /** The body of one response of the gateway. It converts large messages in turns, as fast as the client reads. */
 export class JsonOutput {
   readonly #method: Method;
-  readonly #response: ServerResponse;
+  readonly #response: HttpResponse;
   readonly #account: Account;
   readonly #drained: () => void;
   readonly #queue: Entry[] = [];
@@ -29,7 +29,7 @@ export class JsonOutput {
   #isRunning = false;
 
   /** `drained` is called when the output is no longer congested. */
-  constructor(method: Method, response: ServerResponse, account: Account, drained: () => void) {
+  constructor(method: Method, response: HttpResponse, account: Account, drained: () => void) {
     this.#method = method;
     this.#response = response;
     this.#account = account;

@@ -11,8 +11,6 @@ export interface ListenerOptions {
   readonly etcdListenHttp?: string;
   /** Where to serve only metrics and health. */
   readonly etcdListenMetrics?: string;
-  /** Lets other processes listen on the same ports. */
-  readonly etcdReusePort?: boolean;
 }
 
 export interface Listener {
@@ -35,7 +33,7 @@ export function splitList(text = ""): string[] {
 /** One listener for each address. Throws `SYNOD_ERR_BAD_REQUEST`. */
 export function listenersOf(options: ListenerOptions): Listener[] {
   const parse = (list: string | undefined, serves: Listener["serves"]): Listener[] =>
-    splitList(list).map((text) => ({ ...parseListener(text, options.etcdReusePort), serves }));
+    splitList(list).map((text) => ({ ...parseListener(text), serves }));
   const http = parse(options.etcdListenHttp, "http");
   const api = parse(options.etcdListen, http.length > 0 ? "grpc" : "all");
   const listeners: Listener[] = [];
@@ -58,7 +56,7 @@ function merge(a: Listener, b: Listener): Listener {
   throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot listen on ${nameOf(a.address)} for two different purposes.`);
 }
 
-function parseListener(text: string, reusePort = false): Omit<Listener, "serves"> {
+function parseListener(text: string): Omit<Listener, "serves"> {
   const [, scheme, secure, rest = text] = /^(http|unix)(s?):\/\/(.+)$/.exec(text) ?? [];
   const tls = secure === "s" ? "always" : "never";
   if (scheme === "unix") return { address: { path: rest }, tls };
@@ -67,6 +65,6 @@ function parseListener(text: string, reusePort = false): Omit<Listener, "serves"
     const forms = "HOST:PORT, http://HOST:PORT, https://HOST:PORT, unix://PATH or unixs://PATH";
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot listen on "${text}": it is not ${forms}.`);
   }
-  if (scheme === undefined) return { address: { ...address, reusePort }, tls: "ifConfigured" };
-  return { address: { ...address, host: HOSTS_IN_URLS.get(address.host) ?? address.host, reusePort }, tls };
+  if (scheme === undefined) return { address, tls: "ifConfigured" };
+  return { address: { ...address, host: HOSTS_IN_URLS.get(address.host) ?? address.host }, tls };
 }

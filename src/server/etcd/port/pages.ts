@@ -44,25 +44,27 @@ function findProblem(member: EtcdMember, query: URLSearchParams): string {
 
 /** A probe's page, plus a subpage for each of its checks. */
 function probePages(path: string, checks: readonly Check[]): [string, PageHandler][] {
-  const single = checks.map((check): [string, PageHandler] => [`${path}/${check}`, probe([check])]);
-  return [[path, probe(checks)], ...single];
+  const single = checks.map((check): [string, PageHandler] => [`${path}/${check}`, probe(() => [check])]);
+  const all = probe((query) => checks.filter((check) => !query.getAll("exclude").includes(check)));
+  return [[path, all], ...single];
 }
 
-function probe(checks: readonly Check[]): PageHandler {
+function probe(checksOf: (query: URLSearchParams) => Check[]): PageHandler {
   return async ({ host }, query) => {
     const { ready, reason } = host.service.health();
     const { fenced, role } = host.service.status();
-    const passes = {
+    const isCorrupt = host.alarms().some(({ kind }) => kind === "CORRUPT");
+    const problems = {
       // This is the check of /livez. A restart would bring back neither a quorum nor a disk.
-      serializable_read: true,
-      linearizable_read: ready,
-      data_corruption: fenced === null && !host.alarms().some(({ kind }) => kind === "CORRUPT"),
-      non_learner: role !== "learner",
+      serializable_read: null,
+      linearizable_read: ready ? null : `${reason}`,
+      data_corruption: isCorrupt ? "alarm activated: CORRUPT" : fenced,
+      non_learner: role === "learner" ? "not supported for learner" : null,
     };
-    const wanted = checks.filter((check) => !query.getAll("exclude").includes(check));
-    const lines = wanted.map((check) => (passes[check] ? `[+]${check} ok\n` : `[-]${check} failed: ${reason}\n`));
+    const wanted = checksOf(query);
+    const lines = wanted.map((check) => (problems[check] === null ? `[+]${check} ok\n` : `[-]${check} failed: ${problems[check]}\n`));
     const type = "text/plain; charset=utf-8";
-    if (!wanted.every((check) => passes[check])) return { status: 503, type, text: lines.join("") };
+    if (wanted.some((check) => problems[check] !== null)) return { status: 503, type, text: lines.join("") };
     return { status: 200, type, text: `${query.has("verbose") ? lines.join("") : ""}ok\n` };
   };
 }

@@ -9,6 +9,9 @@ import {
   type TlsMaterial,
 } from "../../../security/certificates/tls-settings.ts";
 
+/** A proxy offers both, and sends all of its clients over the one that we choose. gRPC needs h2. */
+const PROTOCOLS = ["h2", "http/1.1"];
+
 export interface HandshakeOptions {
   readonly policy: TlsPolicy;
   readonly allowed: AllowedNames;
@@ -35,7 +38,7 @@ export class TlsHandshakes {
 
   #createServer(material: TlsMaterial): Server {
     const { policy, allowed } = this.#options;
-    const server = createTlsServer(material, policy, { ALPNProtocols: ["http/1.1", "h2"], rejectUnauthorized: true });
+    const server = createTlsServer(material, policy, { ALPNProtocols: PROTOCOLS, rejectUnauthorized: true });
     server.on("tlsClientError", (error: Error & { reason?: string }, secure) => {
       const untrusted = secure.authorizationError ? refusalOf(secure, material) : null;
       this.#refuse(secure, untrusted ?? `the TLS handshake failed (${error.reason ?? error.message})`);

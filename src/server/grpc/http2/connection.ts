@@ -16,7 +16,7 @@ import {
 import { type Field, requestHead, validTrailers } from "./header-fields.ts";
 import { HeaderDecoder } from "./hpack.ts";
 import { Output } from "./output.ts";
-import { MAX_STREAMS, readSettings, SERVER_SETTINGS } from "./settings.ts";
+import { readSettings, serverSettings } from "./settings.ts";
 import { Stream, type StreamHost, type StreamListener } from "./stream.ts";
 
 /** The stream windows already bound memory, so the connection window is simply large enough not to throttle them. */
@@ -39,6 +39,7 @@ const LINGER_SECONDS = 2;
 
 /** The server, as a connection sees it. */
 export interface ConnectionHost {
+  readonly maxStreams: number;
   serve(stream: Stream): StreamListener;
   /** Calls `flush` at the end of this turn of the event loop. */
   flushSoon(connection: Connection): void;
@@ -82,7 +83,7 @@ export class Connection implements StreamHost {
     this.socket = socket;
     this.account = account;
     this.output = new Output(socket, account, () => this.#written());
-    this.#control(FrameType.settings, 0, SERVER_SETTINGS);
+    this.#control(FrameType.settings, 0, serverSettings(host.maxStreams));
     this.sendWindowUpdate(0, RECEIVE_WINDOW - DEFAULT_WINDOW);
     socket.setNoDelay(true);
     socket.on("data", (chunk: Buffer) => this.#read(chunk));
@@ -307,7 +308,7 @@ export class Connection implements StreamHost {
     this.#lastStreamId = streamId;
     const head = requestHead(fields);
     if (head === undefined) return this.#refuse(streamId, ErrorCode.protocol);
-    if (this.#finalStreamId !== undefined || this.streams.size >= MAX_STREAMS || !this.account.admits(0))
+    if (this.#finalStreamId !== undefined || this.streams.size >= this.#host.maxStreams || !this.account.admits(0))
       return this.#refuse(streamId, ErrorCode.refusedStream);
     const stream = new Stream(this, streamId, head, last);
     this.streams.set(streamId, stream);

@@ -11,10 +11,12 @@ export function encodeSetting(id: number, value: number): Buffer {
   return bytes;
 }
 
-export const SERVER_SETTINGS = Buffer.concat([
-  encodeSetting(Setting.maxConcurrentStreams, MAX_STREAMS),
-  encodeSetting(Setting.maxHeaderListSize, MAX_HEADER_BYTES),
-]);
+export function serverSettings(maxStreams: number): Buffer {
+  return Buffer.concat([
+    encodeSetting(Setting.maxConcurrentStreams, maxStreams),
+    encodeSetting(Setting.maxHeaderListSize, MAX_HEADER_BYTES),
+  ]);
+}
 
 /** The settings of a client that matter to us. */
 export interface ClientSettings {

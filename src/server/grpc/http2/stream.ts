@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Account } from "../../../base/ledger/ledger.ts";
-import { DEFAULT_WINDOW, ErrorCode, Flag, MAX_FRAME_BYTES, MAX_WINDOW } from "./frames.ts";
+import { DEFAULT_WINDOW, ErrorCode, Flag, FrameType, MAX_FRAME_BYTES, MAX_WINDOW } from "./frames.ts";
 import type { RequestHead } from "./header-fields.ts";
 import type { Output } from "./output.ts";
 import { SendQueue } from "./send-queue.ts";
@@ -143,7 +143,7 @@ export class Stream {
     return true;
   }
 
-  /** Ends the response with this header block, after everything that is queued. */
+  /** Ends the response with this header block, after everything that is queued. An empty block is not sent. */
   end(trailers: Uint8Array): void {
     if (this.#closed) return;
     // Clients take trailers after half a message for a bug in the server, but they retry a refused stream.
@@ -152,7 +152,8 @@ export class Stream {
       this.#trailers = trailers;
       return;
     }
-    this.host.output.headers(this.id, trailers, Flag.endStream);
+    if (trailers.length === 0) this.host.output.frame(FrameType.data, Flag.endStream, this.id, 0);
+    else this.host.output.headers(this.id, trailers, Flag.endStream);
     this.host.flushSoon();
     if (this.requestEnded) this.close();
     else this.reset(ErrorCode.none);

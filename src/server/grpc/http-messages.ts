@@ -1,0 +1,37 @@
+import type { IncomingHttpHeaders } from "node:http";
+import type { Socket } from "node:net";
+
+/** What a request of HTTP/1.1 and one of HTTP/2 have in common. The names and their meaning are Node's. */
+export interface HttpRequest {
+  readonly method?: string | undefined;
+  readonly url?: string | undefined;
+  readonly headers: IncomingHttpHeaders;
+  readonly socket: Socket;
+  readonly readableLength: number;
+  /** A chunk is valid only during the call. */
+  on(event: "data", listener: (chunk: Buffer) => void): unknown;
+  once(event: "end", listener: () => void): unknown;
+  /** Asks the client for no more data. What it was already allowed to send can still arrive. */
+  pause(): unknown;
+  resume(): unknown;
+  /** The body counts in the ledger until the response closes. Its reader has dropped all but this many bytes. */
+  countOnly(bytes: number): void;
+}
+
+/** The response to such a request. Its text counts in the ledger until it is sent. */
+export interface HttpResponse {
+  readonly req: HttpRequest;
+  statusCode: number;
+  readonly headersSent: boolean;
+  readonly writableNeedDrain: boolean;
+  readonly writableEnded: boolean;
+  readonly destroyed: boolean;
+  /** The name must be in lower case. */
+  setHeader(name: string, value: string): unknown;
+  write(text: string): unknown;
+  end(text: string): unknown;
+  destroy(): unknown;
+  on(event: "drain" | "close", listener: () => void): unknown;
+}
+
+export type HttpHandler = (request: HttpRequest, response: HttpResponse) => void;
