@@ -34,6 +34,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   kubectl: { from: "conda-forge", name: "kubernetes-client", version: "1.34.3" },
   minio: { from: "conda-forge", name: "minio-server", version: "2025.01.20.14.49.07" },
   mvn: { from: "conda-forge", name: "maven", version: "3.9.16" },
+  nginx: { from: "conda-forge", name: "nginx", version: "1.31.1" },
   node20: { from: "conda-forge", name: "nodejs", version: "20.20.2", renames: "node" },
   node22: { from: "conda-forge", name: "nodejs", version: "22.22.3", renames: "node" },
   schemathesis: { from: "pypi", name: "schemathesis", version: "4.32.5" },
@@ -41,6 +42,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   skopeo: { from: "conda-forge", name: "skopeo", version: "1.22.0", linuxOnly: true },
   strace: { from: "conda-forge", name: "strace", version: "6.19", linuxOnly: true },
   syft: { from: "conda-forge", name: "syft", version: "1.44.0" },
+  traefik: { from: "conda-forge", name: "traefik", version: "3.7.1" },
   etcd: { ...ETCD, name: "go.etcd.io/etcd/server/v3" },
   etcdctl: { ...ETCD, name: "go.etcd.io/etcd/etcdctl/v3" },
   etcdutl: { ...ETCD, name: "go.etcd.io/etcd/etcdutl/v3" },
@@ -50,6 +52,7 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   buildah: { from: "apt", name: "buildah" },
   cc: { from: "apt", name: "build-essential" },
   chromium: { from: "apt", name: "chromium" },
+  haproxy: { from: "apt", name: "haproxy" },
   "mkfs.ext4": { from: "apt", name: "e2fsprogs" },
   "systemd-analyze": { from: "apt", name: "systemd" },
 };

@@ -37,7 +37,11 @@ export class EtcdConnection {
 
   constructor(url: string, { tls, user }: EtcdCredentials) {
     this.#user = user;
-    this.#session = connect(url, { ...tls, settings: { initialWindowSize: WINDOW_BYTES } });
+    this.#session = connect(url, {
+      ...tls,
+      allowPartialTrustChain: true,
+      settings: { initialWindowSize: WINDOW_BYTES },
+    });
     this.#session.once("connect", () => this.#session.destroyed || this.#session.setLocalWindowSize(WINDOW_BYTES));
     // The open streams report the same error.
     this.#session.on("error", () => {});

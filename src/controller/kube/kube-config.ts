@@ -1,4 +1,4 @@
-import { KubeConfig } from "@kubernetes/client-node";
+import { type DispatcherOptions, KubeConfig } from "@kubernetes/client-node";
 import { readFile } from "node:fs/promises";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
@@ -10,12 +10,29 @@ export interface Connection {
   readonly namespace: string;
 }
 
+const ANY_ANCHOR = { allowPartialTrustChain: true };
+
+/** Like kubectl, it trusts the cluster's CA also if that is an intermediate one. */
+class AnchoredKubeConfig extends KubeConfig {
+  override createDispatcherOptions(...given: Parameters<KubeConfig["createDispatcherOptions"]>): DispatcherOptions {
+    const options = super.createDispatcherOptions(...given);
+    if (options.type !== "none")
+      Object.assign(options.type === "agent" ? options.connect : options.requestTls, ANY_ANCHOR);
+    return options;
+  }
+
+  /** Port forwarding connects in this way. */
+  override applyToHTTPSOptions(options: Parameters<KubeConfig["applyToHTTPSOptions"]>[0]): Promise<void> {
+    return super.applyToHTTPSOptions(Object.assign(options, ANY_ANCHOR));
+  }
+}
+
 /**
  * Locates the API server, using the service account inside a pod, and otherwise `KUBECONFIG` or the kubeconfig file in
  * the home folder. Throws `SYNOD_ERR_BAD_REQUEST` if none of these can be read, or if it lacks `context`.
  */
 export async function connectionFromEnvironment(context?: string): Promise<Connection> {
-  const config = new KubeConfig();
+  const config = new AnchoredKubeConfig();
   const inPod = process.env["KUBERNETES_SERVICE_HOST"] !== undefined && process.env["KUBECONFIG"] === undefined;
   try {
     if (inPod) config.loadFromCluster();

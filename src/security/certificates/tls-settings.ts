@@ -13,7 +13,6 @@ import {
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type CertifiedKey, isIntactBundle } from "./pem.ts";
 import type { TlsPolicy } from "./tls-policy.ts";
-import { trusting } from "./trust.ts";
 
 /** The paths of the files of one port. */
 export interface TlsFiles {
@@ -64,7 +63,8 @@ export async function readTlsFiles(paths: TlsFiles, known: TlsMaterial | null): 
 export function contextOptions({ cert, key, ca }: TlsMaterial, policy: TlsPolicy): SecureContextOptions {
   // Some releases of Node accept a resumed session that never had a client certificate.
   const secureOptions = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION;
-  return { cert, key, ...trusting(ca), ...policy, secureOptions };
+  // As in Go, every certificate in `ca` is an anchor. OpenSSL by itself would look for a self-signed root above it.
+  return { cert, key, ca, allowPartialTrustChain: ca !== undefined, ...policy, secureOptions };
 }
 
 /** With a CA, the server asks for client certificates. The caller must check each connection with `refusalOf`. */

@@ -48,7 +48,7 @@ export function dialError(url: URL, error: Error, signal: AbortSignal): unknown 
 async function dialWithToken(url: URL, credentials: string | TokenCredentials, signal: AbortSignal): Promise<Dialed> {
   const address = addressOf(url);
   const { ca, token, servername = nameOf(address.host) } = await loadCredentials(credentials);
-  const socket = connectTls({ ...address, ca, servername, rejectUnauthorized: true });
+  const socket = connectTls({ ...address, ca, allowPartialTrustChain: true, servername, rejectUnauthorized: true });
   await opened(socket, "secureConnect", signal);
   return { socket, headers: token === undefined ? {} : { authorization: `Bearer ${token}` } };
 }

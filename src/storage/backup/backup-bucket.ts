@@ -122,6 +122,8 @@ function connect(): S3 {
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
     maxAttempts: 1,
+    // NODE_EXTRA_CA_CERTS may hold only an intermediate CA.
+    requestHandler: { httpsAgent: { allowPartialTrustChain: true } },
     // The SDK would print that it cannot retry an upload, just before we retry it.
     logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
   });
