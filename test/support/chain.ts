@@ -35,7 +35,13 @@ export async function issue(name: string, kind: "ca" | "leaf", issuer?: Link): P
 
 export function revoke({ own, signingKey }: Link, ...revoked: Link[]): Promise<x509.X509Crl> {
   const entries = revoked.map(({ own: { serialNumber } }) => ({ serialNumber, reason: x509.X509CrlReason.superseded }));
-  return x509.X509CrlGenerator.create({ issuer: own.subject, signingKey, signingAlgorithm: ALGORITHM, entries });
+  return x509.X509CrlGenerator.create({
+    issuer: own.subject,
+    nextUpdate: own.notAfter,
+    signingKey,
+    signingAlgorithm: ALGORITHM,
+    entries,
+  });
 }
 
 export const root = await issue("top", "ca");

@@ -59,7 +59,11 @@ export class EtcdPort {
     const { ledger } = options;
     this.#connections = new Connections(ledger, options.maxConnections, () => options.onLimit());
     const handler = handleCalls(this.#member, (socket) => options.serviceFor(socket));
-    this.#grpc = new GrpcServer(handler, { maxMessageBytes: host.limits.messageBytes, ledger, maxStreams: options.maxStreams });
+    this.#grpc = new GrpcServer(handler, {
+      maxMessageBytes: host.limits.messageBytes,
+      ledger,
+      maxStreams: options.maxStreams,
+    });
     this.#gateway = new JsonGateway(this.#member, handler, options.gateway);
   }
 

@@ -62,7 +62,9 @@ function probe(checksOf: (query: URLSearchParams) => Check[]): PageHandler {
       non_learner: role === "learner" ? "not supported for learner" : null,
     };
     const wanted = checksOf(query);
-    const lines = wanted.map((check) => (problems[check] === null ? `[+]${check} ok\n` : `[-]${check} failed: ${problems[check]}\n`));
+    const lines = wanted.map((check) =>
+      problems[check] === null ? `[+]${check} ok\n` : `[-]${check} failed: ${problems[check]}\n`,
+    );
     const type = "text/plain; charset=utf-8";
     if (wanted.some((check) => problems[check] !== null)) return { status: 503, type, text: lines.join("") };
     return { status: 200, type, text: `${query.has("verbose") ? lines.join("") : ""}ok\n` };
