@@ -37,7 +37,7 @@ RUN npm run build -- --declaration false && node src/page/build.mjs && node src/
 FROM ${NODE_IMAGE} AS installed
 WORKDIR /opt/synod
 COPY package.json package-lock.json ./
-# No package that synod needs has an install script. Two thirds of what is installed are types, source maps, tests and
+# No package of synod needs its install script. Two thirds of what is installed are types, source maps, tests and
 # documentation, so these are deleted.
 RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,target=/run/secrets/ca \
   NODE_EXTRA_CA_CERTS=$(ls /run/secrets/ca 2>/dev/null) npm install --omit=dev --ignore-scripts --no-audit --no-fund \

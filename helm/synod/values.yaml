@@ -189,6 +189,7 @@ cluster:
   # Clients that use another host name than that of a Service, such as an Ingress, need: {allowedHosts: [kv.example.com]}
   security: {}
   # Serve etcd's API on port 2379. Each client gets a certificate in the Secret NAME-etcd-CLIENT: {clients: [patroni]}
+  # Or clients log in as root: {rootPasswordSecret: {name: etcd-root, key: password}}. Add tls: false for a plain port.
   etcd: {}
   # Save backups on a schedule to a PersistentVolumeClaim that you have created, and keep the newest:
   # {schedule: "0 * * * *", claimName: backups, keep: 24}

@@ -81,6 +81,8 @@ spec:
               x-kubernetes-validations:
                 - rule: '!has(self.service) || !has(self.service.type) || self.service.type == ''ClusterIP'' || !has(self.security) || !has(self.security.clients) || self.security.clients == ''Require'''
                   message: service.type must be ClusterIP while security.clients is Accept, because anybody outside could read and write all keys
+                - rule: '!has(self.service) || !has(self.service.type) || self.service.type == ''ClusterIP'' || !has(self.etcd) || !has(self.etcd.tls) || self.etcd.tls'
+                  message: service.type must be ClusterIP while etcd.tls is false, because passwords would travel unencrypted
                 - rule: '!has(self.service) || !has(self.service.type) || self.service.type != ''NodePort'' || !has(self.service.loadBalancerSourceRanges) || size(self.service.loadBalancerSourceRanges) == 0'
                   message: service.loadBalancerSourceRanges does not limit a NodePort. Remove it, and use a firewall
               required:
@@ -1528,10 +1530,13 @@ spec:
                                 items:
                                   type: string
                 etcd:
-                  description: Serves etcd's v3 API on port 2379, to clients with a certificate. The members restart one at a time when you add or remove this field.
+                  description: Serves etcd's v3 API on port 2379, either to clients with a certificate or to clients with a password. The members restart one at a time when anything but the names of the clients changes.
                   type: object
-                  required:
-                    - clients
+                  x-kubernetes-validations:
+                    - rule: has(self.clients) != has(self.rootPasswordSecret)
+                      message: etcd needs either clients or rootPasswordSecret
+                    - rule: '!has(self.tls) || self.tls || has(self.rootPasswordSecret)'
+                      message: etcd.tls can be false only with rootPasswordSecret, because certificates need TLS
                   properties:
                     clients:
                       description: Names of clients. Each gets the Secret NAME-etcd-CLIENT with tls.crt, tls.key and ca.crt, which the controller renews. Rules in security.access match the name as commonName.
@@ -1543,6 +1548,25 @@ spec:
                         type: string
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                    rootPasswordSecret:
+                      description: A Secret with the password of the user root, of at most 72 bytes. Clients then log in, and need no certificate. The port serves nobody until it has the password. A new password needs no restart.
+                      type: object
+                      required:
+                        - name
+                      properties:
+                        name:
+                          description: The name of the Secret, in this namespace.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        key:
+                          description: The key with the password. By default, password.
+                          type: string
+                          maxLength: 253
+                          pattern: ^[-._a-zA-Z0-9]+$
+                    tls:
+                      description: With false, passwords and data on this port are not encrypted, and the condition Secure is False. By default, true.
+                      type: boolean
                 security:
                   description: The rights of clients, and the cluster's certificates and key.
                   type: object
@@ -1763,7 +1787,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                     path:
-                      description: A backup, or a folder to restore its newest backup. The path starts at the root of the volume, or at s3.prefix. By default, the folder where spec.backup saves the backups of this cluster.
+                      description: A backup, a folder to restore its newest backup, or an etcd snapshot whose name ends with .db. The path starts at the root of the volume, or at s3.prefix. By default, the folder where spec.backup saves this cluster's backups.
                       type: string
                       minLength: 1
                       maxLength: 1024

@@ -75,6 +75,12 @@ export const SUITES: readonly Suite[] = [
     subject: "src/{security,server/gate,controller/credentials}/**",
   },
   {
+    name: "etcd's passwords in pods",
+    minutes: 2,
+    tests: e2e("etcd-password"),
+    subject: "src/server/etcd/users/root-password.ts src/cli/backup/restore-etcd-snapshot.ts",
+  },
+  {
     name: "TLA+ model",
     minutes: 6,
     tests: long("docs/tla/*"),

@@ -43,6 +43,7 @@ interface RestoreFlags {
   readonly name: string;
   readonly address: string;
   readonly keyFolder?: string;
+  readonly fromEtcd?: boolean;
   readonly rulesTo?: string;
 }
 
@@ -91,6 +92,7 @@ function restoreCommand(): Command {
     )
     .option("--key-folder <folder>", "key folder of the member; gets the backup's access rules unless it has its own")
     .addOption(new Option("--rules-to <file>", "pass the backup's access rules to the controller").hideHelp())
+    .addOption(new Option("--from-etcd", "import an etcd snapshot for the controller").hideHelp())
     .action(restore);
 }
 
@@ -154,8 +156,16 @@ async function check(file: string, flags: ScratchFlags): Promise<void> {
   process.stdout.write(`${file} is complete. It has ${describe((await checkBackup(file, flags)).facts)}.\n`);
 }
 
-async function restore(file: string, { data, name, address, keyFolder, rulesTo }: RestoreFlags): Promise<void> {
+async function restore(
+  file: string,
+  { data, name, address, keyFolder, rulesTo, fromEtcd }: RestoreFlags,
+): Promise<void> {
   requireDurableFolders();
+  if (fromEtcd === true) {
+    if (rulesTo !== undefined) await writeRules(rulesTo, {});
+    const { restoreEtcdSnapshot } = await import("./backup/restore-etcd-snapshot.ts");
+    return restoreEtcdSnapshot(file, { data, name, address });
+  }
   const backup = await loadBackup(file);
   if (rulesTo !== undefined) await writeRules(rulesTo, backup.facts);
   else if (backup.facts.rules !== undefined) await restoreRules(resolve(data), keyFolder, backup.facts.rules);

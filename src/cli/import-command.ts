@@ -4,7 +4,7 @@ import { parseMemberAddress, parseMemberName, parseUrl } from "./values.ts";
 
 const HELP = `
 With --follow, the import keeps up with etcd until you press Ctrl-C or send SIGTERM. Stop etcd's clients first.
-etcd's users and roles are not imported.
+Users, roles and passwords come from the snapshot. Do not change them during the import.
 
 Example:
   etcdctl snapshot save etcd.db

@@ -30,6 +30,8 @@ export interface ImportFlags {
   readonly key?: string;
   readonly user?: string;
   readonly password?: string;
+  /** For a restore that nobody watches, where a warning would go unread. */
+  readonly needsChecksum?: boolean;
 }
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
@@ -43,13 +45,21 @@ export async function importEtcd(flags: ImportFlags): Promise<void> {
   const snapshot = await withProgress("checking and reading the snapshot", (report) =>
     readSnapshotFile(flags.fromEtcd, byteCounter(report)),
   );
+  if (flags.needsChecksum === true && !snapshot.hasChecksum)
+    throw new SynodError(
+      "SYNOD_ERR_BAD_BACKUP",
+      "This is a copy of etcd's database file, which can lack acknowledged writes. Nothing was changed. " +
+        "Save a snapshot with `etcdctl snapshot save`.",
+    );
   describe(snapshot);
 
   const follower = urls === undefined ? null : new Follower(snapshot.keys, { urls, ...credentialsOf(flags), warn });
   await follower?.checkOrigin();
+  await follower?.checkUsers(snapshot.auth);
   // Make the folder once the input has proved good, but before the clients are stopped.
   await writing(data, () => fileSystem.makeFolder(folder).then(() => requireEmptyFolder(fileSystem, folder)));
   if (follower !== null) await followUntilSwitch(follower, snapshot.keys.store);
+  await follower?.checkUsers(snapshot.auth);
   const state = snapshot.keys.finish((await follower?.leases()) ?? snapshot.leases);
   const { cluster } = await writing(data, () =>
     writeDataFolder({ fileSystem, folder, name, address, drawClusterId, backup: { state }, keepRevisions: true }),
@@ -65,14 +75,11 @@ export async function importEtcd(flags: ImportFlags): Promise<void> {
   say("Then add others with `synod member add`.");
 }
 
-function describe({ keys, users, hasChecksum }: EtcdSnapshot): void {
+function describe({ keys, auth, hasChecksum }: EtcdSnapshot): void {
   say(`The snapshot has ${count(keys.store.size, "key")} at revision ${keys.store.revision}.`);
   if (!hasChecksum) warn("This file has no checksum, so damaged values go unnoticed. Prefer `etcdctl snapshot save`.");
-  if (users > 0)
-    warn(
-      `etcd has ${count(users, "user")}. Users and roles are NOT imported, so the new cluster asks for no password. ` +
-        "Create them again and run `etcdctl auth enable` before clients can reach it.",
-    );
+  const [users, roles] = [count(auth.users.length, "user"), count(auth.roles.length, "role")];
+  say(`It has ${users} and ${roles}. Authentication is ${auth.enabled ? "enabled" : "disabled"}, and stays so.`);
 }
 
 async function followUntilSwitch(follower: Follower, store: { readonly revision: number }): Promise<void> {

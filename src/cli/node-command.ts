@@ -90,6 +90,7 @@ export function nodeCommand(): Command {
     .option("--etcd-trusted-ca-file <file>", "require client certificates from a CA in this file")
     .option("--etcd-max-txn-ops <count>", "most operations in a transaction (default: 128)", parseCount)
     .option("--etcd-max-request-bytes <bytes>", "largest request (default: 1572864)", parseCount)
+    .option("--etcd-root-password-file <file>", "require logins on that port, with this password for root")
     .option("--etcd-progress-ms <ms>", "interval of progress notifications to idle watches (default: 5000)", parseCount)
     .addOption(logLevelOption())
     .option("--stop-with-parent", "stop when standard input closes")

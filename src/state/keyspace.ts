@@ -5,12 +5,14 @@ import { type KeyRecord, type LeaseId, NO_LEASE } from "./records.ts";
 import type { Steps } from "./steps.ts";
 import type { FrozenStore } from "./store/frozen-store.ts";
 import type { KeyStore } from "./store/key-store.ts";
+import type { UserList } from "./users/user-table.ts";
 
-/** The keys and the leases at one moment. Release `store` after use. */
+/** The keys, the leases and etcd's users at one moment. Release `store` after use. */
 export interface FrozenKeyspace {
   readonly store: FrozenStore;
   /** Sorted by id. */
   readonly leases: Iterable<Lease>;
+  readonly auth: UserList;
 }
 
 /** The keys together with the leases to which they belong. All writes go through here, so that the two always agree. */

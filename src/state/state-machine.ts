@@ -335,10 +335,10 @@ export class StateMachine {
     return result;
   }
 
-  /** A frozen copy of the keys and leases, for an export to another format. */
+  /** A frozen copy of the keys, leases and users, for an export to another format. */
   freezeKeyspace(): FrozenKeyspace {
     assert(this.#unfinished === null, "the keyspace is frozen between two commands");
-    return { store: this.#store.freeze(), leases: this.#tables.leases.copy() };
+    return { store: this.#store.freeze(), leases: this.#tables.leases.copy(), auth: this.#tables.users.list() };
   }
 
   /** Parses into `#fields`. Returns false if the bytes are not a command. */

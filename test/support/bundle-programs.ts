@@ -10,6 +10,8 @@ const FOLDER = join(ROOT, "node_modules/.cache/synod-programs");
 const RARELY_LOADED = ["@aws-sdk/client-s3", "@kubernetes/client-node", "@peculiar/x509", "reflect-metadata"];
 /** `ws` tries to load these, and must find that they are missing. */
 const OPTIONAL = ["bufferutil", "utf-8-validate"];
+/** These look for their binary beside their own files. */
+const NATIVE = ["bcrypt"];
 
 /** The sources find other files through `import.meta`, so it must still name the source. */
 const keepPaths: Plugin = {
@@ -27,7 +29,7 @@ async function bundle(): Promise<void> {
     configFile: false,
     logLevel: "error",
     plugins: [keepPaths],
-    ssr: { noExternal: true, external: [...RARELY_LOADED, ...OPTIONAL] },
+    ssr: { noExternal: true, external: [...RARELY_LOADED, ...OPTIONAL, ...NATIVE] },
     build: { ssr: true, target: "esnext", write: false, rolldownOptions: { input: SOURCES, output: names } },
   })) as Rolldown.RolldownOutput;
   mkdirSync(FOLDER, { recursive: true });

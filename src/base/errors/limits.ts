@@ -73,7 +73,9 @@ const REQUEST = {
   highestTxnOps: count(10_240, "Steps of a branch with `--etcd-max-txn-ops`", "The request is refused."),
   etcdFields: count(32_768, "Fields in a request to the etcd port", "The request is refused."),
   peerUrls: count(8, "Peer URLs in `etcdctl member add` or `update`", "The request is refused."),
-  passwordBytes: bytes(KIB, "The password of an etcd user", "The request is refused."),
+  passwordBytes: bytes(KIB, "The password in a login to the etcd port", "The request is refused."),
+  newPasswordBytes: bytes(72, "A new password of an etcd user", "The request is refused."),
+  bcryptCost: count(14, "The bcrypt cost of a password", "The option or the import is refused."),
 };
 
 /** The limits on what waits in one member. */
@@ -82,7 +84,7 @@ const MEMBER = {
   pacedWrites: count(4_096, "Expensive writes that wait at a member", "SYNOD_ERR_BUSY"),
   runningReads: count(4, "Expensive reads and JSON bodies that run at once", "The others wait for their turn."),
   waitingReads: count(8_192, "Expensive reads and JSON bodies that wait", "SYNOD_ERR_BUSY"),
-  waitingPasswords: count(256, "Passwords that wait for their check", "The etcd port says: too many requests."),
+  waitingPasswords: count(1_024, "Passwords that wait for their check", "The etcd port says: too many requests."),
   writeWaitMs: time(5 * SECOND, "The wait of a write, unless commits are slow", "SYNOD_ERR_BUSY"),
   linkRequests: count(4_096, "Unanswered requests on one WebSocket", "SYNOD_ERR_BUSY"),
   linkWatches: count(10_000, "Watches on one WebSocket", "SYNOD_ERR_BUSY"),

@@ -17,6 +17,10 @@ export function followBitnami(given: Given, env: NodeJS.ProcessEnv): void {
       throw badRequest(`${variable} is refused. Restore a snapshot with synod import.`);
   const allowNone = env["ALLOW_NONE_AUTHENTICATION"] ?? "";
   const hasPassword = [...given.entries.keys()].some((name) => name.startsWith("root-password"));
+  // An empty Secret must not open the port.
+  for (const variable of ["ETCD_ROOT_PASSWORD", "ETCD_ROOT_PASSWORD_FILE"])
+    if (env[variable] === "" && !hasPassword && !YES.test(allowNone))
+      throw badRequest(`${variable} is empty. Give it a value, or set ALLOW_NONE_AUTHENTICATION=yes.`);
   if (allowNone === "" && !hasPassword) return;
   if (!hasPassword && !YES.test(allowNone))
     throw badRequest("ALLOW_NONE_AUTHENTICATION forbids a start without a password. Set ETCD_ROOT_PASSWORD.");

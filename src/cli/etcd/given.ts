@@ -37,6 +37,7 @@ export class Given {
     const { kind } = OPTIONS[name];
     const value = parseValue(kind, text);
     if (value === null) throw badRequest(`${source} must be ${describeKind(kind)}, not ${JSON.stringify(text)}.`);
+    if (value === "" && name.startsWith("root-password")) throw badRequest(`${source} is empty.`);
     if (value === "") this.entries.delete(name);
     else this.entries.set(name, { value, source });
   }

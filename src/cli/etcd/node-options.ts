@@ -4,6 +4,7 @@ import { clusterOptions } from "./cluster-options.ts";
 import { dataFolder } from "./data-folder.ts";
 import { defined, type Given } from "./given.ts";
 import { logOptions } from "./log-options.ts";
+import { loginOptions } from "./login-options.ts";
 import { peerOptions } from "./peer-options.ts";
 import { timeOptions } from "./time-options.ts";
 import { requestOptions } from "./request-options.ts";
@@ -19,6 +20,7 @@ export function nodeOptions(given: Given): NodeOptions {
     ...clusterOptions(given, name, data),
     ...peerOptions(given),
     ...requestOptions(given),
+    ...loginOptions(given),
     ...clientOptions(given),
     ...defined({
       etcdQuotaBytes: Math.max(0, given.number("quota-backend-bytes") ?? 0) || undefined,

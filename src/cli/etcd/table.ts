@@ -85,9 +85,9 @@ export const OPTIONS = {
   "raft-write-timeout": needless("duration", OWN_LINKS),
 
   // Users
-  "auth-token": refused("text", UNBUILT, ["simple"]),
-  "auth-token-ttl": refused("integer", UNBUILT),
-  "bcrypt-cost": refused("integer", UNBUILT),
+  "auth-token": honoured("text", "The kind of token: simple, or jwt with sign-method, pub-key, priv-key and ttl."),
+  "auth-token-ttl": honoured("integer", "How many seconds a simple token lasts after its last use. Default: 300."),
+  "bcrypt-cost": honoured("integer", "The cost of new password hashes, from 4 to 14. Default: 10."),
 
   // Requests
   "max-txn-ops": honoured("integer", "The most operations in a transaction, up to 10,240. Default: 128."),
@@ -173,6 +173,8 @@ export const OPTIONS = {
 
   // Not in etcd
   "memory-mib": honoured("integer", "The memory of the process, as for synod node. etcd lacks this flag."),
+  "root-password": honoured("text", "Enables authentication with this password for root. From Bitnami's image."),
+  "root-password-file": honoured("text", "The same, from a file that may change. From Bitnami's image."),
 } satisfies Record<string, EtcdOption>;
 
 export type OptionName = keyof typeof OPTIONS;

@@ -2,7 +2,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import type { NodeOptions } from "../../server/process/start.ts";
 import { defined, type Given } from "./given.ts";
-import { parseDuration } from "./go-values.ts";
+import { parseDuration } from "../../base/input/go-duration.ts";
 
 /** etcd's default and its minimum, and our maximum. They only pace notifications. */
 const PROGRESS = { usualMs: 600_000, leastMs: 100, mostMs: 3_600_000 };

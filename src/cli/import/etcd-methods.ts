@@ -7,6 +7,7 @@ import type { KeyVersion } from "../../state/records.ts";
 /** The methods that an import calls, with the types of their request and response. */
 const TYPES = {
   "Auth/Authenticate": ["AuthenticateRequest", "AuthenticateResponse"],
+  "Auth/AuthStatus": ["Empty", "AuthStatusResponse"],
   "KV/Range": ["RangeRequest", "RangeResponse"],
   "Lease/LeaseLeases": ["Empty", "LeaseLeasesResponse"],
   "Lease/LeaseTimeToLive": ["LeaseTimeToLiveRequest", "LeaseTimeToLiveResponse"],
@@ -32,6 +33,7 @@ interface WatchEvent {
 /** The fields that an import reads. */
 export interface Responses {
   "Auth/Authenticate": { token: string };
+  "Auth/AuthStatus": { enabled: boolean; authRevision: Long };
   "KV/Range": { header: { revision: Long }; kvs: KeyValue[]; count: Long };
   "Lease/LeaseLeases": { leases: { ID: Long }[] };
   "Lease/LeaseTimeToLive": { ID: Long; grantedTTL: Long };

@@ -6,6 +6,7 @@ import type { EtcdLease } from "../../server/etcd/snapshot/records.ts";
 import { Code } from "../../server/grpc/call.ts";
 import { ALL_KEYS } from "../../state/key-range.ts";
 import type { KeyVersion } from "../../state/records.ts";
+import type { UserList } from "../../state/users/user-table.ts";
 import { EtcdConnection, type EtcdCredentials, EtcdFailure } from "./etcd-connection.ts";
 import { changeOf } from "./etcd-methods.ts";
 
@@ -64,6 +65,31 @@ export class Follower {
       if (!isSame || Number(count) !== store.size)
         throw new DecodeError(`it had other keys at revision ${store.revision}`);
     });
+  }
+
+  /**
+   * etcd's API reveals no password, so changes to users cannot be followed. Throws `SYNOD_ERR_BAD_BACKUP` if there were
+   * any. Retries until etcd answers.
+   */
+  async checkUsers({ enabled, revision }: UserList): Promise<void> {
+    const isSame = await this.#attempt(Infinity, async (etcd) => {
+      try {
+        const status = await etcd.call("Auth/AuthStatus", {});
+        return status.enabled === enabled && Number(status.authRevision) === revision;
+      } catch (error) {
+        // etcd 3.4 lacks this method, and some later releases answer only root once authentication is enabled.
+        const { code, message } = error as EtcdFailure;
+        if (code !== Code.unimplemented && code !== Code.permissionDenied) throw error;
+        this.#options.warn(`Cannot check whether users or roles have changed since the snapshot: ${message}.`);
+        return enabled || code === Code.unimplemented;
+      }
+    });
+    if (isSame) return;
+    throw new SynodError(
+      "SYNOD_ERR_BAD_BACKUP",
+      "etcd's users, roles or authentication have changed since the snapshot, and the import cannot follow that. " +
+        "Nothing was changed. Save a new snapshot.",
+    );
   }
 
   /** etcd's current revision. Tries each URL once. */

@@ -1,7 +1,7 @@
 import type { V1Container, V1Probe } from "@kubernetes/client-node";
 import { DATA_CLAIM, ETCD_PORT, ETCD_PORT_NAME, MEMBER_PORT, MEMBER_PORT_NAME, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { containerSecurity, imageOf, KEY_MOUNT } from "./pod-parts.ts";
+import { containerSecurity, imageOf, KEY_MOUNT, ROOT_PASSWORD_FILE } from "./pod-parts.ts";
 
 export const CONTAINER = "synod";
 export const DATA_MOUNT = { name: DATA_CLAIM, mountPath: "/var/lib/synod" } as const;
@@ -50,8 +50,14 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
 }
 
 function etcdArguments({ metadata: { name, namespace }, spec }: PaxosCluster): string[] {
-  const url = `https://$(POD_NAME).${namesOf(name).members}.${namespace}.svc:${ETCD_PORT}`;
-  return spec.etcd === undefined ? [] : ["--etcd-listen", `[::]:${ETCD_PORT}`, "--etcd-advertise", url];
+  if (spec.etcd === undefined) return [];
+  const scheme = spec.etcd.tls === false ? "http" : "https";
+  const url = `${scheme}://$(POD_NAME).${namesOf(name).members}.${namespace}.svc:${ETCD_PORT}`;
+  const address = `[::]:${ETCD_PORT}`;
+  // Without a scheme, the port requires a client certificate from the CA in the key folder.
+  if (spec.etcd.rootPasswordSecret === undefined) return ["--etcd-listen", address, "--etcd-advertise", url];
+  const file = `${KEY_MOUNT.mountPath}/${ROOT_PASSWORD_FILE}`;
+  return ["--etcd-listen", `${scheme}://${address}`, "--etcd-advertise", url, "--etcd-root-password-file", file];
 }
 
 function memberArguments({ timings, memory, logLevel }: PaxosCluster["spec"]): string[] {

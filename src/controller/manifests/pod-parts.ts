@@ -19,8 +19,17 @@ const KEY_VOLUME = "key";
 
 export const KEY_MOUNT: Readonly<V1VolumeMount> = { name: KEY_VOLUME, mountPath: "/etc/synod/key", readOnly: true };
 
-export function keyVolume({ metadata }: PaxosCluster): V1Volume {
-  return { name: KEY_VOLUME, secret: { secretName: namesOf(metadata.name).keySecret, defaultMode: KEY_MODE } };
+/** A file in the key folder. */
+export const ROOT_PASSWORD_FILE = "etcd-root-password";
+
+export function keyVolume({ metadata, spec }: PaxosCluster): V1Volume {
+  const secretName = namesOf(metadata.name).keySecret;
+  const password = spec.etcd?.rootPasswordSecret;
+  if (password === undefined) return { name: KEY_VOLUME, secret: { secretName, defaultMode: KEY_MODE } };
+  const items = [{ key: password.key ?? "password", path: ROOT_PASSWORD_FILE }];
+  // Optional, so that a missing password closes only the etcd port, and the member can say why.
+  const sources = [{ secret: { name: secretName } }, { secret: { name: password.name, items, optional: true } }];
+  return { name: KEY_VOLUME, projected: { sources, defaultMode: KEY_MODE } };
 }
 
 /**

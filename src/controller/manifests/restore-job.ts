@@ -23,6 +23,7 @@ export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUs
   const { name } = cluster.metadata;
   const member = ["--data", DATA_FOLDER, "--name", podName(name, 0), "--address", memberAddress(cluster, 0)];
   const rules = cluster.spec.security?.access === undefined ? ["--rules-to", "/dev/termination-log"] : [];
+  const format = source.path?.endsWith(".db") === true ? ["--from-etcd"] : [];
   return withFingerprint({
     apiVersion: "batch/v1",
     kind: "Job",
@@ -32,7 +33,7 @@ export function restoreJob(cluster: PaxosCluster, source: RestoreSpec, assignsUs
       ttlSecondsAfterFinished: KEEP_SECONDS,
       template: backupPod(cluster, {
         command: "restore",
-        args: [locationIn(source, cluster, source.path), ...member, ...rules],
+        args: [locationIn(source, cluster, source.path), ...member, ...rules, ...format],
         place: source,
         volumes: [{ name: DATA_CLAIM, persistentVolumeClaim: { claimName: claimName(name, 0) } }],
         mounts: [DATA_MOUNT],

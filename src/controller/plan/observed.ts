@@ -85,6 +85,8 @@ export interface ObservedMember {
   /** The fraction of the last minute's scheduling periods in which the CPU limit throttled the member, from 0 to 1. */
   readonly cpuThrottled: number;
   readonly security: SecurityStatus;
+  /** The URL of its etcd port, if it has one. */
+  readonly etcd?: string | undefined;
 }
 
 /** A member listed in the Paxos configuration, as the leader sees it. */

@@ -7,6 +7,19 @@ const FILES = ["access", "tls", "ca"] as const;
 /** Time between passes until all members have loaded the new files. */
 const POLL_MS = 1_000;
 
+const SECURE: Verdict = {
+  status: "True",
+  reason: "ClientsAuthenticated",
+  message: "Clients need TLS and an identity.",
+};
+const PLAIN_ETCD: Verdict = {
+  status: "False",
+  reason: "EtcdWithoutTls",
+  message:
+    "The etcd port requires a password, but passwords and data travel unencrypted. " +
+    "Give your clients the cluster's CA, and remove spec.etcd.tls.",
+};
+
 export function planCredentials({ observed: { credentials } }: Situation): readonly Action[] {
   return credentials.outdated.length === 0 ? [] : [{ type: "writeCredentials" }];
 }
@@ -36,7 +49,7 @@ export function secureOf(situation: Situation): Verdict {
   if (problem !== undefined) return { status: "False", ...problem };
   if (members.length === 0) return { status: "Unknown", reason: "MembersUnreachable", message: "No member responds." };
   if (members.every(({ security }) => security.clients === "Require"))
-    return { status: "True", reason: "ClientsAuthenticated", message: "Clients need TLS and an identity." };
+    return members.some(({ etcd }) => etcd?.startsWith("http:")) ? PLAIN_ETCD : SECURE;
   return {
     status: "False",
     reason: "PlainClientsAccepted",

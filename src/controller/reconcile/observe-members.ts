@@ -54,6 +54,7 @@ function describeMember({ pod, status }: Answer): ObservedMember {
     keys,
     cpuThrottled,
     security,
+    etcd: status.etcd,
   };
 }
 

@@ -161,18 +161,41 @@ const service = object("The Service NAME, through which clients reach any ready 
   ),
 });
 
-const etcd = object(
-  `Serves etcd's v3 API on port 2379, to clients with a certificate. The members restart one at a time when you add or
-  remove this field.`,
+const rootPasswordSecret = object(
+  `A Secret with the password of the user root, of at most 72 bytes. Clients then log in, and need no certificate. The
+  port serves nobody until it has the password. A new password needs no restart.`,
   {
-    clients: required(
-      list(
-        `Names of clients. Each gets the Secret NAME-etcd-CLIENT with tls.crt, tls.key and ca.crt, which the controller
-        renews. Rules in security.access match the name as commonName.`,
-        string("", DNS_LABEL),
-        { minItems: 1, maxItems: 32, "x-kubernetes-list-type": "set" },
-      ),
+    name: required(string("The name of the Secret, in this namespace.", OBJECT_NAME)),
+    key: string("The key with the password. By default, password.", { maxLength: 253, pattern: "^[-._a-zA-Z0-9]+$" }),
+  },
+);
+
+const etcd = object(
+  `Serves etcd's v3 API on port 2379, either to clients with a certificate or to clients with a password. The members
+  restart one at a time when anything but the names of the clients changes.`,
+  {
+    clients: list(
+      `Names of clients. Each gets the Secret NAME-etcd-CLIENT with tls.crt, tls.key and ca.crt, which the controller
+      renews. Rules in security.access match the name as commonName.`,
+      string("", DNS_LABEL),
+      { minItems: 1, maxItems: 32, "x-kubernetes-list-type": "set" },
     ),
+    rootPasswordSecret,
+    tls: boolean(
+      "With false, passwords and data on this port are not encrypted, and the condition Secure is False. By default, true.",
+    ),
+  },
+  {
+    rules: [
+      {
+        rule: "has(self.clients) != has(self.rootPasswordSecret)",
+        message: "etcd needs either clients or rootPasswordSecret",
+      },
+      {
+        rule: "!has(self.tls) || self.tls || has(self.rootPasswordSecret)",
+        message: "etcd.tls can be false only with rootPasswordSecret, because certificates need TLS",
+      },
+    ],
   },
 );
 
@@ -306,8 +329,8 @@ const restoreFrom = object(
     s3,
     claimName: string("The PersistentVolumeClaim with the backup.", OBJECT_NAME),
     path: string(
-      `A backup, or a folder to restore its newest backup. The path starts at the root of the volume, or at s3.prefix.
-      By default, the folder where spec.backup saves the backups of this cluster.`,
+      `A backup, a folder to restore its newest backup, or an etcd snapshot whose name ends with .db. The path starts at
+      the root of the volume, or at s3.prefix. By default, the folder where spec.backup saves this cluster's backups.`,
       {
         minLength: 1,
         maxLength: 1024,
@@ -489,6 +512,11 @@ export const spec = object(
         !has(self.security) || !has(self.security.clients) || self.security.clients == 'Require'`,
         message: `service.type must be ClusterIP while security.clients is Accept, because anybody outside could read
         and write all keys`,
+      },
+      {
+        rule: `!has(self.service) || !has(self.service.type) || self.service.type == 'ClusterIP' ||
+        !has(self.etcd) || !has(self.etcd.tls) || self.etcd.tls`,
+        message: "service.type must be ClusterIP while etcd.tls is false, because passwords would travel unencrypted",
       },
       {
         rule: `!has(self.service) || !has(self.service.type) || self.service.type != 'NodePort' ||

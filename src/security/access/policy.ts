@@ -30,6 +30,7 @@ export class Policy {
       if (this.clients === "Require") return Rights.NONE;
       return this.#keys === null ? Rights.EVERYTHING : Rights.ALL_KEYS;
     }
+    if (principal.kind === "etcdUser") return Rights.ALL_KEYS;
     return this.authenticator.accepts(principal) ? this.#byRules(this.file, principal) : Rights.NONE;
   }
 

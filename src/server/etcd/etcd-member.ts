@@ -7,7 +7,10 @@ import type { MemberRules } from "./members/checks.ts";
 import { ALL_KEYS } from "../../state/key-range.ts";
 import { getQuery } from "../../state/queries.ts";
 import { type AuthState, NO_USERS } from "./users/identity.ts";
-import { Passwords } from "./users/passwords.ts";
+import type { Logins } from "./users/login-options.ts";
+import type { Passwords } from "./users/passwords.ts";
+import { RootPassword } from "./users/root-password.ts";
+import type { Tokens } from "./users/tokens.ts";
 import { WatchGuard } from "./users/watch-guard.ts";
 import { hasCode } from "./errors.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
@@ -44,6 +47,8 @@ export interface EtcdHost {
   joining(): boolean;
   /** Changes the address of a member in the configuration, or adds it as a learner. */
   place(member: MemberInfo): Promise<void>;
+  readonly logins: Logins;
+  warn(message: string): void;
   /** Reports a bug. */
   onFault(error: unknown, method: string): void;
   /** How often idle watches get a progress notification, in milliseconds. */
@@ -65,7 +70,10 @@ export interface ResponseHeader {
 /** This member as etcd's clients see it. All calls share it. */
 export class EtcdMember {
   readonly host: EtcdHost;
-  readonly passwords = new Passwords();
+  readonly passwords: Passwords;
+  readonly tokens: Tokens;
+  /** Null unless the member's settings have one. */
+  readonly rootPassword: RootPassword | null;
   readonly watches: WatchGuard = new WatchGuard(this);
   readonly leaderMonitor: LeaderMonitor;
   readonly #unfollow: () => void;
@@ -84,12 +92,17 @@ export class EtcdMember {
 
   constructor(host: EtcdHost) {
     this.host = host;
+    const { passwords, tokens, rootPassword } = host.logins;
+    this.passwords = passwords;
+    this.tokens = tokens;
+    this.rootPassword = rootPassword === null ? null : new RootPassword(this, rootPassword);
     this.leaderMonitor = new LeaderMonitor(this, () => host.electionMs());
     this.#unfollow = host.service.events(() => (this.#stale = true));
   }
 
   close(): void {
     this.#unfollow();
+    this.rootPassword?.close();
     this.watches.close();
     this.leaderMonitor.close();
   }

@@ -3,6 +3,7 @@ import type { Type } from "protobufjs";
 import { randomNonce } from "../../api/random-ids.ts";
 import { Code } from "../grpc/call.ts";
 import { NO_RETRY } from "../../state/commands.ts";
+import { ALL_KEYS } from "../../state/key-range.ts";
 import type { LeaseStatus } from "../../state/queries.ts";
 import { type LeaseId, NO_LEASE } from "../../state/records.ts";
 import { etcdError, hasCode } from "./errors.ts";
@@ -84,12 +85,25 @@ async function list(_request: unknown, context: CallContext): Promise<object> {
   const parts: Uint8Array[] = [];
   context.job.keepSeat();
   let page = await context.read({ type: "leases" });
+  await requireReadableKeys(context, page.leases);
   while (page.more) {
     parts.push(encodePage(context, LEASES_RESPONSE, { leases: idsOf(page.leases) }));
     page = await context.read({ type: "leases", after: (page.leases.at(-1) as LeaseStatus).id }, "local");
+    await requireReadableKeys(context, page.leases);
   }
   const header = context.member.header(page.revision);
   return [encode(LEASES_RESPONSE, { header }), ...parts, encode(LEASES_RESPONSE, { leases: idsOf(page.leases) })];
+}
+
+/** As in etcd, a user may list the leases only if it may read all their keys. Each read checks its own result. */
+async function requireReadableKeys(context: CallContext, leases: readonly LeaseStatus[]): Promise<void> {
+  if (context.identity.checkRange(ALL_KEYS) === null) return;
+  for (const { id } of leases) {
+    const query = { type: "lease", id, keys: true } as const;
+    await context.job.lane.call(() => context.signal.throwIfAborted());
+    let page = await context.read(query, "local");
+    while (page.more) page = await context.read({ ...query, after: page.keys.at(-1) as Uint8Array }, "local");
+  }
 }
 
 /** As in etcd, the lease that expires first comes first. This holds only within one page. */

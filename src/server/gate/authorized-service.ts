@@ -170,8 +170,12 @@ export class AuthorizedService implements Service {
       if (!caller.rights.read.isAll && !caller.rights.backup) throw caller.deny({ action: EXPORT });
       backup.checkMemory();
     };
-    // The bytes also contain the access rules and password hashes.
-    return { ...backup, bytes: [], checkMemory };
+    // A mere reader gets no password hashes. While authentication is enabled, only the root role gets here.
+    const { auth } = backup.keyspace;
+    const seesUsers = auth.enabled || caller.rights.backup || caller.rights.write.isAll;
+    const keyspace = { ...backup.keyspace, auth: seesUsers ? auth : { ...auth, users: [], roles: [] } };
+    // The bytes also contain the access rules.
+    return { ...backup, keyspace, bytes: [], checkMemory };
   }
 
   get membership(): Membership {

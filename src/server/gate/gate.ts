@@ -70,8 +70,10 @@ export class Gate implements AccessControl {
     return this.files.tls;
   }
 
-  status(): SecurityStatus {
-    return { clients: this.clients, ...this.files.status(), lastPlainRequestMs: this.#host.audit.lastPlainMs };
+  status(otherProblems: readonly string[] = []): SecurityStatus {
+    const files = this.files.status();
+    const problems = [...files.problems, ...otherProblems];
+    return { clients: this.clients, ...files, problems, lastPlainRequestMs: this.#host.audit.lastPlainMs };
   }
 
   /** Call this once a second. It ends the connections whose tokens have expired. */
@@ -98,6 +100,11 @@ export class Gate implements AccessControl {
   /** The caller with a client certificate for this name. The API must have verified the certificate. */
   forCommonName(name: string): Caller {
     return this.#sharedCaller({ kind: "commonName", name });
+  }
+
+  /** Only for a port that serves nobody without a login. */
+  forEtcdUser(): Caller {
+    return this.#sharedCaller({ kind: "etcdUser" });
   }
 
   forAnonymous({ encrypted }: { readonly encrypted: boolean }): Caller {

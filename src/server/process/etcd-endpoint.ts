@@ -11,6 +11,7 @@ import { EtcdPort, type EtcdPortOptions } from "../etcd/port/etcd-port.ts";
 import type { GatewayOptions } from "../etcd/port/json-gateway.ts";
 import { type Listener, listenersOf, nameOf, splitList } from "../etcd/port/listeners.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
+import type { Logins } from "../etcd/users/login-options.ts";
 import type { MemoryPlan } from "../../member/memory/memory-plan.ts";
 import type { MemberService } from "../service/member-service.ts";
 import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
@@ -37,6 +38,7 @@ export interface EtcdParts
     Pick<EtcdHost, "roster" | "memberRules" | "joining"> {
   readonly service: MemberService;
   readonly gate: Gate;
+  readonly logins: Logins;
   readonly memory: MemoryPlan;
   readonly electionTimeoutMs: number;
   readonly log: Logger;
@@ -95,6 +97,11 @@ export class EtcdEndpoint {
     return this.url?.split(",") ?? [];
   }
 
+  /** One sentence for each setting that the port cannot use. */
+  get problems(): readonly string[] {
+    return this.#port.problems;
+  }
+
   drain(): void {
     this.#port.drain();
   }
@@ -105,8 +112,9 @@ export class EtcdEndpoint {
   }
 
   #serviceFor(socket: Socket): Service {
-    const { gate } = this.#parts;
+    const { gate, logins } = this.#parts;
     const name = commonNameOf(socket);
+    if (name === null && logins.rootPassword !== null) return gate.forEtcdUser().service;
     return (name === null ? gate.forAnonymous({ encrypted: socket instanceof TLSSocket }) : gate.forCommonName(name))
       .service;
   }
@@ -134,6 +142,8 @@ export class EtcdEndpoint {
       joining: () => this.#parts.joining(),
       place: (member) => service.membership.place(member),
       onFault: (error, method) => log.error({ err: error, method }, "an etcd request failed unexpectedly"),
+      logins: this.#parts.logins,
+      warn: (message) => log.warn(message),
       progressMs,
       minLeaseTtl: this.#options.etcdMinLeaseTtl,
       limits: requestLimits(this.#options),

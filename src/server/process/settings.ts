@@ -14,6 +14,7 @@ import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
 import { DEFAULT_KEEP_HISTORY_MS } from "../../member/memory/history-keeper.ts";
 import type { MemoryPlan } from "../../member/memory/memory-plan.ts";
 import { MAX_MEMORY_MIB, planProcessMemory } from "./process-memory.ts";
+import { type LoginOptions, type Logins, readLogins } from "../etcd/users/login-options.ts";
 import type { EtcdOptions } from "./etcd-endpoint.ts";
 
 /** The options that need validation, checked and parsed. */
@@ -27,6 +28,7 @@ export interface Settings extends Place {
   /** One sentence for each risk, such as a key file that other users can read. */
   readonly warnings: readonly string[];
   readonly memory: MemoryPlan;
+  readonly logins: Logins;
   /** How long history is kept, in milliseconds. */
   readonly keepHistoryMs: number;
 }
@@ -34,6 +36,7 @@ export interface Settings extends Place {
 /** Throws `SYNOD_ERR_BAD_REQUEST`. */
 export async function readSettings(
   options: EtcdOptions &
+    LoginOptions &
     PlaceOptions & {
       readonly timings?: Partial<Timings>;
       readonly keyFolder?: string;
@@ -55,6 +58,9 @@ export async function readSettings(
   const { keyFolder, etcdKeyFile } = options;
   const peerTls = options.peerTls === undefined ? null : await PeerTls.read(options.peerTls, tlsPolicy(options));
   const peerKeys = [options.peerTls?.files?.key, options.peerTls?.clientFiles?.key];
+  if (options.etcdListen === undefined && options.etcdRootPasswordFile !== undefined)
+    throw invalid("A root password protects only the etcd port, so it needs --etcd-listen.");
+  const logins = await readLogins(options);
   const inFolder = keyFolder === undefined ? [] : [...keyPaths(keyFolder), join(keyFolder, TLS_FILE)];
   const warnings = [
     ...(await checkEtcdTls(options)),
@@ -63,7 +69,7 @@ export async function readSettings(
   const memory = planProcessMemory(options.memoryMib === undefined ? undefined : checkMemory(options.memoryMib));
   const { historyMinutes } = options;
   const keepHistoryMs = historyMinutes === undefined ? DEFAULT_KEEP_HISTORY_MS : checkHistory(historyMinutes);
-  return { ...place, timings, keys, peerTls, security, warnings, memory, keepHistoryMs };
+  return { ...place, timings, keys, peerTls, security, logins, warnings, memory, keepHistoryMs };
 }
 
 /** The bounds of a flag. They only catch a wrong unit. */

@@ -41,6 +41,7 @@ import { Relocation } from "./relocation.ts";
 import { codecUpTo, type PeerCodec } from "../../member/peers/peer-codec.ts";
 import { CpuThrottling, SAMPLE_MS } from "../health/cpu-throttling.ts";
 import { LimitReports } from "../health/limit-reports.ts";
+import type { LoginOptions } from "../etcd/users/login-options.ts";
 import type { EtcdEndpoint, EtcdOptions } from "./etcd-endpoint.ts";
 import { refuseEtcdData } from "./etcd-data.ts";
 import { monitorFolder } from "./folder-monitor.ts";
@@ -67,7 +68,7 @@ import { Lane } from "../../base/scheduler/lane.ts";
 const LOG_FLUSH_MS = 500;
 const WATCHES_LANE = new Lane("watches");
 
-export interface NodeOptions extends EtcdOptions {
+export interface NodeOptions extends LoginOptions, EtcdOptions {
   /** The member runs as `synod etcd`, and follows etcd where `synod node` differs on purpose. */
   readonly asEtcd?: boolean;
   /** The member's name, unique in its cluster. */
@@ -327,7 +328,7 @@ class Node {
       version: VERSION,
       newestStateVersion: this.#codec.newest,
       keys: settings.keys,
-      security: () => this.#access.status(),
+      security: () => this.#access.status(this.#etcd?.problems),
       accessRules: () => this.#access.files.access?.rules,
       cpu: this.#cpu,
       ledger: this.#ledger,
@@ -364,6 +365,7 @@ class Node {
     this.#etcd = new EtcdEndpoint(options, {
       service: this.#service,
       gate: this.#access,
+      logins: settings.logins,
       memory: settings.memory,
       ledger: this.#ledger,
       electionTimeoutMs: settings.timings.electionTimeoutMs,

@@ -20,6 +20,8 @@ export function changeUsers(table: UserTable, tokens: TokenTable, caller: UserCa
       return null;
     case "enable":
       return enable(table);
+    case "requireRoot":
+      return requireRoot(table, change.passwordHash);
     case "disable":
       return disable(table, tokens);
     case "addUser":
@@ -56,6 +58,15 @@ function enable(table: UserTable): Outcome {
   if (!root.roles.includes(ROOT)) return "noRootRole";
   table.setEnabled(true);
   return null;
+}
+
+function requireRoot(table: UserTable, passwordHash: string): Outcome {
+  const roles = [...new Set(table.user(ROOT)?.roles).add(ROOT)].sort();
+  if (!table.put({ name: ROOT, passwordHash, passwordRevision: table.revision + 1, roles })) return "tableFull";
+  // The root role works without an entry, but `etcdctl user get --detail` looks for one.
+  if (table.role(ROOT) === undefined) table.put({ name: ROOT, permissions: [] });
+  table.commit();
+  return enable(table);
 }
 
 function disable(table: UserTable, tokens: TokenTable): Outcome {

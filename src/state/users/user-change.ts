@@ -23,6 +23,8 @@ export type UserChange =
   | { readonly kind: "addRole" | "deleteRole"; readonly role: string }
   /** Revoking ignores `permission.access`. */
   | { readonly kind: "grantPermission" | "revokePermission"; readonly role: string; readonly permission: Permission }
+  /** Gives the user root this password and the root role, and enables authentication, in one step. */
+  | { readonly kind: "requireRoot"; readonly passwordHash: string }
   /** Gives the command's caller a token. The member that received the request has checked the password. */
   | { readonly kind: "logIn"; readonly tokenHash: string; readonly expiresAtMs: number };
 
@@ -40,6 +42,7 @@ const KINDS: readonly UserChange["kind"][] = [
   "grantPermission",
   "revokePermission",
   "logIn",
+  "requireRoot",
 ];
 
 /** Excludes `logIn`: the number of tokens is bounded, and root must be able to log in to free space. */
@@ -82,6 +85,8 @@ export function readUserChange(reader: ByteReader): UserChange {
     case "grantPermission":
     case "revokePermission":
       return { kind, role: readName(reader), permission: readPermission(reader) };
+    case "requireRoot":
+      return { kind, passwordHash: reader.text() };
     case "logIn":
       return { kind, tokenHash: reader.text(), expiresAtMs: reader.u53() };
   }

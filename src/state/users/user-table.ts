@@ -54,6 +54,14 @@ export type Users = Pick<
   "enabled" | "isUsed" | "revision" | "user" | "role" | "allUsers" | "allRoles" | "rightsOf"
 >;
 
+/** The whole table at one moment. */
+export interface UserList {
+  readonly enabled: boolean;
+  readonly revision: number;
+  readonly users: readonly User[];
+  readonly roles: readonly Role[];
+}
+
 /** etcd's users and roles. `change-users.ts` has the rules for changing them. */
 export class UserTable implements StateTable {
   readonly recordKind = RECORD_KIND;
@@ -103,6 +111,17 @@ export class UserTable implements StateTable {
 
   allRoles(): Role[] {
     return this.#roles.valuesArray();
+  }
+
+  list(): UserList {
+    return { enabled: this.#enabled, revision: this.#revision, users: this.allUsers(), roles: this.allRoles() };
+  }
+
+  /** Fills an empty table. Returns the first entry that does not fit, if there is one. */
+  load({ enabled, revision, users, roles }: UserList): User | Role | undefined {
+    this.#enabled = enabled;
+    this.#revision = revision;
+    return [...users, ...roles].find((entry) => !this.put(entry));
   }
 
   /** The caller's current rights, or the reason why it has none. */

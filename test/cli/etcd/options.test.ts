@@ -91,6 +91,9 @@ test.for([
   ["--watch-progress-notify-interval 5", "must be a time"],
   ["--auto-compaction-retention 1d", "must be a number or a time"],
   ["--initial-cluster default=localhost:2380", "needs URLs"],
+  ["ETCD_ROOT_PASSWORD=", "is empty"],
+  ["ETCD_ROOT_PASSWORD_FILE=", "is empty"],
+  ["--root-password=", "is empty"],
   ["ALLOW_NONE_AUTHENTICATION=no", "Set ETCD_ROOT_PASSWORD"],
   ["ETCD_START_FROM_SNAPSHOT=yes", "synod import"],
 ] as const)("refuses %s", ([line, message]) => {

@@ -1,6 +1,5 @@
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
-import type { SecureClientSessionOptions } from "node:http2";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { issueClientCertificate } from "../../../src/security/certificates/issue.ts";
@@ -11,14 +10,10 @@ import { ACCESS, ca, FILES, SecureCluster } from "../../security/access/secure-c
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "../../process/cluster.ts";
 import { get, metric, put } from "../../process/http.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
-import { GrpcClient, type OpenCall, type Reply } from "./grpc-client.ts";
+import type { GrpcClient, OpenCall, Reply } from "./grpc-client.ts";
+import { connect, DENIED, FOREIGN, INVALID_TOKEN, logIn, NO_USER, OWN, protect } from "./logins/users.ts";
 
-const DENIED = "7 etcdserver: permission denied";
-const NO_USER = "3 etcdserver: user name is empty";
-const INVALID_TOKEN = "16 etcdserver: invalid auth token";
 const MEMBERS = { disk: "real", etcd: true, electionTimeoutMs: 2_000 } as const;
-const OWN = { key: Buffer.from("a/1") };
-const FOREIGN = { key: Buffer.from("b") };
 
 function withMembers(nodes: number, body: (cluster: TestCluster, urls: string[]) => Promise<void>): Promise<void> {
   return withCluster({ ...MEMBERS, nodes }, async (cluster) => {
@@ -29,29 +24,6 @@ function withMembers(nodes: number, body: (cluster: TestCluster, urls: string[])
       cluster.list().map(({ etcd = "" }) => etcd),
     );
   });
-}
-
-function connect(url = "", tls: SecureClientSessionOptions = {}): GrpcClient {
-  const client = new GrpcClient(url, tls);
-  onTestFinished(() => client.close());
-  return client;
-}
-
-/** Enables authentication. Alice may use the prefix a/. Each user's password is its name. */
-async function protect(client: GrpcClient): Promise<void> {
-  for (const name of ["root", "alice"]) {
-    await client.call("Auth/UserAdd", { name, password: name });
-    await client.call("Auth/RoleAdd", { name });
-    await client.call("Auth/UserGrantRole", { user: name, role: name });
-  }
-  const perm = { permType: 2, key: Buffer.from("a/"), range_end: Buffer.from("a0") };
-  await client.call("Auth/RoleGrantPermission", { name: "alice", perm });
-  await client.call("Auth/AuthEnable");
-}
-
-async function logIn(client: GrpcClient, name: string): Promise<{ token: string }> {
-  const { token } = await client.call("Auth/Authenticate", { name, password: name });
-  return { token };
 }
 
 /** The exit code and output of a line of users.txt, without the client's log. */
@@ -133,7 +105,8 @@ test("a watch needs its whole range, and ends when the permission goes", () =>
     const ended = { canceled: true, cancel_reason: "etcdserver: permission denied" };
     const [anonymous] = await watch(OWN);
     await protect(client);
-    expect(await anonymous.next()).toMatchObject(ended);
+    await expect(anonymous.next()).rejects.toThrow("14 The stream has no valid user");
+    expect((await watch(OWN))[1].cancel_reason).toContain("user name is empty");
 
     const [alice, root] = [await logIn(client, "alice"), await logIn(client, "root")];
     const [, tooWide] = await watch({ ...OWN, range_end: Buffer.of(0) }, alice);

@@ -63,6 +63,10 @@ export class S3Server {
     return `http://${address}:${port}`;
   }
 
+  async upload(name: string, bytes: Buffer): Promise<void> {
+    await this.#direct.putObject({ Bucket: BUCKET, Key: name, Body: bytes });
+  }
+
   async stop(): Promise<void> {
     this.#proxy.close().closeAllConnections();
     this.#minio.child.kill("SIGKILL");

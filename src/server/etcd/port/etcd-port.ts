@@ -85,6 +85,11 @@ export class EtcdPort {
     return "path" in address ? address : { ...address, port: (server.address() as AddressInfo).port };
   }
 
+  get problems(): readonly string[] {
+    const problem = this.#member.rootPassword?.problem ?? null;
+    return problem === null ? [] : [problem];
+  }
+
   /** Refuses new calls in a way that lets clients send them to another member. Open calls continue. */
   drain(): void {
     for (const server of this.#servers) server.close();

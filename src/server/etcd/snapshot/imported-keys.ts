@@ -7,6 +7,7 @@ import { FORGOTTEN, type KeyVersion, NO_LEASE } from "../../../state/records.ts"
 import { emptyState } from "../../../state/snapshot-format.ts";
 import { StateMachine } from "../../../state/state-machine.ts";
 import { createTables } from "../../../state/all-tables.ts";
+import type { UserList } from "../../../state/users/user-table.ts";
 import type { EtcdLease } from "./records.ts";
 
 /** How many bytes of a key an error shows. */
@@ -39,6 +40,17 @@ export class ImportedKeys {
         this.#replay({ key, revision: revision - 1, record: FORGOTTEN });
     for (const change of changes)
       if (change.record !== null || this.store.get(change.key) !== null) this.#replay(change);
+  }
+
+  /** Throws `SYNOD_ERR_BAD_REQUEST` if they do not fit. */
+  addUsers(auth: UserList): void {
+    const excess = this.#tables.users.load(auth);
+    if (excess === undefined) return;
+    throw new SynodError(
+      "SYNOD_ERR_BAD_REQUEST",
+      `The user or role ${JSON.stringify(excess.name)} exceeds synod's limits. Nothing was changed. ` +
+        "Delete some users, roles or permissions in etcd, and save a new snapshot.",
+    );
   }
 
   /**

@@ -3,6 +3,7 @@ import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { DecodeError } from "../../../base/codec/byte-reader.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { KeyVersion } from "../../../state/records.ts";
+import type { UserList } from "../../../state/users/user-table.ts";
 import { BoltReader, type ByteSource } from "./bolt-reader.ts";
 import { ImportedKeys } from "./imported-keys.ts";
 import {
@@ -13,6 +14,7 @@ import {
   DIGEST_BYTES,
   type EtcdLease,
 } from "./records.ts";
+import { readUsers } from "./users.ts";
 
 /** The size of a bbolt file is a multiple of this. */
 const SECTOR_BYTES = 512;
@@ -21,8 +23,8 @@ const CHUNK_BYTES = 1024 * 1024;
 export interface EtcdSnapshot {
   readonly keys: ImportedKeys;
   readonly leases: readonly EtcdLease[];
-  /** The number of etcd's users. They are not imported. */
-  readonly users: number;
+  /** `keys` has them too. */
+  readonly auth: UserList;
   /** False for a copy of a member's `db` file, in which damaged values cannot be detected. */
   readonly hasChecksum: boolean;
 }
@@ -49,7 +51,9 @@ export function readSnapshot(source: ByteSource): EtcdSnapshot {
     if (hasChecksum) verifyDigest(source);
     if (!bolt.has("key") || !bolt.has("meta")) throw new DecodeError("it is the database of another program");
     const leases = Array.from(bolt.entries("lease"), decodeLease);
-    return { keys: readKeys(bolt), leases, users: [...bolt.entries("authUsers")].length, hasChecksum };
+    const [auth, keys] = [readUsers(bolt), readKeys(bolt)];
+    keys.addUsers(auth);
+    return { keys, leases, auth, hasChecksum };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     throw new SynodError(

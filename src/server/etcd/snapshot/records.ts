@@ -115,7 +115,7 @@ function bigintOf({ high, low }: protobuf.Long): bigint {
   return (BigInt(high) << 32n) | BigInt(low >>> 0);
 }
 
-function counterOf(value = 0n): number {
+export function counterOf(value = 0n): number {
   if (value < 0n || value > Number.MAX_SAFE_INTEGER) throw new DecodeError(`the number ${value} is out of range`);
   return Number(value);
 }

@@ -12,16 +12,18 @@ import {
   encodeVersion,
 } from "./records.ts";
 import { storedVersions } from "./stored-versions.ts";
+import { userBuckets } from "./users.ts";
 
-/** `etcdutl snapshot restore` adds the members. Users and roles are not exported. */
-const EMPTY_BUCKETS = ["alarm", "auth", "authRoles", "authUsers", "cluster", "members", "members_removed"];
+/** `etcdutl snapshot restore` adds the members. */
+const EMPTY_BUCKETS = ["alarm", "cluster", "members", "members_removed"];
 
-/** Encodes the keys, history and leases as an etcd snapshot. Keep `keyspace` until the last chunk has been read. */
+/** Encodes the keys, history, leases and users as an etcd snapshot. Keep `keyspace` until the last chunk is read. */
 export function* writeSnapshot(keyspace: FrozenKeyspace): Steps<StreamedFile> {
   const { compactRevision } = keyspace.store;
   const versions = yield* keyspace.store.inRevisionOrder();
   const { size, chunks } = yield* writeBolt({
     ...Object.fromEntries(EMPTY_BUCKETS.map((name) => [name, () => []])),
+    ...userBuckets(keyspace.auth),
     *key() {
       for (const [version, index] of storedVersions(versions, compactRevision)) yield encodeVersion(version, index);
     },

@@ -4,7 +4,8 @@ import { fail, type Method } from "../method.ts";
 import type { CallContext } from "../call-context.ts";
 import { AuthError, type Reason } from "./auth-error.ts";
 
-type Audience = "anyone" | "users" | "root";
+/** `named` adds client certificates whose name is no user, such as those of health checks. */
+type Audience = "anyone" | "named" | "users" | "root";
 
 /**
  * The allowed callers of each method or service while authentication is enabled. Unlisted methods need the root role.
@@ -17,14 +18,13 @@ const AUDIENCES: readonly (readonly [prefix: string, Audience])[] = [
   ["/etcdserverpb.Watch/", "anyone"],
   ["/v3lockpb.Lock/", "users"],
   ["/v3electionpb.Election/", "users"],
-  ["/etcdserverpb.Maintenance/Status", "users"],
-  ["/etcdserverpb.Maintenance/Alarm", "users"],
+  ["/etcdserverpb.Maintenance/Status", "named"],
+  ["/etcdserverpb.Maintenance/Alarm", "named"],
   ["/etcdserverpb.Auth/UserGet", "users"],
   ["/etcdserverpb.Auth/RoleGet", "users"],
   ["/etcdserverpb.Auth/Authenticate", "anyone"],
   ["/etcdserverpb.Auth/AuthStatus", "anyone"],
-  // Clients discover the members before they log in.
-  ["/etcdserverpb.Cluster/MemberList", "anyone"],
+  ["/etcdserverpb.Cluster/MemberList", "named"],
   ["/grpc.health.v1.Health/", "anyone"],
 ];
 
@@ -45,7 +45,7 @@ export function restricted(method: Method): Method {
     const reason = check(context, audience);
     if (reason !== null) throw new AuthError(reason);
     admitConnection(context);
-    return method.serve(context);
+    return audience === "root" ? whileRoot(context, method.serve(context)) : method.serve(context);
   };
   const serve = (context: CallContext): CallListener => {
     const { member, identity } = context;
@@ -62,10 +62,46 @@ export function restricted(method: Method): Method {
     return inDoubt && member.hasLeader ? new WaitingCall(context, serveNow, member.catchUp()) : serveNow(context);
   };
   if (method.path.startsWith("/grpc.health.v1.Health/")) return { ...method, serve };
-  // Every response has a revision, and the users are part of the state (rule 11a, no read before the replay).
-  const serveReplayed = (context: CallContext): CallListener =>
-    context.member.host.replaying() ? new WaitingCall(context, serve, context.member.replayed()) : serve(context);
-  return { ...method, serve: serveReplayed };
+  return { ...method, serve: after(replay, after(rootPassword, after(signature, serve))) };
+}
+
+/** A client can open a call while it has the right, and send the request long after it has lost it. */
+function whileRoot(context: CallContext, listener: CallListener): CallListener {
+  return {
+    message(bytes) {
+      const reason = check(context, "root");
+      if (reason === null) listener.message(bytes);
+      else fail(context, new AuthError(reason));
+    },
+    halfClosed: () => listener.halfClosed(),
+    drained: () => listener.drained(),
+    closed: () => listener.closed(),
+  };
+}
+
+/** Serves a call once `wait` has resolved, or at once if there is nothing to wait for. */
+function after(wait: (context: CallContext) => Promise<void> | undefined, serve: Method["serve"]): Method["serve"] {
+  return (context) => {
+    const ready = wait(context);
+    return ready === undefined ? serve(context) : new WaitingCall(context, serve, ready);
+  };
+}
+
+/** Every response has a revision, and the users are part of the state (rule 11a, no read before the replay). */
+function replay({ member }: CallContext): Promise<void> | undefined {
+  return member.host.replaying() ? member.replayed() : undefined;
+}
+
+function rootPassword({ member: { rootPassword: root } }: CallContext): Promise<void> | undefined {
+  if (root === null || !root.isPending) return undefined;
+  return root.apply().then(() => {
+    if (root.isPending) throw new AuthError("noRootPassword");
+  });
+}
+
+function signature(context: CallContext): Promise<void> | undefined {
+  const { member, identity } = context;
+  return identity.hasInvalidToken ? member.tokens.verify?.(identity.token, context) : undefined;
 }
 
 /** While authentication is enabled, a connection is unauthenticated until one of its calls has a valid user. */
@@ -78,16 +114,19 @@ function admitConnection({ call, member, identity }: CallContext): void {
 function check({ identity }: CallContext, audience: Audience): Reason | null {
   if (audience === "anyone") return null;
   const { rights } = identity;
+  if (audience === "named" && rights === "permissionDenied") return null;
   if (typeof rights === "string") return rights;
   return audience === "root" && !rights.root ? "permissionDenied" : null;
 }
 
-/** Pauses a call until the member has caught up. Its requests wait in the transport, which limits them. */
+/** Pauses a call until the member is ready for it. Its requests wait in the transport, which limits them. */
 class WaitingCall implements CallListener {
   #listener: CallListener | null = null;
   #closed = false;
+  readonly #context: CallContext;
 
   constructor(context: CallContext, serve: (context: CallContext) => CallListener, caughtUp: Promise<void>) {
+    this.#context = context;
     context.call.pause();
     caughtUp.then(() => this.#start(context, serve)).catch((error: unknown) => fail(context, error));
   }
@@ -112,6 +151,7 @@ class WaitingCall implements CallListener {
 
   closed(): void {
     this.#closed = true;
-    this.#listener?.closed();
+    if (this.#listener === null) this.#context.close();
+    else this.#listener.closed();
   }
 }

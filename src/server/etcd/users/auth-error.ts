@@ -2,9 +2,9 @@ import { Code } from "../../grpc/call.ts";
 import type { Denial } from "../../../state/users/denial.ts";
 import { EtcdError } from "../errors.ts";
 
-export type Reason = Denial | "invalidToken" | "wrongPassword" | "noPermission";
+export type Reason = Denial | "invalidToken" | "wrongPassword" | "noPermission" | "noRootPassword" | "fixedRoot";
 
-/** Clients recognize these errors by their exact text. Only `tableFull` is synod's own. */
+/** Clients recognize these errors by their exact text. `tableFull` and the last two are synod's own. */
 const ERRORS: Record<Reason, readonly [keyof typeof Code, string]> = {
   noUser: ["invalidArgument", "user name is empty"],
   staleCaller: ["invalidArgument", "revision of auth store is old"],
@@ -24,6 +24,8 @@ const ERRORS: Record<Reason, readonly [keyof typeof Code, string]> = {
   invalidToken: ["unauthenticated", "invalid auth token"],
   wrongPassword: ["invalidArgument", "authentication failed, invalid user ID or password"],
   noPermission: ["invalidArgument", "permission not given"],
+  noRootPassword: ["unavailable", "the root password is not set yet; see the member's log"],
+  fixedRoot: ["failedPrecondition", "the member's settings require its root password; change it there"],
 };
 
 /** A request was rejected by etcd's access control (users and roles). */

@@ -2,6 +2,7 @@ import { Code } from "../../grpc/call.ts";
 import { byteStringOf } from "../../../state/key.ts";
 import { MAX_NAME_BYTES } from "../../../state/users/caller.ts";
 import { ACCESS_TYPES, type Permission, type UserChange } from "../../../state/users/user-change.ts";
+import { ROOT } from "../../../state/users/user-table.ts";
 import { EtcdError } from "../errors.ts";
 import type {
   GrantPermissionRequest,
@@ -18,6 +19,8 @@ export async function applyChange(context: CallContext, change: UserChange): Pro
   const { member } = context;
   if ("user" in change) checkName(change.user);
   if ("role" in change) checkName(change.role);
+  const unsetsRoot = change.kind === "disable" || (change.kind === "changePassword" && change.user === ROOT);
+  if (unsetsRoot && member.rootPassword !== null) throw new AuthError("fixedRoot");
   await context.write({ type: "changeUsers", change });
   // The client's next request to this member must see the change, even a serializable read.
   await member.catchUp().catch(() => {});

@@ -1,4 +1,3 @@
-import { hash } from "node:crypto";
 import type { Call } from "../../grpc/call.ts";
 import { type KeyRange, oneKey } from "../../../state/key-range.ts";
 import type { Query, QueryResult } from "../../../state/queries.ts";
@@ -8,45 +7,49 @@ import { TokenTable } from "../../../state/users/token-table.ts";
 import { type UserRights, UserTable } from "../../../state/users/user-table.ts";
 import { commonNameOf } from "../port/common-name.ts";
 import { AuthError, type Reason } from "./auth-error.ts";
+import type { Tokens } from "./tokens.ts";
 
 export type AuthState = Pick<StateMachine, "users" | "tokens">;
 
 /** For a member that has no state yet, and so no data to protect. */
 export const NO_USERS: AuthState = { users: new UserTable(), tokens: new TokenTable() };
 
-export function hashToken(token: string): string {
-  return hash("sha256", token, "base64");
+interface Member {
+  readonly auth: AuthState;
+  readonly tokens: Tokens;
+  readonly rootPassword: { readonly isPending: boolean } | null;
 }
 
 /** The user behind one call. Every check uses this member's current state, which can change during a stream. */
 export class Identity {
-  readonly #member: { readonly auth: AuthState };
+  readonly #member: Member;
   readonly #call: Call;
   /** Empty if the call has none. */
-  readonly #token: string;
+  readonly token: string;
   /** Cached so that a stream stays open after its token expires. */
   #login: UserCaller | null = null;
 
-  constructor(member: { readonly auth: AuthState }, call: Call) {
+  constructor(member: Member, call: Call) {
     this.#member = member;
     this.#call = call;
-    this.#token = call.metadata("token") ?? call.metadata("authorization") ?? "";
+    this.token = (call.metadata("token") ?? call.metadata("authorization") ?? "").replace(/^Bearer /, "");
   }
 
   /** A token takes precedence over a client certificate, even an invalid token. */
   get caller(): UserCaller {
-    return (this.#token === "" ? this.#fromCertificate() : this.#fromToken()) ?? ANONYMOUS;
+    return (this.token === "" ? this.#fromCertificate() : this.#fromToken()) ?? ANONYMOUS;
   }
 
   get hasInvalidToken(): boolean {
-    return this.#token !== "" && this.#fromToken() === null;
+    return this.token !== "" && this.#fromToken() === null;
   }
 
   /** The user's rights, or the reason why the user has none. */
   get rights(): UserRights | Reason {
+    if (this.#member.rootPassword?.isPending === true) return "noRootPassword";
     const { users } = this.#member.auth;
     const rights = users.rightsOf(users.enabled ? this.caller : ANONYMOUS);
-    return typeof rights === "string" && this.#token !== "" ? "invalidToken" : rights;
+    return typeof rights === "string" && this.token !== "" ? "invalidToken" : rights;
   }
 
   /** Null if the user may read every possible key of the range. */
@@ -77,10 +80,7 @@ export class Identity {
   }
 
   #fromToken(): UserCaller | null {
-    if (this.#login !== null) return this.#login;
-    const token = this.#member.auth.tokens.get(hashToken(this.#token.replace(/^Bearer /, "")));
-    if (token !== undefined && Date.now() < token.expiresAtMs) this.#login = token;
-    return this.#login;
+    return (this.#login ??= this.#member.tokens.callerOf(this.token, this.#member.auth));
   }
 
   #fromCertificate(): UserCaller | null {

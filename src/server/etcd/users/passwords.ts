@@ -1,61 +1,61 @@
-import { randomBytes, scrypt, timingSafeEqual } from "node:crypto";
+import { createHmac, randomBytes } from "node:crypto";
 import { LIMITS } from "../../../base/errors/limits.ts";
+import { BCRYPT_COST, isUsableHash } from "../../../state/users/password-hash.ts";
 import { Code } from "../../grpc/call.ts";
-import type { Job } from "../../../base/scheduler/job.ts";
-import { type Leave, Seats } from "../../../base/scheduler/seats.ts";
-import { EtcdError, etcdError } from "../errors.ts";
+import { EtcdError } from "../errors.ts";
+import { type Asker, Turns } from "./turns.ts";
 
-/** The same work as Node's default, in half the memory (8 MiB). Changing the parameters requires a new `SCHEME`. */
-const COST = { N: 8_192, r: 8, p: 2 };
-const SCHEME = "scrypt1";
-const SALT_BYTES = 16;
-const HASH_BYTES = 32;
-const MAX_PASSWORD_BYTES = LIMITS.passwordBytes.value;
+/** bcrypt ignores all further bytes. */
+export const MAX_NEW_PASSWORD_BYTES = LIMITS.newPasswordBytes.value;
 export const MAX_QUEUED_PASSWORDS = LIMITS.waitingPasswords.value;
+/** Old releases of etcd accepted passwords that are longer than bcrypt reads. */
+const MAX_PASSWORD_BYTES = LIMITS.passwordBytes.value;
+const MAX_PROVEN = 1_024;
 
-/** The call that needs a hash. A `CallContext` is one. */
-interface Asker {
-  readonly job: Job;
-  readonly signal: AbortSignal;
-}
-
-/**
- * Hashes passwords in the thread pool, one at a time. The log's disk writes use the same pool, so a flood of logins
- * must not fill it. Connections take turns. Both methods reject if too many calls wait, or if the call is over before
- * its turn.
- */
+/** Hashes passwords as etcd does, so that they move with snapshots in both directions. Rejects like `Turns.run`. */
 export class Passwords {
-  readonly #seats = new Seats(1, MAX_QUEUED_PASSWORDS);
+  readonly #cost: number;
+  readonly #turns = new Turns(MAX_QUEUED_PASSWORDS);
+  /** Keyed digests of passwords that matched. Hundreds of clients with one password cost one bcrypt. */
+  readonly #proven = new Set<string>();
+  readonly #key = randomBytes(32);
+
+  constructor(cost: number = BCRYPT_COST.default) {
+    this.#cost = cost;
+  }
 
   async hash(password: string, asker: Asker): Promise<string> {
-    const salt = randomBytes(SALT_BYTES).toString("base64");
-    return `${SCHEME}:${salt}:${(await this.#derive(password, salt, asker)).toString("base64")}`;
+    const bytes = toBytes(password, MAX_NEW_PASSWORD_BYTES);
+    return this.#turns.run(asker, () => this.#hash(bytes));
   }
 
   /** An empty `stored` matches nothing but takes just as long, so timing does not reveal which users exist. */
   async matches(password: string, stored: string, asker: Asker): Promise<boolean> {
-    const [scheme, salt = "", hash = ""] = stored.split(":");
-    const actual = await this.#derive(password, salt, asker);
-    return scheme === SCHEME && timingSafeEqual(actual, Buffer.from(hash, "base64"));
+    const bytes = toBytes(password, MAX_PASSWORD_BYTES).subarray(0, MAX_NEW_PASSWORD_BYTES);
+    // A proven password waits for its turn too. Otherwise a guess could be tested without paying for a bcrypt.
+    return this.#turns.run(asker, () =>
+      isUsableHash(stored) ? this.#compare(bytes, stored) : this.#hash(bytes).then(() => false),
+    );
   }
 
-  async #derive(password: string, salt: string, { job, signal }: Asker): Promise<Buffer> {
-    if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES)
-      throw new EtcdError(Code.invalidArgument, `A password can have at most ${MAX_PASSWORD_BYTES} bytes.`);
-    const leave = await new Promise<Leave>((resolve, reject) => {
-      if (!this.#seats.request(job.lane, resolve)) reject(etcdError("too many requests"));
-    });
-    try {
-      return await derive(password, salt, signal);
-    } finally {
-      leave();
-    }
+  async #hash(password: Buffer): Promise<string> {
+    const { default: bcrypt } = await import("bcrypt");
+    return bcrypt.hash(password, this.#cost);
+  }
+
+  async #compare(password: Buffer, stored: string): Promise<boolean> {
+    const digest = createHmac("sha256", this.#key).update(stored).update(password).digest("base64");
+    if (this.#proven.has(digest)) return true;
+    const { default: bcrypt } = await import("bcrypt");
+    // The library does not know 2y, which is another name for 2b.
+    if (!(await bcrypt.compare(password, stored.replace("2y$", "2b$")))) return false;
+    if (this.#proven.size === MAX_PROVEN) this.#proven.clear();
+    this.#proven.add(digest);
+    return true;
   }
 }
 
-function derive(password: string, salt: string, signal: AbortSignal): Promise<Buffer> {
-  signal.throwIfAborted();
-  return new Promise((resolve, reject) => {
-    scrypt(password, salt, HASH_BYTES, COST, (error, hash) => (error === null ? resolve(hash) : reject(error)));
-  });
+function toBytes(password: string, limit: number): Buffer {
+  if (Buffer.byteLength(password) <= limit) return Buffer.from(password);
+  throw new EtcdError(Code.invalidArgument, `A password can have at most ${limit} bytes.`);
 }

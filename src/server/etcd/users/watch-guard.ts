@@ -32,7 +32,8 @@ export class WatchGuard {
     const revoke = (): void => {
       if (!this.#reviews.has(review)) return;
       close();
-      reader.ended(new SynodError("SYNOD_ERR_FORBIDDEN"));
+      const mayLogIn = identity.checkRange(request) !== "permissionDenied";
+      reader.ended(new SynodError(mayLogIn ? "SYNOD_ERR_UNAUTHENTICATED" : "SYNOD_ERR_FORBIDDEN"));
     };
     const review = (): void => (isAllowed() ? undefined : revoke());
     const close = (): void => {

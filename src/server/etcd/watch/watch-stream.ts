@@ -147,6 +147,9 @@ class WatchStream implements Stream<WatchStreamRequest>, WatchOwner {
   #refuse(response: object, error: unknown): void {
     const { call, member } = this.#context;
     if (hasCode(error, "SYNOD_ERR_NO_LEADER")) return fail(this.#context, member.leaderMonitor.errorFor(call));
+    // A stream cannot get a new token. On this code, clients log in, open another stream and resume their watches.
+    if (hasCode(error, "SYNOD_ERR_UNAUTHENTICATED"))
+      return call.end(Code.unavailable, "The stream has no valid user anymore. Log in and watch again.");
     const known = toEtcdError(error);
     if (known === null || known.code === Code.unavailable) return fail(this.#context, error);
     this.#send({ ...response, header: member.header(), canceled: true, cancel_reason: known.cancelReason });

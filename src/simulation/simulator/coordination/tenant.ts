@@ -100,7 +100,7 @@ export class Tenant {
     const [user, role, hash] = [random.pick(USERS), random.pick(ROLES), `hash ${this.#unique}`];
     const permission = { access: "readWrite", start: `${PREFIX}${random.below(KEYS)}`, end: "" } as const;
     return random.pick<UserChange>([
-      { kind: random.pick(["enable", "enable", "disable"] as const) },
+      random.pick<UserChange>([{ kind: "enable" }, { kind: "requireRoot", passwordHash: hash }, { kind: "disable" }]),
       { kind: random.pick(["addUser", "addUser", "changePassword"] as const), user, passwordHash: hash },
       { kind: random.pick(["grantRole", "grantRole", "revokeRole"] as const), user, role },
       { kind: random.pick(["addRole", "addRole", "deleteRole"] as const), role },

@@ -13,6 +13,7 @@ import type { Program } from "../../../cli/dev/harness.ts";
 import { compact, del, get, grant, key, prefix, put, puts, revoke, run, watch } from "../builders.ts";
 import { EtcdStore } from "../etcd-store.ts";
 import { Gateway } from "../gateway.ts";
+import { connect, DENIED, FOREIGN, logIn, NO_USER, OWN, protect } from "../logins/users.ts";
 import { type Request, textOf } from "../requests.ts";
 import { startWithEtcdPort, untilHealthy } from "../synod-member.ts";
 import { SeparateMembers } from "../../../process/separate-members.ts";
@@ -166,6 +167,54 @@ it.skipIf(!HAS_TOOLS)(
       await etcdctl(url, ...root, "put", "a", "1");
       program.child.kill("SIGTERM");
       await expectEnd(program, 0, "at revision 2, with 1 key");
-      expect(program.output).toContain("etcd has 1 user. Users and roles are NOT imported");
+      expect(program.output).toContain("It has 1 user and 1 role. Authentication is enabled");
     }),
 );
+
+describe.skipIf(!HAS_TOOLS)("a migration with users", () => {
+  /** The last two sort differently in UTF-8 and in UTF-16. */
+  const NAMES = ["robot", "\u{1F511}", "\uFF21"];
+
+  async function protectionOf(url: string): Promise<unknown[]> {
+    const client = connect(url);
+    const [root, alice] = [await logIn(client, "root"), await logIn(client, "alice")];
+    await client.call("KV/Range", OWN, alice);
+    await expect(client.call("KV/Range", FOREIGN, alice)).rejects.toThrow(DENIED);
+    await expect(client.call("KV/Range", OWN)).rejects.toThrow(NO_USER);
+    for (const name of ["alice", "robot"])
+      await expect(logIn(client, name, "")).rejects.toThrow("authentication failed");
+    for (const name of NAMES) await client.call("Auth/UserGet", { name }, root);
+    const { perm } = await client.call("Auth/RoleGet", { role: "alice" }, root);
+    return [perm, (await client.call("Auth/AuthStatus", {}, root)).authRevision];
+  }
+
+  it("keeps passwords, roles and authentication from etcd to synod and back", () =>
+    SeparateMembers.use(async (members) => {
+      const old = await startEtcd();
+      for (const name of NAMES) await connect(old).call("Auth/UserAdd", { name, options: { no_password: true } });
+      await protect(connect(old));
+      await etcdctl(old, "--user=root:root", "snapshot", "save", join(members.folder, "etcd.db"));
+      await expectEnd(startImport(members.folder), 0, "5 users and 2 roles. Authentication is enabled");
+      const synod = await startImported(members);
+      expect(await protectionOf(synod)).toEqual(await protectionOf(old));
+
+      const [file, data] = [join(members.folder, "synod.db"), join(members.folder, "back")];
+      await etcdctl(synod, "--user=root:root", "user", "add", "bob:pässword");
+      await etcdctl(synod, "--user=root:root", "snapshot", "save", file);
+      await tool("etcdutl", "snapshot", "restore", file, "--data-dir", data);
+      const back = await startEtcd({ flags: { "data-dir": data } });
+      expect(await protectionOf(back)).toEqual(await protectionOf(synod));
+      await logIn(connect(back), "bob", "pässword");
+    }));
+
+  it("writes nothing if authentication is enabled while it follows", () =>
+    SeparateMembers.use(async ({ folder }) => {
+      const old = await savedEtcd(folder, []);
+      const program = startImport(folder, "--follow", old, "--user", "root:root");
+      await program.says(/Following/);
+      await protect(connect(old));
+      program.child.kill("SIGTERM");
+      await expectEnd(program, 1, "have changed since the snapshot");
+      expect(readdirSync(join(folder, "a"))).toEqual([]);
+    }));
+});

@@ -71,7 +71,7 @@ describe("an etcd snapshot", () => {
       store.reclaim(Infinity);
     };
     change(1_500, 400);
-    const keyspace = { store: store.freeze(), leases: [] };
+    const keyspace = { store: store.freeze(), leases: [], auth: { enabled: false, revision: 1, users: [], roles: [] } };
     const hash = finish(hashKeys(keyspace.store, store.revision));
 
     const steps = writeSnapshot(keyspace);

@@ -1,0 +1,69 @@
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { METHODS } from "../../../../src/server/etcd/router.ts";
+import { until } from "../../../process/cluster.ts";
+import { ca, FILES, SecureCluster } from "../../../security/access/secure-cluster.ts";
+import type { GrpcClient } from "../grpc-client.ts";
+import { connect, INVALID_TOKEN, logIn, NO_USER, OWN } from "./users.ts";
+
+const NOT_SET = "14 etcdserver: the root password is not set yet";
+const WRONG = "authentication failed";
+
+test("the port of a secure member is never open without its root password", async () => {
+  const cluster = await SecureCluster.create(FILES);
+  const { members, keyFolder } = cluster;
+  onTestFinished(() => members.remove());
+  const file = join(keyFolder, "password");
+  const flags = ["--key-folder", keyFolder, "--etcd-listen", "https://127.0.0.1:0", "--etcd-root-password-file", file];
+  const open = (url = ""): GrpcClient => connect(url, { ca: ca.cert, servername: "localhost" });
+  const untilProblem = (text: RegExp) => cluster.untilAll(({ security }) => text.test(security.problems.join()));
+  await members.start(["n1"], { flags });
+  await cluster.bootstrap();
+  const { etcd: url } = await cluster.admin().status();
+  const client = open(url);
+
+  for (const { path } of METHODS.filter((method) => !method.path.includes("Health")))
+    await expect(client.call(path.replace(/.*\./, "")), path).rejects.toThrow(NOT_SET);
+  await untilProblem(/ENOENT.*serves nobody/);
+  await cluster.write("password", "\n");
+  await expect(logIn(client, "root", "")).rejects.toThrow(NOT_SET);
+  await untilProblem(/1 to 72 bytes/);
+
+  await cluster.write("password", "sesame-1\n");
+  await untilProblem(/^$/);
+  await expect(client.call("KV/Put", OWN)).rejects.toThrow(NO_USER);
+  const first = await logIn(client, "root", "sesame-1");
+  await client.call("KV/Put", OWN, first);
+  // Together they need more memory than strangers get.
+  const crowd: GrpcClient[] = [];
+  while (crowd.length < 400) {
+    crowd.push(...Array.from({ length: 100 }, () => open(url)));
+    await Promise.all(crowd.slice(-100).map((each) => logIn(each, "root", "sesame-1")));
+  }
+  await Promise.all(crowd.map((each) => each.call("KV/Range", OWN, first)));
+  for (const name of ["Auth/AuthDisable", "Auth/UserChangePassword"])
+    await expect(client.call(name, { name: "root", password: "x" }, first)).rejects.toThrow("change it there");
+  expect(await cluster.call(first.token, "GET /v1/kv/a")).toMatch(/^401/);
+
+  await cluster.write("password", "sesame-2");
+  await until("the new password works", () => logIn(client, "root", "sesame-2").then(() => null, String));
+  await expect(logIn(client, "root", "sesame-1")).rejects.toThrow(WRONG);
+  await expect(client.call("KV/Put", OWN, first)).rejects.toThrow(INVALID_TOKEN);
+  await rm(file);
+  await untilProblem(/The last one stays/);
+  const second = await logIn(client, "root", "sesame-2");
+  expect(members.logOf("n1")).not.toContain("sesame");
+
+  const restartWith = async (password: string): Promise<GrpcClient> => {
+    const ports = [Number(new URL(cluster.url).port)];
+    await members.stop();
+    await cluster.write("password", password);
+    await members.start(["n1"], { flags, ports });
+    await cluster.untilAll(({ leader }) => leader !== null);
+    return open((await cluster.admin().status()).etcd);
+  };
+  await (await restartWith("sesame-2")).call("KV/Put", OWN, second);
+  // The state has another password than the file, as after a restore.
+  await expect(logIn(await restartWith("sesame-3"), "root", "sesame-2")).rejects.toThrow(WRONG);
+});
