@@ -1,4 +1,5 @@
 import { ControllerMetrics } from "../../src/controller/metrics.ts";
+import { EtcdMetrics } from "../../src/server/etcd/metrics/etcd-metrics.ts";
 import { MemberMetrics } from "../../src/server/metrics/metrics.ts";
 import { peer, SAMPLE } from "../../test/server/metrics/sample.ts";
 
@@ -45,4 +46,13 @@ export async function exposedFamilies(): Promise<MetricFamily[]> {
   member.close();
   controller.close();
   return scrapes.flatMap(({ text }) => familiesOf(text));
+}
+
+/** The metrics that the etcd port adds. */
+export async function etcdFamilies(): Promise<MetricFamily[]> {
+  const metrics = new EtcdMetrics();
+  metrics.calls.begin({ path: "/etcdserverpb.KV/Put", kind: "unary" });
+  metrics.roundTrip("m2", 0);
+  const own = { hasLeader: true, database: { usedBytes: 0, quotaBytes: 0 }, keyWrites: { puts: 0, deletes: 0 } };
+  return familiesOf(await metrics.scrape({ ...SAMPLE, ...own, peers: [peer("m2", {})] }));
 }

@@ -1,5 +1,5 @@
 import { bullets, code, page, prose } from "./markdown.ts";
-import { exposedFamilies, type MetricFamily } from "./metric-families.ts";
+import { etcdFamilies, exposedFamilies, type MetricFamily } from "./metric-families.ts";
 
 const INTRODUCTION = `Each member serves Prometheus metrics at \`GET /metrics\` on its port (7400), even when it is alone
 or fenced. The chart has [dashboards and alerts](../how-to/monitoring.md), with a [runbook](../runbooks/README.md) for
@@ -7,6 +7,10 @@ each alert.
 
 Times are in seconds, and sizes in bytes. Members also serve the usual \`process_\` and \`nodejs_\` metrics of
 prom-client.`;
+
+const ETCD_NOTE = `The etcd port also serves these metrics, so that etcd's own alerts and dashboard work. \`To\` and
+\`From\` hold the name of a peer. There is no \`etcd_disk_backend_commit_duration_seconds\`, because synod has no second
+database beside its log.`;
 
 /** A metric belongs to the first section that matches its name after `synod_`. */
 const SECTIONS = [
@@ -55,6 +59,7 @@ export async function metricsReference(): Promise<string> {
     note,
     bullets((groups.get(title) ?? []).map(itemOf)),
   ]);
+  sections.push("## Under etcd's names", ETCD_NOTE, bullets((await etcdFamilies()).map(itemOf)));
   return page("Metrics", "the help texts of the metrics", [INTRODUCTION, ...sections]);
 }
 

@@ -57,6 +57,8 @@ export interface MemberObserver {
    * The state of some member has reached its memory quota, or all members have room again. Only the leader reports it.
    */
   memorySpace?(full: boolean): void;
+  /** A peer answered a ping. */
+  roundTrip?(peer: MemberId, seconds: number): void;
   /** The member stopped voting and serving. */
   fenced(fence: Fence): void;
   /** Something failed that an operator may want to know about. The member keeps running. */

@@ -20,6 +20,8 @@ export class Keyspace {
   readonly store: KeyStore;
   readonly leases: LeaseTable;
   readonly prefixSizes: PrefixSizes;
+  /** For the metrics. These counts are not replicated, and begin at 0 after a restore. */
+  readonly writes = { puts: 0, deletes: 0 };
   readonly #leasedKeys: LeasedKeys;
 
   constructor(store: KeyStore, leases: LeaseTable, leasedKeys: LeasedKeys) {
@@ -42,13 +44,16 @@ export class Keyspace {
     this.#detach(key);
     if (lease !== NO_LEASE) this.#leasedKeys.add(lease, key);
     this.prefixSizes.writing(key, value.length);
+    this.writes.puts += 1;
     return this.store.put(key, value, lease);
   }
 
   delete(key: Uint8Array): boolean {
     this.#detach(key);
     this.prefixSizes.writing(key, null);
-    return this.store.delete(key);
+    const existed = this.store.delete(key);
+    if (existed) this.writes.deletes += 1;
+    return existed;
   }
 
   #detach(key: Uint8Array): void {

@@ -176,6 +176,10 @@ export class StateMachine {
     return this.#tables.tokens;
   }
 
+  get keyWrites(): Readonly<Keyspace["writes"]> {
+    return this.#keys.writes;
+  }
+
   get alarms(): readonly Alarm[] {
     return this.#tables.alarms.raised;
   }

@@ -62,7 +62,9 @@ export class LatencyMeter {
   handlePong(from: MemberId, id: number, syncMicroseconds: number): void {
     const link = this.#links.get(from);
     if (link === undefined || link.pingedAtMs === null || idOf(link.pingedAtMs) !== id) return;
-    addSample(link.roundTripsMs, toMicrosecond(this.#context.clock.nowMs() - link.pingedAtMs));
+    const tookMs = toMicrosecond(this.#context.clock.nowMs() - link.pingedAtMs);
+    addSample(link.roundTripsMs, tookMs);
+    this.#context.parts.observer.roundTrip?.(from, tookMs / 1_000);
     link.pingedAtMs = null;
     // One slow sample is ignored. A peer that was paused once must not slow down the next failover.
     const [slowestMs = 0, roundTripMs = slowestMs] = link.roundTripsMs.toSorted((a, b) => b - a);

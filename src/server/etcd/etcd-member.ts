@@ -13,6 +13,10 @@ import { RootPassword } from "./users/root-password.ts";
 import type { Tokens } from "./users/tokens.ts";
 import { WatchGuard } from "./users/watch-guard.ts";
 import { hasCode } from "./errors.ts";
+import { EtcdMetrics, type EtcdSample } from "./metrics/etcd-metrics.ts";
+import type { MemberMetrics } from "../metrics/metrics.ts";
+import { shareScrapes } from "../metrics/shared-scrapes.ts";
+import { databaseSize } from "./quota.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
 import { shortId } from "./proto/integers.ts";
 import type { RequestLimits } from "./request-limits.ts";
@@ -30,6 +34,8 @@ export interface EtcdHost {
   compactRevision(): number;
   /** The users and tokens that this member has applied. Undefined until it has a state. */
   auth(): AuthState | undefined;
+  readonly metrics: Pick<MemberMetrics, "sample" | "listener">;
+  keyWrites(): EtcdSample["keyWrites"];
   alarms(): readonly Alarm[];
   /** Whether the cluster's memory or this member's disk is full. */
   isFull(): boolean;
@@ -76,6 +82,8 @@ export class EtcdMember {
   readonly rootPassword: RootPassword | null;
   readonly watches: WatchGuard = new WatchGuard(this);
   readonly leaderMonitor: LeaderMonitor;
+  readonly metrics = new EtcdMetrics();
+  readonly scrape = shareScrapes(() => this.metrics.scrape(this.#sample()));
   readonly #unfollow: () => void;
   /** The number of snapshots and hashes in progress. */
   exports = 0;
@@ -96,6 +104,7 @@ export class EtcdMember {
     this.passwords = passwords;
     this.tokens = tokens;
     this.rootPassword = rootPassword === null ? null : new RootPassword(this, rootPassword);
+    host.metrics.listener = this.metrics;
     this.leaderMonitor = new LeaderMonitor(this, () => host.electionMs());
     this.#unfollow = host.service.events(() => (this.#stale = true));
   }
@@ -186,6 +195,11 @@ export class EtcdMember {
     return this.#session;
   }
 
+  #sample(): EtcdSample {
+    const { host, hasLeader } = this;
+    return { ...host.metrics.sample(), hasLeader, database: databaseSize(host), keyWrites: host.keyWrites() };
+  }
+
   #refresh(): void {
     if (!this.#stale) return;
     const { cluster, leader, ballot } = this.host.service.leaderNews();
@@ -195,6 +209,8 @@ export class EtcdMember {
     if (cluster !== null) this.#cluster = shortId(cluster);
     // The ballot of a failed campaign does not count as a term: clients distrust members that report a lower term than
     // another did.
-    if (this.#hasLeader) this.#term = Math.max(this.#term, ballot.round);
+    if (!this.#hasLeader || ballot.round <= this.#term) return;
+    this.#term = ballot.round;
+    this.metrics.leadersSeen.add();
   }
 }

@@ -15,6 +15,7 @@ export interface Method {
   readonly gatewayPath: string | null;
   readonly request: Type;
   readonly response: Type;
+  readonly kind: "unary" | "server_stream" | "bidi_stream";
   /** Whether a call can have several responses. */
   readonly streams: boolean;
   serve(context: CallContext): CallListener;
@@ -43,7 +44,7 @@ type Run<Request> = (request: Request, context: CallContext, stream: OneRequest<
 
 /** A method with one request and one response. */
 export function unary<Request>(signature: Signature, handler: Handler<Request>): Method {
-  const method = define<Request>(signature, false, (context) => new OneRequest(context, respond));
+  const method = define<Request>(signature, "unary", (context) => new OneRequest(context, respond));
   function respond(request: Request, context: CallContext, stream: OneRequest<Request>): Promise<void> {
     return handler(request, context).then((response) => {
       context.release();
@@ -65,7 +66,7 @@ export function serverStream<Request>(
   responses: (request: Request, context: CallContext) => AsyncIterable<Response>,
 ): Method {
   const run: Run<Request> = (request, context, stream) => stream.sendAll(method.response, responses(request, context));
-  const method: Method = define<Request>(signature, true, (context) => new OneRequest(context, run));
+  const method: Method = define<Request>(signature, "server_stream", (context) => new OneRequest(context, run));
   return method;
 }
 
@@ -77,7 +78,7 @@ function send(call: Call, type: Type, response: Response): void {
 
 /** A method with many requests and many responses. */
 export function duplexStream<Request>(signature: Signature, open: (context: CallContext) => Stream<Request>): Method {
-  return define(signature, true, open);
+  return define(signature, "bidi_stream", open);
 }
 
 /** A method that synod does not offer. `advice` says what to do instead. */
@@ -94,13 +95,14 @@ export function fail({ call, member }: { readonly call: Call; readonly member: E
 
 function define<Request>(
   signature: Signature,
-  streams: boolean,
+  kind: Method["kind"],
   open: (context: CallContext) => Stream<Request>,
 ): Method {
   const [name, gatewayPath, requestName, responseName] = signature;
   const request = messageType(requestName);
   const serve = (context: CallContext): CallListener => new Decoder(request, context, open(context));
-  return { path: `/${name}`, gatewayPath, request, response: messageType(responseName), streams, serve };
+  const streams = kind !== "unary";
+  return { path: `/${name}`, gatewayPath, request, response: messageType(responseName), kind, streams, serve };
 }
 
 /** Turns the messages of a call into requests. */
@@ -116,6 +118,7 @@ class Decoder<Request> implements CallListener {
   }
 
   message(bytes: Buffer): void {
+    this.#context.call.meter?.received(bytes.length);
     try {
       this.#stream.request(this.#decode(bytes));
     } catch (error) {

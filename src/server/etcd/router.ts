@@ -40,6 +40,7 @@ export function handleCalls(member: EtcdMember, serviceFor: (socket: Socket) => 
     try {
       const method = BY_PATH.get(call.path);
       if (method === undefined) throw new EtcdError(Code.unimplemented, `unknown method ${call.path}`);
+      call.meter = member.metrics.calls.begin(method);
       // Calls wait out an ordinary election. The clients of a dead leader arrive right in the middle of it.
       if (member.leaderMonitor.isCutOff && requiresLeader(call)) throw member.leaderMonitor.errorFor(call);
       const context = new CallContext(member, serviceFor(call.socket), call);

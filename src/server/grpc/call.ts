@@ -34,6 +34,8 @@ export interface Call {
   readonly account: Account;
   /** True while too much data is waiting to be sent. The listener's `drained` is called when that clears. */
   readonly congested: boolean;
+  /** The handler sets it to have the call counted. */
+  meter?: CallMeter;
   /** The value of a request header. `name` is in lower case. */
   metadata(name: string): string | undefined;
   /** Sends one message, which consists of these parts. The caller must not change them afterward. */
@@ -51,6 +53,14 @@ export interface Call {
    */
   pause(): void;
   resume(): void;
+}
+
+/** Counts one call for the metrics. Sizes are those of protobuf messages. */
+export interface CallMeter {
+  received(bytes: number): void;
+  sent(bytes: number): void;
+  /** Only the first code counts. */
+  ended(code: Code): void;
 }
 
 /** Receives the client's events for one call. Its methods must not throw. */

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import { laneOf, SMALL_REQUEST_BYTES } from "../../base/scheduler/lane.ts";
 import { scheduler } from "../../base/scheduler/scheduler.ts";
-import { type Call, type CallHandler, type CallListener, Code } from "./call.ts";
+import { type Call, type CallHandler, type CallListener, type CallMeter, Code } from "./call.ts";
 import { DEFAULT_WINDOW, NO_BYTES } from "./http2/frames.ts";
 import type { Stream, StreamListener } from "./http2/stream.ts";
 import { Inbox } from "./inbox.ts";
@@ -31,6 +31,7 @@ export interface CallContext {
 
 /** A gRPC call on an HTTP/2 stream. */
 export class ServerCall implements Call, StreamListener {
+  meter?: CallMeter;
   readonly #stream: Stream;
   readonly #context: CallContext;
   #listener: CallListener | undefined;
@@ -93,7 +94,8 @@ export class ServerCall implements Call, StreamListener {
     this.#respond();
     const head = this.#stream.owedBytes > 0 ? NO_BYTES : prefix;
     prefix.writeUInt32BE(length, 1);
-    if (this.#stream.write(head, parts, head.length + length)) return;
+    if (this.#stream.write(head, parts, head.length + length)) return this.meter?.sent(length);
+    this.meter?.ended(Code.unavailable);
     // The handler does not expect `closed` in the middle of `send`.
     const listener = this.#listener;
     this.#listener = undefined;
@@ -112,6 +114,7 @@ export class ServerCall implements Call, StreamListener {
 
   end(code: Code, message = ""): void {
     if (this.#over) return;
+    this.meter?.ended(code);
     this.#stream.end(encodeStatus(code, message, this.#responded));
     this.closed();
   }
@@ -159,6 +162,7 @@ export class ServerCall implements Call, StreamListener {
     if (this.#context.refused.size > 0) this.#context.refused.delete(this.#stream);
     if (this.#over) return;
     this.#over = true;
+    this.meter?.ended(Code.canceled);
     this.#unpin();
     this.#endUpload();
     if (this.#inflation !== undefined) this.#context.inflater.remove(this.#inflation);

@@ -5,7 +5,7 @@ import type { MessageType } from "../../paxos/messages.ts";
 import { COMMANDS } from "../../state/command-table.ts";
 import type { Result } from "../../state/results.ts";
 import { AccessMetrics } from "./access-metrics.ts";
-import { BucketTally } from "./bucket-tally.ts";
+import { type BucketSeries, BucketTally } from "./bucket-tally.ts";
 import { MemberGauges } from "./gauges.ts";
 import { PeerMetrics } from "./peers.ts";
 import type { MemberSample } from "./sample.ts";
@@ -16,6 +16,12 @@ export type { MemberSample } from "./sample.ts";
 export type ProposalOutcome = "chosen" | "memoryFull" | ProposalFailure;
 export type ReadConsistency = "linearizable" | "local";
 export type ReadEnd = "ok" | "failed";
+
+/** Gets single measurements, for the histograms of the etcd port. */
+export interface TimingListener {
+  synced(seconds: number): void;
+  roundTrip(peerName: string, seconds: number): void;
+}
 
 const OUTCOMES: readonly ProposalOutcome[] = [
   "chosen",
@@ -50,8 +56,6 @@ const COMMAND_KINDS: readonly (readonly [result: Result["type"], kind: string])[
   ["denied", "denied"],
 ];
 
-/** In seconds. Each is about twice the one before. */
-const LATENCY_BUCKETS = [0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5];
 /** How often to sample the delay of the event loop. */
 const DELAY_RESOLUTION_MS = 10;
 
@@ -63,13 +67,14 @@ const DELAY_RESOLUTION_MS = 10;
 export class MemberMetrics {
   readonly #registry = new Registry();
   readonly access = new AccessMetrics(this.#registry);
-  readonly #sample: () => MemberSample;
+  readonly sample: () => MemberSample;
+  listener: TimingListener | null = null;
   readonly #gauges: MemberGauges;
   readonly #peers: PeerMetrics;
   readonly #delay = monitorEventLoopDelay({ resolution: DELAY_RESOLUTION_MS });
-  readonly #commitSeconds: BucketTally;
-  readonly #fdatasyncSeconds: BucketTally;
-  readonly #turnSeconds: BucketTally;
+  readonly #commitSeconds: BucketSeries;
+  readonly #fdatasyncSeconds: BucketSeries;
+  readonly #turnSeconds: BucketSeries;
   readonly #preVotesStarted: TallySeries;
   readonly #electionsStarted: TallySeries;
   readonly #electionsWon: TallySeries;
@@ -90,7 +95,7 @@ export class MemberMetrics {
 
   /** `sample` is called once for each scrape. */
   constructor(sample: () => MemberSample) {
-    this.#sample = sample;
+    this.sample = sample;
     collectDefaultMetrics({ register: this.#registry });
     this.#delay.enable();
     this.#commitSeconds = this.#histogram(
@@ -199,6 +204,7 @@ export class MemberMetrics {
     readonly bytes: number;
   }): void {
     this.#fdatasyncSeconds.observe(seconds);
+    this.listener?.synced(seconds);
     this.#writtenRecords.add(records);
     this.#writtenBytes.add(bytes);
   }
@@ -233,7 +239,7 @@ export class MemberMetrics {
 
   /** All metrics in Prometheus' text format. */
   async scrape(): Promise<{ readonly contentType: string; readonly text: string }> {
-    const sample = this.#sample();
+    const sample = this.sample();
     this.#gauges.set(sample, this.#takeLongestTurnSeconds());
     this.#peers.set(sample.peers);
     return { contentType: this.#registry.contentType, text: await this.#registry.metrics() };
@@ -244,8 +250,8 @@ export class MemberMetrics {
     this.#registry.clear();
   }
 
-  #histogram(name: string, help: string): BucketTally {
-    return new BucketTally(this.#registry, name, help, LATENCY_BUCKETS);
+  #histogram(name: string, help: string): BucketSeries {
+    return new BucketTally(this.#registry, name, help).series();
   }
 
   #counter(name: string, help: string): TallySeries {

@@ -128,6 +128,8 @@ export class EtcdEndpoint {
       replaying: () => service.replaying,
       compactRevision: () => service.member?.state.compactRevision ?? 0,
       auth: () => service.member?.state,
+      metrics: service.memberMetrics,
+      keyWrites: () => service.member?.state.keyWrites ?? { puts: 0, deletes: 0 },
       alarms: () => service.member?.state.alarms ?? [],
       isFull: () => service.member !== null && (service.member.memory.full || service.member.diskFull),
       storedBytes: () => {

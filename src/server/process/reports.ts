@@ -1,4 +1,5 @@
 import type { Logger } from "pino";
+import { allMembers } from "../../paxos/configuration.ts";
 import type { StorageListener } from "../../storage/interface.ts";
 import type { Member } from "../../member/member.ts";
 import type { MemberObserver } from "../../member/member-parts.ts";
@@ -21,6 +22,10 @@ export function memberObserver(service: MemberService, log: Logger): Omit<Member
     brokeRules: (peer, fault) => {
       metrics.messagesDropped("fault");
       log.warn({ peer, fault }, "a peer violated the protocol; the link to it is closed");
+    },
+    roundTrip: (peer, seconds) => {
+      const name = allMembers(service.configuration).find(({ id }) => id === peer)?.name;
+      if (name !== undefined) metrics.listener?.roundTrip(name, seconds);
     },
     logRead: (bytes) => metrics.logRead(bytes),
     watchEnded: (code) => metrics.watchEnded(code),

@@ -1,8 +1,8 @@
 import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
 import { parseInTurns } from "../../http/parse-in-turns.ts";
-import { type Call, type CallHandler, type CallListener, Code } from "../../grpc/call.ts";
 import type { HttpRequest, HttpResponse } from "../../grpc/http-messages.ts";
+import { type Call, type CallHandler, type CallListener, type CallMeter, Code } from "../../grpc/call.ts";
 import type { Account } from "../../../base/ledger/ledger.ts";
 import { laneOf, SMALL_REQUEST_BYTES } from "../../../base/scheduler/lane.ts";
 import { scheduler } from "../../../base/scheduler/scheduler.ts";
@@ -23,6 +23,7 @@ export class GatewayCall implements Call {
   readonly path: string;
   readonly socket: Socket;
   readonly account: Account;
+  meter?: CallMeter;
   readonly #method: Method;
   readonly #request: HttpRequest;
   readonly #response: HttpResponse;
@@ -60,6 +61,7 @@ export class GatewayCall implements Call {
       this.#over = true;
       this.#splitter.rest();
       this.#unparsed = "";
+      this.meter?.ended(Code.canceled);
       listener.closed();
     });
     // Node would replace bytes that are not UTF-8. `fromJson` refuses them.
@@ -80,6 +82,7 @@ export class GatewayCall implements Call {
   }
 
   send(...parts: Uint8Array[]): void {
+    for (const { length } of parts) this.meter?.sent(length);
     if (this.#over || this.#output.write(parts)) return;
     this.end(Code.unavailable, "The server had no memory for this response. Try again.");
   }
@@ -91,6 +94,7 @@ export class GatewayCall implements Call {
   /** Errors include the fields of both etcd 3.5 and 3.6, because each format has clients that rely on it. */
   end(code: Code, message = ""): void {
     if (this.#over) return;
+    this.meter?.ended(code);
     if (code === Code.ok) return this.#finish("");
     const status = HTTP_STATUS[code] ?? 500;
     if (!this.#output.hasBegun) this.#response.statusCode = status;

@@ -71,7 +71,7 @@ function probe(checksOf: (query: URLSearchParams) => Check[]): PageHandler {
   };
 }
 
-async function metrics({ host }: EtcdMember): Promise<Page> {
-  const { contentType, text } = await host.service.metrics();
-  return { status: 200, type: contentType, text };
+async function metrics(member: EtcdMember): Promise<Page> {
+  const [{ contentType, text }, etcdText] = await Promise.all([member.host.service.metrics(), member.scrape()]);
+  return { status: 200, type: contentType, text: text + etcdText };
 }
