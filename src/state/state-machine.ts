@@ -5,7 +5,7 @@ import type { ErrorCode } from "../base/errors/table.ts";
 import { type Alarm, alarmChangeOf } from "./alarms.ts";
 import { CommandFields, UNCONDITIONAL } from "./command-fields.ts";
 import { COMMANDS, stateVersionOf } from "./command-table.ts";
-import { decodeCommand, leasesOf, transactionOf } from "./commands.ts";
+import { leasesOf, transactionOf } from "./commands.ts";
 import { Digest, mix, mixInteger } from "./digest.ts";
 import { growsState } from "./growth.ts";
 import { compareKeys } from "./key-range.ts";
@@ -37,7 +37,7 @@ import { finish, type Steps } from "./steps.ts";
 import { KeyStore } from "./store/key-store.ts";
 import { costOf, isOverBudget } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
-import { weightOf, weightOfSize } from "./transactions/weight.ts";
+import { weightOfCommand } from "./command-weight.ts";
 import { CALLER_CODE, callerOf, commandStart, withoutCaller } from "./users/caller.ts";
 import { applyUserRules } from "./users/check-rights.ts";
 import type { TokenTable } from "./users/token-table.ts";
@@ -147,16 +147,7 @@ export class StateMachine {
 
   /** Estimates the weight of an encoded command in this state; see `weightOf`. Small, simple writes have none. */
   weigh(bytes: Uint8Array): number {
-    if (bytes[commandStart(bytes)] !== COMMANDS.transaction.code) return weightOfSize(bytes.length);
-    try {
-      const command = decodeCommand(withoutCaller(bytes));
-      return (
-        weightOfSize(bytes.length) + (command.type === "transaction" ? weightOf(this.#store, command.transaction) : 0)
-      );
-    } catch (error) {
-      if (error instanceof DecodeError) return 0;
-      throw error;
-    }
+    return weightOfCommand(this.#store, bytes);
   }
 
   get hasLeases(): boolean {

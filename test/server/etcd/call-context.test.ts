@@ -11,7 +11,7 @@ it("a call with reserved memory stops waiting for its write when the client hang
   const socket = new Socket();
   const call = { socket, account: new Ledger(2 ** 20).of(socket), metadata: () => undefined } as unknown as Call;
   const stalled = Object.assign(new FakeService(), { write: () => {} });
-  const context = new CallContext({} as EtcdMember, stalled, call);
+  const context = new CallContext({ host: {} } as EtcdMember, stalled, call);
   context.reserve(1_000);
   const written = context.write({ type: "openSession" }, ANONYMOUS);
   context.close();
