@@ -44,6 +44,22 @@ jobs:
       - uses: ./.github/actions/setup
       - run: ${{ matrix.command }}
 
+  # This job has never run.
+  conformance:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with: { persist-credentials: false }
+      - uses: ./.github/actions/setup
+        with: { tools: go etcd etcdctl etcdutl }
+      # Ubuntu keeps users from making the namespaces that the tests run in.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: npm run conformance -- --jobs 2
+      - if: failure()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with: { name: conformance, path: ~/.cache/synod-conformance/logs, include-hidden-files: true }
+
   # The runner has Docker, minikube, Helm and kubectl, like a reader of the README.
   minikube:
     runs-on: ubuntu-24.04

@@ -37,6 +37,8 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   nginx: { from: "conda-forge", name: "nginx", version: "1.31.1" },
   node20: { from: "conda-forge", name: "nodejs", version: "20.20.2", renames: "node" },
   node22: { from: "conda-forge", name: "nodejs", version: "22.22.3", renames: "node" },
+  // The tests of python-etcd3 need packages that newer versions cannot run.
+  "python3.11": { from: "conda-forge", name: "python", version: "3.11.14" },
   schemathesis: { from: "pypi", name: "schemathesis", version: "4.32.5" },
   shellcheck: { from: "conda-forge", name: "shellcheck", version: "0.11.0" },
   skopeo: { from: "conda-forge", name: "skopeo", version: "1.22.0", linuxOnly: true },

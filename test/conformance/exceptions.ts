@@ -47,3 +47,9 @@ export const QUIRKS: readonly Entry[] = [];
 
 /** These fail because synod lacks something. They fail the command too. Only CI's turns skip them. */
 export const GAPS: readonly Entry[] = [];
+
+/** synod must pass these. But a busy machine can fail them with either server, so CI's turns skip them. */
+export const STRICT_ABOUT_TIME: readonly Entry[] = [
+  { suite: "storage", reason: "It waits only 100 ms for a compaction.", tests: "TestCompact" },
+  { suite: "cacher", reason: "It reads an object that expires after two seconds.", tests: "TestGet" },
+];

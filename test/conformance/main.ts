@@ -9,15 +9,18 @@ import { asVitestReport, remarks, succeeded, table } from "./report.ts";
 import { checkSandbox, type Job, runInSandbox } from "./sandbox.ts";
 import { install, type Server, SERVERS } from "./servers.ts";
 import { type SuiteName, SUITES } from "./suites.ts";
+import { turnOf } from "./turns.ts";
 import { reasonFor, type Result } from "./verdict.ts";
 
 const LOGS = join(CACHE, "logs", basename(ROOT));
 const USAGE = `npm run conformance -- [SUITE…] [--run PATTERN] [--only synod|etcd] [--jobs N]
+npm run conformance -- --turn N
 
   SUITE    ${Object.keys(SUITES).join(", ")}; without any, all of them
   --run    only the tests whose names match this regular expression
   --only   only this server
-  --jobs   run this many tests at once; the default is 1`;
+  --jobs   run this many tests at once; the default is 1
+  --turn   what CI runs for commit number N: a part of one suite, with synod only`;
 
 interface Choice {
   readonly suites: readonly SuiteName[];
@@ -34,13 +37,14 @@ interface Task {
 
 function readArguments(): Choice {
   const text = { type: "string" } as const;
-  const options = { run: text, only: text, jobs: text, help: { type: "boolean" } } as const;
+  const options = { run: text, only: text, jobs: text, turn: text, help: { type: "boolean" } } as const;
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   const suites = (positionals.length > 0 ? [...new Set(positionals)] : Object.keys(SUITES)) as SuiteName[];
   const servers = SERVERS.filter((server) => server === (values.only ?? server));
   const jobs = Number(values.jobs ?? 1);
   const valid = suites.every((suite) => suite in SUITES) && servers.length > 0 && Number.isInteger(jobs) && jobs > 0;
-  if (values.help || !valid) throw new Error(USAGE);
+  if (values.help || !valid || !/^\d+$/.test(values.turn ?? "0")) throw new Error(USAGE);
+  if (values.turn !== undefined) return { ...turnOf(Number(values.turn)), servers: ["synod"], jobs };
   const pattern = new RegExp(values.run ?? "");
   return { suites, servers, jobs, includes: (test) => pattern.test(test) };
 }

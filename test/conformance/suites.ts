@@ -81,7 +81,7 @@ function kubernetesSuite(members: number, ...paths: string[]): Suite {
 /** Only the source archive of the package has the tests. */
 async function installPythonEtcd3(folder: string): Promise<void> {
   const pip = (...args: string[]) => run(join(folder, "bin", "python"), ["-m", "pip", ...args]);
-  await run("python3", ["-m", "venv", folder]);
+  await run(await provide("python3.11"), ["-m", "venv", folder]);
   await pip("install", "-r", join(HERE, "python", "requirements.txt"));
   await pip("download", "--no-deps", "--no-binary=:all:", "--no-build-isolation", "-d", folder, "etcd3==0.12.0");
   await run("tar", ["-xzf", "etcd3-0.12.0.tar.gz", "--strip-components=1"], { cwd: folder });

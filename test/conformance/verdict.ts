@@ -18,7 +18,7 @@ export function reasonFor(entries: readonly Entry[], suite: SuiteName, test: str
 }
 
 /**
- * The innermost tests that etcd passes and synod does not. Without a run of etcd, it counts as passing every test, and
+ * The innermost tests that etcd passes and synod does not. If etcd did not run the test, it counts as passing it, and
  * every subtest that synod does not skip.
  */
 export function shortfalls({ test, synod, etcd }: Result): string[] {
@@ -26,7 +26,7 @@ export function shortfalls({ test, synod, etcd }: Result): string[] {
   const names = Object.keys({ [test]: null, ...etcd, ...synod }).filter((name) => `${name}/`.startsWith(`${test}/`));
   const missed = names.filter((name) => {
     if (synod[name] === "passed") return false;
-    if (etcd === undefined) return name === test || synod[name] === "failed";
+    if (etcd?.[test] === undefined) return name === test || synod[name] === "failed";
     // The names of some subtests differ from run to run.
     if (synod[name] === undefined && synod[test] === "passed") return false;
     return (etcd[name] ?? etcd[test]) === "passed";
