@@ -95,8 +95,9 @@ export const SUITES: readonly Suite[] = [
   {
     name: "founding",
     minutes: 2,
-    tests: long("server/founding/*"),
-    subject: "{src,test}/server/founding/* src/server/process/join-peers.ts deploy/*",
+    tests: long("server/{founding,peer-port}/*"),
+    subject: `{src,test}/server/{founding,peer-port}/* src/server/process/{join-peers,peer-*}.ts deploy/*
+      src/security/certificates/* src/server/http/accept-tls.ts src/cli/etcd/peer-options.ts`,
   },
   {
     name: "release",

@@ -17,7 +17,8 @@ const ajv = new Ajv({ strict: false, validateFormats: false, unicodeRegExp: fals
 
 /** The first field of each document that synod has no schema for. Only its syntax is checked. */
 const WITHOUT_SCHEMA: Readonly<Record<string, string>> = {
-  0: "Prometheus' scrape jobs",
+  0: "Prometheus' scrape jobs, or a JSON patch",
+  externalEtcd: "the charts of APISIX and Milvus",
   scope: "Patroni",
   deployment: "APISIX",
   volumes: "a pod",
@@ -34,6 +35,7 @@ function validate(schema: object, data: unknown): void {
 export function checkData(data: object): void {
   const [first = ""] = Object.keys(data);
   if ("spec" in data) validate(SPEC, data.spec);
+  else if ("kind" in data && data.kind === "ClusterConfiguration") return;
   else if ("code" in data) validate({ $ref: "api#/components/schemas/ErrorBody" }, data);
   else if ("changes" in data) validate({ $ref: "api#/components/schemas/Changes" }, data);
   else if ("rules" in data) parseAccessFile(JSON.stringify(data).replaceAll("THE HASH", "0".repeat(64)));

@@ -106,3 +106,24 @@ it("verified peers fence a member that returns with an old copy of its folder", 
   const restored = await start(b.url, { ...b.flags, "data-dir": copy });
   await expect.poll(() => restored.service.status().fence?.kind, PATIENCE).toBe("copied");
 });
+
+it("a cluster keeps its data when it turns on TLS, and then admits only a newcomer with a trusted certificate", async () => {
+  const entry = { key: btoa("key"), value: btoa("value") };
+  const plain = await start(await freeUrl("http"), {});
+  await plain.ready();
+  await plain.etcd("kv/put", entry);
+  await plain.stop();
+  const a = await start(plain.url.replace("http:", "https:"), { ...certified(), "data-dir": plain.flags["data-dir"] });
+  await a.ready();
+  const url = await freeUrl();
+  await a.etcd("cluster/member/add", { peerURLs: [url] });
+  const joining = { name: "b", "initial-cluster": `a=${a.url},b=${url}`, "initial-cluster-state": "existing" };
+  const impostor = await start(url, { ...joining, "peer-auto-tls": "true" });
+  await expect.poll(a.log, PATIENCE).toContain("Cannot trust");
+  expect(impostor.service.identity().cluster).toBeNull();
+  await impostor.stop();
+  const b = await start(url, { ...joining, ...certified() });
+  await expect.poll(() => b.service.status().role, PATIENCE).not.toBe("learner");
+  expect(await b.etcd("kv/range", { key: entry.key })).toMatchObject({ kvs: [entry] });
+  expect(JSON.stringify(await b.etcd("cluster/member/list"))).toContain(a.url);
+});
