@@ -1,6 +1,5 @@
 import { type EtcdOption, honoured, needless, refused } from "./option.ts";
 
-const UNBUILT = "synod does not support it.";
 const NO_BOLT = "synod has no bbolt database.";
 const OWN_LOG = "synod takes snapshots and trims its log by size.";
 const OWN_LINKS = "Timeouts between members follow the measured round trips.";
