@@ -1,12 +1,12 @@
 import { setMaxListeners } from "node:events";
 import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
 import type { Door, Member } from "./door.ts";
-import { gateway, grpc } from "./etcd-doors.ts";
+import { gateway, gatewayH2, grpc } from "./etcd-doors.ts";
 import type { Request } from "./grammar.ts";
 import { http, websocket } from "./own-doors.ts";
 import type { Revisions, StateName } from "./states.ts";
 
-const DOORS: Readonly<Record<Request["door"], Door>> = { http, websocket, grpc, gateway };
+const DOORS: Readonly<Record<Request["door"], Door>> = { http, websocket, grpc, gateway, gatewayH2 };
 /** Bounds on what one burst sends, so that the attacker stays small. */
 const MAX_BYTES = 64 * 1024 * 1024;
 const MAX_COPIES = 50_000;

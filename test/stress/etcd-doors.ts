@@ -14,9 +14,19 @@ export const gateway: Door = (request, revisions) => {
   return pipelined("etcd", `POST /v3/${method.gatewayPath}`, messages.map((each) => JSON.stringify(each)).join(""));
 };
 
+export const gatewayH2: Door = (request, revisions) => {
+  const { method, messages } = callOf(request, revisions);
+  const body = Buffer.from(messages.map((each) => JSON.stringify(each)).join(""));
+  return overH2({ ":path": `/v3/${method.gatewayPath}`, "content-length": `${body.length}` }, body);
+};
+
 export const grpc: Door = (request, revisions) => {
   const { method, messages } = callOf(request, revisions);
   const body = Buffer.concat(messages.map((message) => frame(encode(method.request, message))));
+  return overH2({ ":path": method.path, "content-type": "application/grpc", te: "trailers" }, body);
+};
+
+function overH2(headers: Record<string, string>, body: Buffer): ReturnType<Door> {
   const send = async (visit: Visit): Promise<void> => {
     const url = new URL(visit.member.etcd ?? "");
     const session = connect(url, { maxSessionMemory: 1_024, ...etcdTls(url) }).on("error", () => {});
@@ -27,23 +37,23 @@ export const grpc: Door = (request, revisions) => {
     if (session.closed || session.destroyed) return;
     await Promise.race([
       closed,
-      Promise.all(Array.from({ length: visit.copies }, () => call(session, method, body, visit))),
+      Promise.all(Array.from({ length: visit.copies }, () => call(session, headers, body, visit))),
     ]);
     session.destroy();
   };
   return { bytes: body.length, send };
-};
+}
 
-function call(session: ClientHttp2Session, { path }: Method, body: Buffer, visit: Visit): Promise<void> {
+function call(session: ClientHttp2Session, headers: Record<string, string>, body: Buffer, visit: Visit): Promise<void> {
   const stream = session.request({
     ":method": "POST",
-    ":path": path,
-    "content-type": "application/grpc",
-    te: "trailers",
+    ...headers,
   });
   const report = ({ "grpc-status": status, "grpc-message": message }: IncomingHttpHeaders): void => {
     if (status !== undefined) visit.answered(status === "0" ? "ok" : decodeURIComponent(String(message)).slice(0, 80));
   };
+  if (headers["te"] === undefined)
+    stream.on("response", ({ ":status": status }) => visit.answered(status === 200 ? "ok" : `status ${status}`));
   stream.on("response", report).on("trailers", report).end(body);
   if (visit.reads) stream.on("data", (bytes: Buffer) => visit.received(bytes.length));
   return new Promise((resolve) => stream.on("error", () => {}).on("close", resolve));

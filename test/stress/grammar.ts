@@ -7,7 +7,7 @@ import { keyAt, PREFIX } from "./states.ts";
  * express them. A choice that appears twice is twice as likely.
  */
 const GRAMMAR = {
-  door: ["http", "websocket", "grpc", "gateway"],
+  door: ["http", "websocket", "grpc", "gateway", "gatewayH2"],
   // oxfmt-ignore
   kind: [
     "range", "range", "range", "range", "put", "put", "put", "put", "watch", "watch", "watch", "delete",
@@ -64,7 +64,7 @@ function isLegal(request: Request): boolean {
     innermost *= width;
     nested += innermost;
   }
-  const partBytes = door === "http" || door === "gateway" ? 96 : 44;
+  const partBytes = door === "http" || door.startsWith("gateway") ? 96 : 44;
   const valueBytes = kind === "put" && !request.keepsValue ? request.valueBytes : 0;
   return (
     around + Math.max(steps, compares) <= LIMITS.branchSteps.value &&

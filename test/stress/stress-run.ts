@@ -39,7 +39,7 @@ export class StressRun {
     const beganMs = performance.now();
     const isBefore = (share: number): boolean => performance.now() < beganMs + share * ms;
     const hasEtcd = this.#cluster.members().every(({ etcd }) => etcd !== undefined);
-    const search = new Search(hasEtcd ? ["http", "websocket", "grpc", "gateway"] : ["http", "websocket"]);
+    const search = new Search(hasEtcd ? ["http", "websocket", "grpc", "gateway", "gatewayH2"] : ["http", "websocket"]);
     const isSkipped = (request: Request): boolean => destroys(request) && !random.chance(DESTROY_CHANCE);
     this.#revisions = null;
     await this.#examine();

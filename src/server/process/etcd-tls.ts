@@ -35,8 +35,7 @@ export async function checkEtcdTls(options: EtcdTlsOptions & { readonly keyFolde
   if (files !== null) await readTlsFiles(files, null);
   else if ((cert ?? key ?? (isAuto ? undefined : ca)) !== undefined)
     throw invalid("TLS needs both --etcd-cert-file and --etcd-key-file.");
-  else if (needsTls !== undefined && !isAuto && options.keyFolder === undefined)
-    throw invalid(`TLS on ${nameOf(needsTls.address)} needs a certificate file and a key file.`);
+  else if (needsTls !== undefined && !isAuto && options.keyFolder === undefined) throw lacksCertificate(needsTls);
   if (checksClients && ca === undefined && listeners.some(({ tls }) => tls !== "never"))
     throw invalid("Client certificates can be checked only with a trusted CA file.");
   if (files === null && !isAuto && !checksClients) return [];
@@ -79,6 +78,15 @@ export class EtcdTls {
   close(): void {
     this.#stopReloading();
   }
+}
+
+function lacksCertificate({ serves, address }: Listener): SynodError {
+  // Only `synod etcd` has such URLs, and this is etcd's text.
+  const forMetrics = "A client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
+  const name = nameOf(address);
+  return invalid(
+    serves === "metrics" ? `${forMetrics} ${name}.` : `TLS on ${name} needs a certificate file and a key file.`,
+  );
 }
 
 function givenFiles(options: EtcdTlsOptions): TlsFiles | null {

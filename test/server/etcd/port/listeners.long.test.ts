@@ -35,7 +35,7 @@ test("every kind of URL serves everything over both protocols, also with and wit
   for (const url of urls)
     for (const protocol of PROTOCOLS) expect(await servedAt(url, protocol), url).toBe("grpc gateway version health");
   const { members } = await grpcAt(`http://${plain}`).call("Cluster/MemberList");
-  expect(members[0].clientURLs.join().split(",").toSorted()).toEqual(urls.toSorted());
+  expect(members[0].clientURLs.toSorted()).toEqual(urls.toSorted());
   await member.logged(`Clients of ${both} need neither TLS nor a certificate`);
 
   await expect(grpcAt(`http://${secure}`).call("KV/Put", { key })).rejects.toThrow();
@@ -122,7 +122,7 @@ test("--cors lets in the web pages that it names, and --host-whitelist limits re
 
 test.each([
   [{ "listen-client-urls": "https://127.0.0.1:1" }, "needs a certificate file"],
-  [{ "listen-metrics-urls": "unixs://socket" }, "needs a certificate file"],
+  [{ "listen-metrics-urls": "unixs://socket" }, "must be provided for metrics"],
   [{ "listen-client-urls": "127.0.0.1:1" }, "needs URLs"],
   [{ "listen-client-http-urls": "http://127.0.0.1:2379" }, "two different purposes"],
   [{ "listen-client-urls": `unix:///tmp/${"x".repeat(200)}` }, "too long"],
