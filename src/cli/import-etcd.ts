@@ -73,6 +73,7 @@ export async function importEtcd(flags: ImportFlags): Promise<void> {
     `Start the member with \`synod node --name ${name} --data ${data} --listen ${address}\`, plus --etcd-listen and --key-folder.`,
   );
   say("Then add others with `synod member add`.");
+  say("Or start `synod etcd` with this folder as its --data-dir, and add others with `etcdctl member add`.");
 }
 
 function describe({ keys, auth, hasChecksum }: EtcdSnapshot): void {

@@ -14,7 +14,7 @@ export function honoured(kind: Kind, text: string): EtcdOption {
   return { kind, treatment: "honoured", text, harmless: [] };
 }
 
-/** The member starts, and logs one line. An option about security is never needless. */
+/** The member starts, and logs one line. An option that protects a port is never needless. */
 export function needless(kind: Kind, text: string): EtcdOption {
   return { kind, treatment: "needless", text, harmless: [] };
 }

@@ -40,8 +40,9 @@ describe("the table", () => {
     expect(security.filter((name) => !isAboutSecurity(name))).toEqual([]);
   });
 
-  test("calls no option about security needless", () => {
-    expect(namesThatAre("needless").filter(isAboutSecurity)).toEqual([]);
+  test("calls no option needless that protects a port", () => {
+    // With this certificate, etcd's gateway dials its own gRPC port. synod makes no such connection.
+    expect(namesThatAre("needless").filter(isAboutSecurity)).toEqual(["client-cert-file", "client-key-file"]);
   });
 
   test("calls an option honoured only if some code reads it", () => {
