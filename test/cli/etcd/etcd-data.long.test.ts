@@ -36,13 +36,17 @@ describe.runIf(hasNetworks() && HAS_TOOLS)("the folder of a real etcd (needs roo
     const added = await first.run("etcdctl member add infra2 --peer-urls http://10.0.1.2:2380 | grep ^ETCD_");
     await second.start(`${added} etcd --listen-peer-urls http://10.0.1.2:2380`).prints(READY);
     expect(await second.run("etcdctl get a")).toBe("a\nb");
+  });
 
-    const [third] = await Machine.create(1);
-    await second.run(`etcdctl snapshot save ${third.folder}/etcd.db`);
-    await third.run("etcdutl snapshot restore etcd.db");
-    const [, restore = "", restored] = (await refusal(third, "etcd")).match(/^ {2}.*/gm) ?? [];
-    await third.run(restore);
-    await third.start(`etcd ${restored}`).prints(READY);
-    expect(await third.run("etcdctl get a")).toBe("a\nb");
+  test("is refused after etcdutl has restored it, with commands that restore the snapshot", async () => {
+    const [machine] = await Machine.create(1);
+    const lost = await machine.start("etcd --data-dir lost").prints(READY);
+    await machine.run("etcdctl put a b && etcdctl snapshot save etcd.db");
+    await lost.stop("SIGKILL");
+    await machine.run("etcdutl snapshot restore etcd.db");
+    const [, restore = "", restored] = (await refusal(machine, "etcd")).match(/^ {2}.*/gm) ?? [];
+    await machine.run(restore);
+    await machine.start(`etcd ${restored}`).prints(READY);
+    expect(await machine.run("etcdctl get a")).toBe("a\nb");
   });
 });
