@@ -4,7 +4,13 @@ import { hasReadableArguments } from "./process-input.ts";
 import { endOnSignalsAsProcess1, ignoreUserSignals } from "./run/signals.ts";
 
 ignoreUserSignals();
-// A restart would hide that an argument is not UTF-8.
-if (["node", "etcd"].includes(process.argv[2] ?? "") && hasReadableArguments(process.argv)) sizeHeap();
-endOnSignalsAsProcess1();
-await import("./run-program.ts");
+if (process.argv.slice(2).join(" ") === "etcd --version") {
+  // Programs ask this before they start each member, so it does not wait for the whole command line to load.
+  const { printVersion } = await import("./etcd/print-version.ts");
+  printVersion();
+} else {
+  // A restart would hide that an argument is not UTF-8.
+  if (["node", "etcd"].includes(process.argv[2] ?? "") && hasReadableArguments(process.argv)) sizeHeap();
+  endOnSignalsAsProcess1();
+  await import("./run-program.ts");
+}

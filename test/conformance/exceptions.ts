@@ -27,7 +27,9 @@ export const LEFT_OUT: readonly Entry[] = [
     suite: "e2e",
     reason: "They expect lines of etcd's log.",
     tests: `TestCompactHashCheckDetectCorruptionInterrupt* TestBootstrapDefragFlag TestSnapshotCatchupEntriesFlag
-      TestEtcdDeprecatedFlags TestWarningApplyDuration TestServerJsonLogging TestConnectionRejectMessage`,
+      TestEtcdDeprecatedFlags TestWarningApplyDuration TestServerJsonLogging TestConnectionRejectMessage
+      TestEtcdPeerCNAuth TestEtcdPeerMultiCNAuth TestEtcdPeerNameAuth TestEtcdPeerLocalAddr
+      TestEtcdListenMetricsURLsWithMissingClientTLSInfo`,
   },
   {
     suite: "e2e",
@@ -43,10 +45,40 @@ export const LEFT_OUT: readonly Entry[] = [
 ];
 
 /** These run and may fail, because they test a quirk of etcd that no user can want. */
-export const QUIRKS: readonly Entry[] = [];
+export const QUIRKS: readonly Entry[] = [
+  {
+    suite: "common",
+    reason: "A healthy etcd refuses to change its members during its first five seconds.",
+    tests: `TestMemberAdd/*/StrictReconfigCheck/NoWaitForQuorum/Peer*
+      TestMemberRemove/StrictReconfigCheck/NoWaitForQuorum/Peer*`,
+  },
+  {
+    suite: "e2e",
+    reason: "It expects the bytes of the ids that etcd derives from its URLs.",
+    tests: "TestCtlV3GetFormat",
+  },
+  {
+    suite: "e2e",
+    reason: "All clients of etcd's gateway share one limit of streams, so one client can block the others.",
+    tests: "TestCurlV3_MaxStreams_ReachLimit_*",
+  },
+];
 
 /** These fail because synod lacks something. They fail the command too. Only CI's turns skip them. */
-export const GAPS: readonly Entry[] = [];
+export const GAPS: readonly Entry[] = [
+  { suite: "e2e", reason: "synod has no discovery service.", tests: "Test*UsingV3Discovery_*" },
+  {
+    suite: "e2e",
+    reason: "synod lacks the commands grpc-proxy and gateway.",
+    tests: "TestGrpcproxy* TestGrpcProxy* TestGateway",
+  },
+  {
+    suite: "e2e",
+    reason: "Members cannot reach each other through Unix sockets.",
+    tests: "TestClusterVersion TestEtcdUnixPeers",
+  },
+  { suite: "e2e", reason: "synod refuses --force-new-cluster. It has synod recover.", tests: "TestForceNewCluster" },
+];
 
 /** synod must pass these. But a busy machine can fail them with either server, so CI's turns skip them. */
 export const STRICT_ABOUT_TIME: readonly Entry[] = [

@@ -5,9 +5,6 @@ set -eu
 members=$1 cluster=''
 shift
 ip link set lo up
-# One of etcd's tests looks for the address of the default route.
-ip address add 192.0.2.1/32 dev lo
-ip route add default dev lo src 192.0.2.1
 
 for ((i = 0; i < members; i++)); do cluster+=,pifpaf$i=http://127.0.0.1:$((2380 + 2 * i)); done
 for ((i = 0; i < members; i++)); do

@@ -269,6 +269,7 @@ class ApiServer implements Api {
   #createApp(): FastifyInstance {
     return fastify({
       logger: false,
+      schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
       exposeHeadRoutes: false,
       return503OnClosing: false,
       forceCloseConnections: false,
@@ -460,4 +461,9 @@ function serverOptions(headersTimeoutMs: number): ServerOptions {
     keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
     shouldUpgradeCallback: (request) => request.headers.upgrade?.toLowerCase() === "websocket",
   };
+}
+
+/** Replaces Fastify's schema compilers, whose 100 files would be loaded at each start. */
+function noSchemas(): never {
+  throw new Error("A route has a schema for Fastify. Routes check their input themselves.");
 }
