@@ -34,7 +34,9 @@ function mayProtect(key: string, value: unknown): boolean {
 
 function parseYaml(path: string): unknown {
   try {
-    const documents = loadAll(readFileSync(path, "utf8")).filter((document) => document !== null);
+    // etcd's sample file ends a list with a bracket right below its key. Strict YAML wants it further in.
+    const text = readFileSync(path, "utf8").replaceAll(/^ *[\]}]/gm, " $&");
+    const documents = loadAll(text).filter((document) => document !== null);
     if (documents.length > 1) throw new Error("it has several YAML documents");
     return documents[0] ?? {};
   } catch (error) {

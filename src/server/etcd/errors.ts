@@ -23,6 +23,7 @@ const KNOWN = {
   "lease is provided": Code.invalidArgument,
   "too many operations in txn request": Code.invalidArgument,
   "duplicate key given in txn request": Code.invalidArgument,
+  "invalid downgrade target version": Code.invalidArgument,
   "invalid sort option": Code.invalidArgument,
   "request is too large": Code.invalidArgument,
   "mvcc: required revision has been compacted": Code.outOfRange,

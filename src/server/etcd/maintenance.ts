@@ -3,7 +3,7 @@ import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from "./version.ts";
 import { ALARM_METHOD, alarmsOf, describeAlarm } from "./alarms.ts";
 import { databaseSize } from "./quota.ts";
 import { etcdError } from "./errors.ts";
-import { type Method, serverStream, unary, unsupported } from "./method.ts";
+import { type Method, serverStream, unary } from "./method.ts";
 import { ServingStatus } from "./proto/maintenance.ts";
 import type { CallContext } from "./call-context.ts";
 
@@ -15,10 +15,9 @@ export const MAINTENANCE_METHODS: readonly Method[] = [
   ALARM_METHOD,
   // Compaction frees memory by itself, so there is nothing to defragment.
   unary(["etcdserverpb.Maintenance/Defragment", "maintenance/defragment", "Empty", "Empty"], async () => ({})),
-  unsupported(
-    "etcdserverpb.Maintenance/Downgrade",
-    "maintenance/downgrade",
-    "To be able to go back to an earlier release of synod, start its members with --hold-state-version.",
+  // No release of etcd can read a member's folder.
+  unary(["etcdserverpb.Maintenance/Downgrade", "maintenance/downgrade", "Empty", "Empty"], () =>
+    Promise.reject(etcdError("invalid downgrade target version")),
   ),
   unary(["grpc.health.v1.Health/Check", null, "Empty", "HealthCheckResponse"], async (_, context) => health(context)),
   serverStream(["grpc.health.v1.Health/Watch", null, "Empty", "HealthCheckResponse"], followHealth),

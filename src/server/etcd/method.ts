@@ -81,11 +81,6 @@ export function duplexStream<Request>(signature: Signature, open: (context: Call
   return define(signature, "bidi_stream", open);
 }
 
-/** A method that synod does not offer. `advice` says what to do instead. */
-export function unsupported(name: string, gatewayPath: string, advice: string): Method {
-  return unary([name, gatewayPath, "Empty", "Empty"], () => Promise.reject(new EtcdError(Code.unimplemented, advice)));
-}
-
 /** Ends a call with an error. */
 export function fail({ call, member }: { readonly call: Call; readonly member: EtcdMember }, error: unknown): void {
   const known = toEtcdError(error);

@@ -124,4 +124,8 @@ describe("a configuration file", () => {
   ] as const)("is refused with %j", ([yaml, message]) => {
     expect(() => read(file(yaml))).toThrow(message);
   });
+
+  test("may end a list at the start of a line, as etcd's sample does", () => {
+    expect(read(file("cors: [\n  http://a\n]\nname: b"))).toEqual(read(file("cors: [http://a]\nname: b")));
+  });
 });
