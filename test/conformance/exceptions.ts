@@ -22,14 +22,19 @@ export const LEFT_OUT: readonly Entry[] = [
       TestCompactHashCheckDetectCorruptionWithFeatureGate TestCtlV3DefragOffline TestIssue6361
       TestRestoreCompactionRevBump TestBreakConsistentIndexNewerThanSnapshot TestForceNewCluster_* TestEtctlutlMigrate`,
   },
+  {
+    suite: "e2e",
+    reason: "They start only grpc-proxy, and pass even if it does not exist.",
+    tests: "TestGrpcproxyAnd*",
+  },
   { suite: "e2e", reason: "They are about etcd's v2 store.", tests: "TestV2Deprecation*" },
   {
     suite: "e2e",
-    reason: "They expect lines of etcd's log.",
+    reason: "They expect the lines or the format of etcd's log.",
     tests: `TestCompactHashCheckDetectCorruptionInterrupt* TestBootstrapDefragFlag TestSnapshotCatchupEntriesFlag
       TestEtcdDeprecatedFlags TestWarningApplyDuration TestServerJsonLogging TestConnectionRejectMessage
       TestEtcdPeerCNAuth TestEtcdPeerMultiCNAuth TestEtcdPeerNameAuth TestEtcdPeerLocalAddr
-      TestEtcdListenMetricsURLsWithMissingClientTLSInfo`,
+      TestEtcdListenMetricsURLsWithMissingClientTLSInfo TestNoErrorLogsDuringNormalOperations`,
   },
   {
     suite: "e2e",
@@ -70,7 +75,7 @@ export const GAPS: readonly Entry[] = [
   {
     suite: "e2e",
     reason: "synod lacks the commands grpc-proxy and gateway.",
-    tests: "TestGrpcproxy* TestGrpcProxy* TestGateway",
+    tests: "TestGrpcProxy* TestGateway",
   },
   {
     suite: "e2e",
@@ -78,6 +83,11 @@ export const GAPS: readonly Entry[] = [
     tests: "TestClusterVersion TestEtcdUnixPeers",
   },
   { suite: "e2e", reason: "synod refuses --force-new-cluster. It has synod recover.", tests: "TestForceNewCluster" },
+  {
+    suite: "e2e",
+    reason: "Snapshots have the format of etcd 3.6, which both 3.6 and 3.7 can restore.",
+    tests: "TestCtlV3SnapshotVersion",
+  },
 ];
 
 /** synod must pass these. But a busy machine can fail them with either server, so CI's turns skip them. */

@@ -6,7 +6,7 @@ import { addToolsToPath } from "../../scripts/tools/path.ts";
 import { CACHE } from "./cache.ts";
 import { LEFT_OUT } from "./exceptions.ts";
 import { asVitestReport, remarks, succeeded, table } from "./report.ts";
-import { checkSandbox, type Job, runInSandbox } from "./sandbox.ts";
+import { checkSandbox, checkServer, type Job, runInSandbox } from "./sandbox.ts";
 import { install, type Server, SERVERS } from "./servers.ts";
 import { type SuiteName, SUITES } from "./suites.ts";
 import { turnOf } from "./turns.ts";
@@ -84,7 +84,10 @@ async function main(): Promise<void> {
   await checkSandbox();
   const { tasks, results } = await plan(choice);
   await inTemporaryFolder(async (folder) => {
-    for (const server of choice.servers) await install(server, join(folder, server));
+    for (const server of choice.servers) {
+      await install(server, join(folder, server));
+      await checkServer(join(folder, server));
+    }
     const queue = tasks.values();
     const work = async () => {
       for (const task of queue) await perform(task, join(folder, task.server), results);

@@ -13,7 +13,7 @@ for ((i = 0; i < members; i++)); do
     --listen-client-urls "$client" --advertise-client-urls "$client" \
     --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" >"$TMPDIR/member-$i.log" 2>&1 &
 done
-((members == 0)) || trap 'tail -v -n 200 "$TMPDIR"/member-*.log' EXIT
+((members == 0)) || trap 'tail -v -n 200 "$TMPDIR"/member-*.log; jobs -rp | xargs -r kill; wait' EXIT
 for ((i = 0; i < members; i++)); do
   until grep -qs 'ready to serve client requests' "$TMPDIR/member-$i.log"; do
     ((SECONDS < 60)) || exit 1

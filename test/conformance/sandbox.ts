@@ -18,7 +18,7 @@ export interface Job {
 }
 
 /** The default timeout of `go test`. */
-const JOB_TIMEOUT_MS = 600_000;
+const TIMEOUT = { timeout: 600_000, killSignal: "SIGKILL" } as const;
 
 /** The tests use fixed ports, send signals to processes that they find by name, and leave servers behind. */
 const NAMESPACES = [
@@ -34,19 +34,28 @@ export async function checkSandbox(): Promise<void> {
   });
 }
 
+const variables = (bin: string, folder: string) => ({
+  PATH: `${bin}:${process.env["PATH"]}`,
+  HOME: folder,
+  TMPDIR: folder,
+  LANG: "C.UTF-8",
+});
+
+/** Starts and stops one member. In a clone, that also saves the stripping of types at all later starts. */
+export async function checkServer(bin: string): Promise<void> {
+  await inTemporaryFolder((folder) =>
+    run("setpriv", [...SANDBOX, "1", "true"], { env: variables(bin, folder), ...TIMEOUT }),
+  );
+}
+
 /** Runs a job with a network and processes of its own, and writes its output to the file `log`. */
 export async function runInSandbox(job: Job, bin: string, log: string): Promise<Outcomes> {
   await mkdir(dirname(log), { recursive: true });
   await using file = await open(log, "w");
   await inTemporaryFolder((folder) => {
-    const child = spawn("setpriv", [...SANDBOX, String(job.members ?? 0), ...job.command(bin)], {
-      cwd: job.cwd,
-      env: { PATH: `${bin}:${process.env["PATH"]}`, HOME: folder, TMPDIR: folder, LANG: "C.UTF-8" },
-      stdio: ["ignore", file.fd, file.fd],
-      timeout: JOB_TIMEOUT_MS,
-      killSignal: "SIGKILL",
-    });
-    return once(child, "exit");
+    const args = [...SANDBOX, String(job.members ?? 0), ...job.command(bin)];
+    const options = { cwd: job.cwd, env: variables(bin, folder), ...TIMEOUT };
+    return once(spawn("setpriv", args, { ...options, stdio: ["ignore", file.fd, file.fd] }), "exit");
   });
   return job.outcomes(await readFile(log, "utf8"));
 }
