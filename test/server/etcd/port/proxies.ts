@@ -59,6 +59,8 @@ const nginx: Proxy = (member, front, back) => {
   const config = `
 daemon off;
 master_process off;
+# Only root reads this. The default group of some builds does not exist on Debian.
+user root;
 pid ${member.folder}/nginx.pid;
 events {}
 http {
