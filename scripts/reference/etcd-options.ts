@@ -26,5 +26,6 @@ function table(wanted: EtcdOption["treatment"], title: string): string {
       const allowed = harmless.length === 0 ? "" : ` Allowed: ${harmless.map(code).join(", ")}.`;
       return `| ${code(`--${name}`)} | ${prose(text)}${allowed} |`;
     });
-  return [`| Option | ${title} |`, "| - | - |", ...rows].join("\n");
+  // Aligned columns would make the lines too long.
+  return ["<!-- prettier-ignore -->", `| Option | ${title} |`, "| - | - |", ...rows].join("\n");
 }

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { Command, CommanderError } from "commander";
 import synod from "../../../package.json" with { type: "json" };
 import { commandsBelow } from "../../../scripts/reference/cli.ts";
+import { readFlags } from "../../../src/cli/etcd/flags.ts";
 import { buildProgram } from "../../../src/cli/program.ts";
 import { checkData } from "./check-data.ts";
 
@@ -36,6 +37,7 @@ function commandsOf(script: string): string[][] {
 }
 
 function checkSynod(words: readonly string[]): void {
+  if (words[1] === "etcd") return void readFlags(words.slice(2).filter((word) => word !== "…"));
   const shell = new Command().enablePositionalOptions().addCommand(buildProgram());
   // The outermost hook runs after all parsing, and before anything connects.
   shell.hook("preAction", () => {
