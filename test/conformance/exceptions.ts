@@ -8,19 +8,21 @@ export interface Entry {
   readonly tests: string;
 }
 
-/** These do not run, with either server. */
+/** These do not run, with either server. A subtest needs its exact name. */
 export const LEFT_OUT: readonly Entry[] = [
   {
     suite: "common",
     reason: "They are empty, and skip themselves.",
     tests: "TestDowngradeWith* TestMoveLeaderWith* TestSnapshotWith*",
   },
+  { suite: "common", reason: "It expects the debug log of Go's HTTP/2 library.", tests: "TestAuthority" },
   {
     suite: "e2e",
     reason: "They read or write etcd's files, or start a server on a folder that etcdutl has written.",
     tests: `TestEtcdCorruptHash TestPeriodicCheckDetectsCorruption TestCompactHashCheckDetectCorruption
       TestCompactHashCheckDetectCorruptionWithFeatureGate TestCtlV3DefragOffline TestIssue6361
-      TestRestoreCompactionRevBump TestBreakConsistentIndexNewerThanSnapshot TestForceNewCluster_* TestEtctlutlMigrate`,
+      TestRestoreCompactionRevBump TestBreakConsistentIndexNewerThanSnapshot TestForceNewCluster_* TestEtctlutlMigrate
+      TestHTTPLivezReadyzHandler/corrupt`,
   },
   {
     suite: "e2e",
@@ -83,6 +85,7 @@ export const GAPS: readonly Entry[] = [
     tests: "TestClusterVersion TestEtcdUnixPeers",
   },
   { suite: "e2e", reason: "synod refuses --force-new-cluster. It has synod recover.", tests: "TestForceNewCluster" },
+  { suite: "e2e", reason: "synod has only some of etcd's metrics.", tests: "TestNoMetricsMissing" },
   {
     suite: "e2e",
     reason: "Snapshots have the format of etcd 3.6, which both 3.6 and 3.7 can restore.",
@@ -90,8 +93,13 @@ export const GAPS: readonly Entry[] = [
   },
 ];
 
-/** synod must pass these. But a busy machine can fail them with either server, so CI's turns skip them. */
+/** synod must pass these. But a busy machine can fail them with either server, so they run alone, and not in CI. */
 export const STRICT_ABOUT_TIME: readonly Entry[] = [
   { suite: "storage", reason: "It waits only 100 ms for a compaction.", tests: "TestCompact" },
   { suite: "cacher", reason: "It reads an object that expires after two seconds.", tests: "TestGet" },
+  {
+    suite: "e2e",
+    reason: "They measure delays of a fraction of a second.",
+    tests: "TestWatchDelay* TestGracefulShutdown",
+  },
 ];

@@ -1,10 +1,11 @@
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
 import { exitWith, inTemporaryFolder, ROOT } from "../../scripts/programs.ts";
 import { addToolsToPath } from "../../scripts/tools/path.ts";
 import { CACHE } from "./cache.ts";
-import { LEFT_OUT } from "./exceptions.ts";
+import { LEFT_OUT, STRICT_ABOUT_TIME } from "./exceptions.ts";
+import { inPool } from "./pool.ts";
 import { asVitestReport, remarks, succeeded, table } from "./report.ts";
 import { checkSandbox, checkServer, type Job, runInSandbox } from "./sandbox.ts";
 import { install, type Server, SERVERS } from "./servers.ts";
@@ -13,13 +14,14 @@ import { turnOf } from "./turns.ts";
 import { reasonFor, type Result } from "./verdict.ts";
 
 const LOGS = join(CACHE, "logs", basename(ROOT));
+const REPORTS = process.env["SYNOD_TEST_REPORTS"];
 const USAGE = `npm run conformance -- [SUITE…] [--run PATTERN] [--only synod|etcd] [--jobs N]
 npm run conformance -- --turn N
 
   SUITE    ${Object.keys(SUITES).join(", ")}; without any, all of them
   --run    only the tests whose names match this regular expression
   --only   only this server
-  --jobs   run this many tests at once; the default is 1
+  --jobs   run up to this many tests at once, while cores are idle; the default is 1
   --turn   what CI runs for commit number N: a part of one suite, with synod only`;
 
 interface Choice {
@@ -67,12 +69,15 @@ async function plan(choice: Choice): Promise<{ tasks: Task[]; results: Result[] 
 
 async function perform({ suite, server, job }: Task, bin: string, results: readonly Result[]): Promise<void> {
   const begun = performance.now();
-  const outcomes = await runInSandbox(job, bin, join(LOGS, suite, `${job.name}.${server}.log`));
+  const log = join(LOGS, suite, `${job.name}.${server}.log`);
+  const outcomes = await runInSandbox(job, bin, log);
   for (const result of results)
     if (result.suite === suite && job.tests.includes(result.test)) result[server] = outcomes;
   const outcome = job.tests.map((test) => outcomes[test] ?? "failed").find((each) => each !== "passed") ?? "passed";
   const seconds = ((performance.now() - begun) / 1_000).toFixed(1);
   console.error(`${outcome.padEnd(7)} ${server.padEnd(5)} ${seconds.padStart(5)} s  ${suite} ${job.name}`);
+  // CI keeps no files.
+  if (REPORTS && outcome === "failed") console.error((await readFile(log, "utf8")).slice(-8_000));
 }
 
 const summary = (results: readonly Result[]): string =>
@@ -88,16 +93,16 @@ async function main(): Promise<void> {
       await install(server, join(folder, server));
       await checkServer(join(folder, server));
     }
-    const queue = tasks.values();
-    const work = async () => {
-      for (const task of queue) await perform(task, join(folder, task.server), results);
-    };
-    await Promise.all(Array.from({ length: choice.jobs }, work));
+    const work = (task: Task) => perform(task, join(folder, task.server), results);
+    const { shared = [], alone = [] } = Object.groupBy(tasks, ({ suite, job }) =>
+      reasonFor(STRICT_ABOUT_TIME, suite, job.name) === undefined ? "shared" : "alone",
+    );
+    await inPool(shared, choice.jobs, work);
+    await inPool(alone, 1, work);
   });
   for (const [suite, ofSuite] of Map.groupBy(results, (result) => result.suite))
     await writeFile(join(LOGS, `${suite}.txt`), summary(ofSuite));
-  const reports = process.env["SYNOD_TEST_REPORTS"];
-  if (reports) await writeFile(join(reports, "conformance.json"), JSON.stringify(asVitestReport(results)));
+  if (REPORTS) await writeFile(join(REPORTS, "conformance.json"), JSON.stringify(asVitestReport(results)));
   console.log(`\n${summary(results)}\nThis took ${(process.uptime() / 60).toFixed(1)} min. The logs are in ${LOGS}.`);
   process.exitCode = succeeded(results) ? 0 : 1;
 }

@@ -3,6 +3,7 @@ import { basename, join } from "node:path";
 import { run } from "../../scripts/programs.ts";
 import { provide } from "../../scripts/tools/install.ts";
 import { cached } from "./cache.ts";
+import { LEFT_OUT } from "./exceptions.ts";
 import { goOutcomes, pytestOutcomes } from "./outcomes.ts";
 import type { Job } from "./sandbox.ts";
 
@@ -29,12 +30,17 @@ async function testsOf(binary: string, cwd: string): Promise<string[]> {
   return (await run(binary, ["-test.list=^Test"], { cwd })).split("\n").filter((line) => line.startsWith("Test"));
 }
 
+const exactly = (test: string): string => `^${test.replaceAll("/", "$/^")}$`;
+const SUBTESTS_LEFT_OUT = LEFT_OUT.flatMap(({ tests }) => tests.match(/\S+\/\S+/g) ?? [])
+  .map(exactly)
+  .join("|");
+
 /** Each test gets a process, because a panic or a leak would end or skip the tests after it. */
 const goJob = (test: string, cwd: string, command: Job["command"]): Job => ({
   name: test,
   tests: [test],
   cwd,
-  command: (bin) => [...command(bin), "-test.v", `-test.run=^${test.replaceAll("/", "$/^")}$`],
+  command: (bin) => [...command(bin), "-test.v", `-test.run=${exactly(test)}`, `-test.skip=${SUBTESTS_LEFT_OUT}`],
   outcomes: goOutcomes,
 });
 
