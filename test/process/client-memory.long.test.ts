@@ -143,9 +143,9 @@ it("a connection without an etcd user stays a stranger's once authentication is 
   const { token } = await root.call("Auth/Authenticate", { name: "root", password: "secret" });
   const unauthenticatedBytes = async (metadata: Record<string, string>): Promise<number> => {
     const client = grpc();
-    await client.call("Cluster/MemberList", {}, metadata);
+    await client.call("Auth/AuthStatus", {}, metadata);
     for (let stream = 0; stream < 1_000; stream++) client.open("Watch/Watch", metadata);
-    await client.call("Cluster/MemberList", {}, metadata);
+    await client.call("Auth/AuthStatus", {}, metadata);
     return metric(url, "synod_client_unauthenticated_bytes");
   };
   expect(await unauthenticatedBytes({ token })).toBeLessThan(MIB);

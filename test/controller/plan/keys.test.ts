@@ -123,6 +123,11 @@ describe("certificates and access rules", () => {
     expect(planned(reporting({}))).toEqual([]);
   });
 
+  it("are not secure while one member has an etcd port without TLS", () => {
+    const members = ["https", "http", "https"].map((scheme, at) => member(at, { etcd: `${scheme}://demo:2379` }));
+    expect(condition(observe({}, { members }), "Secure")).toBe("False EtcdWithoutTls");
+  });
+
   it.each([
     [{ clients: "Accept" }, "PlainClientsAccepted"],
     [{ certificateExpiresMs: 1 }, "NoValidCertificate"],

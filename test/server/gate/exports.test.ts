@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { Gate } from "../../../src/server/gate/gate.ts";
 import { SecurityFiles } from "../../../src/security/access/security-files.ts";
+import { encodeCommand } from "../../../src/state/commands.ts";
+import { ANONYMOUS, withCaller } from "../../../src/state/users/caller.ts";
 import { FakeService } from "../http/fake-service.ts";
 
 const ignore = (): void => {};
@@ -18,10 +20,14 @@ it.each(["read", "backup"])("an export with the right %s is logged, and ends wit
   const logged: object[] = [];
   const log = { info: (fields: object) => void logged.push(fields), warn: ignore };
   const metrics = { refused: ignore, servedPlain: ignore };
-  const gate = new Gate({ service: new FakeService(), keys: null, files, nowMs: Date.now, log, metrics });
+  const service = new FakeService();
+  const change = { kind: "addUser", user: "alice", passwordHash: "hash" } as const;
+  service.state.apply(service.state.slot + 1, withCaller(ANONYMOUS, encodeCommand({ type: "changeUsers", change })));
+  const gate = new Gate({ service, keys: null, files, nowMs: Date.now, log, metrics });
 
-  const { checkMemory } = await gate.forCommonName("archiver").service.backup("keyspace");
+  const { checkMemory, keyspace } = await gate.forCommonName("archiver").service.backup("keyspace");
   expect(logged).toMatchObject([{ audit: "allowed", who: "commonName:archiver" }]);
+  expect(keyspace.auth.users, "password hashes").toHaveLength(may === "backup" ? 1 : 0);
   checkMemory();
   await setRules([{ commonName: "archiver", prefix: "own/", may: "read" }]);
   await files.refresh();

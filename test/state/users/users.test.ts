@@ -167,3 +167,13 @@ test("a truncated command with a caller is refused", () => {
   expect(whole[0]).toBe(CALLER_CODE);
   for (let end = 1; end < whole.length; end++) expect(state.apply(99, whole.subarray(0, end)).type).toBe("refused");
 });
+
+test("one command protects a new state, and a member with a stale view cannot replace its password", () => {
+  const state = new StateMachine();
+  const requireRoot = (passwordHash: string): Uint8Array => change({ kind: "requireRoot", passwordHash });
+  expect(run(state, "root", requireRoot("first"), 1)).toBe("usersChanged");
+  expect(run(state, "", txn([write("a")]))).toBe("noUser");
+  expect(run(state, "root", requireRoot("second"), 1)).toBe("staleCaller");
+  expect(state.users.user("root")).toMatchObject({ passwordHash: "first", roles: ["root"] });
+  expect(run(protectedState(), "alice", requireRoot("hers"))).toBe("permissionDenied");
+});

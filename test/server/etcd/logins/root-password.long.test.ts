@@ -38,8 +38,8 @@ test("the port of a secure member is never open without its root password", asyn
   // Together they need more memory than strangers get.
   const crowd: GrpcClient[] = [];
   while (crowd.length < 400) {
-    crowd.push(...Array.from({ length: 100 }, () => open(url)));
-    await Promise.all(crowd.slice(-100).map((each) => logIn(each, "root", "sesame-1")));
+    crowd.push(...Array.from({ length: 20 }, () => open(url)));
+    await Promise.all(crowd.slice(-20).map((each) => logIn(each, "root", "sesame-1")));
   }
   await Promise.all(crowd.map((each) => each.call("KV/Range", OWN, first)));
   for (const name of ["Auth/AuthDisable", "Auth/UserChangePassword"])

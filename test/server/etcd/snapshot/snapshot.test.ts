@@ -113,3 +113,14 @@ describe("a damaged etcd snapshot", () => {
     expect([...errors]).toEqual(["SYNOD_ERR_BAD_BACKUP"]);
   });
 });
+
+it("refuses a password that would keep a member busy, and a protected store without root", () => {
+  const readWith = (name: string, cost: number) => () => {
+    const users = [{ name, passwordHash: `$2a$${cost}$${"x".repeat(53)}`, passwordRevision: 2, roles: ["root"] }];
+    const keyspace = { ...stateAfter([]).freezeKeyspace(), auth: { enabled: true, revision: 2, users, roles: [] } };
+    expect(read(Buffer.concat([...finish(writeSnapshot(keyspace)).chunks])).auth).toEqual(keyspace.auth);
+  };
+  readWith("root", 14)();
+  expect(readWith("root", 15)).toThrow("a cost of at most 14");
+  expect(readWith("alice", 10)).toThrow("there is no root user");
+});
