@@ -36,9 +36,12 @@ function keyValues(items: readonly RangeItem[]): object[] {
   return items.map((item) => keyValue(item.key, item));
 }
 
-/** A `RangeResponse` that has only these records. */
+/** A new writer doubles its buffer many times, which leaves several times the size of a range as garbage. */
+const recordWriter = protobuf.Writer.create();
+
+/** A `RangeResponse` that has only these records. They are at most one page. */
 export function encodeRecords(items: readonly RangeItem[]): Uint8Array {
-  return encode(RANGE_RESPONSE, { kvs: keyValues(items) });
+  return RANGE_RESPONSE.encode({ kvs: keyValues(items) }, recordWriter.reset()).finish();
 }
 
 function rangeResponse(header: object, { items, more, count }: RangeResult): object {
