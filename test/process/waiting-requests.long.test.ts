@@ -23,11 +23,13 @@ beforeAll(async () => {
     await Promise.all(some.map((id) => client.grantLease({ id, ttlMs: 3_600_000 })));
     await Promise.all(some.map((number) => client.put(`k/${number}`, "", { lease: "1" })));
   }
+  for (const name of ["a", "b", "c"]) await client.put(`large/${name}`, "x".repeat(600_000));
   etcdUrl = (await client.status()).etcd ?? "";
 });
 afterAll(() => members.remove());
 
 const range = { key: Buffer.from("k/"), range_end: Buffer.from("k0") };
+const large = { key: Buffer.from("large/"), range_end: Buffer.from("large0") };
 const key = { key: Buffer.from("k/1") };
 const many = (part: object): object[] => Array.from({ length: 128 }, () => part);
 const reads = many({ request_range: key });
@@ -36,6 +38,7 @@ it.each([
   ["Lease/LeaseLeases", "two pages", {}],
   ["Lease/LeaseTimeToLive", "two pages", { ID: 1, keys: true }],
   ["KV/Range", "two pages", range],
+  ["KV/Range", "large values", large],
   ["KV/Txn", "two pages", { success: [{ request_range: range }] }],
   ["KV/Txn", "many small reads", { compare: many({ ...key, version: 1 }), success: reads, failure: reads }],
 ])("a burst of %s for %s stays within the member's memory", async (method, _what, request) => {

@@ -23,7 +23,9 @@ export const gatewayH2: Door = (request, revisions) => {
 export const grpc: Door = (request, revisions) => {
   const { method, messages } = callOf(request, revisions);
   const body = Buffer.concat(messages.map((message) => frame(encode(method.request, message))));
-  return overH2({ ":path": method.path, "content-type": "application/grpc", te: "trailers" }, body);
+  const streams = method.gatewayPath === "kv/range" && request.details && request.sortBy === null;
+  const path = streams ? "/etcdserverpb.KV/RangeStream" : method.path;
+  return overH2({ ":path": path, "content-type": "application/grpc", te: "trailers" }, body);
 };
 
 function overH2(headers: Record<string, string>, body: Buffer): ReturnType<Door> {

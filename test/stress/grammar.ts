@@ -16,7 +16,7 @@ const GRAMMAR = {
   keys: ["one", "some", "all"],
   /** Reads and watches begin in the past. */
   past: [false, true],
-  /** The answer has the previous records, or the keys of a lease. */
+  /** The answer has the previous records, or the keys of a lease. Over gRPC, a range uses `RangeStream`. */
   details: [false, true],
   only: [null, null, "keys", "count"],
   sortBy: [null, "key", "modRevision", "value"],

@@ -31,6 +31,15 @@ export class Job {
     this.#keepsSeat = true;
   }
 
+  /** Like `keepSeat`, and waits for a seat, however cheap each read is. Fails like `read`. */
+  takeSeat(): Promise<void> {
+    this.keepSeat();
+    const expensive = (): Steps<void> => Array.from<void>({ length: CHEAP_STEPS }).values();
+    return new Promise((resolve, reject) => {
+      this.read(expensive, (outcome) => (outcome instanceof SynodError ? reject(outcome) : resolve()));
+    });
+  }
+
   /** Undoes `keepSeat`. A request calls this before it waits for its client. */
   freeSeat(): void {
     this.#keepsSeat = false;

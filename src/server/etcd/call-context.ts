@@ -75,23 +75,30 @@ export class CallContext {
   }
 
   read<Q extends Query>(query: Q, consistency: Consistency = "linearizable"): Promise<AnswerTo<Q>> {
-    if (this.identity.checkQuery(query) === null) return this.#read(query, consistency);
+    if (this.identity.checkQuery(query) === null) return this.readAndConvert(query, consistency, unchanged);
     // This member may not have applied the grant yet.
     const caughtUp = consistency === "local" ? Promise.resolve() : this.member.catchUp();
     return caughtUp.then(() => {
       const reason = this.identity.checkQuery(query);
       if (reason !== null) throw new AuthError(reason);
-      return this.#read(query, consistency);
+      return this.readAndConvert(query, consistency, unchanged);
     });
   }
 
-  /** Checks the rights again, because the read may have waited for entries that revoke them. */
-  #read<Q extends Query>(query: Q, consistency: Consistency): Promise<AnswerTo<Q>> {
+  /**
+   * Checks the rights after the read, which may have waited for entries that revoke them. `convert` runs in the read's
+   * turn, so its time counts, and no answer waits for it. It must not throw.
+   */
+  readAndConvert<Q extends Query, T>(
+    query: Q,
+    consistency: Consistency,
+    convert: (answer: AnswerTo<Q>) => T,
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
       const done = (outcome: QueryResult | SynodError): void => {
         if (outcome instanceof SynodError) return reject(outcome);
         const reason = this.identity.checkResult(query, outcome);
-        if (reason === null) resolve(outcome as AnswerTo<Q>);
+        if (reason === null) resolve(convert(outcome as AnswerTo<Q>));
         else reject(new AuthError(reason));
       };
       this.service.read(query, consistency, done, this.job);
@@ -125,6 +132,10 @@ export class CallContext {
     this.release();
     this.#ending?.abort(canceled());
   }
+}
+
+function unchanged<T>(value: T): T {
+  return value;
 }
 
 function canceled(): EtcdError {

@@ -20,8 +20,9 @@ export interface Cursor {
 }
 
 export interface Chunk {
-  /** A `RangeResponse` that has only records. */
-  readonly bytes: Uint8Array;
+  /** A `RangeResponse` that has only records. Empty this list before you wait, because no ledger counts it. */
+  readonly parts: Uint8Array[];
+  readonly length: number;
   /** Null after the last chunk. */
   readonly next: Cursor | null;
   /** Whether the range has more records, even beyond the limit. */
@@ -29,12 +30,14 @@ export interface Chunk {
 }
 
 /** Checks the caller's rights again. Fails if the revision has been compacted since the previous chunk. */
-export async function readChunk(context: CallContext, { query, chunkItems }: Cursor): Promise<Chunk> {
+export function readChunk(context: CallContext, { query, chunkItems }: Cursor): Promise<Chunk> {
   const limit = Math.min(chunkItems, query.limit || Infinity);
-  const { items, more } = await context.read({ ...query, limit, skipsCount: true }, "local");
-  if (more) scheduler.markAsHeavy(context.job.lane);
-  const next = more && items.length !== query.limit ? cursorAfter(query, items) : null;
-  return { bytes: encodeRecords(items), next, more };
+  return context.readAndConvert({ ...query, limit, skipsCount: true }, "local", ({ items, more }) => {
+    if (more) scheduler.markAsHeavy(context.job.lane);
+    const next = more && items.length !== query.limit ? cursorAfter(query, items) : null;
+    const bytes = encodeRecords(items);
+    return { parts: [bytes], length: bytes.length, next, more };
+  });
 }
 
 function cursorAfter(query: RangeOperation, items: readonly RangeItem[]): Cursor {

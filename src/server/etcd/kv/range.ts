@@ -51,11 +51,15 @@ export async function* rangeStream(request: RangeRequest, context: CallContext):
     chunkItems: FIRST_CHUNK_ITEMS,
   };
   while (cursor !== null) {
-    const { bytes, next, more }: Chunk = await readChunk(context, cursor);
-    const end = next === null ? [encode(RANGE_RESPONSE, { header: context.member.header(revision), more, count })] : [];
-    yield asField(STREAM_RESPONSE, "range_response", [bytes, ...end]);
+    const { parts, next, more }: Chunk = await readChunk(context, cursor);
+    if (next === null) parts.push(encode(RANGE_RESPONSE, { header: context.member.header(revision), more, count }));
+    yield takeAsChunk(parts);
     cursor = next;
   }
+}
+
+function takeAsChunk(parts: Uint8Array[]): Uint8Array[] {
+  return asField(STREAM_RESPONSE, "range_response", parts.splice(0));
 }
 
 /** A count needs no chunks. A sort target without an order, which etcd accepts, needs all records at once. */
@@ -63,7 +67,7 @@ async function asOneChunk(request: RangeRequest, context: CallContext): Promise<
   const response = await range(request, context);
   context.job.freeSeat();
   context.release();
-  return Array.isArray(response) ? asField(STREAM_RESPONSE, "range_response", response) : { range_response: response };
+  return Array.isArray(response) ? takeAsChunk(response) : { range_response: response };
 }
 
 /** A serializable read works without a quorum. With one, it sees every write that this member has acknowledged. */
@@ -95,6 +99,8 @@ async function longResponse(
   header: object,
   count: number,
 ): Promise<object> {
+  // If all calls measured at once, they would also begin to send at once, and most would find no memory.
+  await context.job.takeSeat();
   const head = encode(RANGE_RESPONSE, { header });
   const kept = [head];
   let { length } = head;
@@ -102,14 +108,15 @@ async function longResponse(
   let more = false;
   for (let cursor: Cursor | null = { query, chunkItems: FIRST_CHUNK_ITEMS }; cursor !== null;) {
     const chunk: Chunk = await readChunk(context, cursor);
-    length += chunk.bytes.length;
+    length += chunk.length;
     if (length > MAX_RESPONSE_BYTES)
       throw new EtcdError(Code.resourceExhausted, "The response exceeds 2 GiB. Use RangeStream, or a limit.");
-    if (length > KEPT_BYTES || chunk.bytes.length > context.call.account.ledger.slack / 2) rest ??= cursor;
+    if (length > KEPT_BYTES || chunk.length > context.call.account.ledger.slack / 2) rest ??= cursor;
     if (rest === null) {
-      context.reserve(chunk.bytes.length);
-      kept.push(chunk.bytes);
+      context.reserve(chunk.length);
+      kept.push(...chunk.parts);
     }
+    chunk.parts.length = 0;
     ({ more, next: cursor } = chunk);
   }
   const tail = encode(RANGE_RESPONSE, { more, count });
@@ -125,8 +132,8 @@ async function* partsOf(
 ): AsyncIterable<Uint8Array[]> {
   yield kept.splice(0);
   while (rest !== null) {
-    const { bytes, next }: Chunk = await readChunk(context, rest);
-    yield [bytes];
+    const { parts, next }: Chunk = await readChunk(context, rest);
+    yield parts;
     rest = next;
   }
   yield [tail];
