@@ -6,8 +6,9 @@ import { JsonPieces, PIECE_BYTES, toJson } from "./json-pieces.ts";
 
 /** As with gRPC, a response of this size is never refused. */
 const SMALL_RESPONSE_BYTES = 16 * 1024;
-/** How long one response may exceed the ledger. Others wait for that right, so a slower link gets no more time. */
-const OVERDRAFT_MS = 30_000;
+/** A response that exceeds the ledger must advance this far in this time, because others wait for that right. */
+const OVERDRAFT_BYTES = 1024 * 1024;
+const OVERDRAFT_MS = 10_000;
 
 interface Entry {
   /** Each step writes at most one piece. */
@@ -27,6 +28,7 @@ export class JsonOutput {
   /** The text that ends the response once the queue is empty. */
   #last: string | null = null;
   #isRunning = false;
+  #overdraft: { readonly timeout: NodeJS.Timeout; written: number } | null = null;
 
   /** `drained` is called when the output is no longer congested. */
   constructor(method: Method, response: HttpResponse, account: Account, drained: () => void) {
@@ -90,10 +92,19 @@ export class JsonOutput {
     ledger.overdrawnBy = this.#account;
     const release = (): void => {
       clearTimeout(timeout);
+      this.#overdraft = null;
       ledger.overdrawnBy = undefined;
     };
     const timeout = setTimeout(() => this.#response.destroy(), OVERDRAFT_MS).unref();
+    this.#overdraft = { timeout, written: 0 };
     return release;
+  }
+
+  #advance(bytes: number): void {
+    const overdraft = this.#overdraft;
+    if (overdraft === null || (overdraft.written += bytes) < OVERDRAFT_BYTES) return;
+    overdraft.written = 0;
+    overdraft.timeout.refresh();
   }
 
   *#convert(pieces: JsonPieces, parts: readonly Uint8Array[]): Iterator<void> {
@@ -104,6 +115,7 @@ export class JsonOutput {
         text += piece;
         if (text.length >= PIECE_BYTES) {
           this.#response.write(text);
+          this.#advance(text.length);
           text = "";
         }
         yield;
