@@ -4,7 +4,9 @@ import { Passwords } from "./passwords.ts";
 import { checkRootPassword, readRootPassword } from "./root-password.ts";
 import { SimpleTokens, type Tokens } from "./tokens.ts";
 
+/** A matter of security, not of speed. A client whose token has expired logs in again. */
 const DEFAULT_TTL_SECONDS = 86_400;
+/** It keeps the time of expiry a safe integer. */
 const MAX_TTL_SECONDS = 2 ** 32;
 
 export interface LoginOptions {

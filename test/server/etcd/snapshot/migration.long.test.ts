@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { hash } from "node:crypto";
-import { readdirSync, writeFileSync } from "node:fs";
+import { readdirSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import {
@@ -8,6 +8,8 @@ import {
   issueClientCertificate,
   issueServerCertificate,
 } from "../../../../src/security/certificates/issue.ts";
+import { restoreEtcdSnapshot } from "../../../../src/cli/backup/restore-etcd-snapshot.ts";
+import { DIGEST_BYTES } from "../../../../src/server/etcd/snapshot/records.ts";
 import { ALL_KEYS } from "../../../../src/state/key-range.ts";
 import type { Program } from "../../../cli/dev/harness.ts";
 import { compact, del, get, grant, key, prefix, put, puts, revoke, run, watch } from "../builders.ts";
@@ -205,6 +207,15 @@ describe.skipIf(!HAS_TOOLS)("a migration with users", () => {
       const back = await startEtcd({ flags: { "data-dir": data } });
       expect(await protectionOf(back)).toEqual(await protectionOf(synod));
       await logIn(connect(back), "bob", "pässword");
+    }));
+
+  it("takes no copy of a database file in the controller's restore", () =>
+    SeparateMembers.use(async ({ folder }) => {
+      await savedEtcd(folder, []);
+      const file = join(folder, "etcd.db");
+      truncateSync(file, statSync(file).size - DIGEST_BYTES);
+      const member = { data: join(folder, "a"), name: "a", address: "127.0.0.1:7400" };
+      await expect(restoreEtcdSnapshot(file, member)).rejects.toThrow("can lack acknowledged writes");
     }));
 
   it("writes nothing if authentication is enabled while it follows", () =>
