@@ -137,40 +137,38 @@ describe.skipIf(!HAS_TOOLS)("a migration (needs etcd, etcdctl and etcdutl)", () 
     }));
 });
 
-it.skipIf(!HAS_TOOLS)(
-  "an import uses TLS, a client certificate and a password, and warns about users (needs etcd)",
-  () =>
-    SeparateMembers.use(async ({ folder }) => {
-      const file = (name: string, pem: string): string => (writeFileSync(join(folder, name), pem), join(folder, name));
-      const ca = await createCa("etcd");
-      const [server, client] = [
-        await issueServerCertificate(ca, ["127.0.0.1"]),
-        await issueClientCertificate(ca, "guest"),
-      ];
-      const caFile = file("ca.crt", ca.cert);
-      const flags = {
-        "cert-file": file("server.crt", server.cert),
-        "key-file": file("server.key", server.key),
-        "trusted-ca-file": caFile,
-        "client-cert-auth": "true",
-      };
-      const url = await startEtcd({ scheme: "https", flags });
-      const identity = ["--cert", file("client.crt", client.cert), "--key", file("client.key", client.key)];
-      const tls = [...identity, "--cacert", caFile];
-      const root = [...tls, "--user", "root:secret"];
-      await etcdctl(url, ...tls, "user", "add", "root:secret");
-      await etcdctl(url, ...tls, "auth", "enable");
-      await etcdctl(url, ...root, "snapshot", "save", join(folder, "etcd.db"));
+it.skipIf(!HAS_TOOLS)("an import uses TLS, a client certificate and a password, and names the users (needs etcd)", () =>
+  SeparateMembers.use(async ({ folder }) => {
+    const file = (name: string, pem: string): string => (writeFileSync(join(folder, name), pem), join(folder, name));
+    const ca = await createCa("etcd");
+    const [server, client] = [
+      await issueServerCertificate(ca, ["127.0.0.1"]),
+      await issueClientCertificate(ca, "guest"),
+    ];
+    const caFile = file("ca.crt", ca.cert);
+    const flags = {
+      "cert-file": file("server.crt", server.cert),
+      "key-file": file("server.key", server.key),
+      "trusted-ca-file": caFile,
+      "client-cert-auth": "true",
+    };
+    const url = await startEtcd({ scheme: "https", flags });
+    const identity = ["--cert", file("client.crt", client.cert), "--key", file("client.key", client.key)];
+    const tls = [...identity, "--cacert", caFile];
+    const root = [...tls, "--user", "root:secret"];
+    await etcdctl(url, ...tls, "user", "add", "root:secret");
+    await etcdctl(url, ...tls, "auth", "enable");
+    await etcdctl(url, ...root, "snapshot", "save", join(folder, "etcd.db"));
 
-      await expectEnd(startImport(folder, "--follow", url, ...identity), 1, "certificate");
-      await expectEnd(startImport(folder, "--follow", url, ...tls), 1, "SYNOD_ERR_UNAUTHORIZED");
-      const program = startImport(folder, "--follow", url, ...root);
-      await program.says(/Following/);
-      await etcdctl(url, ...root, "put", "a", "1");
-      program.child.kill("SIGTERM");
-      await expectEnd(program, 0, "at revision 2, with 1 key");
-      expect(program.output).toContain("It has 1 user and 1 role. Authentication is enabled");
-    }),
+    await expectEnd(startImport(folder, "--follow", url, ...identity), 1, "certificate");
+    await expectEnd(startImport(folder, "--follow", url, ...tls), 1, "SYNOD_ERR_UNAUTHORIZED");
+    const program = startImport(folder, "--follow", url, ...root);
+    await program.says(/Following/);
+    await etcdctl(url, ...root, "put", "a", "1");
+    program.child.kill("SIGTERM");
+    await expectEnd(program, 0, "at revision 2, with 1 key");
+    expect(program.output).toContain("It has 1 user and 1 role. Authentication is enabled");
+  }),
 );
 
 describe.skipIf(!HAS_TOOLS)("a migration with users", () => {
