@@ -86,6 +86,12 @@ export const GAPS: readonly Entry[] = [
   },
   { suite: "e2e", reason: "synod refuses --force-new-cluster. It has synod recover.", tests: "TestForceNewCluster" },
   { suite: "e2e", reason: "synod has only some of etcd's metrics.", tests: "TestNoMetricsMissing" },
+  // The test also blocks only incoming connections. That cuts off etcd, but each link of synod works both ways.
+  {
+    suite: "e2e",
+    reason: "The health pages make no read, so they notice a partition only after a timeout.",
+    tests: "TestHTTP*Handler/network_partitioned",
+  },
   {
     suite: "e2e",
     reason: "Snapshots have the format of etcd 3.6, which both 3.6 and 3.7 can restore.",
