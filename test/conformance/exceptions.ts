@@ -1,8 +1,7 @@
 // The tests that synod does not have to pass, or does not pass yet.
-import type { SuiteName } from "./suites.ts";
 
 export interface Entry {
-  readonly suite: SuiteName;
+  readonly suite: string;
   readonly reason: string;
   /** Names of tests or subtests, separated by white space. `*` stands for any characters but `/`. */
   readonly tests: string;

@@ -19,8 +19,8 @@ export async function inPool<Task>(
       await Promise.race([pause(SAMPLE_MS), ...running]);
       if (running.size < size && idleMs() - before >= SAMPLE_MS / 2) break;
     }
-    const done: Promise<unknown> = perform(task).then(() => running.delete(done));
-    running.add(done);
+    const run: Promise<unknown> = perform(task).then(() => running.delete(run));
+    running.add(run);
   }
   await Promise.all(running);
 }
