@@ -63,11 +63,6 @@ export const QUIRKS: readonly Entry[] = [
     reason: "It expects the bytes of the ids that etcd derives from its URLs.",
     tests: "TestCtlV3GetFormat",
   },
-  {
-    suite: "e2e",
-    reason: "All clients of etcd's gateway share one limit of streams, so one client can block the others.",
-    tests: "TestCurlV3_MaxStreams_ReachLimit_*",
-  },
 ];
 
 /** These fail because synod lacks something. They fail the command too. Only CI's turns skip them. */
