@@ -59,6 +59,11 @@ export const QUIRKS: readonly Entry[] = [
       TestMemberRemove/StrictReconfigCheck/NoWaitForQuorum/Peer*`,
   },
   {
+    suite: "common",
+    reason: "At the compacted revision, etcd repeats the hash of data that is gone, but only until it restarts.",
+    tests: "TestVerifyHashKVAfterCompactAndDefrag",
+  },
+  {
     suite: "e2e",
     reason: "It expects the bytes of the ids that etcd derives from its URLs.",
     tests: "TestCtlV3GetFormat",
