@@ -35,12 +35,18 @@ const SUBTESTS_LEFT_OUT = LEFT_OUT.flatMap(({ tests }) => tests.match(/\S+\/\S+/
   .map(exactly)
   .join("|");
 
+/** These need global state that an earlier test of their package leaves, so that test runs in their process too. */
+const AFTER: Readonly<Record<string, string>> = {
+  TestWatchListIsSynchronisedWhenNoEventsFromStoreReceived: "TestCreateWithTTL",
+};
+const patternOf = (test: string): string => [AFTER[test] ?? [], test].flat().map(exactly).join("|");
+
 /** Each test gets a process, because a panic or a leak would end or skip the tests after it. */
 const goJob = (test: string, cwd: string, command: Job["command"]): Job => ({
   name: test,
   tests: [test],
   cwd,
-  command: (bin) => [...command(bin), "-test.v", `-test.run=${exactly(test)}`, `-test.skip=${SUBTESTS_LEFT_OUT}`],
+  command: (bin) => [...command(bin), "-test.v", `-test.run=${patternOf(test)}`, `-test.skip=${SUBTESTS_LEFT_OUT}`],
   outcomes: goOutcomes,
 });
 
