@@ -40,7 +40,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "server/membership": "base/errors base/system paxos state storage api api/calls member",
   "server/etcd/snapshot": `${BASICS} state`,
   "server/etcd": `${BASICS} ${FAIRNESS} base/input base/system state security/certificates api server/grpc
-    paxos server/http server/membership server/etcd/snapshot`,
+    paxos server/metrics server/http server/membership server/etcd/snapshot`,
   "server/health": "base/ledger paxos state storage api api/calls member server/metrics server/transport",
   "server/peer-port": "base/errors security/certificates security/credentials",
   "server/founding": "base/errors base/input base/system paxos storage api",

@@ -16,7 +16,6 @@ import { hasCode } from "./errors.ts";
 import { EtcdMetrics, type EtcdSample } from "./metrics/etcd-metrics.ts";
 import type { MemberMetrics } from "../metrics/metrics.ts";
 import { shareScrapes } from "../metrics/shared-scrapes.ts";
-import { databaseSize } from "./quota.ts";
 import { LeaderMonitor } from "./leader-monitor.ts";
 import { shortId } from "./proto/integers.ts";
 import type { RequestLimits } from "./request-limits.ts";
@@ -213,4 +212,12 @@ export class EtcdMember {
     this.#term = ballot.round;
     this.metrics.leadersSeen.add();
   }
+}
+
+/** What etcd calls the size of its database, with the quota: that of the option or of memory, whichever is fuller. */
+export function databaseSize(host: EtcdHost): ReturnType<EtcdHost["memory"]> {
+  const memory = host.memory();
+  if (host.quotaBytes === undefined) return memory;
+  const stored = { usedBytes: host.storedBytes(), quotaBytes: host.quotaBytes };
+  return stored.usedBytes / stored.quotaBytes > memory.usedBytes / memory.quotaBytes ? stored : memory;
 }

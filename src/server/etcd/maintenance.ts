@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from "./version.ts";
 import { ALARM_METHOD, alarmsOf, describeAlarm } from "./alarms.ts";
-import { databaseSize } from "./quota.ts";
+import { databaseSize } from "./etcd-member.ts";
 import { etcdError } from "./errors.ts";
 import { type Method, serverStream, unary } from "./method.ts";
 import { ServingStatus } from "./proto/maintenance.ts";

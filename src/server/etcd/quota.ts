@@ -28,11 +28,3 @@ export async function refuseOverQuota(member: EtcdMember): Promise<never> {
 export function noSpaceAlarm({ id }: EtcdMember): Alarm {
   return { kind: "NOSPACE", member: id.toSigned().toBigInt() };
 }
-
-/** What etcd calls the size of its database, with the quota: that of the option or of memory, whichever is fuller. */
-export function databaseSize(host: EtcdHost): ReturnType<EtcdHost["memory"]> {
-  const memory = host.memory();
-  if (host.quotaBytes === undefined) return memory;
-  const stored = { usedBytes: host.storedBytes(), quotaBytes: host.quotaBytes };
-  return stored.usedBytes / stored.quotaBytes > memory.usedBytes / memory.quotaBytes ? stored : memory;
-}

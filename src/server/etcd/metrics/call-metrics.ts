@@ -2,7 +2,8 @@ import type { Registry } from "prom-client";
 import { type CallMeter, Code } from "../../grpc/call.ts";
 import { type BucketSeries, BucketTally } from "../../metrics/bucket-tally.ts";
 import { Tally, type TallySeries } from "../../metrics/tally.ts";
-import type { Method } from "../method.ts";
+
+type Method = Readonly<Record<"path" | "kind", string>>;
 
 const LABELS = ["grpc_method", "grpc_service", "grpc_type"] as const;
 /** As Go spells them, by code. */
@@ -35,11 +36,11 @@ export class CallMetrics {
     this.#bytes = { received: bytes("received", "Bytes of requests."), sent: bytes("sent", "Bytes of responses.") };
   }
 
-  begin(method: Pick<Method, "path" | "kind">): CallMeter {
+  begin(method: Method): CallMeter {
     return new Meter(this.#methods.get(method.path) ?? this.#add(method));
   }
 
-  #add({ path, kind }: Pick<Method, "path" | "kind">): MethodSeries {
+  #add({ path, kind }: Method): MethodSeries {
     const [, service = "", name = ""] = path.split("/");
     const series = {
       ...this.#bytes,

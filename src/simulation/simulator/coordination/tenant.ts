@@ -65,6 +65,7 @@ export class Tenant {
     this.#count += 1;
     const draw = random.next();
     if (draw < 0.3) return this.#send(this.#drawPut({ kind: "key", key: String(this.#count) }), RETRIES);
+    if (draw > 0.95) return this.#send(this.#drawRoster(), 0);
     const command = draw < 0.5 ? this.#drawPut(NO_RETRY) : this.#drawAdministration();
     this.#send(withCaller({ user: random.pick(USERS), revision: this.#unique }, command), 0);
   }
@@ -86,6 +87,13 @@ export class Tenant {
   #drawPut(retry: RetryToken): Uint8Array {
     const key = utf8(`${PREFIX}${this.#deps.random.below(KEYS)}`);
     return encodeCommand({ type: "put", key, value: utf8(String(this.#unique)), prevRevision: null, retry });
+  }
+
+  /** Only the next version takes effect, so most of these lose their race. */
+  #drawRoster(): Uint8Array {
+    const etcdId = String(this.#unique).padStart(16, "0");
+    const entries = [{ etcdId, memberId: null, autoPromote: false, peerUrls: [], clientUrls: [] }];
+    return encodeCommand({ type: "swapRoster", roster: { version: 1 + this.#deps.random.below(3), entries } });
   }
 
   #drawAdministration(): Uint8Array {
