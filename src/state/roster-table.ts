@@ -3,7 +3,7 @@ import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { LIMITS } from "../base/errors/limits.ts";
 import type { FrozenTable, StateTable } from "./state-table.ts";
 
-/** What etcd's clients know about a member beyond the configuration. No quorum depends on it. */
+/** The facts about a member that only etcd's clients need. No quorum depends on it. */
 export interface RosterEntry {
   /** The id that etcd's clients see, as 16 hex digits. */
   readonly etcdId: string;

@@ -156,10 +156,9 @@ export class ReferenceState {
     }
     if (operation.type !== "put") return null;
     const { key, value, lease } = operation;
+    if (lease !== null && lease !== NO_LEASE && this.#lease(lease) === undefined) return "SYNOD_ERR_NO_SUCH_LEASE";
     const keeps = value === null || lease === null;
-    if (keeps && find(this.itemsAt(this.revision), key) === undefined) return "SYNOD_ERR_NOT_FOUND";
-    const exists = lease === null || lease === NO_LEASE || this.#lease(lease) !== undefined;
-    return exists ? null : "SYNOD_ERR_NO_SUCH_LEASE";
+    return keeps && find(this.itemsAt(this.revision), key) === undefined ? "SYNOD_ERR_NOT_FOUND" : null;
   }
 }
 

@@ -214,7 +214,7 @@ export class EtcdMember {
   }
 }
 
-/** What etcd calls the size of its database, with the quota: that of the option or of memory, whichever is fuller. */
+/** The database size and its quota. Of the option's quota and that of memory, it takes the fuller one. */
 export function databaseSize(host: EtcdHost): ReturnType<EtcdHost["memory"]> {
   const memory = host.memory();
   if (host.quotaBytes === undefined) return memory;

@@ -11,7 +11,7 @@ export interface RequestOptions {
 }
 
 /**
- * What this member accepts on its etcd port. It checks a request only before it proposes it, so members with different
+ * The limits of this member's etcd port. It checks a request only before it proposes it, so members with different
  * limits still apply the same log.
  */
 export interface RequestLimits {

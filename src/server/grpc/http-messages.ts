@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Socket } from "node:net";
 
-/** What a request of HTTP/1.1 and one of HTTP/2 have in common. The names and their meaning are Node's. */
+/** The common part of requests over HTTP/1.1 and HTTP/2. The names and their meaning are Node's. */
 export interface HttpRequest {
   readonly method?: string | undefined;
   readonly url?: string | undefined;
@@ -11,7 +11,7 @@ export interface HttpRequest {
   /** A chunk is valid only during the call. */
   on(event: "data", listener: (chunk: Buffer) => void): unknown;
   once(event: "end", listener: () => void): unknown;
-  /** Asks the client for no more data. What it was already allowed to send can still arrive. */
+  /** Asks the client for no more data. Data within its window can still arrive. */
   pause(): unknown;
   resume(): unknown;
   /** The body counts in the ledger until the response closes. Its reader has dropped all but this many bytes. */

@@ -32,7 +32,7 @@ export interface GrpcLimits {
   readonly maxStreams?: number | undefined;
 }
 
-/** What one connection may ask for. */
+/** The limits of one connection. */
 export interface Routes {
   /** If false, `http` gets gRPC calls too. */
   readonly grpc: boolean;

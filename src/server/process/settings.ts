@@ -82,13 +82,13 @@ function checkEtcdOptions(options: EtcdOptions): void {
     throw invalid("The options for the etcd port need --etcd-listen.");
   if (progressMs !== undefined && (progressMs < MIN_PROGRESS_MS || progressMs > MAX_PROGRESS_MS))
     throw invalid("--etcd-progress-ms must be from 100 ms to one hour.");
-  for (const [what, given, { value: highest }] of [
-    ["operations of a transaction", options.etcdMaxTxnOps, LIMITS.highestTxnOps],
-    ["bytes of a request", options.etcdMaxRequestBytes, LIMITS.highestRequestBytes],
+  for (const [flag, given, { value: highest }] of [
+    ["--etcd-max-txn-ops", options.etcdMaxTxnOps, LIMITS.highestTxnOps],
+    ["--etcd-max-request-bytes", options.etcdMaxRequestBytes, LIMITS.highestRequestBytes],
   ] as const) {
     if (given === undefined) continue;
-    if (options.etcdListen === undefined) throw invalid(`A limit on the ${what} needs --etcd-listen.`);
-    if (given < 1 || given > highest) throw invalid(`The limit on the ${what} must be from 1 to ${highest}.`);
+    if (options.etcdListen === undefined) throw invalid(`${flag} needs --etcd-listen.`);
+    if (given < 1 || given > highest) throw invalid(`${flag} must be from 1 to ${highest}.`);
   }
 }
 

@@ -60,7 +60,7 @@ logger: zap
 snapshot-count: 10000
 `;
 
-/** What etcd's sample file has beyond defaults: empty keys, removed options, and TLS settings without TLS. */
+/** The oddities of etcd's sample file: empty keys, removed options, and TLS settings without TLS. */
 export const SAMPLE_FILE = `
 data-dir:
 initial-cluster:

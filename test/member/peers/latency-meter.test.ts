@@ -15,6 +15,7 @@ class Bench {
   readonly meter = new LatencyMeter(
     fake(() => ({
       self: SELF,
+      parts: { observer: {} },
       clock: { nowMs: () => this.nowMs },
       peers: { send: (_to, message) => this.sent.push(message) > 0 },
       core: { step: (input) => input.type === "latency" && this.measured.set(input.member, input.latency) },

@@ -5,11 +5,11 @@ import type { ListenAddress } from "../../../base/system/listen.ts";
 
 /** Each list is separated by commas. An entry is host:port, or a URL with http, https, unix or unixs. */
 export interface ListenerOptions {
-  /** Where to serve etcd's API. Without it, the member does not serve that API. */
+  /** The addresses for etcd's API. Without it, the member does not serve that API. */
   readonly etcdListen?: string;
-  /** Where to serve the gateway and the pages. With it, `etcdListen` serves only gRPC. */
+  /** The addresses for the gateway and the pages. With it, `etcdListen` serves only gRPC. */
   readonly etcdListenHttp?: string;
-  /** Where to serve only metrics and health. */
+  /** The addresses for only metrics and health. */
   readonly etcdListenMetrics?: string;
 }
 
@@ -20,7 +20,7 @@ export interface Listener {
   readonly serves: "all" | "grpc" | "http" | "metrics";
 }
 
-/** What these hosts mean in etcd's URLs. Node might take IPv6 for the first, and only IPv4 for the second. */
+/** The meaning of these hosts in etcd's URLs. Node might take IPv6 for the first, and only IPv4 for the second. */
 const HOSTS_IN_URLS = new Map([
   ["localhost", "127.0.0.1"],
   ["0.0.0.0", "::"],
