@@ -1,4 +1,5 @@
 import { LIMITS } from "../../base/errors/limits.ts";
+import { badRequest } from "../../base/input/checks.ts";
 import type { RequestOptions } from "../../server/etcd/request-limits.ts";
 import { defined, type Given } from "./given.ts";
 
@@ -6,6 +7,7 @@ import { defined, type Given } from "./given.ts";
 export function requestOptions(given: Given): RequestOptions {
   const atMost = (name: "max-txn-ops" | "max-request-bytes", highest: number): number | undefined => {
     const wanted = given.number(name);
+    if (wanted !== undefined && wanted < 1) throw badRequest(`--${name} must be at least 1.`);
     if (wanted === undefined || wanted <= highest) return wanted;
     given.warnings.push(`--${name} is lowered to ${highest}. A larger request would hold up all other clients.`);
     return highest;
