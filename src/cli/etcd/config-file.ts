@@ -13,6 +13,9 @@ const SECTIONS = new Map<string, (key: string) => string>([
   ["discovery-config", (key) => `discovery-${key}`],
 ]);
 
+/** Skipping an empty one would leave the port open, and YAML would turn the password 1.10 into 1.1. */
+const ROOT_PASSWORD = /^root-password/i;
+
 /** Reads etcd's YAML file. etcd skips unknown keys. Here, one that may be about security is an error. */
 export function readConfigFile(path: string): Given {
   const given = new Given();
@@ -53,13 +56,14 @@ function isMapping(value: unknown): value is object {
 function entriesOf(mapping: unknown, source: string): [string, unknown][] {
   if (!isMapping(mapping)) throw badRequest(`${source} must have keys with values.`);
   return Object.entries(mapping)
-    .filter(([, value]) => value !== null && value !== "")
+    .filter(([key, value]) => ROOT_PASSWORD.test(key) || (value !== null && value !== ""))
     .map(([key, value]) => [key.toLowerCase(), value]);
 }
 
 function add(given: Given, flag: string, value: unknown, source: string): void {
   const name = findOption(flag);
   if (name === undefined || name === "config-file") throw badRequest(`${source} is unknown.${suggestion(flag)}`);
+  if (ROOT_PASSWORD.test(name) && typeof value !== "string") throw badRequest(`${source} must be a text in quotes.`);
   if ([value].flat().some((item) => typeof item === "object")) throw badRequest(`${source} must be a value or a list.`);
   const earlier = given.entries.get(name);
   given.set(name, asFlagValue(name, value), source);

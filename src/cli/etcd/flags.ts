@@ -10,8 +10,10 @@ export function readFlags(args: readonly string[]): Given {
   const rest = [...args];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     const [, written, inline] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+    // The word itself may be a part of a password.
+    const position = args.length - rest.length;
     if (written === undefined)
-      throw badRequest(`${JSON.stringify(word)} is not a valid flag. A switch takes its value as in --pre-vote=true.`);
+      throw badRequest(`Argument ${position} is not a valid flag. A switch takes its value as in --pre-vote=true.`);
     const name = findOption(written);
     if (name === undefined) throw badRequest(`The flag --${written} is unknown.${suggestion(written)}`);
     const text = inline ?? (OPTIONS[name].kind === "boolean" ? "true" : rest.shift());

@@ -8,6 +8,7 @@ import { nodeOptions } from "../../../src/cli/etcd/node-options.ts";
 import { isAboutSecurity } from "../../../src/cli/etcd/option.ts";
 import { readOptions } from "../../../src/cli/etcd/read-options.ts";
 import { OPTIONS } from "../../../src/cli/etcd/table.ts";
+import { readJwtOption } from "../../../src/server/etcd/users/jwt-option.ts";
 import type { NodeOptions } from "../../../src/server/process/start.ts";
 import { ROOT } from "../../support/paths.ts";
 import { temporaryFolder } from "./machine.ts";
@@ -99,6 +100,22 @@ test.for([
   ["ETCD_START_FROM_SNAPSHOT=yes", "synod import"],
 ] as const)("refuses %s", ([line, message]) => {
   expect(() => read(line)).toThrow(message);
+});
+
+test.for(["root-password", "root-password-file"])("%s in the file is neither skipped nor rewritten", (key) => {
+  expect(() => read(file(`${key}: ""`))).toThrow("is empty");
+  for (const value of ["", "1.10", "0x10", "True", "[a, b]"])
+    expect(() => read(file(`${key}: ${value}`)), value).toThrow("must be a text in quotes");
+});
+
+test("an error does not quote the second half of a password", () => {
+  expect(() => read("--root-password open sesame")).toThrow(/^Argument 3 is not a valid flag(?!.*sesame)/);
+});
+
+test.for(["", "\n"])("the secret for JWTs cannot be %j", async (secret) => {
+  const path = join(temporaryFolder(), "secret");
+  writeFileSync(path, secret);
+  await expect(readJwtOption(["sign-method=HS256", `priv-key=${path}`])).rejects.toThrow("missing or empty");
 });
 
 describe("a configuration file", () => {

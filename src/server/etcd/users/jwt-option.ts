@@ -36,7 +36,7 @@ async function readKeys(
 ): Promise<Pick<JwtSettings, "signingKey" | "verifyingKey">> {
   const secret = privateFile === undefined ? null : await readFile(privateFile);
   if (algorithm.startsWith("HS")) {
-    if (secret === null || secret.length === 0) throw new Error("priv-key is missing or empty");
+    if (secret === null || secret.toString().trim() === "") throw new Error("priv-key is missing or empty");
     return { signingKey: createSecretKey(secret), verifyingKey: createSecretKey(secret) };
   }
   const pem = publicFile === undefined ? secret : await readFile(publicFile);
