@@ -13,7 +13,7 @@ export type Slot = number & { readonly __brand: "Slot" };
 export const ID_PATTERN = /^[0-9a-f]{32}$/;
 /** etcd takes any name. Commas and equals signs would break a list of peers, and control characters a terminal. */
 // oxlint-disable-next-line no-control-regex
-export const NAME_PATTERN = /^[^\u0000-\u001f\u007f-\u009f\ud800-\udfff,=]{1,255}$/u;
+export const NAME_PATTERN = /^[^\u0000-\u001f\u007f-\u009f,=]{1,255}$/u;
 export const NAME_RULE = '1 to 255 characters, without ",", "=" or control characters';
 
 /** Owns `ZERO_BALLOT`. No member ever has this id. */
@@ -31,7 +31,7 @@ export function isClusterId(text: string): boolean {
 
 /** Whether `text` can be the name of a member. */
 export function isMemberName(text: string): boolean {
-  return NAME_PATTERN.test(text);
+  return NAME_PATTERN.test(text) && text.isWellFormed();
 }
 
 /** Returns `text` as a member id. Throws unless it has the right form. */

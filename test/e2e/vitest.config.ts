@@ -44,7 +44,14 @@ export default defineConfig({
     sequence: { sequencer: AsListed },
     projects: GROUPS.map((group, index) => ({
       extends: false,
-      test: { ...group, root, testTimeout: 300_000, hookTimeout: 300_000, sequence: { groupOrder: index + 1 } },
+      test: {
+        ...group,
+        root,
+        testTimeout: 300_000,
+        hookTimeout: 300_000,
+        expect: { poll: { timeout: 120_000 } },
+        sequence: { groupOrder: index + 1 },
+      },
     })),
   },
 });

@@ -94,7 +94,11 @@ export const nonEmptyText = described({ type: "string", minLength: 1 }, (value, 
 /** A string that matches `pattern`, which must have no flags. `expected` completes "… must be". */
 export function textLike<T extends string>(pattern: RegExp, expected: string): Check<T> {
   const schema = { type: "string", pattern: pattern.source };
-  return matching(expected, (value) => typeof value === "string" && pattern.test(value), schema);
+  return matching(
+    expected,
+    (value) => typeof value === "string" && value.isWellFormed() && pattern.test(value),
+    schema,
+  );
 }
 
 export function integerFrom(min: number, max = Number.MAX_SAFE_INTEGER): Check<number> {
