@@ -1,9 +1,17 @@
-import { buildProgram } from "./program.ts";
+import type { Command } from "commander";
 import { reportFailure } from "./failure.ts";
 import { stopWithLauncher } from "./launcher.ts";
 import { endWhenOutputFails } from "./output.ts";
 import { forgetEmptyVariables, requireReadableArguments } from "./process-input.ts";
 import { avoidProxy } from "./proxy.ts";
+import { rootCommand } from "./root-command.ts";
+
+/** A member starts sooner and stays smaller without the code of the other commands. */
+async function loadProgram(name: string | undefined, signal: AbortSignal): Promise<Command> {
+  if (name === "node") return rootCommand({ [name]: [(await import("./node-command.ts")).nodeCommand()] });
+  if (name === "etcd") return rootCommand({ [name]: [(await import("./etcd/etcd-command.ts")).etcdCommand()] });
+  return (await import("./program.ts")).buildProgram(signal);
+}
 
 endWhenOutputFails();
 stopWithLauncher();
@@ -13,7 +21,8 @@ forgetEmptyVariables();
 const finished = new AbortController();
 try {
   requireReadableArguments(process.argv);
-  await buildProgram(finished.signal).parseAsync(process.argv);
+  const program = await loadProgram(process.argv[2], finished.signal);
+  await program.parseAsync(process.argv);
 } catch (error) {
   process.exitCode = reportFailure(error);
 } finally {

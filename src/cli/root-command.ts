@@ -1,0 +1,108 @@
+import { Command } from "commander";
+import { refuseEtcdData, type Successor } from "../server/process/etcd-data.ts";
+import { VERSION } from "../server/process/version.ts";
+import { useCredentials } from "./credentials.ts";
+import { acceptEarlyEndpoint, takesEndpoint } from "./early-endpoint.ts";
+import { acceptKubernetes } from "./kubernetes-option.ts";
+import { checkValues, refuseMisspelledVariables } from "./strict-values.ts";
+import { printable } from "./table.ts";
+
+const EXAMPLES = `
+Examples:
+  synod dev                     start a local cluster of 5 nodes
+  synod kv put greeting hello   write a key
+  synod kv get greeting         read it back
+  synod status                  show which member leads
+`;
+
+/** Commands by their heading in the help. */
+export type CommandGroups = Readonly<Record<string, readonly Command[]>>;
+
+/** The command `synod` with these subcommands. It prints usage errors, and then throws them as commander errors. */
+export function rootCommand(groups: CommandGroups, finished?: AbortSignal): Command {
+  const program = new Command("synod")
+    .description("a replicated key-value store: linearizable, durable, agreed by Paxos")
+    .version(VERSION, "-V, --version", "print the version")
+    .addHelpText("after", EXAMPLES);
+  for (const [title, commands] of Object.entries(groups)) {
+    for (const command of commands) program.addCommand(command.helpGroup(title));
+  }
+  program.commandsGroup("Help:");
+  program.hook("preAction", (_program, command) => refuseMisspelledVariables(command));
+  program.hook("preAction", (_program, command) => {
+    if (command.getOptionValue("data") !== undefined) refuseEtcdData(command.opts<Successor>());
+  });
+  prepare(program, "synod");
+  acceptKubernetes(program, finished);
+  checkValues(program);
+  return program;
+}
+
+/** How a subcommand appears in its parent's help: name and arguments, such as `get <key>`. */
+function subcommandTerm(command: Command): string {
+  const names = command.registeredArguments.map((argument) => {
+    const name = argument.variadic ? `${argument.name()}...` : argument.name();
+    return argument.required ? `<${name}>` : `[${name}]`;
+  });
+  return [command.name(), ...names].join(" ");
+}
+
+/** How much of an unknown option is printed. It can be a whole key or certificate. */
+const MAX_OPTION_CHARS = 40;
+
+/** Appends a hint about what to do next to commander's error message. */
+function explain(text: string, command: Command, path: string): string {
+  return explainOption(text, command, path) ?? explainCommand(text, command) ?? showInvalidValue(text);
+}
+
+/** A line break in a refused value would split the sentence, and hide what is wrong with it. */
+function showInvalidValue(text: string): string {
+  return text.includes(" is invalid") ? `${printable(text.trimEnd())}\n` : text;
+}
+
+/** A value that begins with a dash looks like an option. Says how to pass it. */
+function explainOption(text: string, command: Command, path: string): string | null {
+  const [, option = "", rest = ""] = /^error: unknown option '(.*)'(.*)$/s.exec(text) ?? [];
+  if (option === "") return null;
+  const [line = ""] = option.split("\n", 1);
+  const shown = line.length > MAX_OPTION_CHARS || line !== option ? `${line.slice(0, MAX_OPTION_CHARS)}…` : option;
+  return `error: unknown option '${shown}'${rest.trimEnd()}\n${optionHint(option, command, path)}`;
+}
+
+function optionHint(option: string, { options, registeredArguments }: Command, path: string): string {
+  const flag = options.find(({ long }) => option.startsWith(`${long}=`));
+  if (flag !== undefined) return `${flag.long} takes no value, so it cannot have "=".\n`;
+  const names = registeredArguments.map((argument) => argument.name().toUpperCase());
+  if (names.length === 0) return "";
+  const forValue = `If it is a value, put -- before the values: ${path} [options] -- ${names.join(" ")}\n`;
+  if (names.at(-1) !== "COMMAND") return forValue;
+  return `If it belongs to the command, write: ${path} [options] ${names.slice(0, -1).join(" ")} -- COMMAND\n${forValue}`;
+}
+
+/** People type `synod get` for `synod kv get`, out of habit from other tools. */
+function explainCommand(text: string, command: Command): string | null {
+  const [, name = ""] = /^error: unknown command '(.*)'\n?$/s.exec(text) ?? [];
+  const paths = command.parent === null ? pathsTo(name, command) : [];
+  return paths.length === 0 ? null : `${text.trimEnd()}\n(Did you mean ${paths.join(" or ")}?)\n`;
+}
+
+function pathsTo(name: string, command: Command, path = command.name()): string[] {
+  return command.commands.flatMap((inner) => {
+    const innerPath = `${path} ${inner.name()}`;
+    return inner.name() === name ? [innerPath] : pathsTo(name, inner, innerPath);
+  });
+}
+
+/** Settings that commander does not pass on to subcommands added with `addCommand`. */
+function prepare(command: Command, path: string): void {
+  command.exitOverride();
+  command.configureHelp({ subcommandTerm });
+  command.helpOption("-h, --help", "print this help");
+  command.configureOutput({ outputError: (text, write) => write(explain(text, command, path)) });
+  command.showHelpAfterError(`Run '${path} --help' for usage.`);
+  if (command.parent === null || command.commands.some(takesEndpoint)) acceptEarlyEndpoint(command);
+  // A command's own hook runs after its parents' hooks, which may set the endpoint.
+  if (takesEndpoint(command) && command.commands.length === 0) command.hook("preAction", useCredentials);
+  if (command.commands.length > 0) command.helpCommand("help [command]", "print the help of a command");
+  for (const inner of command.commands) prepare(inner, `${path} ${inner.name()}`);
+}
