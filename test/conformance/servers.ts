@@ -23,5 +23,11 @@ export async function install(server: Server, bin: string): Promise<void> {
   for (const program of ["etcdctl", "etcdutl"]) await symlink(await referenceTool(program), join(bin, program));
   if (server === "etcd") return symlink(await referenceTool("etcd"), join(bin, "etcd"));
   const synod = [process.execPath, join(ROOT, "bin", "synod.mjs")].map(quoted).join(" ");
-  await writeFile(join(bin, "etcd"), `#!/bin/sh\nexec ${synod} etcd "$@"\n`, { mode: 0o755 });
+  const script = [
+    "#!/bin/sh",
+    // synod has no proxies. It tells its users to run those of etcd in front of it, so the tests do that too.
+    `case $1 in gateway | grpc-proxy) exec ${quoted(await referenceTool("etcd"))} "$@" ;; esac`,
+    `exec ${synod} etcd "$@"\n`,
+  ];
+  await writeFile(join(bin, "etcd"), script.join("\n"), { mode: 0o755 });
 }
