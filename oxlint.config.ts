@@ -49,7 +49,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos storage ${KEYS} ${RULES} api api/calls member
     server/transport server/gate server/http server/etcd server/health server/founding server/membership
     server/service server/peer-port`,
-  "server/recovery": `${BASICS} base/system paxos state storage storage/backup api api/calls member server/process`,
+  "server/recovery": `${BASICS} base/input base/system paxos state storage storage/backup api api/calls member
+    server/process`,
   client: `${BASICS} ${TIME} base/input paxos state ${KEYS} api api/calls`,
   "client/bootstrap": "base/errors paxos storage security/cluster-key api api/calls client",
   controller: `base/errors ${TIME} base/ledger paxos ${KEYS} ${RULES} api api/calls client`,
@@ -62,11 +63,11 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   page: "base/codec paxos simulation/scenario",
   console: "",
   "cli/inspect": "base/errors state api api/calls client console",
-  "cli/import": `${BASICS} state server/grpc server/etcd server/etcd/snapshot`,
+  "cli/import": `${BASICS} base/input state server/grpc server/etcd server/etcd/snapshot`,
   "cli/dev": `base/errors base/input base/ledger state storage ${KEYS} ${RULES} api api/calls server/http
     server/process client client/bootstrap page console cli/inspect`,
   "cli/etcd": `base/errors base/input base/system paxos storage ${KEYS} ${RULES} server/etcd server/founding
-    server/process`,
+    api/calls server/grpc server/process server/recovery cli/import`,
   embedded: "base/errors base/input base/system security/cluster-key member server/founding server/process client",
   testing: `base/errors base/input base/system paxos storage api api/calls server/process client client/bootstrap
     cli/dev`,

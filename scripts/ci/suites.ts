@@ -35,7 +35,7 @@ export const SUITES: readonly Suite[] = [
     name: "etcd's command line",
     minutes: 0.7,
     tests: long("cli/etcd/*"),
-    subject: "{src,test}/cli/etcd/* bin/* src/server/process/{etcd-*,join-peers.ts}",
+    subject: "{src,test}/cli/etcd/* bin/* src/server/process/{etcd-*,*-peers.ts,recover-*} src/**/force-new-*",
   },
   {
     name: "controller",

@@ -1,9 +1,7 @@
-import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { createSecureContext } from "node:tls";
 import { drawClusterId } from "../api/cluster-id.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import type { EtcdCredentials } from "./import/etcd-connection.ts";
+import { credentialsOf } from "./import/etcd-credentials.ts";
 import { Follower } from "./import/follower.ts";
 import { type EtcdSnapshot, readSnapshotFile } from "../server/etcd/snapshot/read-snapshot.ts";
 import { requireEmptyFolder } from "../server/recovery/restore-backup.ts";
@@ -119,24 +117,4 @@ async function requireNoLaterWrites(follower: Follower, imported: number): Promi
       `See them with \`etcdctl watch --prefix "" --rev ${imported + 1}\`. If only leases expired, use the new cluster. ` +
       "Otherwise stop the remaining clients and import again, into an empty folder.",
   );
-}
-
-function credentialsOf({ cacert, cert, key, user, password }: ImportFlags): EtcdCredentials {
-  const tls = readTls({ ca: cacert, cert, key });
-  if (user === undefined) return { tls, user: null };
-  if (password !== undefined) return { tls, user: { name: user, password } };
-  const [name = "", ...rest] = user.split(":");
-  return { tls, user: { name, password: rest.join(":") } };
-}
-
-function readTls(files: Record<keyof EtcdCredentials["tls"], string | undefined>): EtcdCredentials["tls"] {
-  try {
-    const tls = Object.fromEntries(
-      Object.entries(files).flatMap(([name, file]) => (file === undefined ? [] : [[name, readFileSync(file)]])),
-    );
-    createSecureContext(tls);
-    return tls;
-  } catch (error) {
-    throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot use --cacert, --cert or --key: ${(error as Error).message}`);
-  }
 }

@@ -17,30 +17,57 @@ export const LEFT_OUT: readonly Entry[] = [
   { suite: "common", reason: "It expects the debug log of Go's HTTP/2 library.", tests: "TestAuthority" },
   {
     suite: "e2e",
-    reason: "They read or write etcd's files, or start a server on a folder that etcdutl has written.",
-    tests: `TestEtcdCorruptHash TestPeriodicCheckDetectsCorruption TestCompactHashCheckDetectCorruption
-      TestCompactHashCheckDetectCorruptionWithFeatureGate TestCtlV3DefragOffline TestIssue6361
-      TestRestoreCompactionRevBump TestBreakConsistentIndexNewerThanSnapshot TestForceNewCluster_* TestEtctlutlMigrate
-      TestHTTPLivezReadyzHandler/corrupt`,
+    reason: "They read or write etcd's database file.",
+    tests: `TestEtcdCorruptHash TestCtlV3DefragOffline TestBreakConsistentIndexNewerThanSnapshot TestEtctlutlMigrate
+      TestForceNewCluster_MemberCount TestForceNewCluster_BackendConsistentIndexAheadOfWAL`,
+  },
+  {
+    suite: "e2e",
+    reason: "They damage that file, and expect the alarm CORRUPT. synod never raises it by itself.",
+    tests: `TestPeriodicCheckDetectsCorruption TestCompactHashCheckDetectCorruption
+      TestCompactHashCheckDetectCorruptionWithFeatureGate TestHTTPLivezReadyzHandler/corrupt`,
+  },
+  {
+    suite: "e2e",
+    reason: "They start on a folder from etcdutl snapshot restore. synod refuses it, and needs synod import.",
+    tests: "TestIssue6361 TestRestoreCompactionRevBump",
   },
   {
     suite: "e2e",
     reason: "They start only grpc-proxy, and pass even if it does not exist.",
     tests: "TestGrpcproxyAnd*",
   },
-  { suite: "e2e", reason: "They are about etcd's v2 store.", tests: "TestV2Deprecation*" },
   {
     suite: "e2e",
-    reason: "They expect the lines or the format of etcd's log.",
+    reason: "They expect the words of etcd's log.",
     tests: `TestCompactHashCheckDetectCorruptionInterrupt* TestBootstrapDefragFlag TestSnapshotCatchupEntriesFlag
-      TestEtcdDeprecatedFlags TestWarningApplyDuration TestServerJsonLogging TestConnectionRejectMessage
-      TestEtcdPeerCNAuth TestEtcdPeerMultiCNAuth TestEtcdPeerNameAuth TestEtcdPeerLocalAddr
-      TestEtcdListenMetricsURLsWithMissingClientTLSInfo TestNoErrorLogsDuringNormalOperations`,
+      TestEtcdDeprecatedFlags TestConnectionRejectMessage TestV2DeprecationNotYet TestV2DeprecationEnforceDefaultValue`,
   },
   {
     suite: "e2e",
-    reason: "They run etcd 3.6 on the same files or in the same cluster.",
-    tests: "TestDowngrade* TestMixVersions* TestReleaseUpgrade* TestClusterUpgradeAfterPromotingMembers",
+    reason: "They expect the fields of etcd's log. synod's levels are numbers, and it has no ts or caller.",
+    tests: "TestServerJsonLogging TestNoErrorLogsDuringNormalOperations",
+  },
+  {
+    suite: "e2e",
+    reason: "It expects a log line for a slow request. synod has only metrics for that.",
+    tests: "TestWarningApplyDuration",
+  },
+  {
+    suite: "e2e",
+    reason: "They expect Go's TLS errors, and that two of three members found a cluster. synod needs all three.",
+    tests: "TestEtcdPeerCNAuth TestEtcdPeerMultiCNAuth TestEtcdPeerNameAuth",
+  },
+  {
+    suite: "e2e",
+    reason: "It expects Go's TLS errors, and uses the gate SetMemberLocalAddr, which synod lacks.",
+    tests: "TestEtcdPeerLocalAddr",
+  },
+  {
+    suite: "e2e",
+    reason: "They skip themselves without etcd 3.6. synod cannot share its files or its cluster, and has no downgrade.",
+    tests: `TestDowngrade* TestMixVersions* TestReleaseUpgrade* TestClusterUpgradeAfterPromotingMembers
+      TestV2DeprecationSnapshot*`,
   },
   {
     suite: "e2e",
@@ -72,18 +99,11 @@ export const QUIRKS: readonly Entry[] = [
 
 /** These fail because synod lacks something. They fail the command too. Only CI's turns skip them. */
 export const GAPS: readonly Entry[] = [
-  { suite: "e2e", reason: "synod has no discovery service.", tests: "Test*UsingV3Discovery_*" },
   {
     suite: "e2e",
     reason: "synod lacks the commands grpc-proxy and gateway.",
     tests: "TestGrpcProxy* TestGateway",
   },
-  {
-    suite: "e2e",
-    reason: "Members cannot reach each other through Unix sockets.",
-    tests: "TestClusterVersion TestEtcdUnixPeers",
-  },
-  { suite: "e2e", reason: "synod refuses --force-new-cluster. It has synod recover.", tests: "TestForceNewCluster" },
   { suite: "e2e", reason: "synod has only some of etcd's metrics.", tests: "TestNoMetricsMissing" },
   // The test also blocks only incoming connections. That cuts off etcd, but each link of synod works both ways.
   {

@@ -2,9 +2,11 @@ import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { badRequest } from "../../base/input/checks.ts";
 import type { NodeOptions } from "../../server/process/start.ts";
+import { forceNewCluster } from "../../server/recovery/force-new-cluster.ts";
 import { BOOTSTRAP_FILE, join } from "../../storage/folder/folder-layout.ts";
+import { readDiscovery } from "./discovery-options.ts";
 import type { Given } from "./given.ts";
-import { parseUrl } from "./urls.ts";
+import { dialAddress } from "./urls.ts";
 
 /** How the member founds or finds its cluster, and how clients may change the members. */
 export function clusterOptions(given: Given, name: string, data: string): Partial<NodeOptions> {
@@ -20,7 +22,9 @@ export function clusterOptions(given: Given, name: string, data: string): Partia
   return {
     peers: [...members].map(([peer, urls]) => `${peer}=${dialAddress(urls)}`).join(),
     existing,
-    clusterToken: given.text("initial-cluster-token") ?? "etcd-cluster",
+    discovery: existing ? undefined : readDiscovery(given, name, peerUrls),
+    forceNewCluster: given.has("force-new-cluster") ? forceNewCluster : undefined,
+    clusterToken: given.text("discovery-token") ?? given.text("initial-cluster-token") ?? "etcd-cluster",
     etcdMembers: { peerUrls, maxLearners, strictReconfigCheck: given.boolean("strict-reconfig-check") ?? true },
   };
 }
@@ -52,9 +56,4 @@ export function ownPeerUrls(given: Given, name: string): string[] {
 function machineAddress(): string {
   const addresses = Object.values(networkInterfaces()).flat();
   return addresses.find((each) => each?.family === "IPv4" && !each.internal)?.address ?? "localhost";
-}
-
-/** Peers dial the first URL. etcd's release notes advertise 0.0.0.0, which Go dials as this machine. */
-export function dialAddress([url = ""]: readonly string[]): string {
-  return parseUrl("initial-cluster", url).address.replace(/^(0\.0\.0\.0|\[::\]):/, "127.0.0.1:");
 }

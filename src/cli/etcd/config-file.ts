@@ -10,8 +10,10 @@ const SECTIONS = new Map<string, (key: string) => string>([
   ["client-transport-security", (key) => key.replace(/^allowed-/, "client-cert-allowed-")],
   ["peer-transport-security", (key) => `peer-${key.replace(/^allowed-/, "cert-allowed-")}`],
   ["socket-options", (key) => `socket-${key}`],
-  ["discovery-config", (key) => `discovery-${key}`],
+  ["discovery-config", (key) => `discovery-${key.replace("username", "user")}`],
 ]);
+/** The parts of a section that have keys of their own. */
+const SUBSECTION = /^discovery-config\.client(\.secure|\.auth)?$/;
 
 /** Skipping an empty one would leave the port open, and YAML would turn the password 1.10 into 1.1. */
 const ROOT_PASSWORD = /^root-password/i;
@@ -22,13 +24,18 @@ export function readConfigFile(path: string): Given {
   for (const [key, value] of entriesOf(parseYaml(path), path)) {
     const source = `${key} in ${path}`;
     const flagOf = SECTIONS.get(key);
-    if (flagOf !== undefined)
-      for (const [inner, each] of entriesOf(value, source))
-        add(given, flagOf(inner), each, `${key}.${inner} in ${path}`);
+    if (flagOf !== undefined) addSection(given, flagOf, value, key, path);
     else if (findOption(key) !== undefined || mayProtect(key, value)) add(given, key, value, source);
     else given.warnings.push(`${source} is unknown, and has no effect.`);
   }
   return given;
+}
+
+function addSection(given: Given, flagOf: (key: string) => string, section: unknown, name: string, path: string): void {
+  for (const [key, value] of entriesOf(section, `${name} in ${path}`)) {
+    if (SUBSECTION.test(`${name}.${key}`)) addSection(given, flagOf, value, `${name}.${key}`, path);
+    else add(given, flagOf(key), value, `${name}.${key} in ${path}`);
+  }
 }
 
 function mayProtect(key: string, value: unknown): boolean {

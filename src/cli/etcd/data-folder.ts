@@ -2,8 +2,9 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { etcdDataError, hasEtcdData } from "../../server/process/etcd-data.ts";
 import { IDENTITY_FILE } from "../../storage/folder/folder-layout.ts";
-import { dialAddress, ownPeerUrls } from "./cluster-options.ts";
+import { ownPeerUrls } from "./cluster-options.ts";
 import type { Given } from "./given.ts";
+import { dialAddress } from "./urls.ts";
 
 /** Throws `SYNOD_ERR_ETCD_DATA`. Call it before a log file or a certificate can be written into the folder. */
 export function dataFolder(given: Given, name: string): string {

@@ -42,6 +42,17 @@ export class Given {
     else this.entries.set(name, { value, source });
   }
 
+  /** Whether the option has a value other than false. */
+  has(name: OptionName): boolean {
+    return this.boolean(name) ?? this.entries.has(name);
+  }
+
+  /** Throws `SYNOD_ERR_BAD_REQUEST` if the first option of a pair comes without the second. */
+  checkNeeds(pairs: readonly (readonly [OptionName, OptionName])[]): void {
+    for (const [option, needed] of pairs)
+      if (this.has(option) && !this.has(needed)) throw badRequest(`--${option} needs --${needed}.`);
+  }
+
   text(name: OptionName): string | undefined {
     return this.entries.get(name)?.value.toString();
   }

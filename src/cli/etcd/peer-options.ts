@@ -2,7 +2,7 @@ import { badRequest } from "../../base/input/checks.ts";
 import type { NodeOptions } from "../../server/process/start.ts";
 import { defined, type Given } from "./given.ts";
 import type { OptionName } from "./table.ts";
-import { listenAddress, parseUrl } from "./urls.ts";
+import { listenAddress } from "./urls.ts";
 
 const DEFAULT_URLS = ["http://localhost:2380"];
 
@@ -24,19 +24,18 @@ const NEEDS: readonly (readonly [OptionName, OptionName])[] = [
 export function peerOptions(given: Given): Partial<NodeOptions> {
   checkCombination(given);
   const peerTls = readPeerTls(given);
-  checkSchemes(given, peerTls !== undefined);
   const urls = given.list("listen-peer-urls") ?? DEFAULT_URLS;
-  const [listen, ...alsoListen] = new Set(urls.map((url) => listenAddress(parseUrl("listen-peer-urls", url))));
-  return defined({ listen, alsoListen, peerTls });
+  const unixPeers = urls.some((url) => url.startsWith("unix"));
+  checkSchemes(given, peerTls !== undefined, unixPeers);
+  const [listen, ...alsoListen] = new Set(urls.map(listenAddress));
+  return defined({ listen, alsoListen, unixPeers, peerTls: peerTls && { ...peerTls, unixPeers } });
 }
 
 function checkCombination(given: Given): void {
-  const has = (name: OptionName): boolean => given.boolean(name) ?? given.text(name) !== undefined;
-  for (const [option, needed] of NEEDS)
-    if (has(option) && !has(needed)) throw badRequest(`--${option} needs --${needed}.`);
-  if (has("peer-cert-allowed-cn") && has("peer-cert-allowed-hostname"))
+  given.checkNeeds(NEEDS);
+  if (given.has("peer-cert-allowed-cn") && given.has("peer-cert-allowed-hostname"))
     throw badRequest("Give either --peer-cert-allowed-cn or --peer-cert-allowed-hostname, not both.");
-  if (has("peer-auto-tls") && has("peer-cert-file"))
+  if (given.has("peer-auto-tls") && given.has("peer-cert-file"))
     given.warnings.push("The member uses --peer-cert-file, so --peer-auto-tls makes no certificate.");
 }
 
@@ -50,6 +49,8 @@ function readPeerTls(given: Given): NodeOptions["peerTls"] {
       commonNames: given.list("peer-cert-allowed-cn"),
       hostnames: given.list("peer-cert-allowed-hostname"),
     }),
+    // Whoever forges an SRV record can also get a public certificate for the host in it.
+    serverName: given.has("peer-trusted-ca-file") ? undefined : given.text("discovery-srv"),
     anyAddress: given.boolean("peer-skip-client-san-verification"),
   });
 }
@@ -59,18 +60,20 @@ function pair(cert: string | undefined, key: string | undefined): { cert: string
 }
 
 /** A single plain URL would let anybody act as a member, whatever the certificates say. */
-function checkSchemes(given: Given, hasTls: boolean): void {
+function checkSchemes(given: Given, hasTls: boolean, isUnix: boolean): void {
   const lists = [
     ["listen-peer-urls", given.list("listen-peer-urls") ?? DEFAULT_URLS],
     ["initial-advertise-peer-urls", given.list("initial-advertise-peer-urls")],
     ["initial-cluster", given.list("initial-cluster")?.map((entry) => entry.slice(entry.indexOf("=") + 1))],
   ] as const;
   for (const [option, urls] of lists) {
-    const odd = urls?.find((url) => url.startsWith(hasTls ? "http:" : "https:"));
+    if (urls?.some((url) => url.startsWith(isUnix ? "http" : "unix")))
+      throw badRequest(`Either all peer URLs are Unix sockets, or none. Check --${option}.`);
+    const odd = urls?.find((url) => (hasTls ? /^(http|unix):/ : /^(http|unix)s:/).test(url));
     if (odd === undefined) continue;
     throw badRequest(
       hasTls
-        ? `With TLS for peers, all peer URLs must use https, but --${option} has ${odd}.`
+        ? `With TLS for peers, all peer URLs must use ${isUnix ? "unixs" : "https"}, but --${option} has ${odd}.`
         : `--${option} has ${odd}, which needs --peer-cert-file or --peer-auto-tls.`,
     );
   }

@@ -13,7 +13,12 @@ const WINDOW_BYTES = 4 * 1024 * 1024;
 
 export interface EtcdCredentials {
   /** PEM, for https URLs. Without `ca`, Node's own CAs are trusted. */
-  readonly tls: { readonly ca?: Buffer; readonly cert?: Buffer; readonly key?: Buffer };
+  readonly tls: {
+    readonly ca?: Buffer;
+    readonly cert?: Buffer;
+    readonly key?: Buffer;
+    readonly rejectUnauthorized?: boolean;
+  };
   readonly user: { readonly name: string; readonly password: string } | null;
 }
 
@@ -31,11 +36,13 @@ export class EtcdFailure extends Error {
 export class EtcdConnection {
   readonly #session: ClientHttp2Session;
   readonly #user: EtcdCredentials["user"];
+  readonly #requestMs: number;
   readonly #pings = setInterval(() => this.#ping(), PING_MS);
   #isPinging = false;
   #token: { readonly token?: string } = {};
 
-  constructor(url: string, { tls, user }: EtcdCredentials) {
+  constructor(url: string, { tls, user }: EtcdCredentials, requestMs = REQUEST_MS) {
+    this.#requestMs = requestMs;
     this.#user = user;
     this.#session = connect(url, {
       ...tls,
@@ -60,7 +67,7 @@ export class EtcdConnection {
 
   async call<M extends Method>(method: M, request: object): Promise<Responses[M]> {
     let response: Responses[M] | undefined;
-    for await (const each of this.stream(method, request, AbortSignal.timeout(REQUEST_MS))) response = each;
+    for await (const each of this.stream(method, request, AbortSignal.timeout(this.#requestMs))) response = each;
     if (response === undefined) throw new EtcdFailure(Code.unavailable, "the response is missing");
     return response;
   }

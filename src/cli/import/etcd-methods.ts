@@ -4,10 +4,11 @@ import { encode, messageType } from "../../server/etcd/proto/schema.ts";
 import { EventType } from "../../server/etcd/proto/watch.ts";
 import type { KeyVersion } from "../../state/records.ts";
 
-/** The methods that an import calls, with the types of their request and response. */
+/** The methods that imports and discovery call, with the types of their request and response. */
 const TYPES = {
   "Auth/Authenticate": ["AuthenticateRequest", "AuthenticateResponse"],
   "Auth/AuthStatus": ["Empty", "AuthStatusResponse"],
+  "KV/Put": ["PutRequest", "PutResponse"],
   "KV/Range": ["RangeRequest", "RangeResponse"],
   "Lease/LeaseLeases": ["Empty", "LeaseLeasesResponse"],
   "Lease/LeaseTimeToLive": ["LeaseTimeToLiveRequest", "LeaseTimeToLiveResponse"],
@@ -30,10 +31,11 @@ interface WatchEvent {
   kv: KeyValue;
 }
 
-/** The fields that an import reads. */
+/** The fields that they read. */
 export interface Responses {
   "Auth/Authenticate": { token: string };
   "Auth/AuthStatus": { enabled: boolean; authRevision: Long };
+  "KV/Put": object;
   "KV/Range": { header: { revision: Long }; kvs: KeyValue[]; count: Long };
   "Lease/LeaseLeases": { leases: { ID: Long }[] };
   "Lease/LeaseTimeToLive": { ID: Long; grantedTTL: Long };

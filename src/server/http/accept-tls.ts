@@ -91,8 +91,6 @@ class Handshakes {
   readonly #parts: HandshakeParts;
   /** Handshakes that have not begun. */
   readonly #waiting: Socket[] = [];
-  /** Handshakes that have begun, by remote address and port. */
-  readonly #begun = new Map<string, Socket>();
   #tls: TlsServer | null = null;
 
   constructor(parts: HandshakeParts) {
@@ -108,9 +106,8 @@ class Handshakes {
       secure.destroy();
     });
     return tls.on("secureConnection", (secure) => {
-      const socket = this.#begun.get(otherEnd(secure));
-      if (socket === undefined) return void secure.destroy();
-      this.#begun.delete(otherEnd(secure));
+      const socket = socketBelow(secure);
+      if (socket.destroyed) return void secure.destroy();
       this.#parts.events?.secured(socket, secure);
       this.#parts.done(secure);
     });
@@ -127,17 +124,12 @@ class Handshakes {
   }
 
   #begin(socket: Socket): void {
-    const name = otherEnd(socket);
-    this.#begun.set(name, socket);
-    socket.once("close", () => {
-      if (this.#begun.get(name) === socket) this.#begun.delete(name);
-    });
     this.#parts.events?.begins(socket);
     this.#server().emit("connection", socket);
   }
 }
 
-/** The remote address and port are unique among the open connections to one local address and port. */
-export function otherEnd({ remoteAddress, remotePort, localAddress, localPort }: Socket): string {
-  return `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`;
+/** Node has no public way to this, and the clients of a Unix socket have no addresses that would tell them apart. */
+export function socketBelow(secure: TLSSocket): Socket {
+  return Reflect.get(secure, "_parent") as Socket;
 }

@@ -11,6 +11,7 @@ import fastify, {
 } from "fastify";
 import { PROOF_HEADER, PROOF_PATH } from "../../security/cluster-key/call-proof.ts";
 import { listenOptions } from "../../base/system/host-port.ts";
+import { listenOn } from "../../base/system/listen.ts";
 import { CLIENT_PATH } from "../../api/protocol.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -122,6 +123,8 @@ export interface Api {
     readonly host: string;
     readonly port: number;
   }): Promise<{ readonly host: string; readonly port: number }>;
+  /** Like `listen`, for a Unix socket. Throws `SYNOD_ERR_BAD_REQUEST`. */
+  listenOnSocket(path: string): Promise<void>;
   /**
    * Stops accepting requests, answers the outstanding ones, ends event streams and watches, and closes client
    * connections (code 1001). Once `closeGraceMs` has passed and `answered` has resolved, it force-closes whatever is
@@ -219,6 +222,11 @@ class ApiServer implements Api {
     await once(listener.listen(listenOptions({ host, port })), "listening");
     const address = listener.address();
     return { host, port: typeof address === "object" && address !== null ? address.port : port };
+  }
+
+  async listenOnSocket(path: string): Promise<void> {
+    await this.#app.ready();
+    await listenOn(this.server.listening ? this.#addListener() : this.server, { path });
   }
 
   /** Its sockets have the options that Node's HTTP server gives to its own. */

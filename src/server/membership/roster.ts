@@ -31,7 +31,7 @@ export class Roster {
   /** All members use the scheme of this member's `peerUrls`. */
   constructor(source: RosterSource, peerUrls: readonly string[] = []) {
     this.#source = source;
-    this.#scheme = peerUrls[0]?.startsWith("https:") === true ? "https" : "http";
+    this.#scheme = peerUrls[0]?.split(":")[0] ?? "http";
   }
 
   /** The id that etcd's clients see. A member that used no reservation has the first half of its own id. */
@@ -119,7 +119,7 @@ export function withEntry(entries: readonly RosterEntry[], given: RosterEntry): 
 
 /** The host:port in a peer URL. Null unless a member could dial it. */
 export function addressOf(peerUrl: string): string | null {
-  const address = /^https?:\/\/([!-~]+)$/.exec(peerUrl)?.[1];
+  const address = /^(?:http|unix)s?:\/\/([!-~]+)$/.exec(peerUrl)?.[1];
   return address !== undefined && isDialable(address) ? address : null;
 }
 

@@ -1,7 +1,16 @@
-import type { LookupFunction } from "node:net";
+import { connect, type LookupFunction } from "node:net";
 import { addressOf, dialError, opened } from "../../security/credentials/dial.ts";
 import { type Fetch, fetchOver } from "../../security/credentials/fetch-with.ts";
 import type { PeerTls } from "./peer-tls.ts";
+
+/** Plain HTTP calls to peers whose host:port is the name of a socket file. */
+export const unixFetch: Fetch = fetchOver(async (url, signal) => {
+  try {
+    return { socket: await opened(connect(`${url.hostname}:${addressOf(url).port}`), "connect", signal), headers: {} };
+  } catch (error) {
+    throw dialError(url, error as Error, signal);
+  }
+});
 
 /** HTTP calls to peers. They use TLS whatever the URL's scheme, and send nothing before the peer is checked. */
 export function peerFetch(tls: PeerTls, lookup: LookupFunction): Fetch {

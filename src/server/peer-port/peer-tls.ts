@@ -24,6 +24,10 @@ export interface PeerTlsOptions {
   readonly allowed?: AllowedNames;
   /** Accepts a certificate from a caller whose address it does not name. */
   readonly anyAddress?: boolean;
+  /** The name that the certificate of a dialed peer needs. Default: its host. */
+  readonly serverName?: string;
+  /** Each host:port is the name of a socket file. Callers have no address then. */
+  readonly unixPeers?: boolean;
 }
 
 /** One version of the files, ready for use. */
@@ -72,7 +76,7 @@ export class PeerTls {
   async refusalOfCaller(socket: TLSSocket, dns: Dns): Promise<string | null> {
     if (!this.verifiesPeers) return null;
     const refusal = refusalOf(socket, this.#loaded.serving, this.#options.allowed);
-    if (refusal !== null || this.#options.anyAddress === true) return refusal;
+    if (refusal !== null || this.#options.anyAddress === true || this.#options.unixPeers === true) return refusal;
     const { remoteAddress = "" } = socket;
     const certificate = socket.getPeerX509Certificate();
     if (certificate !== undefined && (await namesCaller(certificate, remoteAddress, dns))) return null;
@@ -81,18 +85,17 @@ export class PeerTls {
 
   /** Dials a peer. A refused socket is destroyed before other listeners hear of its handshake. */
   connect(host: string, port: number, lookup: LookupFunction): TLSSocket {
+    const { serverName = host, unixPeers = false } = this.#options;
     const socket = connect({
-      host,
-      port,
-      lookup,
-      servername: isIP(host) === 0 ? host : undefined,
+      ...(unixPeers ? { path: `${host}:${port}` } : { host, port, lookup }),
+      servername: isIP(serverName) === 0 ? serverName : undefined,
       secureContext: this.#loaded.dialContext,
       // `#refusalOfServer` makes these checks, with etcd's rules for names.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,
     });
     return socket.once("secureConnect", () => {
-      const refusal = this.#refusalOfServer(socket, host);
+      const refusal = this.#refusalOfServer(socket, serverName);
       if (refusal === null) return;
       const error = new SynodError("SYNOD_ERR_UNAUTHORIZED", `Cannot trust ${host}, port ${port}: ${refusal}.`);
       socket.destroy(error);
@@ -106,7 +109,7 @@ export class PeerTls {
     if (refusal !== null) return refusal;
     const certificate = socket.getPeerX509Certificate();
     const isNamed = certificate !== undefined && isValidFor(certificate, host.replace(/\.$/, ""));
-    return isNamed ? null : "the certificate names another host";
+    return isNamed ? null : `the certificate names another host than ${host}`;
   }
 }
 

@@ -66,7 +66,7 @@ function peerCalls(url: string, fetch: Fetch, signal: AbortSignal): PeerCalls {
   };
 }
 
-function waitReporter(log: Logger): (reason: string) => void {
+export function waitReporter(log: Logger): (reason: string) => void {
   let last = "";
   let warnAtMs = systemClock.nowMs() + FIRST_WARNING_MS;
   return (reason) => {

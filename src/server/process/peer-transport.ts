@@ -6,6 +6,8 @@ import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
 import type { BootstrapRecord, Storage } from "../../storage/interface.ts";
+import { peerFetch, unixFetch } from "../peer-port/peer-fetch.ts";
+import type { Settings } from "./settings.ts";
 import type { PeerTls } from "../peer-port/peer-tls.ts";
 import { CLOSE } from "../transport/handshake.ts";
 import type { NameLookup } from "../transport/name-lookup.ts";
@@ -15,6 +17,12 @@ import type { PeerAddresses } from "./peer-addresses.ts";
 import { repeatFilter } from "./repeat-filter.ts";
 import type { PeerCodec } from "../../member/peers/peer-codec.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
+
+/** Every HTTP call to another member must use this, so that it is as safe as a link. */
+export function fetchForPeers({ keys, peerTls, unixPeers }: Settings, names: NameLookup): Fetch {
+  if (peerTls !== null) return peerFetch(peerTls, names.forSocket);
+  return unixPeers ? unixFetch : fetchByName(names, keys);
+}
 
 /** HTTP calls to other members that resolve host names the same way as links do. */
 export function fetchByName(names: NameLookup, keys: KeyRing | null): Fetch {
@@ -53,6 +61,7 @@ export function createTransport(parts: {
   readonly gate: Pick<Gate, "refusedLink">;
   readonly keys: KeyRing | null;
   readonly tls: PeerTls | null;
+  readonly unixPeers: boolean;
   readonly names: NameLookup;
   readonly addresses: PeerAddresses;
 }): Transport {
@@ -76,6 +85,7 @@ export function createTransport(parts: {
     random: () => systemClock.random(),
     keys,
     connectTls: tls?.connect.bind(tls),
+    unixPeers: parts.unixPeers,
     believesRecords: verifiesPeers,
     names,
     listener: {

@@ -6,7 +6,8 @@ import { readKeyFolder } from "../../security/cluster-key/key-folder.ts";
 import { HostNames } from "../http/host-names.ts";
 import { selfSigned } from "../../security/certificates/self-signed.ts";
 import { type Api, createApi } from "../http/server.ts";
-import { type HostPort, listenError } from "../../base/system/host-port.ts";
+import { listenError } from "../../base/system/host-port.ts";
+import type { ListenAddress } from "../../base/system/listen.ts";
 import { readSearchDomains } from "../../base/system/search-domains.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -34,7 +35,6 @@ import { RosterKeeper } from "./roster-keeper.ts";
 import { MemberService } from "../service/member-service.ts";
 import { PeerAddresses } from "./peer-addresses.ts";
 import type { Fetch } from "../../api/calls/http-call.ts";
-import { peerFetch } from "../peer-port/peer-fetch.ts";
 import type { PeerTlsOptions } from "../peer-port/peer-tls.ts";
 import { followPeerPort, peerPortOptions } from "./peer-port.ts";
 import { Relocation } from "./relocation.ts";
@@ -47,13 +47,16 @@ import { refuseEtcdData } from "./etcd-data.ts";
 import { monitorFolder } from "./folder-monitor.ts";
 import { followAccess } from "./follow-access.ts";
 import type { Joiner } from "../founding/joiner.ts";
+import { ownEntry } from "../founding/peer-list.ts";
+import { discoverPeers, type Discovery } from "./discover-peers.ts";
+import { recoverOnce, type Recovery, rememberFlag } from "./recover-once.ts";
 import { createJoiner } from "./join-peers.ts";
 import { monitorList } from "./list-monitor.ts";
 import { LogOutput, type LogOutputOptions } from "./log-output.ts";
 import { Ledger } from "../../base/ledger/ledger.ts";
 import { connectionLimit, openFilesLimit } from "../health/open-files.ts";
 import { DeferredListener, type Folder, openFolder } from "./open-folder.ts";
-import { createTransport, fetchByName } from "./peer-transport.ts";
+import { createTransport, fetchForPeers } from "./peer-transport.ts";
 import { memberObserver, storageListener } from "./reports.ts";
 import { WAITS } from "../../member/waits.ts";
 import { readSettings, type Settings } from "./settings.ts";
@@ -79,10 +82,16 @@ export interface NodeOptions extends LoginOptions, EtcdOptions {
   readonly listen?: string;
   /** More addresses that serve the same as `listen`. */
   readonly alsoListen?: readonly string[];
+  /** With `asEtcd`: the host:port of each member is the name of a socket file. */
+  readonly unixPeers?: boolean;
   /** With `asEtcd`: certificates protect the traffic between members. */
   readonly peerTls?: PeerTlsOptions;
   /** All members, as in `a=host:port,b=host:port`. They found their cluster, and return after the loss of a disk. */
   readonly peers?: string;
+  /** With `peers`: finds the list that replaces them, if the member has no cluster. The start waits for that. */
+  readonly discovery?: Discovery | undefined;
+  /** With `asEtcd`: turns the folder into a new cluster of one, unless the last start had this option too. */
+  readonly forceNewCluster?: Recovery | undefined;
   /** With `peers`: never found a cluster. */
   readonly existing?: boolean;
   /** Members change as in etcd: its clients add and remove them, and `peers` serves only to found the cluster. */
@@ -109,7 +118,7 @@ export interface NodeOptions extends LoginOptions, EtcdOptions {
   readonly onVoteLost?: (why: SynodError) => void;
   /** How long to wait for the data folder while another process holds it, in seconds. Default 0. */
   readonly waitForFolder?: number;
-  /** Cancels a start that is waiting for the data folder. */
+  /** Cancels a start that is waiting for the data folder, or for discovery. */
   readonly signal?: AbortSignal;
   readonly timings?: Partial<Timings>;
   readonly limits?: Partial<Limits>;
@@ -156,8 +165,15 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   const disk = new DeferredListener();
   const limits = new LimitReports(log, () => systemClock.nowMs());
   const fileSystem = options.fileSystem ?? new NodeFileSystem(() => limits.report("files"));
+  const isForced = options.forceNewCluster !== undefined;
+  if (isForced) {
+    const self = ownEntry(settings.peers ?? [], options.name);
+    const fetch = fetchForPeers(settings, new NameLookup());
+    await recoverOnce(options.forceNewCluster, { fileSystem, folder: options.data, self, fetch, log });
+  }
   const folder = await openFolder(options, fileSystem, disk, log);
   try {
+    if (options.asEtcd === true) await rememberFlag(fileSystem, options.data, isForced);
     return await new Node({ options, settings, output, log, limits, fileSystem, folder, disk }).start();
   } catch (error) {
     await folder.close();
@@ -190,12 +206,12 @@ class Node {
   readonly #access: Gate;
   readonly #ledger: Ledger;
   readonly #api: Api;
-  readonly #joiner: Joiner | null;
   readonly #roster: Roster;
   readonly #rosterKeeper: RosterKeeper;
   readonly #joining = new AbortController();
   /** Null until the member is bootstrapped. */
   #transport: Transport | null = null;
+  #joiner: Joiner | null;
   #etcd: EtcdEndpoint | null = null;
   #stopKeys: () => void = () => {};
   #stopAccess: () => void = () => {};
@@ -242,12 +258,12 @@ class Node {
 
   async start(): Promise<RunningNode> {
     const { folder, settings, fileSystem, options, disk } = this.#parts;
-    const { host, port } = await this.#listen(settings.address);
-    const url = `${settings.peerTls === null ? "http" : "https"}://${host.includes(":") ? `[${host}]` : host}:${port}`;
+    const url = await this.#listen(settings.address);
     try {
       for (const address of settings.moreAddresses) await this.#listen(address);
       await this.#serveEtcd();
       await this.#beginUnlessFenced();
+      await this.#discover();
     } catch (error) {
       await this.#etcd?.close();
       await this.#api.close();
@@ -274,14 +290,28 @@ class Node {
     };
   }
 
-  #listen(address: HostPort): Promise<HostPort> {
-    return this.#api.listen(address).catch((error: Error) => Promise.reject(listenError(address, error)));
+  /** Returns the URL. */
+  async #listen(address: ListenAddress): Promise<string> {
+    const secure = this.#parts.settings.peerTls === null ? "" : "s";
+    if ("path" in address) return this.#api.listenOnSocket(address.path).then(() => `unix${secure}://${address.path}`);
+    const { host, port } = await this.#api
+      .listen(address)
+      .catch((error: Error) => Promise.reject(listenError(address, error)));
+    return `http${secure}://${host.includes(":") ? `[${host}]` : host}:${port}`;
   }
 
-  /** Every HTTP call to another member must use this, so that it is as safe as a link. */
+  /** The member listens first. So its peers can ask for its name, and it never registers unless it can run. */
+  async #discover(): Promise<void> {
+    const { options, folder, log } = this.#parts;
+    if (options.discovery === undefined || folder.bootstrap !== null || "fence" in folder) return;
+    const fetch = this.#peerFetch();
+    const peers = await discoverPeers(options.discovery, fetch, log, options.signal);
+    const parts = { ...this.#parts, settings: { ...this.#parts.settings, peers } };
+    this.#joiner = createJoiner({ ...parts, service: this.#service, fetch, signal: this.#joining.signal });
+  }
+
   #peerFetch(): Fetch {
-    const { keys, peerTls } = this.#parts.settings;
-    return peerTls === null ? fetchByName(this.#names, keys) : peerFetch(peerTls, this.#names.forSocket);
+    return fetchForPeers(this.#parts.settings, this.#names);
   }
 
   /** This member's address in the configuration; null if it is not a member. */
@@ -468,6 +498,7 @@ class Node {
       gate: this.#access,
       keys: settings.keys,
       tls: settings.peerTls,
+      unixPeers: settings.unixPeers,
       names: this.#names,
       addresses: this.#addresses,
     });

@@ -1,8 +1,7 @@
 import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname, resolve } from "node:path";
-import type { HostPort } from "../../base/system/host-port.ts";
-import { listenOn } from "../../base/system/listen.ts";
+import { type ListenAddress, listenOn } from "../../base/system/listen.ts";
 import { type ListenerOptions, listenersOf } from "../etcd/port/listeners.ts";
 
 /**
@@ -10,7 +9,7 @@ import { type ListenerOptions, listenersOf } from "../etcd/port/listeners.ts";
  * existing folder it tries nothing: the previous process may still hold both the folder and the ports.
  */
 export async function tryPorts(
-  own: readonly HostPort[],
+  own: readonly ListenAddress[],
   options: ListenerOptions & { readonly data: string },
 ): Promise<void> {
   if (existsSync(options.data)) return;

@@ -58,6 +58,8 @@ export interface TransportOptions {
   readonly keys?: LinkKeys | null;
   /** Encrypts the links of a cluster without keys. The HTTP server then checks the peers that dial us. */
   readonly connectTls?: ConnectTls | undefined;
+  /** Each host:port is the name of a socket file. Only for a cluster without keys. */
+  readonly unixPeers?: boolean;
   /**
    * Whether to refuse a peer that comes back with fewer records than it claimed before. An attacker could claim any
    * number, and the real peer would be refused from then on. Default: true.
@@ -238,14 +240,14 @@ export class Transport {
   }
 
   #dialer(peer: Peer): Dialer {
-    const { keys = null, connectTls } = this.#options;
+    const { keys = null, connectTls, unixPeers } = this.#options;
     return new Dialer({
       encrypts: keys !== null || connectTls !== undefined,
       limits: this.#limits,
       clock: this.#clock,
       random: () => this.#options.random(),
       resolve: () => (peer.info === null ? null : this.#options.resolve(peer.info)),
-      connect: (url) => this.#ws.connect(url, connectTls),
+      connect: (url) => this.#ws.connect(url, connectTls, unixPeers),
       refusedTls: (message = keys === null ? NO_COMMON_TLS : NOT_ENCRYPTED) => {
         peer.refused = message;
         const refusal = { code: CLOSE.unproven, message, hello: null };

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from "node:http";
-import type { LookupFunction, Socket } from "node:net";
+import { connect, type LookupFunction, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { WebSocket, WebSocketServer } from "ws";
 import { answerPings, BOUNDED_WEBSOCKET } from "../../base/ledger/websocket.ts";
@@ -32,15 +32,16 @@ export class WsFactory {
   }
 
   /** Opens a WebSocket to `url`. */
-  connect(url: URL, connectTls?: ConnectTls): WebSocket {
+  connect(url: URL, connectTls?: ConnectTls, unixPeers = false): WebSocket {
     // Masking protects proxies from malicious scripts in browsers. Members do not need it, and a zero mask saves a copy
     // of every frame.
     const generateMask = (mask: Buffer): void => void mask.fill(0);
     const lookup = this.#names.forSocket;
     const host = url.hostname.replace(/^\[|\]$/g, "");
+    const route = unixPeers ? { createConnection: () => connect(`${host}:${url.port || 80}`) } : { lookup };
     const socket =
       connectTls === undefined
-        ? { ...ANY_CERTIFICATE, lookup }
+        ? { ...ANY_CERTIFICATE, ...route }
         : { createConnection: () => connectTls(host, Number(url.port || 443), lookup) };
     return this.#track(new WebSocket(url, { ...this.#common, ...socket, generateMask }));
   }

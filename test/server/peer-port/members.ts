@@ -37,8 +37,8 @@ export async function freeUrl(scheme = "https"): Promise<string> {
 }
 
 /** Starts a member of `synod etcd` in this process. It ends with the test. */
-export async function start(peerUrl: string, flags: Flags) {
-  const clientUrl = await freeUrl("http");
+export async function start(peerUrl: string, flags: Flags, signal = new AbortController().signal) {
+  const clientUrl = flags["listen-client-urls"] ?? (await freeUrl("http"));
   const all = {
     name: "a",
     "data-dir": folder(),
@@ -51,7 +51,7 @@ export async function start(peerUrl: string, flags: Flags) {
   const args = Object.entries(all).map(([name, value]) => `--${name}=${value}`);
   const logFile = file("");
   const fd = openSync(logFile, "a");
-  const node = await startNode({ ...nodeOptions(readOptions(args, {})), logOutput: { fd } });
+  const node = await startNode({ ...nodeOptions(readOptions(args, {})), logOutput: { fd }, signal });
   onTestFinished(() => node.stop().finally(() => closeSync(fd)));
   return {
     ...node,

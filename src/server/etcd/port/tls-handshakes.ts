@@ -8,6 +8,7 @@ import {
   refusalOf,
   type TlsMaterial,
 } from "../../../security/certificates/tls-settings.ts";
+import { socketBelow } from "../../http/accept-tls.ts";
 
 /** A proxy offers both, and sends all of its clients over the one that we choose. gRPC needs h2. */
 const PROTOCOLS = ["h2", "http/1.1"];
@@ -55,9 +56,4 @@ export class TlsHandshakes {
     this.#options.onRefusal(socketBelow(secure), reason);
     secure.destroy();
   }
-}
-
-/** Node has no public way to this, and the clients of a Unix socket have no addresses that would tell them apart. */
-function socketBelow(secure: TLSSocket): Socket {
-  return Reflect.get(secure, "_parent") as Socket;
 }

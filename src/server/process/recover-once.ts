@@ -1,0 +1,42 @@
+import type { Logger } from "pino";
+import type { Fetch } from "../../api/calls/http-call.ts";
+import { join } from "../../storage/folder/folder-layout.ts";
+import { writeSealed } from "../../storage/folder/sealed-document.ts";
+import type { FileSystem } from "../../storage/interface.ts";
+import type { Peer } from "../founding/peer-list.ts";
+
+/** This file exists if the last start in its folder had --force-new-cluster. */
+const FLAG_FILE = "force-new-cluster.json";
+const FORGOTTEN =
+  "--force-new-cluster has no effect, because the last start had it too. Remove it. To use it again, first start the member once without it.";
+
+export interface RecoveryParts {
+  readonly fileSystem: FileSystem;
+  readonly folder: string;
+  readonly self: Peer;
+  readonly fetch: Fetch;
+  readonly log: Logger;
+}
+
+export type Recovery = (parts: RecoveryParts) => Promise<void>;
+
+/** Skips the recovery if the flag is left over from the last start. The cluster may have regrown since. */
+export async function recoverOnce(recovery: Recovery, parts: RecoveryParts): Promise<void> {
+  if (await hadFlag(parts.fileSystem, parts.folder)) parts.log.warn(FORGOTTEN);
+  else await recovery(parts);
+}
+
+/**
+ * Call it under the folder's lock, before the member listens. An earlier crash then only repeats the recovery of a
+ * cluster that nobody has seen.
+ */
+export async function rememberFlag(fileSystem: FileSystem, folder: string, isSet: boolean): Promise<void> {
+  // A member must also start on a full disk.
+  if (isSet === (await hadFlag(fileSystem, folder))) return;
+  const path = join(folder, FLAG_FILE);
+  await (isSet ? writeSealed(fileSystem, path, {}) : fileSystem.remove(path));
+}
+
+async function hadFlag(fileSystem: FileSystem, folder: string): Promise<boolean> {
+  return (await fileSystem.readFile(join(folder, FLAG_FILE))) !== null;
+}

@@ -1,0 +1,44 @@
+import type { Fetch } from "../../api/calls/http-call.ts";
+import { MemberClient } from "../../api/calls/member-client.ts";
+import { drawClusterId } from "../../api/cluster-id.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { badRequest } from "../../base/input/checks.ts";
+import type { MemberInfo } from "../../paxos/configuration.ts";
+import type { RecoveryParts } from "../process/recover-once.ts";
+import { recoverFolder, type RecoveryPlan } from "./recover.ts";
+
+/** A question takes a few round trips and no sync. */
+const QUESTION_MS = 5_000;
+
+/** Recovers the folder as `synod recover` does, while its member starts. */
+export async function forceNewCluster({ fileSystem, folder, self, fetch, log }: RecoveryParts): Promise<void> {
+  const confirm = async (plan: RecoveryPlan): Promise<boolean> => {
+    if (plan.member !== self.name)
+      throw badRequest(`${folder} belongs to the member ${plan.member}, not ${self.name}.`);
+    await requireOthersStopped(plan, fetch);
+    log.warn(
+      { ...plan, missing: plan.missing.length },
+      "--force-new-cluster: writes that this folder lacks are lost. All leases end, and their keys are deleted.",
+    );
+    return true;
+  };
+  try {
+    const recovered = await recoverFolder({ fileSystem, folder, address: self.address, drawClusterId, confirm });
+    log.warn(recovered, "This member is now a new cluster of one. Remove --force-new-cluster.");
+  } catch (error) {
+    if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_NOT_BOOTSTRAPPED") throw error;
+    log.warn("--force-new-cluster finds nothing to recover. Remove it.");
+  }
+}
+
+/** Nobody confirms this recovery. So even a member without a leader stops it: it may be in an election. */
+async function requireOthersStopped({ cluster, others }: RecoveryPlan, fetch: Fetch): Promise<void> {
+  const ask = ({ address }: MemberInfo) =>
+    new MemberClient(`http://${address}`, { fetch, timeoutMs: QUESTION_MS }).status();
+  const answers = await Promise.all(others.map((other) => ask(other).catch(() => null)));
+  const running = answers.flatMap((status) => (status?.cluster === cluster ? status.name : []));
+  if (running.length === 0) return;
+  throw badRequest(
+    `--force-new-cluster would split the cluster, which still runs on ${running.join(", ")}. Nothing was changed. Remove the flag. If the quorum is lost for good, stop all other members instead.`,
+  );
+}
