@@ -14,7 +14,10 @@ const UNFIT_RUNTIME = "this runtime cannot hand a connection to `ws`. With Bun, 
 
 /** Opens a client's WebSocket. If the member denies access, the `error` event carries the member's `SynodError`. */
 export function openSocket(url: string, credentials: AnyCredentials | undefined, options: SocketOptions): WebSocket {
-  const socket = credentials === undefined ? new WebSocket(url, options) : openWith(url, credentials, options);
+  const socket =
+    credentials === undefined
+      ? new WebSocket(url, { ...options, allowPartialTrustChain: true })
+      : openWith(url, credentials, options);
   socket.on("unexpected-response", (request, response) => {
     void refusalOf(url, response)
       .catch((error: Error) => error)

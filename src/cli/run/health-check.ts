@@ -1,3 +1,5 @@
+import { fetchWithoutCredentials } from "../../security/credentials/fetch-with.ts";
+
 /** A check takes at most this fraction of the TTL, so that two can fail before the lease ends. */
 const TIMEOUT = 1 / 6;
 
@@ -15,10 +17,11 @@ export function healthCheck(url: string, ttlMs: number): () => Promise<boolean> 
 
 async function problemOf(url: string, timeoutMs: number): Promise<string | null> {
   try {
-    const response = await fetch(url, { signal: AbortSignal.timeout(timeoutMs) });
+    const response = await fetchWithoutCredentials(url, { signal: AbortSignal.timeout(timeoutMs) });
     await response.body?.cancel();
     return response.ok ? null : `status ${response.status}`;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    const { message, cause } = error as Error & { cause?: { code?: string } };
+    return cause?.code === undefined ? message : `${message} (${cause.code})`;
   }
 }

@@ -38,6 +38,14 @@ export async function dial(
   }
 }
 
+/** Connects to any https server that the CAs of this process vouch for. Rejects with Node's own errors. */
+export async function dialWithoutCredentials(url: URL, signal: AbortSignal): Promise<Dialed> {
+  const address = addressOf(url);
+  const servername = isIP(address.host) === 0 ? address.host : undefined;
+  const socket = connectTls({ ...address, servername, allowPartialTrustChain: true });
+  return { socket: await opened(socket, "secureConnect", signal), headers: {} };
+}
+
 /** What to throw if no connection was made. */
 export function dialError(url: URL, error: Error, signal: AbortSignal): unknown {
   if (signal.aborted) return signal.reason;

@@ -1,16 +1,33 @@
 import { type IncomingMessage, request } from "node:http";
 import type { KeyRing } from "../cluster-key/key-ring.ts";
 import { type AnyCredentials, defaultCredentials } from "./credentials.ts";
-import { dial, type Dialed } from "./dial.ts";
+import { dial, type Dialed, dialWithoutCredentials } from "./dial.ts";
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
 
 const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
 
-/** A `fetch` with these keys, or else with the default credentials. Without either, it is the global `fetch`. */
+/** A `fetch` with these keys, or else with the default credentials, if there are any. */
 export function defaultFetch(keys?: KeyRing | null): Fetch {
   const credentials = defaultCredentials(keys);
-  return credentials === undefined ? globalThis.fetch : fetchWith(credentials);
+  return credentials === undefined ? fetchWithoutCredentials : fetchWith(credentials);
+}
+
+/**
+ * The global `fetch`, with its proxies and redirects. But that one cannot trust an intermediate CA without its root. It
+ * then fails in the handshake, so the request can go over a direct connection instead.
+ */
+export async function fetchWithoutCredentials(target: string, init: RequestInit): Promise<Response> {
+  try {
+    return await fetch(target, init);
+  } catch (error) {
+    const lacksRoot = (error as { cause?: { code?: string } } | null)?.cause?.code === "UNABLE_TO_GET_ISSUER_CERT";
+    if (!lacksRoot || new URL(target).protocol !== "https:") throw error;
+    const direct = fetchOver((url, signal) =>
+      dialWithoutCredentials(url, signal).catch((cause: unknown) => Promise.reject(failure(cause, signal))),
+    );
+    return direct(target, init);
+  }
 }
 
 /**

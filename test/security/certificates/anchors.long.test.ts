@@ -53,29 +53,39 @@ const CALLERS: Record<string, (url: string) => Promise<unknown>> = {
     onTestFinished(() => tunnel.close());
     return fetch(tunnel.url);
   },
-  "a backup to S3": async (url) => {
-    const keys = { AWS_ACCESS_KEY_ID: "a", AWS_SECRET_ACCESS_KEY: "secret" };
-    const script = `import(process.argv[1]).then(({ BackupBucket }) => new BackupBucket("bucket", "").list())`;
-    const env = { ...keys, AWS_ENDPOINT_URL: url, NODE_EXTRA_CA_CERTS: caFile };
-    const child = spawn(process.execPath, ["-e", script, join(SRC, "storage/backup/backup-bucket.ts")], { env });
-    onTestFinished(() => void child.kill());
-  },
+  "a backup to S3": inProcess("storage/backup/backup-bucket.ts", `new it.BackupBucket("bucket", "").list()`),
+  "--health": inProcess("cli/run/health-check.ts", "it.healthCheck(url, 600_000)()"),
+  "a request without credentials": inProcess("security/credentials/fetch-with.ts", "it.defaultFetch()(url, {})"),
+  "a client without credentials": inProcess("client/open-socket.ts", "it.openSocket(url, undefined, {})"),
 };
+
+/** Node reads NODE_EXTRA_CA_CERTS only at its start. */
+function inProcess(module: string, call: string): (url: string) => Promise<void> {
+  return async (url) => {
+    const keys = { AWS_ACCESS_KEY_ID: "a", AWS_SECRET_ACCESS_KEY: "secret" };
+    const script = `const url = process.argv[2]; import(process.argv[1]).then((it) => ${call})`;
+    const env = { ...keys, AWS_ENDPOINT_URL: url, AWS_MAX_ATTEMPTS: "1", NODE_EXTRA_CA_CERTS: caFile };
+    const child = spawn(process.execPath, ["-e", script, join(SRC, module), url], { env });
+    onTestFinished(() => void child.kill());
+    await once(child, "close");
+  };
+}
 
 /** Whether the caller sends anything to a server with this certificate. */
 async function trusts(call: (url: string) => Promise<unknown>, { cert, key }: CertifiedKey): Promise<boolean> {
   const { promise, resolve } = Promise.withResolvers<boolean>();
   const listener = createServer({ cert, key, ALPNProtocols: ["http/1.1", "h2"] }, (socket) => {
-    socket.on("error", () => {}).on("close", () => resolve(false));
+    socket.on("error", () => {});
     socket.on("data", () => {
       resolve(true);
       socket.destroy();
     });
   });
-  listener.on("tlsClientError", () => resolve(false));
   await once(listener.listen(0, "127.0.0.1"), "listening");
   onTestFinished(() => void listener.close());
-  call(`https://127.0.0.1:${(listener.address() as AddressInfo).port}`).catch(() => {});
+  void call(`https://127.0.0.1:${(listener.address() as AddressInfo).port}`)
+    .catch(() => {})
+    .then(() => resolve(false));
   return promise;
 }
 
