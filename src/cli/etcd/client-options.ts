@@ -28,14 +28,10 @@ function tlsOptions(given: Given): Partial<NodeOptions> {
   const years = given.number("self-signed-cert-validity");
   if (years !== undefined && (years < 1 || years > MAX_VALIDITY_YEARS))
     throw badRequest(`--self-signed-cert-validity must be from 1 to ${MAX_VALIDITY_YEARS} years.`);
-  const [cert, key, isAuto] = [given.text("cert-file"), given.text("key-file"), given.boolean("auto-tls")];
-  if ((cert === undefined) !== (key === undefined)) throw badRequest("--cert-file and --key-file need each other.");
-  if (given.text("trusted-ca-file") !== undefined && cert === undefined && isAuto !== true)
-    throw badRequest("--trusted-ca-file needs --cert-file and --key-file.");
   return defined({
-    etcdCertFile: cert,
-    etcdKeyFile: key,
-    etcdAutoTls: isAuto,
+    etcdCertFile: given.text("cert-file"),
+    etcdKeyFile: given.text("key-file"),
+    etcdAutoTls: given.boolean("auto-tls"),
     etcdTrustedCaFile: given.text("trusted-ca-file"),
     etcdClientCertAuth: given.boolean("client-cert-auth") ?? false,
     etcdCrlFile: given.text("client-crl-file"),

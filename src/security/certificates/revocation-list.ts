@@ -1,18 +1,54 @@
-// oxlint-disable-next-line import/no-unassigned-import -- @peculiar/x509 does not load without this polyfill.
-import "reflect-metadata";
-import { PemConverter, X509Crl } from "@peculiar/x509";
+import { createSecureContext } from "node:tls";
 
-/** The serial numbers in one list in DER, or in any number of lists in PEM. Throws if the file is damaged. */
+const INTEGER = 0x02;
+const SEQUENCE = 0x30;
+const PEM_LIST = /(?<=-----BEGIN (?:X509 )?CRL-----)[^-]*(?=-----END (?:X509 )?CRL-----)/g;
+
+/**
+ * The serial numbers in one list in DER, or in any number of lists in PEM. Throws if the file is damaged.
+ *
+ * Node cannot list them. `@peculiar/x509` needs seconds for a few thousand, which would cost a leader its place.
+ */
 export function revokedSerials(file: Buffer): Set<bigint> {
   const text = file.toString("latin1");
   const begun = text.split("-----BEGIN").length - 1;
-  const lists = begun === 0 ? [new Uint8Array(file)] : PemConverter.decode(text);
-  if (lists.length < begun) throw new Error("a revocation list is incomplete");
-  return new Set(lists.flatMap((der) => serialsOf(new X509Crl(der))));
+  const lists = begun === 0 ? [file] : (text.match(PEM_LIST) ?? []).map((each) => Buffer.from(each, "base64"));
+  if (lists.length < begun || file.length === 0) throw new Error("a revocation list is incomplete");
+  return new Set(lists.flatMap((der) => [...valuesIn(der)].flatMap(serialsOf)));
 }
 
-function serialsOf(list: X509Crl): bigint[] {
-  // RFC 5280 requires this field. Without it, the parser finds no entries, and revoked certificates would pass.
-  if (list.nextUpdate === undefined) throw new Error("a revocation list lacks the time of its next update");
-  return list.entries.map((entry) => BigInt(`0x${entry.serialNumber}`));
+/** See RFC 5280, section 5.1. */
+function serialsOf(list: Value): bigint[] {
+  // OpenSSL checks the structure.
+  createSecureContext({ crl: `-----BEGIN X509 CRL-----\n${list.whole.toString("base64")}\n-----END X509 CRL-----` });
+  const fields = [...valuesIn(firstIn(list, SEQUENCE).content)];
+  const [_algorithm, _issuer, entries] = fields.filter(({ tag }) => tag === SEQUENCE);
+  if (entries === undefined) return [];
+  return Array.from(valuesIn(entries.content), (entry) =>
+    BigInt(`0x${firstIn(entry, INTEGER).content.toString("hex")}`),
+  );
+}
+
+interface Value {
+  readonly tag: number;
+  readonly content: Buffer;
+  readonly whole: Buffer;
+}
+
+function firstIn({ content }: Value, tag: number): Value {
+  const [first] = valuesIn(content);
+  if (first?.tag !== tag) throw new Error("a revocation list is damaged");
+  return first;
+}
+
+/** In DER, a value is a tag, a length and the content. A length above 127 begins with the number of its bytes. */
+function* valuesIn(der: Buffer): Generator<Value> {
+  for (let at = 0; at < der.length;) {
+    const size = der.readUInt8(at + 1);
+    const start = at + 2 + Math.max(size - 0x80, 0);
+    const end = start + (size < 0x80 ? size : der.readUIntBE(at + 2, size - 0x80));
+    if (end > der.length) throw new Error("a revocation list is incomplete");
+    yield { tag: der.readUInt8(at), content: der.subarray(start, end), whole: der.subarray(at, end) };
+    at = end;
+  }
 }

@@ -12,6 +12,7 @@ import {
 } from "node:tls";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type CertifiedKey, isIntactBundle } from "./pem.ts";
+import { revokedSerials } from "./revocation-list.ts";
 import type { TlsPolicy } from "./tls-policy.ts";
 
 /** The paths of the files of one port. */
@@ -48,15 +49,25 @@ export async function readTlsFiles(paths: TlsFiles, known: TlsMaterial | null): 
     if (known !== null && isSameTls(tls, known)) return known;
     // Node takes an empty `ca` as a request to trust all public CAs.
     if (ca !== undefined && !isIntactBundle(ca)) throw new Error(`${paths.ca} has no certificate, or a damaged one`);
-    if (!new X509Certificate(tls.cert).checkPrivateKey(createPrivateKey(tls.key)))
-      throw new Error("the key does not belong to the certificate");
+    const certificate = parse(() => new X509Certificate(tls.cert), `${paths.cert} has no certificate in PEM`);
+    const key = parse(() => createPrivateKey(tls.key), `${paths.key} has no unencrypted private key in PEM`);
+    if (!certificate.checkPrivateKey(key)) throw new Error("the key does not belong to the certificate");
     createSecureContext(contextOptions(tls, {}));
     if (crl === undefined) return tls;
-    const { revokedSerials } = await import("./revocation-list.ts");
-    return { ...tls, revoked: revokedSerials(Buffer.from(crl, "latin1")) };
+    const problem = `${paths.crl} has no revocation list, or a damaged one`;
+    return { ...tls, revoked: parse(() => revokedSerials(Buffer.from(crl, "latin1")), problem) };
   } catch (error) {
     const names = [...new Set([paths.cert, paths.key, paths.ca, paths.crl])].filter(Boolean).join(", ");
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", `Cannot use the TLS files ${names}: ${(error as Error).message}.`);
+  }
+}
+
+/** OpenSSL's errors name neither the file nor what it should hold. */
+function parse<T>(read: () => T, problem: string): T {
+  try {
+    return read();
+  } catch (cause) {
+    throw new Error(problem, { cause });
   }
 }
 

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { badRequest } from "../../base/input/checks.ts";
 import { reloadFiles } from "../../base/system/file-reloader.ts";
 import type { SecurityFiles } from "../../security/access/security-files.ts";
 import { autoTls } from "../../security/certificates/auto-tls.ts";
@@ -8,6 +8,8 @@ import { readTlsFiles, type TlsFiles, type TlsMaterial } from "../../security/ce
 import { type Listener, type ListenerOptions, listenersOf, nameOf } from "../etcd/port/listeners.ts";
 
 export interface EtcdTlsOptions extends ListenerOptions, TlsPolicyOptions {
+  /** Errors name the flags of `synod etcd`. */
+  readonly asEtcd?: boolean;
   readonly etcdCertFile?: string;
   readonly etcdKeyFile?: string;
   /** Without those files, the member makes a self-signed certificate. */
@@ -31,13 +33,14 @@ export async function checkEtcdTls(options: EtcdTlsOptions & { readonly keyFolde
   const files = givenFiles(options);
   const needsTls = listeners.find(({ tls }) => tls === "always" || tls === "optional");
   const checksClients = Boolean(options.etcdClientCertAuth || options.etcdCrlFile || options.etcdAllowedHostnames);
+  const prefix = options.asEtcd === true ? "--" : "--etcd-";
+  const pair = `${prefix}cert-file and ${prefix}key-file`;
   tlsPolicy(options);
   if (files !== null) await readTlsFiles(files, null);
-  else if ((cert ?? key ?? (isAuto ? undefined : ca)) !== undefined)
-    throw invalid("TLS needs both --etcd-cert-file and --etcd-key-file.");
-  else if (needsTls !== undefined && !isAuto && options.keyFolder === undefined) throw lacksCertificate(needsTls);
+  else if ((cert ?? key ?? (isAuto ? undefined : ca)) !== undefined) throw badRequest(`TLS needs both ${pair}.`);
+  else if (needsTls !== undefined && !isAuto && options.keyFolder === undefined) throw lacksCertificate(needsTls, pair);
   if (checksClients && ca === undefined && listeners.some(({ tls }) => tls !== "never"))
-    throw invalid("Client certificates can be checked only with a trusted CA file.");
+    throw badRequest(`Client certificates can be checked only with a trusted CA: give ${prefix}trusted-ca-file.`);
   if (files === null && !isAuto && !checksClients) return [];
   return listeners
     .filter(({ tls, serves }) => serves !== "metrics" && (tls === "never" || tls === "optional"))
@@ -80,12 +83,14 @@ export class EtcdTls {
   }
 }
 
-function lacksCertificate({ serves, address }: Listener): SynodError {
+function lacksCertificate({ serves, address }: Listener, flags: string): Error {
   // Only `synod etcd` has such URLs, and this is etcd's text.
   const forMetrics = "A client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
   const name = nameOf(address);
-  return invalid(
-    serves === "metrics" ? `${forMetrics} ${name}.` : `TLS on ${name} needs a certificate file and a key file.`,
+  return badRequest(
+    serves === "metrics"
+      ? `${forMetrics} ${name}.`
+      : `TLS on ${name} needs a certificate file and a key file: give ${flags}.`,
   );
 }
 
@@ -99,8 +104,4 @@ async function automaticFiles(options: EtcdTlsOptions & { readonly data: string 
   const names = [...new Set(["localhost", "127.0.0.1", ...hosts])];
   const pair = await autoTls(join(options.data, "fixtures", "client"), names, options.selfSignedCertValidity);
   return { ...pair, ca: options.etcdTrustedCaFile, crl: options.etcdCrlFile };
-}
-
-function invalid(message: string): SynodError {
-  return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
 }

@@ -5,7 +5,7 @@ import type { Key } from "../../security/cluster-key/key.ts";
 import { keyPaths, readKeyFolder, warningsAboutKeys } from "../../security/cluster-key/key-folder.ts";
 import { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { badRequest } from "../../base/input/checks.ts";
 import { checkEtcdTls } from "./etcd-tls.ts";
 import { PeerTls, type PeerTlsOptions } from "../peer-port/peer-tls.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
@@ -53,13 +53,13 @@ export async function readSettings(
   const given = options.keyFolder === undefined ? options.keys : await readKeyFolder(options.keyFolder);
   const keys = given === undefined ? null : new KeyRing(given);
   if (options.secure === true && keys === null)
-    throw invalid("A secure member needs a key folder: --key-folder FOLDER.");
+    throw badRequest("A secure member needs a key folder: --key-folder FOLDER.");
   const security = await SecurityFiles.read(options.keyFolder, options.secure);
   const { keyFolder, etcdKeyFile } = options;
   const peerTls = options.peerTls === undefined ? null : await PeerTls.read(options.peerTls, tlsPolicy(options));
   const peerKeys = [options.peerTls?.files?.key, options.peerTls?.clientFiles?.key];
   if (options.etcdListen === undefined && options.etcdRootPasswordFile !== undefined)
-    throw invalid("A root password protects only the etcd port, so it needs --etcd-listen.");
+    throw badRequest("A root password protects only the etcd port, so it needs --etcd-listen.");
   const logins = await readLogins(options);
   const inFolder = keyFolder === undefined ? [] : [...keyPaths(keyFolder), join(keyFolder, TLS_FILE)];
   const warnings = [
@@ -79,16 +79,16 @@ const MAX_PROGRESS_MS = 3_600_000;
 function checkEtcdOptions(options: EtcdOptions): void {
   const { etcdCertFile: cert, etcdKeyFile: key, etcdTrustedCaFile: ca, etcdProgressMs: progressMs } = options;
   if (options.etcdListen === undefined && (cert ?? key ?? ca ?? progressMs ?? options.etcdAdvertise) !== undefined)
-    throw invalid("The options for the etcd port need --etcd-listen.");
+    throw badRequest("The options for the etcd port need --etcd-listen.");
   if (progressMs !== undefined && (progressMs < MIN_PROGRESS_MS || progressMs > MAX_PROGRESS_MS))
-    throw invalid("--etcd-progress-ms must be from 100 ms to one hour.");
+    throw badRequest("--etcd-progress-ms must be from 100 ms to one hour.");
   for (const [flag, given, { value: highest }] of [
     ["--etcd-max-txn-ops", options.etcdMaxTxnOps, LIMITS.highestTxnOps],
     ["--etcd-max-request-bytes", options.etcdMaxRequestBytes, LIMITS.highestRequestBytes],
   ] as const) {
     if (given === undefined) continue;
-    if (options.etcdListen === undefined) throw invalid(`${flag} needs --etcd-listen.`);
-    if (given < 1 || given > highest) throw invalid(`${flag} must be from 1 to ${highest}.`);
+    if (options.etcdListen === undefined) throw badRequest(`${flag} needs --etcd-listen.`);
+    if (given < 1 || given > highest) throw badRequest(`${flag} must be from 1 to ${highest}.`);
   }
 }
 
@@ -97,15 +97,15 @@ const MAX_HISTORY_MINUTES = 7 * 24 * 60;
 
 /** Returns the memory in bytes. */
 function checkMemory(mib: number): number {
-  if (mib > MAX_MEMORY_MIB) throw invalid(`A member can use at most ${MAX_MEMORY_MIB} MiB of memory, not ${mib}.`);
+  if (mib > MAX_MEMORY_MIB) throw badRequest(`A member can use at most ${MAX_MEMORY_MIB} MiB of memory, not ${mib}.`);
   if (Number.isSafeInteger(mib) && mib >= MIN_MEMORY_MIB) return mib * 1024 * 1024;
-  throw invalid(`A member needs at least ${MIN_MEMORY_MIB} MiB of memory, not ${mib}.`);
+  throw badRequest(`A member needs at least ${MIN_MEMORY_MIB} MiB of memory, not ${mib}.`);
 }
 
 /** Returns the time in milliseconds. */
 function checkHistory(minutes: number): number {
   if (Number.isSafeInteger(minutes) && minutes >= 1 && minutes <= MAX_HISTORY_MINUTES) return minutes * 60_000;
-  throw invalid(`History can be kept for 1 to ${MAX_HISTORY_MINUTES} minutes (a week), not ${minutes}.`);
+  throw badRequest(`History can be kept for 1 to ${MAX_HISTORY_MINUTES} minutes (a week), not ${minutes}.`);
 }
 
 /** The bound of a flag. It only catches a wrong unit. */
@@ -124,19 +124,15 @@ export function checkTimings(given: Partial<Timings>): Timings {
   const timings = { ...DEFAULT_TIMINGS, ...given };
   const { heartbeatMs, electionTimeoutMs, tickMs } = timings;
   if (![heartbeatMs, electionTimeoutMs].every(Number.isSafeInteger))
-    throw invalid("The heartbeat interval and the election timeout must be whole numbers of milliseconds.");
+    throw badRequest("The heartbeat interval and the election timeout must be whole numbers of milliseconds.");
   if (heartbeatMs < tickMs)
-    throw invalid(`A heartbeat interval of ${heartbeatMs} ms is too short: the minimum is ${tickMs} ms.`);
+    throw badRequest(`A heartbeat interval of ${heartbeatMs} ms is too short: the minimum is ${tickMs} ms.`);
   if (electionTimeoutMs > MAX_ELECTION_TIMEOUT_MS)
-    throw invalid(
+    throw badRequest(
       `An election timeout of ${electionTimeoutMs} ms is too long: the maximum is ${MAX_ELECTION_TIMEOUT_MS} ms.`,
     );
   if (electionTimeoutMs >= MIN_RATIO * heartbeatMs) return timings;
-  throw invalid(
+  throw badRequest(
     `An election timeout of ${electionTimeoutMs} ms is too short for a heartbeat every ${heartbeatMs} ms: it must be at least ${MIN_RATIO} times as long.`,
   );
-}
-
-function invalid(message: string): SynodError {
-  return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
 }

@@ -79,9 +79,10 @@ describe("a caller of the peer port", () => {
   });
 });
 
-it("does not start with a revocation list whose entries it cannot read", async () => {
+it("honours a revocation list that lacks the time of its next update", async () => {
   const flags = { ...certified(), "peer-crl-file": file(await revocationList(CA, OTHER, {})) };
-  await expect(start(await freeUrl(), flags)).rejects.toThrow("next update");
+  const { url } = await start(await freeUrl(), flags);
+  expect(await ask(`${url}/v1/status`, OTHER)).toMatch(/^401 .*revoked/);
 });
 
 const HTTPS = "--listen-peer-urls=https://127.0.0.1:2380 --initial-advertise-peer-urls=https://127.0.0.1:2380";

@@ -1,4 +1,4 @@
-import { SynodError } from "../../../base/errors/synod-error.ts";
+import { badRequest } from "../../../base/input/checks.ts";
 import { BCRYPT_COST } from "../../../state/users/password-hash.ts";
 import { Passwords } from "./passwords.ts";
 import { checkRootPassword, readRootPassword } from "./root-password.ts";
@@ -33,17 +33,17 @@ export interface Logins {
 export async function readLogins(options: LoginOptions): Promise<Logins> {
   const { etcdBcryptCost: cost = BCRYPT_COST.default } = options;
   if (cost < BCRYPT_COST.min || cost > BCRYPT_COST.max)
-    throw invalid(`The bcrypt cost must be from ${BCRYPT_COST.min} to ${BCRYPT_COST.max}.`);
+    throw badRequest(`The bcrypt cost must be from ${BCRYPT_COST.min} to ${BCRYPT_COST.max}.`);
   return { passwords: new Passwords(cost), tokens: await readTokens(options), rootPassword: rootPasswordOf(options) };
 }
 
 async function readTokens(options: LoginOptions): Promise<Tokens> {
   const { etcdAuthToken = "simple", etcdAuthTokenTtl: ttl = DEFAULT_TTL_SECONDS } = options;
   if (ttl < 1 || ttl > MAX_TTL_SECONDS)
-    throw invalid(`The TTL of tokens must be from 1 to ${MAX_TTL_SECONDS} seconds.`);
+    throw badRequest(`The TTL of tokens must be from 1 to ${MAX_TTL_SECONDS} seconds.`);
   if (etcdAuthToken === "simple") return new SimpleTokens(ttl * 1_000);
   const [kind, ...fields] = etcdAuthToken.split(",");
-  if (kind !== "jwt") throw invalid("The kind of token must be simple, or jwt with its fields.");
+  if (kind !== "jwt") throw badRequest("The kind of token must be simple, or jwt with its fields.");
   const { readJwtOption } = await import("./jwt-option.ts");
   const { SignedTokens } = await import("./signed-tokens.ts");
   return new SignedTokens(await readJwtOption(fields));
@@ -54,8 +54,4 @@ function rootPasswordOf({ etcdRootPassword, etcdRootPasswordFile }: LoginOptions
   if (etcdRootPassword === undefined) return null;
   checkRootPassword(etcdRootPassword);
   return async () => etcdRootPassword;
-}
-
-function invalid(message: string): SynodError {
-  return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
 }
