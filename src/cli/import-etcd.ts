@@ -68,15 +68,22 @@ export async function importEtcd(flags: ImportFlags): Promise<void> {
   );
   if (follower !== null) await requireNoLaterWrites(follower, state.revision);
   say(
-    `Start the member with \`synod node --name ${name} --data ${data} --listen ${address}\`, plus --etcd-listen and --key-folder.`,
+    "Start `synod etcd` with this name and with this folder as its --data-dir. Add others with `etcdctl member add`.",
   );
-  say("Then add others with `synod member add`.");
-  say("Or start `synod etcd` with this folder as its --data-dir, and add others with `etcdctl member add`.");
+  say(
+    `Or start \`synod node --name ${name} --data ${data} --listen ${address}\`, plus --etcd-listen and --key-folder. Add others with \`synod member add\`.`,
+  );
+  if (snapshot.auth.enabled)
+    say("`synod node` also serves the keys on its own port, which ignores etcd's users. Protect it with access rules.");
 }
 
 function describe({ keys, auth, hasChecksum }: EtcdSnapshot): void {
   say(`The snapshot has ${count(keys.store.size, "key")} at revision ${keys.store.revision}.`);
-  if (!hasChecksum) warn("This file has no checksum, so damaged values go unnoticed. Prefer `etcdctl snapshot save`.");
+  if (!hasChecksum)
+    warn(
+      "This file has no checksum, so damaged values go unnoticed. If etcd has run on it, it can also lack " +
+        "acknowledged writes. Prefer `etcdctl snapshot save`.",
+    );
   const [users, roles] = [count(auth.users.length, "user"), count(auth.roles.length, "role")];
   say(`It has ${users} and ${roles}. Authentication is ${auth.enabled ? "enabled" : "disabled"}, and stays so.`);
 }

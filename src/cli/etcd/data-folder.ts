@@ -1,16 +1,14 @@
-import { existsSync } from "node:fs";
-import { join } from "node:path";
-import { etcdDataError, hasEtcdData } from "../../server/process/etcd-data.ts";
-import { IDENTITY_FILE } from "../../storage/folder/folder-layout.ts";
+import { etcdDataError, hasEtcdData, hasSynodData, refuseFolderAboveImport } from "../../server/process/etcd-data.ts";
 import { ownPeerUrls } from "./cluster-options.ts";
 import type { Given } from "./given.ts";
 import { dialAddress } from "./urls.ts";
 
-/** Throws `SYNOD_ERR_ETCD_DATA`. Call it before a log file or a certificate can be written into the folder. */
+/** Throws for a wrong folder. Call it before a log file or a certificate can be written into the folder. */
 export function dataFolder(given: Given, name: string): string {
   const data = given.text("data-dir") ?? `${name}.etcd`;
+  refuseFolderAboveImport(data);
   // After an import, the start command can still name etcd's old log.
-  const wal = existsSync(join(data, IDENTITY_FILE)) ? undefined : given.text("wal-dir");
+  const wal = hasSynodData(data) ? undefined : given.text("wal-dir");
   const found = [data, wal].find((folder) => folder !== undefined && hasEtcdData(folder));
   if (found === undefined) return data;
   const [endpoint] = given.list("advertise-client-urls") ?? given.list("listen-client-urls") ?? [];

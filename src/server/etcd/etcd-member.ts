@@ -1,5 +1,6 @@
 import Long from "long";
 import type { Service } from "../../api/service.ts";
+import type { Health } from "../../api/types.ts";
 import type { Alarm } from "../../state/alarms.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { Roster } from "../membership/roster.ts";
@@ -129,6 +130,13 @@ export class EtcdMember {
 
   get auth(): AuthState {
     return this.host.auth() ?? NO_USERS;
+  }
+
+  /** The health of the etcd port. synod's own API needs no root password, so it can be ready earlier. */
+  health(): Health {
+    const health = this.host.service.health();
+    if (!health.ready || this.rootPassword?.isPending !== true) return health;
+    return { ...health, ready: false, reason: "the root password is not set yet" };
   }
 
   get hasLeader(): boolean {

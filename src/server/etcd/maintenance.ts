@@ -53,7 +53,7 @@ async function status(_request: unknown, { member }: CallContext): Promise<objec
 }
 
 function health({ member }: CallContext): { readonly status: number } {
-  return { status: member.host.service.health().ready ? ServingStatus.serving : ServingStatus.notServing };
+  return { status: member.health().ready ? ServingStatus.serving : ServingStatus.notServing };
 }
 
 async function* followHealth(_request: unknown, context: CallContext): AsyncIterable<object> {

@@ -6,8 +6,15 @@ import type { MemberService } from "../service/member-service.ts";
 const CHECK_MS = 20;
 
 /** Logs etcd's line once a published member can serve. Scripts and test containers wait for these words. */
-export async function announceReady(service: MemberService, log: Logger, signal: AbortSignal): Promise<void> {
+export async function announceReady(
+  service: MemberService,
+  port: { readonly isLocked: boolean } | null,
+  log: Logger,
+  signal: AbortSignal,
+): Promise<void> {
   // A learner is never ready, but its promotion waits for this line.
-  while (!signal.aborted && !service.health().ready && service.status().role !== "learner") await pause(CHECK_MS);
+  const serves = (): boolean =>
+    port?.isLocked !== true && (service.health().ready || service.status().role === "learner");
+  while (!signal.aborted && !serves()) await pause(CHECK_MS);
   if (!signal.aborted) log.info("ready to serve client requests");
 }

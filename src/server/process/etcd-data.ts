@@ -1,7 +1,12 @@
-import { readdirSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { Logger } from "pino";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { IDENTITY_FILE } from "../../storage/folder/folder-layout.ts";
 
+/** Where the import goes. A folder beside etcd's could be outside of the container's volume. */
+const IMPORTED = "synod";
 const LOG_OR_SNAPSHOT = /^[0-9a-f]{16}-[0-9a-f]{16}\.(wal|snap)/;
 
 /** Whether this is etcd's data folder, its subfolder `member`, the folder of its log, or the remains of one. */
@@ -44,8 +49,13 @@ export function refuseEtcdData({ data, name = "default", address }: Successor): 
 
 export function etcdDataError(found: string, successor: Successor): SynodError {
   const { data, name = "default", address = "localhost:2380", endpoint = "localhost:2379" } = successor;
-  // A folder beside etcd's could be outside of the container's volume.
-  const target = quote(join(data, "synod"));
+  if (hasSynodData(found))
+    return new SynodError(
+      "SYNOD_ERR_ETCD_DATA",
+      `${found} has data of both synod and etcd. Nothing was changed. etcd cannot read synod's data, so it has other keys. ` +
+        `To go on with synod's keys, move etcd's files (usually ${join(found, "member")}) out of this folder.`,
+    );
+  const target = quote(join(data, IMPORTED));
   return new SynodError(
     "SYNOD_ERR_ETCD_DATA",
     `${found} has etcd's data. Nothing was changed. etcd's database file can lack acknowledged writes, so synod needs a snapshot.
@@ -55,8 +65,36 @@ Stop all members of etcd. On one machine, run:
   synod import --from-etcd etcd.db --data ${target} --name ${quote(name)} --address ${quote(address)}
 Start synod etcd there with etcd's options, but with this data folder:
   --data-dir ${target}
-Add each other member with etcdctl member add, and give it an empty folder.`,
+Add each other member with etcdctl member add. Replace its options with the printed ones, and give it an empty folder.`,
   );
+}
+
+export function hasSynodData(folder: string): boolean {
+  return existsSync(join(folder, IDENTITY_FILE));
+}
+
+/** Throws `SYNOD_ERR_BAD_REQUEST`. Once etcd's files are deleted, its old command would found an empty, open cluster. */
+export function refuseFolderAboveImport(data: string): void {
+  const imported = join(data, IMPORTED);
+  if (hasSynodData(data) || !hasSynodData(imported)) return;
+  throw new SynodError(
+    "SYNOD_ERR_BAD_REQUEST",
+    `synod's data is in ${imported}, not in ${data}. Nothing was changed. Start with this data folder:
+  --data-dir ${quote(imported)}
+If etcd has served clients since the import, move that folder away, and import a new snapshot.`,
+  );
+}
+
+/**
+ * After a rollback of the image, etcd would skip synod's files, and serve an empty store without passwords. It stops
+ * instead if a file has the name of its subfolder.
+ */
+export async function keepEtcdOut(data: string, log: Logger): Promise<void> {
+  const text = "etcd cannot read synod's data, so this file stops it. To go back to etcd, restore a snapshot.\n";
+  await writeFile(join(data, "member"), text, { flag: "wx", mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
+    // A member must start on a full disk too.
+    if (error.code !== "EEXIST") log.warn({ err: error }, "cannot write the file that keeps etcd out of this folder");
+  });
 }
 
 function quote(word: string): string {

@@ -80,21 +80,22 @@ export class EtcdEndpoint {
     }
   }
 
-  /** The URLs for clients, separated by commas. Null until the member knows its own address. */
-  get url(): string | null {
-    if (this.#options.etcdAdvertise !== undefined) return splitList(this.#options.etcdAdvertise).join();
+  /** The URLs for clients. Empty until the member knows its own address. */
+  get urls(): string[] {
+    if (this.#options.etcdAdvertise !== undefined) return splitList(this.#options.etcdAdvertise);
     const host = parseHostPort(this.#parts.ownAddress() ?? "")?.host;
-    if (host === undefined) return null;
+    if (host === undefined) return [];
     const urls = this.#listening.map((listener) => {
       const { address } = listener;
       const secure = this.#tls.of(listener) === null ? "" : "s";
       return `${"path" in address ? "unix" : "http"}${secure}://${nameOf({ ...address, host })}`;
     });
-    return [...new Set(urls)].join() || null;
+    return [...new Set(urls)];
   }
 
-  get urls(): string[] {
-    return this.url?.split(",") ?? [];
+  /** Whether the port still waits for its root password. */
+  get isLocked(): boolean {
+    return this.#port.isLocked;
   }
 
   /** One sentence for each setting that the port cannot use. */

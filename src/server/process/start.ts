@@ -43,7 +43,7 @@ import { CpuThrottling, SAMPLE_MS } from "../health/cpu-throttling.ts";
 import { LimitReports } from "../health/limit-reports.ts";
 import type { LoginOptions } from "../etcd/users/login-options.ts";
 import type { EtcdEndpoint, EtcdOptions } from "./etcd-endpoint.ts";
-import { refuseEtcdData } from "./etcd-data.ts";
+import { keepEtcdOut, refuseEtcdData } from "./etcd-data.ts";
 import { monitorFolder } from "./folder-monitor.ts";
 import { followAccess } from "./follow-access.ts";
 import type { Joiner } from "../founding/joiner.ts";
@@ -173,7 +173,10 @@ export async function startNode(options: NodeOptions): Promise<RunningNode> {
   }
   const folder = await openFolder(options, fileSystem, disk, log);
   try {
-    if (options.asEtcd === true) await rememberFlag(fileSystem, options.data, isForced);
+    if (options.asEtcd === true) {
+      await keepEtcdOut(options.data, log);
+      await rememberFlag(fileSystem, options.data, isForced);
+    }
     return await new Node({ options, settings, output, log, limits, fileSystem, folder, disk }).start();
   } catch (error) {
     await folder.close();
@@ -279,7 +282,9 @@ class Node {
     void this.#joiner?.run();
     this.#rosterKeeper.start();
     if (options.asEtcd === true)
-      void this.#rosterKeeper.published.then(() => announceReady(this.#service, this.#log, this.#joining.signal));
+      void this.#rosterKeeper.published.then(() =>
+        announceReady(this.#service, this.#etcd, this.#log, this.#joining.signal),
+      );
     return {
       url,
       service: this.#service,
@@ -363,7 +368,7 @@ class Node {
       cpu: this.#cpu,
       ledger: this.#ledger,
       fetch,
-      etcdUrl: () => this.#etcd?.url ?? null,
+      etcdUrl: () => this.#etcd?.urls.join() || null,
       joining: () => this.#joiner?.status(this.#service.member?.status().configuration),
       begin: (bootstrap) => this.#beginMember(bootstrap),
       askMembers: async (peer) => fetchMembers(fetch, await this.#addresses.find(peer)),

@@ -32,6 +32,9 @@ describe.runIf(hasNetworks() && HAS_TOOLS)("the folder of a real etcd (needs roo
     await first.run(save);
     await etcd.stop("SIGTERM");
     await first.run(importIt);
+    await first.start(command).prints(`Start with this data folder:\n${newFolder}`);
+    await first.run("rm -r 'old data/member' wal");
+    await first.start(command).prints(`Start with this data folder:\n${newFolder}`);
     await first.start(`${command} ${newFolder}`).prints(READY);
     const added = await first.run("etcdctl member add infra2 --peer-urls http://10.0.1.2:2380 | grep ^ETCD_");
     await second.start(`${added} etcd --listen-peer-urls http://10.0.1.2:2380`).prints(READY);
@@ -48,5 +51,29 @@ describe.runIf(hasNetworks() && HAS_TOOLS)("the folder of a real etcd (needs roo
     await machine.run(restore);
     await machine.start(`etcd ${restored}`).prints(READY);
     expect(await machine.run("etcdctl get a")).toBe("a\nb");
+  });
+});
+
+describe.runIf(hasNetworks() && HAS_TOOLS)("synod's data (needs root and etcd's programs)", () => {
+  test("stops a real etcd, and is not mistaken for etcd's if that has got in", async () => {
+    const [machine] = await Machine.create(1);
+    const real = `${findTool("etcd")}`;
+    await (await machine.start("etcd").prints(READY)).stop("SIGKILL");
+    await machine.start(real).prints("cannot access member directory");
+    await machine.run("rm default.etcd/member");
+    await (await machine.start(real).prints(READY)).stop("SIGKILL");
+    await machine.start("etcd").prints("move etcd's files (usually default.etcd/member)");
+  });
+
+  test("can be restored from an old snapshot without using a revision twice", async () => {
+    const [machine] = await Machine.create(1);
+    const lost = await machine.start("etcd --data-dir lost").prints(READY);
+    await machine.run("etcdctl put a b && etcdctl snapshot save etcd.db");
+    await lost.stop("SIGKILL");
+    await machine.run("etcdutl snapshot restore etcd.db --bump-revision 1000000000 --mark-compacted --data-dir bumped");
+    await machine.run("synod import --from-etcd bumped/member/snap/db --data new --name a --address localhost:2380");
+    await machine.start("etcd --name a --data-dir new").prints(READY);
+    expect(await machine.run("etcdctl get a -w fields")).toMatch(/"Revision" : 1000000002.*"Value" : "b"/s);
+    await expect(machine.run("etcdctl get a --rev 3")).rejects.toThrow("compacted");
   });
 });

@@ -85,6 +85,10 @@ export class EtcdPort {
     return "path" in address ? address : { ...address, port: (server.address() as AddressInfo).port };
   }
 
+  get isLocked(): boolean {
+    return this.#member.rootPassword?.isPending === true;
+  }
+
   get problems(): readonly string[] {
     const problem = this.#member.rootPassword?.problem ?? null;
     return problem === null ? [] : [problem];

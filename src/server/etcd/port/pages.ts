@@ -37,7 +37,7 @@ function findProblem(member: EtcdMember, query: URLSearchParams): string {
   if (alarm !== undefined) return `ALARM ${alarm.kind}`;
   // Liveness probes ask in this way, for example those of kubeadm.
   if (query.get("serializable") === "true") return "";
-  const { works, ready, reason } = member.host.service.health();
+  const { works, ready, reason } = member.health();
   if (works && !member.hasLeader) return "RAFT NO LEADER";
   return ready ? "" : `RANGE ERROR:${reason}`;
 }
@@ -50,8 +50,9 @@ function probePages(path: string, checks: readonly Check[]): [string, PageHandle
 }
 
 function probe(checksOf: (query: URLSearchParams) => Check[]): PageHandler {
-  return async ({ host }, query) => {
-    const { ready, reason } = host.service.health();
+  return async (member, query) => {
+    const { host } = member;
+    const { ready, reason } = member.health();
     const { fenced, role } = host.service.status();
     const isCorrupt = host.alarms().some(({ kind }) => kind === "CORRUPT");
     const problems = {

@@ -92,13 +92,16 @@ export class RootPassword {
 
   /** The state denies this if another member has set a password since `revision`. So no new token is lost. */
   async #write(password: string, revision: number): Promise<void> {
-    const { passwords, host } = this.#member;
+    const { passwords, host, auth } = this.#member;
+    const hadPassword = auth.users.enabled;
     const change = { kind: "requireRoot", passwordHash: await passwords.hash(password, this.#asker) } as const;
     const command = withCaller({ user: ROOT, revision }, encodeCommand({ type: "changeUsers", change }));
     const outcome = await new Promise<WriteOutcome>((resolve) => host.service.write(command, resolve));
     if (outcome instanceof SynodError) throw outcome;
     if (outcome.type === "denied" && outcome.reason === "tableFull")
       this.#report("The root password cannot be set, because there are too many users and roles.");
+    if (outcome.type !== "denied" && hadPassword)
+      host.warn("This member has replaced root's password with the one from its settings. Give all members the same.");
     await this.#member.catchUp();
   }
 

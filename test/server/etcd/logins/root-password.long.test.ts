@@ -1,10 +1,11 @@
-import { rm } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { METHODS } from "../../../../src/server/etcd/router.ts";
 import { until } from "../../../process/cluster.ts";
 import { ca, FILES, SecureCluster } from "../../../security/access/secure-cluster.ts";
 import type { GrpcClient } from "../grpc-client.ts";
+import { grpcAt, HttpClient, PortMember } from "../port/port-member.ts";
 import { connect, INVALID_TOKEN, logIn, NO_USER, OWN } from "./users.ts";
 
 const NOT_SET = "14 etcdserver: the root password is not set yet";
@@ -66,4 +67,24 @@ test("the port of a secure member is never open without its root password", asyn
   await (await restartWith("sesame-2")).call("KV/Put", OWN, second);
   // The state has another password than the file, as after a restore.
   await expect(logIn(await restartWith("sesame-3"), "root", "sesame-2")).rejects.toThrow(WRONG);
+  await expect.poll(() => members.logOf("n1")).toContain("has replaced root's password");
+});
+
+test("the port does not report ready while its password file is missing", async () => {
+  const member = new PortMember();
+  const url = `unix://${member.folder}/socket`;
+  const started = member.start({ "listen-client-urls": url, "root-password-file": join(member.folder, "password") });
+  await member.logged("serves nobody");
+  const [http, grpc] = [new HttpClient(url, "http/1.1"), grpcAt(url)];
+  const statuses = async (): Promise<number[]> => {
+    const pages = await Promise.all(["livez", "readyz", "health"].map((page) => http.ask(`GET /${page}`)));
+    return [...pages, await grpc.call("Health/Check")].map(({ status }) => status);
+  };
+  await expect.poll(async () => (await http.ask("GET /readyz")).body).toContain("root password is not set");
+  expect(await statuses()).toEqual([200, 503, 503, 2]);
+  expect(await readFile(join(member.folder, "log"), "utf8")).not.toContain("ready to serve");
+
+  member.file("password", "sesame");
+  await started;
+  expect(await statuses()).toEqual([200, 200, 200, 1]);
 });
