@@ -19,6 +19,9 @@ function readTls(files: Record<string, string | undefined>, prefix: string): Etc
     const tls = Object.fromEntries(
       Object.entries(files).flatMap(([name, file]) => (file === undefined ? [] : [[name, readFileSync(file)]])),
     );
+    // Node accepts both mistakes, and etcd would then seem unreachable.
+    if ("cert" in tls !== "key" in tls) throw new Error("a certificate and its key need each other.");
+    if (tls["ca"]?.includes("CERTIFICATE-----") === false) throw new Error(`${files["ca"]} has no certificate in PEM.`);
     createSecureContext(tls);
     return tls;
   } catch (error) {
