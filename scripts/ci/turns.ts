@@ -1,8 +1,8 @@
 import { matchesGlob } from "node:path";
 import { type Suite, SUITES } from "./suites.ts";
 
-/** The rest of 35 minutes after a new cluster, `npm test` and the slow tests that always run. */
-export const BUDGET_MINUTES = 13;
+/** The rest of 35 minutes after a new cluster, `npm test`, conformance and the slow tests that always run. */
+export const BUDGET_MINUTES = 8;
 
 export function matches(file: string, patterns: string): boolean {
   return patterns.split(/\s+/).some((pattern) => matchesGlob(file, pattern));

@@ -80,6 +80,10 @@ async function perform({ suite, server, job }: Task, bin: string, results: reado
   if (REPORTS && outcome === "failed") console.error((await readFile(log, "utf8")).slice(-8_000));
 }
 
+/** A robustness run fails below 100 requests a second. */
+const runsAlone = ({ suite, job }: Task): boolean =>
+  suite === "robustness" || reasonFor(STRICT_ABOUT_TIME, suite, job.name) !== undefined;
+
 const summary = (results: readonly Result[]): string =>
   [...results.flatMap(remarks).toSorted(), "", table(results), ""].join("\n");
 
@@ -94,9 +98,7 @@ async function main(): Promise<void> {
       await checkServer(join(folder, server));
     }
     const work = (task: Task) => perform(task, join(folder, task.server), results);
-    const { shared = [], alone = [] } = Object.groupBy(tasks, ({ suite, job }) =>
-      reasonFor(STRICT_ABOUT_TIME, suite, job.name) === undefined ? "shared" : "alone",
-    );
+    const { shared = [], alone = [] } = Object.groupBy(tasks, (task) => (runsAlone(task) ? "alone" : "shared"));
     await inPool(shared, choice.jobs, work);
     await inPool(alone, 1, work);
   });

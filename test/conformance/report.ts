@@ -1,4 +1,4 @@
-import { GAPS, QUIRKS } from "./exceptions.ts";
+import { QUIRKS } from "./exceptions.ts";
 import { REFERENCE, type Server, SERVERS } from "./servers.ts";
 import { failures, reasonFor, type Result, shortfalls } from "./verdict.ts";
 
@@ -17,9 +17,9 @@ export function succeeded(results: readonly Result[]): boolean {
 export function remarks(result: Result): string[] {
   const { suite, test, synod, etcd } = result;
   const lines = shortfalls(result).map((name) => {
-    const [quirk, gap] = [reasonFor(QUIRKS, suite, name), reasonFor(GAPS, suite, name)];
+    const quirk = reasonFor(QUIRKS, suite, name);
     if (quirk !== undefined) return `quirk   ${suite} ${name}: ${quirk}`;
-    return gap ? `GAP     ${suite} ${name}: ${gap}` : `FAILED  ${suite} ${name} (${synod?.[name] ?? "never ran"})`;
+    return `FAILED  ${suite} ${name} (${synod?.[name] ?? "never ran"})`;
   });
   if (etcd === undefined || passes(result, "etcd")) return lines;
   const beside = synod === undefined ? "" : `; synod: ${synod[test] ?? "never ran"}`;

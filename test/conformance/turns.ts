@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { GAPS, STRICT_ABOUT_TIME } from "./exceptions.ts";
+import { STRICT_ABOUT_TIME } from "./exceptions.ts";
 import type { SuiteName } from "./suites.ts";
 import { reasonFor } from "./verdict.ts";
 
@@ -18,17 +18,11 @@ export const TURNS = (Object.keys(PARTS) as SuiteName[]).flatMap((suite) =>
   Array.from({ length: PARTS[suite] }, (_, part) => ({ suite, part })),
 );
 
-/** CI reports regressions. So it leaves known gaps, and tests that a busy machine can fail, to the nightly run. */
-const NOT_IN_CI = [...GAPS, ...STRICT_ABOUT_TIME].map((entry) => ({
-  ...entry,
-  tests: entry.tests.replaceAll(/\/\S*/g, ""),
-}));
-
 /** The part of one suite that CI runs for this number. */
 export function turnOf(number: number): { suites: SuiteName[]; includes(test: string): boolean } {
   const { suite, part } = TURNS[number % TURNS.length] as (typeof TURNS)[number];
   return {
     suites: [suite],
-    includes: (test) => crc32(test) % PARTS[suite] === part && reasonFor(NOT_IN_CI, suite, test) === undefined,
+    includes: (test) => crc32(test) % PARTS[suite] === part && reasonFor(STRICT_ABOUT_TIME, suite, test) === undefined,
   };
 }
