@@ -73,7 +73,7 @@ export function hasSynodData(folder: string): boolean {
   return existsSync(join(folder, IDENTITY_FILE));
 }
 
-/** Throws `SYNOD_ERR_BAD_REQUEST`. Once etcd's files are deleted, its old command would found an empty, open cluster. */
+/** Throws `SYNOD_ERR_BAD_REQUEST`. Without etcd's files, its old command would found an empty, open cluster. */
 export function refuseFolderAboveImport(data: string): void {
   const imported = join(data, IMPORTED);
   if (hasSynodData(data) || !hasSynodData(imported)) return;
