@@ -10,7 +10,7 @@ import { expect, onTestFinished } from "vitest";
 import { findPorts } from "../../../src/cli/dev/ports.ts";
 import { nodeOptions } from "../../../src/cli/etcd/node-options.ts";
 import { readOptions } from "../../../src/cli/etcd/read-options.ts";
-import { startNode } from "../../../src/server/process/start.ts";
+import { type NodeOptions, startNode } from "../../../src/server/process/start.ts";
 import { CA, PEER } from "./authority.ts";
 
 export type Flags = Readonly<Record<string, string>>;
@@ -37,8 +37,8 @@ export async function freeUrl(scheme = "https"): Promise<string> {
 }
 
 /** Starts a member of `synod etcd` in this process. It ends with the test. */
-export async function start(peerUrl: string, flags: Flags, signal = new AbortController().signal) {
-  const clientUrl = flags["listen-client-urls"] ?? (await freeUrl("http"));
+export async function start(peerUrl: string, flags: Flags, options: Partial<NodeOptions> = {}) {
+  const clientUrl = await freeUrl("http");
   const all = {
     name: "a",
     "data-dir": folder(),
@@ -51,7 +51,7 @@ export async function start(peerUrl: string, flags: Flags, signal = new AbortCon
   const args = Object.entries(all).map(([name, value]) => `--${name}=${value}`);
   const logFile = file("");
   const fd = openSync(logFile, "a");
-  const node = await startNode({ ...nodeOptions(readOptions(args, {})), logOutput: { fd }, signal });
+  const node = await startNode({ ...nodeOptions(readOptions(args, {})), ...options, logOutput: { fd } });
   onTestFinished(() => node.stop().finally(() => closeSync(fd)));
   return {
     ...node,
@@ -60,7 +60,7 @@ export async function start(peerUrl: string, flags: Flags, signal = new AbortCon
     ready: () => expect.poll(() => node.service.health().ready, PATIENCE).toBe(true),
     etcd: async (path: string, body: object = {}): Promise<unknown> => {
       const response = await fetch(`${clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
-      expect(response.status).toBe(200);
+      if (response.status !== 200) throw new Error(await response.text());
       return response.json();
     },
   };
