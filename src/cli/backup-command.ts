@@ -188,7 +188,7 @@ async function restore(
         ? ""
         : `${ended} of these keys belonged to leases. They are gone, because all leases have ended.\n`) +
       `Start the member with \`synod node --name ${name} --data ${data} --listen ${address}${secure}\` and the cluster's --key-folder.\n` +
-      "Then add others with `synod member add`.\n",
+      "Then add others with `synod member add`, or `etcdctl member add` under `synod etcd`.\n",
   );
 }
 

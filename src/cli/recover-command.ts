@@ -54,7 +54,7 @@ async function recover({ data, address, yes }: RecoverFlags): Promise<void> {
   if (recovered === null) return void process.stdout.write("Nothing was recovered.\n");
   process.stdout.write(
     `Created cluster ${recovered.cluster} from ${data}, with the member ${recovered.memberId}.\n` +
-      "Start this member as before, then add new members with `synod member add`.\n" +
+      "Start this member as before, then add new members with `synod member add`, or `etcdctl member add` under `synod etcd`.\n" +
       `A backup of the old data is in ${data}/${recovered.kept}. Delete it when you no longer need it.\n`,
   );
 }
@@ -86,7 +86,7 @@ async function refuseIfServing({ member, cluster, others }: RecoveryPlan): Promi
   throw new SynodError(
     "SYNOD_ERR_BAD_REQUEST",
     `${serving.name} says that ${serving.leader} leads the old cluster, so that cluster works and has lost nothing. ` +
-      "Nothing was changed. Start this member again, or replace it with `synod member replace`.",
+      "Nothing was changed. Start this member again, or replace it with a new one.",
   );
 }
 
@@ -102,7 +102,7 @@ async function refuseIfReady(others: RecoveryPlan["others"]): Promise<void> {
   throw new SynodError(
     "SYNOD_ERR_BAD_REQUEST",
     `${ready.name} at ${ready.address} is ready, so its cluster still has a quorum. Nothing was changed. ` +
-      "Start this member again, or replace it with `synod member replace`.",
+      "Start this member again, or replace it with a new one.",
   );
 }
 

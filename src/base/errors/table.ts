@@ -157,7 +157,10 @@ export const ERRORS = {
     409,
     "A member with this id was removed and cannot return. Delete its data folder, then add it as a new member.",
   ),
-  SYNOD_ERR_NAME_TAKEN: final(409, "Another member has this name. To replace that member, use `synod member replace`."),
+  SYNOD_ERR_NAME_TAKEN: final(
+    409,
+    "Another member has this name. Choose another name, or remove or replace that member.",
+  ),
   SYNOD_ERR_TOO_MANY_MEMBERS: final(
     409,
     "A cluster can have at most 9 voters and 9 learners. Remove one before you add another.",

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { badRequest } from "../../base/input/checks.ts";
+import { MAX_MEMBERS } from "../../paxos/configuration.ts";
 import type { NodeOptions } from "../../server/process/start.ts";
 import { forceNewCluster } from "../../server/recovery/force-new-cluster.ts";
 import { BOOTSTRAP_FILE, join } from "../../storage/folder/folder-layout.ts";
@@ -17,15 +18,20 @@ export function clusterOptions(given: Given, name: string, data: string): Partia
   const existing = hasCluster || given.text("initial-cluster-state") === "existing";
   // etcdctl prints other unstarted members without a name.
   if (existing) members.delete("");
-  const maxLearners = given.number("max-learners") ?? 1;
-  if (maxLearners < 0) throw badRequest("--max-learners must not be negative.");
+  // With learners, a cluster can outgrow a list of founders. A newcomer needs only some of its members.
+  const others = [...members.keys()].filter((peer) => peer !== name);
+  if (existing) for (const peer of others.slice(MAX_MEMBERS - 1)) members.delete(peer);
+  const maxLearners = given.number("max-learners");
+  if (maxLearners !== undefined && maxLearners < 0) throw badRequest("--max-learners must not be negative.");
   return {
     peers: [...members].map(([peer, urls]) => `${peer}=${dialAddress(urls)}`).join(),
     existing,
     discovery: existing ? undefined : readDiscovery(given, name, peerUrls),
     forceNewCluster: given.has("force-new-cluster") ? forceNewCluster : undefined,
     clusterToken: given.text("discovery-token") ?? given.text("initial-cluster-token") ?? "etcd-cluster",
-    etcdMembers: { peerUrls, maxLearners, strictReconfigCheck: given.boolean("strict-reconfig-check") ?? true },
+    peerUrls,
+    maxLearners,
+    strictReconfigCheck: given.boolean("strict-reconfig-check"),
   };
 }
 

@@ -5,8 +5,7 @@ import type { Alarm } from "../../state/alarms.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { Roster } from "../membership/roster.ts";
 import type { MemberRules } from "./members/checks.ts";
-import { ALL_KEYS } from "../../state/key-range.ts";
-import { getQuery } from "../../state/queries.ts";
+import { catchUp } from "../membership/catch-up.ts";
 import { type AuthState, NO_USERS } from "./users/identity.ts";
 import type { Logins } from "./users/login-options.ts";
 import type { Passwords } from "./users/passwords.ts";
@@ -49,7 +48,7 @@ export interface EtcdHost {
   readonly roster: Roster;
   /** Null unless this member runs under `synod etcd`. */
   readonly memberRules: MemberRules | null;
-  /** Whether this member has yet to learn the id of its reservation. Clients must never see another one. */
+  /** Whether this member still lacks the id or the vote of its reservation. Clients must never see another id. */
   joining(): boolean;
   /** Changes the address of a member in the configuration, or adds it as a learner. */
   place(member: MemberInfo): Promise<void>;
@@ -167,23 +166,14 @@ export class EtcdMember {
   }
 
   /** Resolves once this member has applied every write acknowledged before this call. Fails the same way as a read. */
-  catchUp(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.host.service.read(getQuery(ALL_KEYS.start), "linearizable", (outcome) => {
-        if (outcome instanceof Error) return reject(outcome);
-        this.hasCaughtUp = true;
-        resolve();
-      });
-    });
+  async catchUp(): Promise<void> {
+    await catchUp(this.host.service);
+    this.hasCaughtUp = true;
   }
 
   /** Resolves once this member has replayed its log. Fails the same way as a local read. */
   replayed(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.host.service.read(getQuery(ALL_KEYS.start), "local", (outcome) =>
-        outcome instanceof Error ? reject(outcome) : resolve(),
-      );
-    });
+    return catchUp(this.host.service, "local");
   }
 
   /** Like `catchUp`, but a member without a quorum makes do with the state that it has. */

@@ -2,11 +2,11 @@ import type { Fetch } from "../../api/calls/http-call.ts";
 import { MemberClient } from "../../api/calls/member-client.ts";
 import type { Membership } from "../../api/service.ts";
 import { isMemberId, type MemberId } from "../../paxos/ids.ts";
+import { parsePeers, type Peer } from "../founding/peer-list.ts";
 import { addressOf, type Listed, type Roster, withEntry } from "./roster.ts";
 
 /** A question takes a few round trips and no sync. */
 const QUESTION_MS = 3_000;
-const MAX_ANSWER_BYTES = 256 * 1024;
 
 export interface AdmissionParts {
   readonly roster: Roster;
@@ -39,6 +39,10 @@ export async function admit(parts: AdmissionParts, listed: Listed): Promise<void
     if (entry.memberId !== null) throw new Error("It has lost its data. Remove it, and add it again.");
     if (roster.list().some(({ memberId }) => memberId === newcomer.id))
       throw new Error(`The process at ${newcomer.address} is a member already.`);
+    if (roster.wasRemoved(newcomer.id))
+      throw new Error(
+        `The process at ${newcomer.address} was removed from this cluster. Restart it with an empty folder.`,
+      );
     return withEntry(entries, { ...entry, memberId: newcomer.id });
   });
   await membership.add(newcomer, {});
@@ -46,36 +50,36 @@ export async function admit(parts: AdmissionParts, listed: Listed): Promise<void
 
 /** The empty process at one of the reserved addresses. Throws if no address answers. */
 async function findNewcomer(
-  { fetch, signal }: AdmissionParts,
+  parts: AdmissionParts,
   { peerUrls, memberId }: Listed,
 ): Promise<{ readonly address: string; readonly id: MemberId } | null> {
-  const ask = async (address: string) => ({
-    address,
-    status: await new MemberClient(`http://${address}`, {
-      fetch: bounded(fetch),
-      signal,
-      timeoutMs: QUESTION_MS,
-    }).status(),
-  });
+  const ask = async (address: string) => ({ address, status: await clientOf(parts, address).status() });
   const { address, status } = await Promise.any(peerUrls.flatMap((url) => addressOf(url) ?? []).map(ask)).catch(
     ({ errors }: AggregateError) => Promise.reject(errors[0]),
   );
-  const { id, cluster, fenced, founding } = status;
+  const { id, name, cluster, fenced, founding } = status;
   if (id === memberId && cluster !== null) return null;
   // Without `existing`, the process may be about to found a cluster of its own.
-  if (typeof id === "string" && isMemberId(id) && cluster === null && fenced === null && founding?.existing === true)
-    return { address, id };
-  throw new Error(`The process at ${address} needs an empty folder and --initial-cluster-state=existing.`);
+  if (typeof id !== "string" || !isMemberId(id) || cluster !== null || fenced !== null || founding?.existing !== true)
+    throw new Error(`The process at ${address} needs an empty folder and --initial-cluster-state=existing.`);
+  // An old reservation may name an address that another cluster uses now. With discovery, the list says nothing.
+  const others = parsePeers(founding.peers).filter((peer) => peer.name !== name);
+  if (memberId === null && others.length > 0 && !(await includesMember(parts, others)))
+    throw new Error(`The process at ${address} has no member of this cluster in its --initial-cluster.`);
+  return { address, id };
 }
 
-/** A client chose the address, so any program may answer there. */
-function bounded(fetch: Fetch): Fetch {
-  return async (url, init) => {
-    const response = await fetch(url, { ...init, redirect: "error" });
-    const { headers } = response;
-    if (Number(headers.get("content-length") ?? Infinity) <= MAX_ANSWER_BYTES && !headers.has("content-encoding"))
-      return response;
-    await response.body?.cancel();
-    throw new Error("it does not answer like a synod member");
-  };
+/** A host can have several names, so an unknown address is asked who listens there. */
+async function includesMember(parts: AdmissionParts, peers: readonly Peer[]): Promise<boolean> {
+  const members = parts.roster.list().filter(({ info }) => info !== null);
+  const known = members.flatMap(({ peerUrls }) => peerUrls.map(addressOf));
+  if (peers.some(({ address }) => known.includes(address))) return true;
+  const found = await Promise.allSettled(peers.map(({ address }) => clientOf(parts, address).identity()));
+  return found.some(
+    (each) => each.status === "fulfilled" && members.some(({ memberId }) => memberId === each.value.id),
+  );
+}
+
+function clientOf({ fetch, signal }: AdmissionParts, address: string): MemberClient {
+  return new MemberClient(`http://${address}`, { fetch, signal, timeoutMs: QUESTION_MS });
 }

@@ -4,9 +4,8 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { isDialable } from "../../base/system/host-port.ts";
 import { allMembers, type Configuration, isVoter, MAX_MEMBERS, type MemberInfo } from "../../paxos/configuration.ts";
 import { encodeCommand } from "../../state/commands.ts";
-import { ALL_KEYS } from "../../state/key-range.ts";
-import { getQuery } from "../../state/queries.ts";
 import type { RosterContents, RosterEntry } from "../../state/roster-table.ts";
+import { catchUp } from "./catch-up.ts";
 
 /** A swap fails only because another one succeeded. This is enough for all members to start at once. */
 const MAX_SWAPS = 4 * MAX_MEMBERS;
@@ -46,6 +45,10 @@ export class Roster {
     return [...members, ...others.map((entry) => ({ ...entry, info: null, votes: false }))];
   }
 
+  wasRemoved(memberId: string | null): boolean {
+    return this.#source.configuration.removed.some((id) => id === memberId);
+  }
+
   /** Whether the roster still has an entry of a removed member. Every `edit` drops those. */
   get hasLeftovers(): boolean {
     return this.#liveEntries().length < this.#source.roster.entries.length;
@@ -57,7 +60,7 @@ export class Roster {
    */
   async edit(change: (entries: readonly RosterEntry[]) => readonly RosterEntry[]): Promise<void> {
     for (let swaps = 0; swaps < MAX_SWAPS; swaps++) {
-      await this.#catchUp();
+      await catchUp(this.#source);
       const { version, entries: before } = this.#source.roster;
       const entries = change(this.#liveEntries());
       if (isDeepStrictEqual(entries, before)) return;
@@ -86,16 +89,7 @@ export class Roster {
   }
 
   #liveEntries(): RosterEntry[] {
-    const { roster, configuration } = this.#source;
-    return roster.entries.filter(({ memberId }) => !configuration.removed.some((id) => id === memberId));
-  }
-
-  #catchUp(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#source.read(getQuery(ALL_KEYS.start), "linearizable", (outcome) =>
-        outcome instanceof SynodError ? reject(outcome) : resolve(),
-      );
-    });
+    return this.#source.roster.entries.filter(({ memberId }) => !this.wasRemoved(memberId));
   }
 
   #swap(roster: RosterContents): Promise<void> {

@@ -10,18 +10,16 @@ import { Joiner, type PeerCalls } from "../founding/joiner.ts";
 import { ownEntry } from "../founding/peer-list.ts";
 import type { MemberService } from "../service/member-service.ts";
 import type { Settings } from "./settings.ts";
+import { waitReporter } from "./wait-reporter.ts";
 
 /** A question takes a few round trips and no sync. */
 const QUESTION_MS = 5_000;
 /** A change takes several syncs. A limit below the peer's own would hide its answer, and report a false failure. */
 const CHANGE_MS = 35_000;
-/** These two pace the log for its reader: a short wait is normal, and a long one needs a reminder. */
-const FIRST_WARNING_MS = 10_000;
-const NEXT_WARNING_MS = 60_000;
 
 /** Gives a `Joiner` the real disk, network and clock. Null for a member without a list of peers. */
 export function createJoiner(parts: {
-  readonly options: { readonly etcdMembers?: object; readonly asEtcd?: boolean; readonly clusterToken?: string };
+  readonly options: { readonly asEtcd?: boolean; readonly clusterToken?: string };
   readonly settings: Settings;
   readonly folder: MemberFolder;
   readonly service: MemberService;
@@ -33,14 +31,14 @@ export function createJoiner(parts: {
   const { peers, existing } = settings;
   if (peers === null) return null;
   const { id, name } = folder.identity;
-  const { asEtcd, clusterToken } = parts.options;
+  const { asEtcd = false, clusterToken } = parts.options;
   // A single etcd never dials its peer URL, so many start commands have one that leads nowhere.
-  const alone = asEtcd === true && peers.length === 1 ? { status: async () => service.status() } : {};
+  const alone = asEtcd && peers.length === 1 ? { status: async () => service.status() } : {};
   return new Joiner({
     self: { id, ...ownEntry(peers, name) },
     peers,
     existing,
-    onlyFounds: parts.options.etcdMembers !== undefined,
+    onlyFounds: asEtcd,
     ...(clusterToken === undefined ? {} : { tokenHash: hash("sha256", clusterToken) }),
     hasKey: settings.keys !== null,
     record: () => folder.bootstrap,
@@ -63,16 +61,5 @@ function peerCalls(url: string, fetch: Fetch, signal: AbortSignal): PeerCalls {
     add: (address, plan) => within(CHANGE_MS).add(address, plan),
     promote: (id, plan) => within(CHANGE_MS).promote(id, plan),
     remove: (id, plan) => within(CHANGE_MS).remove(id, plan),
-  };
-}
-
-export function waitReporter(log: Logger): (reason: string) => void {
-  let last = "";
-  let warnAtMs = systemClock.nowMs() + FIRST_WARNING_MS;
-  return (reason) => {
-    const overdue = systemClock.nowMs() >= warnAtMs;
-    if (overdue) warnAtMs = systemClock.nowMs() + NEXT_WARNING_MS;
-    if (overdue || reason !== last) log[overdue ? "warn" : "info"](`This member waits. ${reason}`);
-    last = reason;
   };
 }

@@ -6,6 +6,7 @@ import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
 import type { BootstrapRecord, Storage } from "../../storage/interface.ts";
+import { boundedFetch } from "../peer-port/bounded-fetch.ts";
 import { peerFetch, unixFetch } from "../peer-port/peer-fetch.ts";
 import type { Settings } from "./settings.ts";
 import type { PeerTls } from "../peer-port/peer-tls.ts";
@@ -20,8 +21,8 @@ import { systemClock } from "../../base/system/system-clock.ts";
 
 /** Every HTTP call to another member must use this, so that it is as safe as a link. */
 export function fetchForPeers({ keys, peerTls, unixPeers }: Settings, names: NameLookup): Fetch {
-  if (peerTls !== null) return peerFetch(peerTls, names.forSocket);
-  return unixPeers ? unixFetch : fetchByName(names, keys);
+  if (peerTls !== null) return boundedFetch(peerFetch(peerTls, names.forSocket));
+  return boundedFetch(unixPeers ? unixFetch : fetchByName(names, keys));
 }
 
 /** HTTP calls to other members that resolve host names the same way as links do. */

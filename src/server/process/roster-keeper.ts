@@ -5,12 +5,10 @@ import { systemClock } from "../../base/system/system-clock.ts";
 import { admit, awaitsAdmission } from "../membership/admission.ts";
 import { addressOf, type Listed, type Roster, withEntry } from "../membership/roster.ts";
 import type { MemberService } from "../service/member-service.ts";
+import { waitReporter } from "./wait-reporter.ts";
 
 /** It only limits the load: no timeout depends on it. */
 const CHECK_MS = 200;
-/** These two pace the log for its reader: a short failure is normal, and a long one needs a reminder. */
-const FIRST_WARNING_MS = 5_000;
-const NEXT_WARNING_MS = 60_000;
 
 export interface RosterKeeperParts {
   readonly service: MemberService;
@@ -18,8 +16,9 @@ export interface RosterKeeperParts {
   readonly fetch: Fetch;
   readonly log: Logger;
   readonly signal: AbortSignal;
-  /** Only a member under `synod etcd` has them. They count at its first start alone. */
-  readonly peerUrls: readonly string[] | undefined;
+  readonly asEtcd: boolean;
+  /** They count at the first start alone. */
+  readonly peerUrls: readonly string[];
   clientUrls(): readonly string[];
 }
 
@@ -36,11 +35,18 @@ export class RosterKeeper {
   /** Resolves once the cluster no longer needs this member (rule 18, leaver still helps). */
   readonly removed = this.#removed.promise;
   readonly #running = new Set<string>();
-  readonly #warnAtMs = new Map<string, number>();
+  readonly #reporters = new Map<string, (reason: string) => void>();
   #isPublished = false;
 
   constructor(parts: RosterKeeperParts) {
     this.#parts = parts;
+  }
+
+  /** Scripts take a member that serves for one that counts. So one that was added as a voter joins until it votes. */
+  get isJoining(): boolean {
+    if (this.#isPublished) return false;
+    const own = this.#own();
+    return this.#parts.service.isJoining || (own !== undefined && own.autoPromote && !own.votes);
   }
 
   start(): void {
@@ -55,27 +61,26 @@ export class RosterKeeper {
 
   #check(): void {
     const tasks = new Map(this.#dueTasks());
-    for (const goal of this.#warnAtMs.keys()) if (!tasks.has(goal)) this.#warnAtMs.delete(goal);
+    for (const goal of this.#reporters.keys()) if (!tasks.has(goal)) this.#reporters.delete(goal);
     for (const [goal, task] of tasks) {
       if (this.#running.has(goal)) continue;
       this.#running.add(goal);
       void task()
-        .catch((error: unknown) => this.#warn(goal, error))
+        .catch((error: unknown) => this.#report(goal, error))
         .finally(() => this.#running.delete(goal));
     }
   }
 
   *#dueTasks(): Iterable<[goal: string, task: () => Promise<void>]> {
-    const { service, roster, signal, peerUrls } = this.#parts;
+    const { service, roster, signal, asEtcd } = this.#parts;
     if (signal.aborted || service.member === null) return;
     if (service.member.left) {
-      if (peerUrls !== undefined) yield ["exit", () => this.#confirmRemoval()];
+      if (asEtcd) yield ["exit", () => this.#confirmRemoval()];
       return;
     }
     const { leaderId } = service.leaderNews();
     if (leaderId === null || service.replaying) return;
-    if (!this.#hasOwnUrls() || (peerUrls !== undefined && !this.#isPublished))
-      yield ["publish its URLs", () => this.#publish()];
+    if (!this.#hasOwnUrls() || (asEtcd && !this.#isPublished)) yield ["publish its URLs", () => this.#publish()];
     if (leaderId !== service.identity().id) return;
     if (roster.hasLeftovers) yield ["forget removed members", () => roster.edit((entries) => entries)];
     for (const listed of roster.list().filter(awaitsAdmission))
@@ -95,7 +100,7 @@ export class RosterKeeper {
   }
 
   async #publish(): Promise<void> {
-    const { roster, peerUrls: initial = [] } = this.#parts;
+    const { roster, peerUrls: initial } = this.#parts;
     await roster.edit((entries) => {
       const own = this.#own();
       if (own === undefined) return entries;
@@ -123,11 +128,11 @@ export class RosterKeeper {
     this.#removed.resolve();
   }
 
-  #warn(goal: string, error: unknown): void {
-    const nowMs = systemClock.nowMs();
-    const atMs = this.#warnAtMs.get(goal) ?? nowMs + FIRST_WARNING_MS;
-    this.#warnAtMs.set(goal, nowMs < atMs ? atMs : nowMs + NEXT_WARNING_MS);
-    if (nowMs >= atMs)
-      this.#parts.log.warn(`This member cannot ${goal} yet. ${error instanceof Error ? error.message : ""}`);
+  #report(goal: string, error: unknown): void {
+    const { log, signal } = this.#parts;
+    if (signal.aborted) return;
+    const report = this.#reporters.get(goal) ?? waitReporter(log, `This member cannot ${goal} yet.`);
+    this.#reporters.set(goal, report);
+    report(error instanceof Error ? error.message : String(error));
   }
 }

@@ -71,7 +71,7 @@ import { Lane } from "../../base/scheduler/lane.ts";
 const LOG_FLUSH_MS = 500;
 const WATCHES_LANE = new Lane("watches");
 
-export interface NodeOptions extends LoginOptions, EtcdOptions {
+export interface NodeOptions extends LoginOptions, EtcdOptions, MemberRules {
   /** The member runs as `synod etcd`, and follows etcd where `synod node` differs on purpose. */
   readonly asEtcd?: boolean;
   /** The member's name, unique in its cluster. */
@@ -94,8 +94,8 @@ export interface NodeOptions extends LoginOptions, EtcdOptions {
   readonly forceNewCluster?: Recovery | undefined;
   /** With `peers`: never found a cluster. */
   readonly existing?: boolean;
-  /** Members change as in etcd: its clients add and remove them, and `peers` serves only to found the cluster. */
-  readonly etcdMembers?: MemberRules & { readonly peerUrls: readonly string[] };
+  /** With `asEtcd`: the URLs that this member publishes for its peers at its first start. */
+  readonly peerUrls?: readonly string[];
   /** With `peers`: found a cluster only with members that have the same token. */
   readonly clusterToken?: string;
   /** A JSON file that maps member names to host:port, read again on every dial. */
@@ -143,7 +143,7 @@ export interface RunningNode {
   readonly service: MemberService;
   /** Resolves once the member's data is marked for deletion. The process must then exit and start again. */
   readonly reset: Promise<void>;
-  /** With `etcdMembers`: resolves once the member's removal is done. The process should then exit. */
+  /** With `asEtcd`: resolves once the member's removal is done. The process should then exit. */
   readonly removed: Promise<void>;
   /** Hands leadership over, answers open requests, and closes all sockets and files. */
   stop(): Promise<void>;
@@ -246,7 +246,7 @@ class Node {
     this.#api = this.#createApi();
     const fetch = this.#peerFetch();
     this.#joiner = createJoiner({ ...parts, service: this.#service, fetch, signal: this.#joining.signal });
-    const peerUrls = parts.options.etcdMembers?.peerUrls;
+    const { asEtcd = false, peerUrls = [] } = parts.options;
     this.#roster = new Roster(this.#service, peerUrls);
     this.#rosterKeeper = new RosterKeeper({
       service: this.#service,
@@ -254,6 +254,7 @@ class Node {
       fetch,
       log: this.#log,
       signal: this.#joining.signal,
+      asEtcd,
       peerUrls,
       clientUrls: () => this.#etcd?.urls ?? [],
     });
@@ -407,8 +408,8 @@ class Node {
       log: this.#log,
       ownAddress: () => this.#ownAddress(),
       roster: this.#roster,
-      memberRules: options.etcdMembers ?? null,
-      joining: () => options.etcdMembers !== undefined && settings.existing && this.#service.isJoining,
+      memberRules: options.asEtcd === true ? options : null,
+      joining: () => options.asEtcd === true && settings.existing && this.#rosterKeeper.isJoining,
       maxConnections: this.#maxConnections(),
       onLimit: () => limits.report("connections"),
     });

@@ -42,7 +42,7 @@ describe("a discovery service", () => {
     flags["discovery-endpoints"] = `127.0.0.1:1,${flags["discovery-endpoints"]}`;
     const [urlOfA, urlOfB] = [await freeUrl("http"), await freeUrl("http")];
     const stopping = new AbortController();
-    const waiting = start(urlOfA, flags, stopping.signal);
+    const waiting = start(urlOfA, flags, { signal: stopping.signal });
     const entries = () => service.etcd("kv/range", { key: btoa("/_etcd/registry/t/members/"), range_end: btoa("0") });
     await expect.poll(entries, PATIENCE).toMatchObject({ kvs: [{ value: btoa(`a=${urlOfA}`) }] });
     stopping.abort();

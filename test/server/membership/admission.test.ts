@@ -2,10 +2,11 @@ import { expect, it } from "vitest";
 import type { Membership } from "../../../src/api/service.ts";
 import { admit } from "../../../src/server/membership/admission.ts";
 import { type Listed, Roster } from "../../../src/server/membership/roster.ts";
+import { boundedFetch } from "../../../src/server/peer-port/bounded-fetch.ts";
 import { StateMachine } from "../../../src/state/state-machine.ts";
 
 const [FIRST, SECOND] = ["1".repeat(32), "2".repeat(32)];
-const EMPTY = { id: FIRST, cluster: null, fenced: null, founding: { existing: true } };
+const EMPTY = { id: FIRST, name: "new", cluster: null, fenced: null, founding: { existing: true, peers: "new=new:1" } };
 
 /** A reservation in a real state. Each `meet` is a leader that has seen it unused, and gets this status. */
 async function reservation() {
@@ -22,8 +23,7 @@ async function reservation() {
   const added: string[] = [];
   const membership = { add: async ({ id }: { id: string }) => added.push(id) } as unknown as Membership;
   const meet = (status: object) => {
-    const body = JSON.stringify(status);
-    const fetch = async () => new Response(body, { headers: { "content-length": `${body.length}` } });
+    const fetch = boundedFetch(async () => Response.json(status));
     return admit({ roster, membership, fetch, signal: new AbortController().signal }, unused);
   };
   return { roster, added, meet };
@@ -50,7 +50,7 @@ it.each([
   ["may found a cluster", { founding: { existing: false } }],
   ["is fenced", { fenced: "damaged" }],
   ["has a malformed id", { id: "x" }],
-  ["sends a huge answer", { name: "x".repeat(300_000) }],
+  ["sends a huge answer", { version: "x".repeat(300_000) }],
 ])("keeps the reservation if the process %s", async (_, status) => {
   const { roster, meet } = await reservation();
   await expect(meet({ ...EMPTY, ...status })).rejects.toThrow("new:1");

@@ -38,7 +38,7 @@ export async function freeUrl(scheme = "https"): Promise<string> {
 
 /** Starts a member of `synod etcd` in this process. It ends with the test. */
 export async function start(peerUrl: string, flags: Flags, options: Partial<NodeOptions> = {}) {
-  const clientUrl = await freeUrl("http");
+  const clientUrl = flags["listen-client-urls"] ?? (await freeUrl("http"));
   const all = {
     name: "a",
     "data-dir": folder(),

@@ -25,7 +25,7 @@ export async function reserve(context: CallContext, urls: readonly string[], asL
     if (entries.some((entry) => entry.etcdId === etcdId)) return entries;
     context.signal.throwIfAborted();
     const list = roster.list();
-    if (rules.strictReconfigCheck) checkQuorum(list, asLearner, isUp);
+    if (rules.strictReconfigCheck !== false) checkQuorum(list, asLearner, isUp);
     checkUnused(addresses, list);
     checkRoom(list, asLearner, rules);
     return [...entries, { etcdId, memberId: null, autoPromote: !asLearner, peerUrls, clientUrls: [] }];

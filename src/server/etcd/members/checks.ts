@@ -4,10 +4,10 @@ import { majorityOf, MAX_MEMBERS } from "../../../paxos/configuration.ts";
 import { addressOf, isLearner, type Listed } from "../../membership/roster.ts";
 import { etcdError } from "../errors.ts";
 
-/** The options of `synod etcd` that govern changes of members. */
+/** The options of `synod etcd` that govern changes of members. Their defaults are etcd's. */
 export interface MemberRules {
-  readonly strictReconfigCheck: boolean;
-  readonly maxLearners: number;
+  readonly strictReconfigCheck?: boolean | undefined;
+  readonly maxLearners?: number | undefined;
 }
 
 /** Returns the URLs in etcd's order, with their addresses. */
@@ -24,7 +24,7 @@ export function checkUnused(addresses: readonly string[], others: readonly Liste
   if (addresses.some((address) => used.includes(address))) throw etcdError("Peer URLs already exists");
 }
 
-export function checkRoom(list: readonly Listed[], asLearner: boolean, { maxLearners }: MemberRules): void {
+export function checkRoom(list: readonly Listed[], asLearner: boolean, { maxLearners = 1 }: MemberRules): void {
   const alike = list.filter((each) => isLearner(each) === asLearner).length;
   if (asLearner && alike >= Math.min(maxLearners, MAX_MEMBERS)) throw etcdError("too many learner members in cluster");
   if (alike >= MAX_MEMBERS) throw new SynodError("SYNOD_ERR_TOO_MANY_MEMBERS");

@@ -12,7 +12,8 @@ export const founder = async (options: Partial<NodeOptions> = {}) =>
 
 export const change = (via: Member, how: string, body: object): Promise<Reply> =>
   via.etcd(`cluster/member/${how}`, body);
-export const list = async (via: Member): Promise<Reply[]> => (await change(via, "list", { linearizable: true })).members;
+export const list = async (via: Member): Promise<Reply[]> =>
+  (await change(via, "list", { linearizable: true })).members;
 export const add = async (via: Member, url: string, isLearner = false): Promise<string> =>
   (await change(via, "add", { peerURLs: [url], isLearner })).member.ID;
 

@@ -1,0 +1,22 @@
+import type { Fetch } from "../../api/calls/http-call.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+
+/** Several times the status of a member in the largest cluster. */
+const MAX_ANSWER_BYTES = 256 * 1024;
+
+/** Follows no redirect, and reads only small answers. Any program may listen at a peer's address. */
+export function boundedFetch(fetch: Fetch): Fetch {
+  return async (url, init) => {
+    const response = await fetch(url, { ...init, redirect: "error" });
+    if (response.body === null) return response;
+    const parts: Uint8Array[] = [];
+    let bytes = 0;
+    for await (const part of response.body) {
+      bytes += part.length;
+      if (bytes > MAX_ANSWER_BYTES)
+        throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${new URL(url).host} does not answer like a synod member.`);
+      parts.push(part);
+    }
+    return new Response(Buffer.concat(parts), { status: response.status, headers: response.headers });
+  };
+}

@@ -1,0 +1,18 @@
+import type { Logger } from "pino";
+import { systemClock } from "../../base/system/system-clock.ts";
+
+/** These two pace the log for its reader: a short wait is normal, and a long one needs a reminder. */
+const FIRST_WARNING_MS = 10_000;
+const NEXT_WARNING_MS = 60_000;
+
+/** Returns a function to call after each failed attempt. It logs new reasons, and warns if the wait lasts. */
+export function waitReporter(log: Logger, headline = "This member waits."): (reason: string) => void {
+  let last = "";
+  let warnAtMs = systemClock.nowMs() + FIRST_WARNING_MS;
+  return (reason) => {
+    const overdue = systemClock.nowMs() >= warnAtMs;
+    if (overdue) warnAtMs = systemClock.nowMs() + NEXT_WARNING_MS;
+    if (overdue || reason !== last) log[overdue ? "warn" : "info"](`${headline} ${reason}`);
+    last = reason;
+  };
+}
