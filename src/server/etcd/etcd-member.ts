@@ -61,6 +61,8 @@ export interface EtcdHost {
   readonly limits: RequestLimits;
   /** How long an ordinary election may take now, in milliseconds. */
   electionMs(): number;
+  /** How long a change of the members may take now, in milliseconds. */
+  changeMs(): number;
   /** Replaces the default for the shortest TTL of a lease, in seconds. */
   readonly minLeaseTtl?: number | undefined;
 }

@@ -13,6 +13,7 @@ import { type Listener, listenersOf, nameOf, splitList } from "../etcd/port/list
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
 import type { Logins } from "../etcd/users/login-options.ts";
 import type { MemoryPlan } from "../../member/memory/memory-plan.ts";
+import { WAITS } from "../../member/waits.ts";
 import type { MemberService } from "../service/member-service.ts";
 import { EtcdTls, type EtcdTlsOptions } from "./etcd-tls.ts";
 
@@ -150,6 +151,7 @@ export class EtcdEndpoint {
       progressMs,
       minLeaseTtl: this.#options.etcdMinLeaseTtl,
       limits: requestLimits(this.#options),
+      changeMs: () => service.member?.waitMs("change") ?? WAITS.change.leastMs,
       electionMs: () => service.member?.electionMs ?? 2 * electionTimeoutMs,
     };
   }

@@ -1,5 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import type { Membership } from "../../../api/service.ts";
 import { memberId } from "../../../paxos/ids.ts";
 import { Code } from "../../grpc/call.ts";
@@ -38,11 +39,13 @@ export async function update(context: CallContext, etcdId: string, urls: readonl
   rulesOf(context);
   const { peerUrls, addresses } = readPeerUrls(urls);
   await host.roster.edit((entries) => {
-    context.signal.throwIfAborted();
     const target = find(context, etcdId);
     const others = host.roster.list().filter((each) => each.etcdId !== etcdId);
     checkUnused(addresses, others);
-    return withEntry(entries, { ...target, peerUrls });
+    const updated = withEntry(entries, { ...target, peerUrls });
+    // Once the roster has the URLs, the configuration must follow, even if the caller has left.
+    if (!isDeepStrictEqual(updated, entries)) context.signal.throwIfAborted();
+    return updated;
   });
   const { info } = find(context, etcdId);
   if (info === null || addresses.includes(info.address)) return;
@@ -97,8 +100,7 @@ function rulesOf({ member }: CallContext): MemberRules {
 async function change(context: CallContext, make: (membership: Membership) => Promise<unknown>): Promise<void> {
   const { host } = context.member;
   const { membership } = host.memberRules === null ? context.service : host.service;
-  for (let waitedMs = 0; waitedMs < host.electionMs(); waitedMs += PENDING_POLL_MS) {
-    context.signal.throwIfAborted();
+  for (let waitedMs = 0; waitedMs < host.changeMs(); waitedMs += PENDING_POLL_MS) {
     try {
       return void (await make(membership));
     } catch (error) {
@@ -108,6 +110,7 @@ async function change(context: CallContext, make: (membership: Membership) => Pr
       if (!hasCode(error, "SYNOD_ERR_CHANGE_PENDING")) throw error;
     }
     await pause(PENDING_POLL_MS);
+    context.signal.throwIfAborted();
   }
   throw etcdError("unhealthy cluster");
 }

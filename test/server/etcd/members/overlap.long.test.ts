@@ -1,8 +1,9 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { memberId } from "../../../../src/paxos/ids.ts";
 import { NodeFileSystem } from "../../../../src/storage/disk/file-system.ts";
 import type { DurableWriter } from "../../../../src/storage/interface.ts";
-import { add, change, founder, list } from "./in-process.ts";
+import { PATIENCE } from "../../peer-port/members.ts";
+import { change, founder, list } from "./in-process.ts";
 
 class SlowDisk extends NodeFileSystem {
   syncMs = 0;
@@ -23,17 +24,24 @@ it("a change waits for other changes that take longer than an election", async (
   for (const name of "12345678")
     await a.service.membership.place({ id: memberId(name.repeat(32)), name, address: `127.0.0.1:${name}` });
   const [own, ...learners] = await list(a);
-  fileSystem.syncMs = 100;
+  fileSystem.syncMs = 200;
   await Promise.all(learners.map(({ ID }) => change(a, "remove", { ID })));
   expect(await list(a)).toEqual([own]);
 });
 
-it("rival updates of one member take effect once each", async () => {
+it("an update does not stop halfway when its caller leaves", async () => {
   const fileSystem = new SlowDisk();
   const a = await founder({ fileSystem });
-  const ID = await add(a, "http://127.0.0.1:1");
-  const before = a.service.roster.version;
-  const urls = Array.from({ length: 20 }, (_, index) => `http://127.0.0.1:${index + 2}`);
-  await Promise.all(urls.map((url) => change(a, "update", { ID, peerURLs: [url] })));
-  expect(a.service.roster.version).toBe(before + urls.length);
+  const [{ ID }] = await list(a);
+  const peerURLs = ["http://127.0.0.1:1"];
+  const leaving = new AbortController();
+  const write = a.service.write.bind(a.service);
+  vi.spyOn(a.service, "write").mockImplementation((...given) => {
+    leaving.abort();
+    write(...given);
+  });
+  fileSystem.syncMs = 200;
+  const request = { method: "POST", body: JSON.stringify({ ID, peerURLs }), signal: leaving.signal };
+  await expect(fetch(`${a.flags["listen-client-urls"]}/v3/cluster/member/update`, request)).rejects.toThrow("abort");
+  await expect.poll(() => list(a), PATIENCE).toMatchObject([{ peerURLs }]);
 });
