@@ -37,13 +37,13 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "server/gate": `${BASICS} base/scheduler paxos state storage ${RULES} security/cluster-key api`,
   "server/http": `${BASICS} ${FAIRNESS} base/input base/system paxos state storage security/certificates
     security/cluster-key api server/gate`,
-  "server/membership": "base/errors base/system paxos state storage api api/calls member",
+  "server/founding": "base/errors base/input base/system paxos storage api",
+  "server/membership": "base/errors base/system paxos state storage api api/calls member server/founding",
   "server/etcd/snapshot": `${BASICS} state`,
   "server/etcd": `${BASICS} ${FAIRNESS} base/input base/system state security/certificates api server/grpc
     paxos server/metrics server/http server/membership server/etcd/snapshot`,
   "server/health": "base/ledger paxos state storage api api/calls member server/metrics server/transport",
   "server/peer-port": "base/errors security/certificates security/credentials",
-  "server/founding": "base/errors base/input base/system paxos storage api",
   "server/service": `base/errors ${FAIRNESS} paxos state storage storage/backup security/access security/cluster-key
     api api/calls member server/metrics server/transport server/http server/health server/membership`,
   "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos storage ${KEYS} ${RULES} api api/calls member

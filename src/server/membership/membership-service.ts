@@ -13,6 +13,8 @@ import type { MemberRequest, MembersView } from "../../member/membership/member-
 
 /** How often to check whether a leadership transfer has succeeded. */
 const TRANSFER_POLL_MS = 10;
+/** It only limits the load while a new leader waits to hear from its voters. */
+const CONTACT_POLL_MS = 100;
 /** The message when a transfer does not succeed in time. */
 const NOT_HANDED_OVER =
   "The other member has not taken over in time, but may still do so. It may be lagging or have a slow disk: check GET /v1/members, then retry.";
@@ -119,7 +121,7 @@ export class MembershipService implements Membership {
   }
 
   #change(change: ConfigurationChange, { plannedFrom, force = false }: ChangePlan): Promise<MembersView> {
-    return this.#ask({
+    return this.#askAcrossHandOver({
       type: "change",
       change,
       plannedFrom: plannedFrom === undefined ? null : slot(plannedFrom),
@@ -128,6 +130,21 @@ export class MembershipService implements Membership {
       const unknown = error instanceof SynodError && error.code === "SYNOD_ERR_CHANGE_UNKNOWN";
       throw unknown ? new SynodError(error.code, error.message, idsOf(change)) : error;
     });
+  }
+
+  /** A leader hands over before it is removed. Its successor takes distant voters for dead until they have answered. */
+  async #askAcrossHandOver(request: MemberRequest): Promise<MembersView> {
+    const member = this.#deps.member();
+    const { leader } = member.status();
+    for (let waitedMs = 0; ; waitedMs += CONTACT_POLL_MS) {
+      try {
+        return await this.#ask(request);
+      } catch (error) {
+        const lacksVoters = error instanceof SynodError && error.code === "SYNOD_ERR_NO_LIVE_QUORUM";
+        if (!lacksVoters || member.status().leader === leader || waitedMs >= member.electionMs) throw error;
+      }
+      await this.#deps.pause(CONTACT_POLL_MS);
+    }
   }
 
   #ask(request: MemberRequest): Promise<MembersView> {

@@ -1,5 +1,5 @@
-import type { Fetch } from "../../api/calls/http-call.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import type { Fetch } from "../../security/credentials/fetch-with.ts";
 
 /** Several times the status of a member in the largest cluster. */
 const MAX_ANSWER_BYTES = 256 * 1024;

@@ -1,9 +1,10 @@
 import { expect, it, vi } from "vitest";
+import type { Member } from "../../../../src/member/member.ts";
 import { memberId } from "../../../../src/paxos/ids.ts";
 import { NodeFileSystem } from "../../../../src/storage/disk/file-system.ts";
 import type { DurableWriter } from "../../../../src/storage/interface.ts";
-import { PATIENCE } from "../../peer-port/members.ts";
-import { change, founder, list } from "./in-process.ts";
+import { freeUrl, PATIENCE, start } from "../../peer-port/members.ts";
+import { add, change, founder, joining, list, started } from "./in-process.ts";
 
 class SlowDisk extends NodeFileSystem {
   syncMs = 0;
@@ -44,4 +45,20 @@ it("an update does not stop halfway when its caller leaves", async () => {
   const request = { method: "POST", body: JSON.stringify({ ID, peerURLs }), signal: leaving.signal };
   await expect(fetch(`${a.flags["listen-client-urls"]}/v3/cluster/member/update`, request)).rejects.toThrow("abort");
   await expect.poll(() => list(a), PATIENCE).toMatchObject([{ peerURLs }]);
+});
+
+it("the leader can be removed although its successor has yet to hear from a distant voter", async () => {
+  const a = await founder();
+  const join = async (name: string) => {
+    const url = await freeUrl("http");
+    await add(a, url);
+    return started(await start(url, joining(name, url, a.url)));
+  };
+  const [near, far] = [await join("near"), await join("far")];
+  const member = far.service.member as Member;
+  const receive = member.receive.bind(member);
+  vi.spyOn(member, "receive").mockImplementation((...given) => void setTimeout(() => receive(...given), 250));
+  await a.etcd("kv/put", { key: btoa("key") });
+  await change(near, "remove", { ID: (await list(a))[0].ID });
+  expect(await list(near)).toMatchObject([{ name: "near" }, { name: "far" }]);
 });
