@@ -11,6 +11,7 @@ import type { Ledger } from "../../../base/ledger/ledger.ts";
 import { type EtcdHost, EtcdMember } from "../etcd-member.ts";
 import { handleCalls } from "../router.ts";
 import { commonNameOf, identifyByCertificate } from "./common-name.ts";
+import { HandshakeQueue } from "./handshake-queue.ts";
 import { type GatewayOptions, JsonGateway } from "./json-gateway.ts";
 import type { Listener } from "./listeners.ts";
 import { type HandshakeOptions, TlsHandshakes } from "./tls-handshakes.ts";
@@ -48,16 +49,18 @@ export class EtcdPort {
   readonly #options: EtcdPortOptions;
   readonly #member: EtcdMember;
   readonly #connections: Connections;
+  readonly #handshakeQueue: HandshakeQueue;
   readonly #grpc: GrpcServer;
   readonly #gateway: JsonGateway;
   readonly #servers: HttpServer[] = [];
-  readonly #sweep = setInterval(() => this.#connections.closeSilent(SILENT_MS), SWEEP_MS).unref();
+  readonly #sweep = setInterval(() => this.#closeSilent(), SWEEP_MS).unref();
 
   constructor(host: EtcdHost, options: EtcdPortOptions) {
     this.#options = options;
     this.#member = new EtcdMember(host);
     const { ledger } = options;
     this.#connections = new Connections(ledger, options.maxConnections, () => options.onLimit());
+    this.#handshakeQueue = new HandshakeQueue(ledger);
     const handler = handleCalls(this.#member, (socket) => options.serviceFor(socket));
     this.#grpc = new GrpcServer(handler, {
       maxMessageBytes: host.limits.messageBytes,
@@ -111,6 +114,11 @@ export class EtcdPort {
     this.#member.close();
   }
 
+  /** The wait for a handshake does not count against a client. The ledger bounds silent connections meanwhile. */
+  #closeSilent(): void {
+    if (performance.now() - this.#handshakeQueue.blockedAtMs > SILENT_MS) this.#connections.closeSilent(SILENT_MS);
+  }
+
   #createServer(listener: Listener): HttpServer {
     const { ledger } = this.#options;
     // No request timeout, because a streaming request stays open as long as its stream.
@@ -135,8 +143,10 @@ export class EtcdPort {
     peek(socket, ([first]) => {
       if (first !== TLS_START)
         return listener.tls === "optional" ? serve(socket) : this.#refuse(socket, "the client does not use TLS");
-      this.#connections.beginsTls(socket);
-      if (!socket.destroyed) handshakes.begin(socket, material);
+      this.#handshakeQueue.add(socket, () => {
+        this.#connections.beginsTls(socket);
+        if (!socket.destroyed) handshakes.begin(socket, material);
+      });
     });
   }
 
