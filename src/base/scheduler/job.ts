@@ -19,6 +19,8 @@ type Steps<T> = Iterator<void, T, undefined>;
 export class Job {
   readonly lane: Lane;
   #leave: Leave | null = null;
+  /** Fails the read that waits for a seat. */
+  #stopWaiting: (() => void) | null = null;
   #keepsSeat = false;
   #hasEnded = false;
 
@@ -49,6 +51,7 @@ export class Job {
   /** Drops the remaining work, and frees the seat. */
   end(): void {
     this.#hasEnded = true;
+    this.#stopWaiting?.();
     this.#leaveSeat();
   }
 
@@ -60,6 +63,7 @@ export class Job {
   read<T>(begin: () => Steps<T>, done: (outcome: T | SynodError) => void): void {
     let steps: Steps<T> | null = null;
     const finish = (outcome: T | SynodError): false => {
+      this.#stopWaiting = null;
       if (!this.#keepsSeat || this.#isGone) this.#leaveSeat();
       done(outcome);
       return false;
@@ -78,7 +82,12 @@ export class Job {
       this.#leave ??= READ_SEATS.take(this.lane);
       if (this.#leave !== null) return true;
       steps = null;
-      return READ_SEATS.request(this.lane, seated) ? false : finish(CROWDED);
+      const withdraw = READ_SEATS.request(this.lane, seated);
+      if (withdraw === null) return finish(CROWDED);
+      this.#stopWaiting = () => {
+        if (withdraw()) this.lane.defer(() => finish(GONE));
+      };
+      return false;
     };
     this.lane.repeat(step);
   }

@@ -6,6 +6,9 @@ const SEATS_PER_LANE = 2;
 
 /** Gives a seat back. Call it exactly once. */
 export type Leave = () => void;
+/** Takes a request out of the queue. Returns false if it no longer waits. */
+export type Withdraw = () => boolean;
+type Seated = (leave: Leave) => void;
 
 /**
  * Bounds how much of one kind of work runs at once. Parties take turns for a free seat, and so do the lanes of a party.
@@ -16,7 +19,7 @@ export class Seats {
   readonly #maxWaiting: number;
   readonly #taken = new Set<{ readonly lane: Lane; readonly party: string }>();
   /** Both maps are in the order of the next turns. */
-  readonly #waiting = new Map<string, Map<Lane, ((leave: Leave) => void)[]>>();
+  readonly #waiting = new Map<string, Map<Lane, Set<Seated>>>();
   #waitingCount = 0;
 
   /** Once `maxWaiting` requests wait, only lanes that have none waiting may add one. */
@@ -31,18 +34,25 @@ export class Seats {
   }
 
   /**
-   * Calls `seated` once the lane has a seat, possibly at once. Returns false, and never calls it, if too many requests
-   * wait.
+   * Calls `seated` once the lane has a seat, possibly at once. Returns null, and never calls it, if too many requests
+   * wait. Withdraw the request when its client has gone, because the ledger no longer counts what it holds.
    */
-  request(lane: Lane, seated: (leave: Leave) => void): boolean {
-    const lanes = this.#waiting.get(lane.party) ?? new Map<Lane, (typeof seated)[]>();
-    const queue = lanes.get(lane) ?? [];
-    if (this.#waitingCount >= this.#maxWaiting && queue.length > 0) return false;
-    queue.push(seated);
-    this.#waiting.set(lane.party, lanes.set(lane, queue));
+  request(lane: Lane, seated: Seated): Withdraw | null {
+    const { party } = lane;
+    const lanes = this.#waiting.get(party) ?? new Map<Lane, Set<Seated>>();
+    const queue = lanes.get(lane) ?? new Set();
+    if (this.#waitingCount >= this.#maxWaiting && queue.size > 0) return null;
+    queue.add(seated);
+    this.#waiting.set(party, lanes.set(lane, queue));
     this.#waitingCount += 1;
     this.#seatNext();
-    return true;
+    return () => {
+      if (!queue.delete(seated)) return false;
+      this.#waitingCount -= 1;
+      if (queue.size === 0) lanes.delete(lane);
+      if (lanes.size === 0) this.#waiting.delete(party);
+      return true;
+    };
   }
 
   #seat(lane: Lane, party: string): Leave {
@@ -61,13 +71,14 @@ export class Seats {
       if (!this.#admitsParty(party)) continue;
       for (const [lane, queue] of lanes) {
         if (!this.#admitsLane(lane)) continue;
-        const seated = queue.shift();
+        const seated = queue.values().next().value as Seated;
+        queue.delete(seated);
         this.#waitingCount -= 1;
         lanes.delete(lane);
-        if (queue.length > 0) lanes.set(lane, queue);
+        if (queue.size > 0) lanes.set(lane, queue);
         this.#waiting.delete(party);
         if (lanes.size > 0) this.#waiting.set(party, lanes);
-        seated?.(this.#seat(lane, party));
+        seated(this.#seat(lane, party));
         return true;
       }
     }

@@ -83,3 +83,15 @@ test("the queue is bounded, but has room for other connections; the reads of a c
   expect(new Set(await Promise.all(waiting))).toEqual(new Set(["SYNOD_ERR_BUSY"]));
   expect(reads.steps).toBe(steps);
 });
+
+test("a job that ends leaves the queue without waiting for a seat", async () => {
+  const reads = new Reads();
+  const lane = new Lane(UNAUTHENTICATED);
+  const [seated, cancelled] = [new Job(lane), new Job(lane)];
+  await seated.takeSeat();
+  const [dropped, next] = [reads.run(cancelled), reads.run(lane)];
+  await lane.call(() => cancelled.end());
+  expect(await dropped).toBe("SYNOD_ERR_BUSY");
+  seated.end();
+  expect(await next).toBe("done");
+});

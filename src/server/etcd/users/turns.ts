@@ -18,11 +18,17 @@ export class Turns {
 
   /** Rejects if too many calls wait, or if the call is over before its turn. */
   async run<T>({ job, signal }: Asker, work: () => Promise<T>): Promise<T> {
-    const leave = await new Promise<Leave>((resolve, reject) => {
-      if (!this.#seats.request(job.lane, resolve)) reject(etcdError("too many requests"));
-    });
+    signal.throwIfAborted();
+    const seat = Promise.withResolvers<Leave>();
+    const withdraw = this.#seats.request(job.lane, seat.resolve);
+    if (withdraw === null) throw etcdError("too many requests");
+    const cancel = (): void => {
+      if (withdraw()) seat.reject(signal.reason);
+    };
+    signal.addEventListener("abort", cancel);
+    const leave = await seat.promise;
+    signal.removeEventListener("abort", cancel);
     try {
-      signal.throwIfAborted();
       return await work();
     } finally {
       leave();
