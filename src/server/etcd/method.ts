@@ -23,7 +23,8 @@ export interface Method {
 
 /** Serves a call with several requests or responses. An error that `request` throws ends the call. */
 export interface Stream<Request> extends Partial<Omit<CallListener, "message">> {
-  request(request: Request): void;
+  /** The fields of `request` are views of `bytes`. */
+  request(request: Request, bytes: Buffer): void;
 }
 
 /** A message that is produced only as fast as the client reads it. Its call must be safe to retry. */
@@ -115,7 +116,7 @@ class Decoder<Request> implements CallListener {
   message(bytes: Buffer): void {
     this.#context.call.meter?.received(bytes.length);
     try {
-      this.#stream.request(this.#decode(bytes));
+      this.#stream.request(this.#decode(bytes), bytes);
     } catch (error) {
       fail(this.#context, error);
     }
@@ -151,7 +152,8 @@ class Decoder<Request> implements CallListener {
 class OneRequest<Request> implements Stream<Request> {
   readonly #context: CallContext;
   readonly #run: Run<Request>;
-  #started = false;
+  /** The encoded request, from its arrival until the call is over. */
+  #bytes: Buffer | null = null;
   #wake: (() => void) | null = null;
 
   constructor(context: CallContext, run: Run<Request>) {
@@ -159,9 +161,9 @@ class OneRequest<Request> implements Stream<Request> {
     this.#run = run;
   }
 
-  request(request: Request): void {
-    if (this.#started) return;
-    this.#started = true;
+  request(request: Request, bytes: Buffer): void {
+    if (this.#bytes !== null) return;
+    this.#bytes = bytes;
     const context = this.#context;
     // A slow client can keep the call open long after this, but must not keep its seat.
     const failed = (error: unknown): void => {
@@ -172,16 +174,24 @@ class OneRequest<Request> implements Stream<Request> {
   }
 
   halfClosed(): void {
-    if (!this.#started) this.#context.call.end(Code.invalidArgument, "The call has no request.");
+    if (this.#bytes === null) this.#context.call.end(Code.invalidArgument, "The call has no request.");
   }
 
   /** Takes the next response only when the call is not congested. Ends the call after the last one. */
   async sendAll(type: Type, responses: AsyncIterable<Response>): Promise<void> {
     const { call, signal } = this.#context;
-    for await (const response of responses) {
-      send(call, type, response);
-      if (call.congested && !signal.aborted) await new Promise<void>((resolve) => (this.#wake = resolve));
-      if (signal.aborted) return;
+    const bytes = this.#bytes;
+    if (bytes === null) return;
+    // The transport counts a request only until the first response, but the generator keeps it.
+    call.account.hold(bytes);
+    try {
+      for await (const response of responses) {
+        send(call, type, response);
+        if (call.congested && !signal.aborted) await new Promise<void>((resolve) => (this.#wake = resolve));
+        if (signal.aborted) return;
+      }
+    } finally {
+      call.account.release(bytes);
     }
     call.end(Code.ok);
   }
@@ -191,6 +201,7 @@ class OneRequest<Request> implements Stream<Request> {
   }
 
   closed(): void {
+    this.#bytes = null;
     this.#wake?.();
   }
 }

@@ -50,6 +50,10 @@ const decoded = ({ key, value }: Reply): Reply => ({ key: atob(key), value: atob
 const post = (path: string, body: object): Promise<Response> =>
   fetch(`${url}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
 
+async function clientBytes(): Promise<number> {
+  return Number(/^synod_client_bytes (\d+)/m.exec(await (await fetch(`${url}/metrics`)).text())?.[1]);
+}
+
 async function compactAll(): Promise<void> {
   const { revision } = (await client.call("KV/Put", { key: bytes("other") })).header;
   await client.call("KV/Compact", { revision });
@@ -85,6 +89,18 @@ test.skipIf(findEtcd() === null)("RangeStream has etcd's chunks and errors for e
     expect(await outcome(variant, client), JSON.stringify(variant)).toEqual(await outcome(variant, etcd));
 });
 
+test("slow readers get smaller chunks when memory is short, and none fails", async () => {
+  const keys = Array.from({ length: 70 }, (_, at) => `slow/${10 + at}`);
+  const value = Buffer.alloc(6_000);
+  await client.call("KV/Txn", { success: keys.map((key) => ({ request_put: { key: bytes(key), value } })) });
+  const slow = new GrpcClient(url, { maxSessionMemory: 100, settings: { initialWindowSize: 16_384 } });
+  onTestFinished(() => slow.close());
+  const calls = Array.from({ length: 120 }, () => open(under("slow"), slow));
+  await Promise.all(calls.map(({ responded }) => responded));
+  for (const call of calls)
+    expect((await chunksOf(call)).flatMap(({ kvs }) => kvs.map(({ key }: Reply) => key))).toEqual(keys);
+});
+
 describe("a range that is larger than the memory for clients", () => {
   beforeAll(async () => {
     for (let at = 0; at < KEYS.length; at += 20) {
@@ -104,6 +120,16 @@ describe("a range that is larger than the memory for clients", () => {
     await client.call("KV/DeleteRange", { key: bytes("large/z") });
     expect(chunks.flatMap(({ kvs }) => intactKeys(kvs))).toEqual(KEYS);
     expect([chunks.at(-1).header.revision, chunks.at(-1).count]).toEqual([revision - 1, KEYS.length]);
+  });
+
+  test("keeps its request in the ledger for as long as it is streamed", async () => {
+    const stalled = new GrpcClient(url, { settings: { initialWindowSize: 0 } });
+    onTestFinished(() => stalled.close());
+    const call = open({ ...LARGE, range_end: bytes("large0".padEnd(1_500_000)) }, stalled);
+    await call.responded;
+    const during = await clientBytes();
+    call.cancel();
+    await expect.poll(clientBytes).toBeLessThan(during - 1_500_000);
   });
 
   test("arrives in one response, over gRPC and through the gateway", async () => {

@@ -1,6 +1,6 @@
 import { scheduler } from "../../../base/scheduler/scheduler.ts";
 import { keyAfter } from "../../../state/key-range.ts";
-import { sizeOf } from "../../../state/read-range.ts";
+import { cut, sizeOf } from "../../../state/read-range.ts";
 import type { RangeItem } from "../../../state/records.ts";
 import type { CallContext } from "../call-context.ts";
 import type { RangeOperation } from "./requests.ts";
@@ -11,6 +11,8 @@ export const FIRST_CHUNK_ITEMS = 10;
 /** Reading and encoding a chunk takes about a millisecond (rule 26, bounded work). */
 const CHUNK_ITEMS = 500;
 const CHUNK_BYTES = 256 * 1024;
+/** While memory is short, chunks are so small that no transport refuses them. */
+const TIGHT_CHUNK_BYTES = 8 * 1024;
 
 /** The unread part of a range in key order. It holds no records, so it costs nothing while a client is slow. */
 export interface Cursor {
@@ -32,7 +34,9 @@ export interface Chunk {
 /** Checks the caller's rights again. Fails if the revision has been compacted since the previous chunk. */
 export function readChunk(context: CallContext, { query, chunkItems }: Cursor): Promise<Chunk> {
   const limit = Math.min(chunkItems, query.limit || Infinity);
-  return context.readAndConvert({ ...query, limit, skipsCount: true }, "local", ({ items, more }) => {
+  return context.readAndConvert({ ...query, limit, skipsCount: true }, "local", (page) => {
+    const items = context.call.account.ledger.tight ? cut(page.items, limit, TIGHT_CHUNK_BYTES) : page.items;
+    const more = page.more || items.length < page.items.length;
     if (more) scheduler.markAsHeavy(context.job.lane);
     const next = more && items.length !== query.limit ? cursorAfter(query, items) : null;
     const bytes = encodeRecords(items);
