@@ -1,6 +1,7 @@
 import { type CallHandler, Code } from "../../grpc/call.ts";
 import type { HttpRequest, HttpResponse } from "../../grpc/http-messages.ts";
 import type { Account } from "../../../base/ledger/ledger.ts";
+import { laneOf } from "../../../base/scheduler/lane.ts";
 import { etcdError } from "../errors.ts";
 import type { EtcdMember } from "../etcd-member.ts";
 import { METHODS } from "../router.ts";
@@ -90,7 +91,8 @@ function servePage(response: HttpResponse, render: () => Promise<Page>): void {
     return send(response, json(405, WRONG_METHOD));
   }
   render().then(
-    (page) => send(response, page),
+    // Thousands of requests can wait for one scrape.
+    (page) => laneOf(response.req.socket).defer(() => send(response, page)),
     () => response.destroy(),
   );
 }

@@ -37,7 +37,7 @@ export class JsonOutput {
     this.#account = account;
     this.#drained = drained;
     response.on("drain", () => this.#run());
-    response.on("close", () => this.#queue.splice(0).forEach((entry) => entry.release()));
+    response.on("close", () => this.#dropQueue());
   }
 
   get congested(): boolean {
@@ -54,8 +54,9 @@ export class JsonOutput {
     this.#open = { pieces: new JsonPieces(this.#method.response, length), missing: length };
   }
 
-  /** Writes a message, or continues the open one. Returns false, and writes nothing, if there is no memory. */
+  /** Writes a message, or continues the open one. Returns false, and writes nothing, if it has no memory or client. */
   write(parts: readonly Uint8Array[]): boolean {
+    if (this.#response.destroyed) return false;
     const bytes = parts.reduce((sum, part) => sum + part.length, 0);
     const fits = bytes <= SMALL_RESPONSE_BYTES || this.#account.admits(bytes);
     if (fits && bytes <= PIECE_BYTES && this.#open === null && this.#queue.length === 0) {
@@ -95,9 +96,19 @@ export class JsonOutput {
       this.#overdraft = null;
       ledger.overdrawnBy = undefined;
     };
-    const timeout = setTimeout(() => this.#response.destroy(), OVERDRAFT_MS).unref();
+    const timeout = setTimeout(() => this.#cutOff(), OVERDRAFT_MS).unref();
     this.#overdraft = { timeout, written: 0 };
     return release;
+  }
+
+  /** A pipelined response closes only after those before it, and a watch before it never ends. */
+  #cutOff(): void {
+    this.#response.destroy();
+    this.#dropQueue();
+  }
+
+  #dropQueue(): void {
+    for (const entry of this.#queue.splice(0)) entry.release();
   }
 
   #advance(bytes: number): void {
