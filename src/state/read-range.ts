@@ -48,7 +48,7 @@ export function* readRange(
     found.push(...passing);
     // The first item is returned whatever its size, so only a second one shows that there is more.
     if (order === undefined && (found.length > limit || (bytes > maxBytes && found.length > 1))) break;
-    if (order !== undefined && found.length > 2 * limit + KEYS_PER_STEP) found = yield* best(found, order, limit);
+    if (order !== undefined && found.length > 2 * limit + KEYS_PER_STEP) found = yield* shortlist(found, order, limit);
     yield;
   }
   const sorted = order === undefined ? found : yield* best(found, order, limit);
@@ -82,11 +82,19 @@ function* readPages(store: KeyStore, query: PageQuery, first: Page): Generator<r
   }
 }
 
-/** The first `limit` items in this order. Ties stay in key order. */
-export function best(items: readonly RangeItem[], order: RangeOrder, limit: number): Steps<RangeItem[]> {
-  const { by } = order;
-  const costOf = (item: RangeItem): number => 1 + (by === "key" || by === "value" ? item[by].length >> 4 : 0);
-  return firstInOrder(items, limit, (a, b) => compareBy(a, b, order), costOf);
+/** Drops the items that `best` would not return. Later keys can be added to the rest. */
+function* shortlist(items: readonly RangeItem[], order: RangeOrder, limit: number): Steps<RangeItem[]> {
+  const kept = yield* best(items, order, limit);
+  return order.by === "key" && order.descending ? kept.reverse() : kept;
+}
+
+/** The first `limit` items in this order. They come in key order, and ties stay in it. */
+export function* best(items: readonly RangeItem[], order: RangeOrder, limit: number): Steps<RangeItem[]> {
+  const { by, descending } = order;
+  // No budget counts the bytes of the keys, and comparing long ones would take seconds.
+  if (by === "key") return (descending ? items.toReversed() : items).slice(0, limit);
+  const costOf = (item: RangeItem): number => 1 + (by === "value" ? item.value.length >> 4 : 0);
+  return yield* firstInOrder(items, limit, (a, b) => (descending ? compareBy(by, b, a) : compareBy(by, a, b)), costOf);
 }
 
 /**
@@ -119,10 +127,7 @@ function passes({ modRevision, createRevision }: RangeItem, filter: RevisionFilt
   );
 }
 
-function compareBy(left: RangeItem, right: RangeItem, { by, descending }: RangeOrder): number {
-  const a = descending ? right : left;
-  const b = descending ? left : right;
-  if (by === "key") return compareKeys(a.key, b.key);
+function compareBy(by: Exclude<RangeOrder["by"], "key">, a: RangeItem, b: RangeItem): number {
   return by === "value" ? compareKeys(a.value, b.value) : a[by] - b[by];
 }
 

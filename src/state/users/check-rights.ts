@@ -31,8 +31,13 @@ function mayRun(rights: UserRights, command: Command, leased: LeasedKeys): boole
     case "put":
     case "delete":
       return mayWrite(rights, oneKey(command.key), command.prevRevision !== null);
-    case "transaction":
-      return mayTransact(rights, command.transaction, leased);
+    case "transaction": {
+      // Thousands of puts can name the same lease, and one check can take thousands of lookups.
+      const leases = new Set<LeaseId>();
+      return (
+        mayTransact(rights, command.transaction, leases) && [...leases].every((id) => mayUseLease(rights, id, leased))
+      );
+    }
     case "renewLease":
     case "revokeLease":
       return mayUseLease(rights, command.id, leased);
@@ -51,25 +56,26 @@ function mayRun(rights: UserRights, command: Command, leased: LeasedKeys): boole
   }
 }
 
-/** Checks both branches at every depth, so a denial does not reveal how the compares came out. */
-function mayTransact(rights: UserRights, { compares, success, failure }: Transaction, leased: LeasedKeys): boolean {
-  const isAllowed = (operation: Operation): boolean => mayOperate(rights, operation, leased);
+/**
+ * Checks both branches at every depth, so a denial does not reveal how the compares came out. Adds the leases of the
+ * puts to `leases`, which the caller must check.
+ */
+function mayTransact(rights: UserRights, { compares, success, failure }: Transaction, leases: Set<LeaseId>): boolean {
+  const isAllowed = (operation: Operation): boolean => mayOperate(rights, operation, leases);
   return compares.every((range) => rights.read.covers(range)) && success.every(isAllowed) && failure.every(isAllowed);
 }
 
-function mayOperate(rights: UserRights, operation: Operation, leased: LeasedKeys): boolean {
+function mayOperate(rights: UserRights, operation: Operation, leases: Set<LeaseId>): boolean {
   switch (operation.type) {
     case "range":
       return rights.read.covers(operation);
     case "put":
-      return (
-        mayWrite(rights, oneKey(operation.key), operation.returnPrevious) &&
-        mayUseLease(rights, operation.lease ?? NO_LEASE, leased)
-      );
+      leases.add(operation.lease ?? NO_LEASE);
+      return mayWrite(rights, oneKey(operation.key), operation.returnPrevious);
     case "delete":
       return mayWrite(rights, operation, operation.returnPrevious);
     case "transaction":
-      return mayTransact(rights, operation, leased);
+      return mayTransact(rights, operation, leases);
   }
 }
 

@@ -4,6 +4,7 @@ import { ALL_KEYS } from "../../../src/state/key-range.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../../src/state/limits.ts";
 import { readRange } from "../../../src/state/read-range.ts";
 import { NO_LEASE } from "../../../src/state/records.ts";
+import { finish } from "../../../src/state/steps.ts";
 import { KeyStore } from "../../../src/state/store/key-store.ts";
 import { costOf } from "../../../src/state/transactions/cost.ts";
 import { bytesOfSnapshot, del, listKeys, Machine, put, restore } from "../helpers.ts";
@@ -33,4 +34,14 @@ test("a scan of long keys takes more steps, and long bounds cost a transaction m
   const costUpTo = (end: string): number =>
     costOf(store, { compares: [], success: [{ ...query, end: keyFromText(end) }], failure: [] }, "exact").scannedKeys;
   expect(costUpTo("z".repeat(MAX_KEY_BYTES))).toBe(9 * costUpTo("z"));
+});
+
+test.each([true, false])("a sort by key takes no more steps than its scan (descending: %s)", (descending) => {
+  const store = new KeyStore();
+  for (let at = 0; at < 600; at++) store.put(keyFromText(`${at}`.padStart(MAX_KEY_BYTES)), new Uint8Array(), NO_LEASE);
+  const revision = store.commit();
+  const query = { ...ALL_KEYS, revision, limit: 100, order: { by: "key", descending } } as const;
+  expect([...readRange(store, query, revision)]).toHaveLength(Math.ceil(600 / store.keysPerStep));
+  const found = finish(readRange(store, query, revision)).items.map(({ key }) => Number(Buffer.from(key)));
+  expect(found).toEqual(Array.from({ length: 100 }, (_, at) => (descending ? 599 - at : at)));
 });

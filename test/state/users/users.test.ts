@@ -1,10 +1,11 @@
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { isClientCommand, isSafeToRetry, needsLogTime } from "../../../src/state/command-table.ts";
 import { encodeCommand, validateCommand } from "../../../src/state/commands.ts";
 import { growsState } from "../../../src/state/growth.ts";
 import { includesKey, type KeyRange } from "../../../src/state/key-range.ts";
 import { bytesOf } from "../../../src/state/key.ts";
+import { LeasedKeys } from "../../../src/state/leases/leased-keys.ts";
 import { decodeResult, encodeResult } from "../../../src/state/results.ts";
 import { StateMachine } from "../../../src/state/state-machine.ts";
 import type { Compare, Operation } from "../../../src/state/transactions/transaction.ts";
@@ -176,4 +177,13 @@ test("one command protects a new state, and a member with a stale view cannot re
   expect(run(state, "root", requireRoot("second"), 1)).toBe("staleCaller");
   expect(state.users.user("root")).toMatchObject({ passwordHash: "first", roles: ["root"] });
   expect(run(protectedState(), "alice", requireRoot("hers"))).toBe("permissionDenied");
+});
+
+test("a transaction checks each lease once, however many puts name it", () => {
+  const state = protectedState();
+  const lookUp = vi.spyOn(LeasedKeys.prototype, "firstFrom");
+  onTestFinished(() => lookUp.mockRestore());
+  const puts = Array.from({ length: 100 }, (_, at) => write(`a${at}`, 1n));
+  expect(run(state, "alice", txn([], puts))).toBe("transaction");
+  expect(lookUp).toHaveBeenCalledTimes(3);
 });

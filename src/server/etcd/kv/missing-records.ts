@@ -1,4 +1,4 @@
-import { compareKeys, includesKey, type KeyRange, oneKey } from "../../../state/key-range.ts";
+import { includesKey, type KeyRange, oneKey } from "../../../state/key-range.ts";
 import type { RangeItem } from "../../../state/records.ts";
 import type { Steps } from "../../../state/steps.ts";
 import type {
@@ -9,13 +9,14 @@ import type {
 } from "../../../state/transactions/transaction.ts";
 import { etcdError } from "../errors.ts";
 import type { CallContext } from "../call-context.ts";
+import { overlap, type Span, spansOf } from "./overlaps.ts";
 import { isCutShort, readWholeRange } from "./whole-range.ts";
 
 // The state returns at most 1 MiB of records for a transaction, and none for a retry. etcd's clients expect all of
 // them, so the member reads the missing ones from the history.
 
 interface Step {
-  readonly operation: Operation;
+  readonly operation: Exclude<Operation, { type: "transaction" }>;
   readonly result: OperationResult;
 }
 
@@ -32,39 +33,48 @@ export async function addRecords(
   all: boolean,
 ): Promise<TransactionResult> {
   const steps = stepsOf(transaction, outcome);
-  const changes = steps.map(changedBy);
-  const before = changes.some((range) => range !== null) ? outcome.revision - 1 : outcome.revision;
+  const spans = await context.job.compute(spansOf(steps.map(rangeOf)));
+  const changes = steps.flatMap((step, index) =>
+    hasChanged(step) ? { index, range: rangeOf(step), span: spans[index] as Span } : [],
+  );
+  const before = changes.length > 0 ? outcome.revision - 1 : outcome.revision;
+  const placeOf = (index: number): Place => {
+    const near = changes.filter(({ span }) => overlap(span, spans[index] as Span));
+    const earlier = near.filter((change) => change.index < index).map(({ range }) => range);
+    return { before, earlier, changesLater: near.some((change) => change.index > index) };
+  };
   const results: OperationResult[] = [];
-  for (const [index, step] of steps.entries())
-    results.push(all || isIncomplete(step) ? await reread(context, step, { before, changes, index }) : step.result);
+  for (const [index, step] of steps.entries()) {
+    const lacks = all ? wantsRecords(step) : isIncomplete(step);
+    results.push(lacks ? await reread(context, step, placeOf(index)) : step.result);
+  }
   return withResults(outcome, results);
 }
 
-/** The revision before the transaction, the keys that each of its steps changed, and the index of one step. */
+/** The revision before the transaction, and the changes of other steps that touch the keys of one step. */
 interface Place {
   readonly before: number;
-  readonly changes: readonly (KeyRange | null)[];
-  readonly index: number;
+  readonly earlier: readonly KeyRange[];
+  readonly changesLater: boolean;
 }
 
 async function reread(context: CallContext, { operation, result }: Step, place: Place): Promise<OperationResult> {
-  if (operation.type === "put" && result.type === "put" && operation.returnPrevious)
+  if (operation.type === "put" && result.type === "put")
     return { ...result, previous: (await previousItems(context, oneKey(operation.key), place))[0] ?? null };
-  if (operation.type === "delete" && result.type === "delete" && operation.returnPrevious)
+  if (operation.type === "delete" && result.type === "delete")
     return { ...result, previous: await previousItems(context, operation, place) };
   if (operation.type !== "range" || result.type !== "range") return result;
-  const revision = operation.revision === 0 ? revisionSeenBy(operation, place) : operation.revision;
+  const revision = operation.revision === 0 ? revisionSeenBy(place) : operation.revision;
   return { ...result, ...(await readWholeRange(context, { ...operation, revision })) };
 }
 
 /** Only deletes may overlap in a transaction, so any key here that an earlier step changed is already deleted. */
 async function previousItems(context: CallContext, { start, end }: KeyRange, place: Place): Promise<RangeItem[]> {
   const { items } = await readWholeRange(context, { start, end, revision: place.before, limit: 0 });
-  return context.job.compute(without(items, place.changes.slice(0, place.index), { start, end }));
+  return context.job.compute(without(items, place.earlier));
 }
 
-function* without(items: readonly RangeItem[], changes: Place["changes"], range: KeyRange): Steps<RangeItem[]> {
-  const earlier = overlapping(changes, range);
+function* without(items: readonly RangeItem[], earlier: readonly KeyRange[]): Steps<RangeItem[]> {
   const kept: RangeItem[] = [];
   for (const item of items) {
     if (!earlier.some((changed) => includesKey(changed, item.key))) kept.push(item);
@@ -74,23 +84,22 @@ function* without(items: readonly RangeItem[], changes: Place["changes"], range:
 }
 
 /** Throws if the range changed both before and after the read, because no revision holds that state. */
-function revisionSeenBy(range: KeyRange, { before, changes, index }: Place): number {
-  if (overlapping(changes.slice(0, index), range).length === 0) return before;
-  if (overlapping(changes.slice(index + 1), range).length === 0) return before + 1;
+function revisionSeenBy({ before, earlier, changesLater }: Place): number {
+  if (earlier.length === 0) return before;
+  if (!changesLater) return before + 1;
   throw etcdError("request timed out");
 }
 
-function overlapping(changes: Place["changes"], range: KeyRange): KeyRange[] {
-  return changes.filter((changed): changed is KeyRange => changed !== null && overlap(changed, range));
+function rangeOf({ operation }: Step): KeyRange {
+  return operation.type === "put" ? oneKey(operation.key) : operation;
 }
 
-function overlap(a: KeyRange, b: KeyRange): boolean {
-  return compareKeys(a.start, b.start) <= 0 ? includesKey(a, b.start) : includesKey(b, a.start);
+function hasChanged({ result }: Step): boolean {
+  return result.type === "put" || (result.type === "delete" && result.deleted > 0);
 }
 
-function changedBy({ operation, result }: Step): KeyRange | null {
-  if (operation.type === "put") return oneKey(operation.key);
-  return operation.type === "delete" && result.type === "delete" && result.deleted > 0 ? operation : null;
+function wantsRecords({ operation }: Step): boolean {
+  return operation.type === "range" || operation.returnPrevious;
 }
 
 function isIncomplete({ operation, result }: Step): boolean {
@@ -104,7 +113,7 @@ function stepsOf(transaction: Transaction, { succeeded, results }: TransactionRe
   const branch = succeeded ? transaction.success : transaction.failure;
   results.forEach((result, index) => {
     const operation = branch[index] as Operation;
-    if (operation.type === "transaction" && result.type === "transaction") stepsOf(operation, result, steps);
+    if (operation.type === "transaction") stepsOf(operation, result as TransactionResult, steps);
     else steps.push({ operation, result });
   });
   return steps;
