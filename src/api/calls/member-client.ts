@@ -13,6 +13,9 @@ import type {
   UnreachablePeer,
 } from "../types.ts";
 
+/** How long a member waits for the status of a peer. That takes a few round trips and no sync. */
+export const QUESTION_MS = 5_000;
+
 export interface MemberClientOptions {
   /** Timeout for each call, in milliseconds. */
   readonly timeoutMs: number;

@@ -1,12 +1,9 @@
 import dns from "node:dns/promises";
-import { MemberClient } from "../../api/calls/member-client.ts";
+import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { MAX_MEMBERS } from "../../paxos/configuration.ts";
 import { parsePeers, type Peer } from "../../server/founding/peer-list.ts";
 import type { Attempt } from "../../server/process/discover-peers.ts";
-
-/** A question takes a few round trips and no sync. */
-const QUESTION_MS = 5_000;
 
 /** Finds the founders in the SRV records of `service`. The records lack their names, so it asks each of them. */
 export async function askDns(service: string, ownName: string, { fetch, signal }: Attempt): Promise<Peer[] | string> {

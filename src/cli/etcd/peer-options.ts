@@ -49,7 +49,7 @@ function readPeerTls(given: Given): NodeOptions["peerTls"] {
       commonNames: given.list("peer-cert-allowed-cn"),
       hostnames: given.list("peer-cert-allowed-hostname"),
     }),
-    // Whoever forges an SRV record can also get a public certificate for the host in it.
+    // An attacker who forges an SRV record can also get a public certificate for the host in it.
     serverName: given.has("peer-trusted-ca-file") ? undefined : given.text("discovery-srv"),
     anyAddress: given.boolean("peer-skip-client-san-verification"),
   });

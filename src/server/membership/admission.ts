@@ -1,12 +1,9 @@
 import type { Fetch } from "../../api/calls/http-call.ts";
-import { MemberClient } from "../../api/calls/member-client.ts";
+import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
 import type { Membership } from "../../api/service.ts";
 import { isMemberId, type MemberId } from "../../paxos/ids.ts";
 import { parsePeers, type Peer } from "../founding/peer-list.ts";
 import { addressOf, type Listed, type Roster, withEntry } from "./roster.ts";
-
-/** A question takes a few round trips and no sync. */
-const QUESTION_MS = 3_000;
 
 export interface AdmissionParts {
   readonly roster: Roster;

@@ -2,7 +2,7 @@ import { hash } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
 import type { Fetch } from "../../api/calls/http-call.ts";
-import { MemberClient } from "../../api/calls/member-client.ts";
+import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
 import { drawClusterId } from "../../api/cluster-id.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 import type { MemberFolder } from "../../storage/interface.ts";
@@ -12,8 +12,6 @@ import type { MemberService } from "../service/member-service.ts";
 import type { Settings } from "./settings.ts";
 import { waitReporter } from "./wait-reporter.ts";
 
-/** A question takes a few round trips and no sync. */
-const QUESTION_MS = 5_000;
 /** A change takes several syncs. A limit below the peer's own would hide its answer, and report a false failure. */
 const CHANGE_MS = 35_000;
 

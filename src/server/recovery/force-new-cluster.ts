@@ -1,14 +1,11 @@
 import type { Fetch } from "../../api/calls/http-call.ts";
-import { MemberClient } from "../../api/calls/member-client.ts";
+import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
 import { drawClusterId } from "../../api/cluster-id.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import type { MemberInfo } from "../../paxos/configuration.ts";
 import type { RecoveryParts } from "../process/recover-once.ts";
 import { recoverFolder, type RecoveryPlan } from "./recover.ts";
-
-/** A question takes a few round trips and no sync. */
-const QUESTION_MS = 5_000;
 
 /** Recovers the folder as `synod recover` does, while its member starts. */
 export async function forceNewCluster({ fileSystem, folder, self, fetch, log }: RecoveryParts): Promise<void> {
