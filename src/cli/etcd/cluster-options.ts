@@ -38,7 +38,14 @@ export function clusterOptions(given: Given, name: string, data: string): Partia
 /** The peer URLs of each member. A name that the list repeats has several. */
 function initialCluster(given: Given, name: string): Map<string, string[]> {
   const members = listedMembers(given);
-  return members.size > 0 ? members : new Map([[name, ownPeerUrls(given, name)]]);
+  const advertised = ownPeerUrls(given, name);
+  const listed = members.get(name) ?? advertised;
+  // Two names can lead to one host, so this need not be a mistake.
+  if (listed.toSorted().join() !== advertised.toSorted().join())
+    given.warnings.push(
+      `--initial-cluster lists this member at ${listed.join()}, but --initial-advertise-peer-urls has ${advertised.join()}. Make them equal.`,
+    );
+  return members.size > 0 ? members : new Map([[name, advertised]]);
 }
 
 function listedMembers(given: Given): Map<string, string[]> {

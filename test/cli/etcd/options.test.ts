@@ -75,6 +75,11 @@ test.for<[string, Partial<NodeOptions>]>([
   ["--auto-compaction-retention 0 --auto-compaction-mode revision", { retention: { ms: Infinity } }],
   ["--name a --initial-cluster a=http://a:80,b=http://[::1]:2,a=http://c:3,", { peers: "a=a:80,b=[::1]:2" }],
   ["ETCD_PORT=tcp://a:1 ETCD_TLS_SERVICE_HOST=a ETCD_PORT_2379_TCP_ADDR=a ETCD_VERSION=v3", { warnings: [] }],
+  ["--initial-cluster default=http://a:1 --initial-advertise-peer-urls http://a:1", { warnings: [] }],
+  [
+    "--initial-cluster default=http://a:1 --initial-advertise-peer-urls http://b:1",
+    { warnings: [expect.stringMatching(/a:1.*b:1/)] },
+  ],
   ["ETCD_COLOR=secret", { warnings: ["The variable ETCD_COLOR is unknown, and has no effect."] }],
 ])("reads '%s'", ([line, options]) => {
   expect(read(line)).toMatchObject(options);
