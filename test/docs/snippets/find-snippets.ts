@@ -5,7 +5,7 @@ const GUIDES = /^(README|site\/home|docs\/(tutorials|how-to|reference|explanatio
 const TESTED_ELSEWHERE = /\/(client|http-api|testing|embedded)\.md$/;
 /** These pages are about members that the reader starts on other machines. */
 const OTHER_CLUSTERS =
-  /\/(run-members|membership|replace-etcd|etcd-migration|kubernetes.*|chaos|monitoring|nodes|operations|platforms)\.md$/;
+  /\/(run-members|membership|replace-etcd|etcd-(discovery|migration)|kubernetes.*|chaos|monitoring|nodes|operations|platforms)\.md$/;
 /** A block that needs more than the local cluster. */
 const NEEDS_MORE =
   /kubectl|helm |docker |--kubernetes|s3:\/\/|https:\/\/|10\.0\.\d\.\d:(7400|2380)|…|from "(?!synod(-client)?")/;

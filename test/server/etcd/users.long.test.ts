@@ -228,9 +228,11 @@ test("the common name of a client certificate is the user, within the access rul
 test("the queue of passwords is bounded, and skips calls that are over", async () => {
   const passwords = new Passwords();
   const job = new Job(new Lane("client"));
+  const calls = new AbortController();
   const queued = Array.from({ length: MAX_QUEUED_PASSWORDS + 2 }, () =>
-    passwords.hash("x", { job, signal: AbortSignal.abort(new Error("over")) }).catch((error: Error) => error.message),
+    passwords.hash("x", { job, signal: AbortSignal.any([calls.signal]) }).catch((error: Error) => error.message),
   );
+  calls.abort(new Error("over"));
   expect((await Promise.all(queued)).slice(-2)).toEqual(["over", "etcdserver: too many requests"]);
   const asker = { job, signal: new AbortController().signal };
   expect(await passwords.matches("x", await passwords.hash("x", asker), asker)).toBe(true);
