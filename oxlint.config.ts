@@ -53,6 +53,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     server/process`,
   client: `${BASICS} ${TIME} base/input paxos state ${KEYS} api api/calls`,
   "client/bootstrap": "base/errors paxos storage security/cluster-key api api/calls client",
+  local: `base/errors storage ${KEYS} ${RULES} api api/calls server/process client client/bootstrap`,
   controller: `base/errors ${TIME} base/ledger paxos ${KEYS} ${RULES} api api/calls client`,
   "simulation/linearizability": "base/codec",
   "simulation/scenario": "base/codec paxos",
@@ -65,15 +66,15 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "cli/inspect": "base/errors state api api/calls client console",
   "cli/import": `${BASICS} base/input state server/grpc server/etcd server/etcd/snapshot`,
   "cli/dev": `base/errors base/input base/ledger state storage ${KEYS} ${RULES} api api/calls server/http
-    server/process client client/bootstrap page console cli/inspect`,
+    server/process client local page console cli/inspect`,
   "cli/etcd": `base/errors base/input base/system paxos storage ${KEYS} ${RULES} server/etcd server/founding
     api/calls server/grpc server/process server/recovery cli/import`,
   embedded: "base/errors base/input base/system security/cluster-key member server/founding server/process client",
   testing: `base/errors base/input base/system paxos storage api api/calls server/process client client/bootstrap
-    cli/dev`,
+    local`,
   cli: `base/errors ${TIME} base/input base/ledger paxos storage storage/backup ${KEYS} security/access api api/calls
     server/http server/etcd/snapshot server/health server/process server/recovery client client/bootstrap controller
-    simulation/linearizability console cli/inspect cli/import cli/dev cli/etcd`,
+    local simulation/linearizability console cli/inspect cli/import cli/dev cli/etcd`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { Members } from "../src/api/types.ts";
-import { ChildNode } from "../src/cli/dev/child-node.ts";
+import { ChildNode } from "../src/local/child-node.ts";
 import type { LoadResult } from "./load/job.ts";
 import type { LoadProcess } from "./load/process.ts";
 import type { SynodSystem } from "./systems/synod.ts";

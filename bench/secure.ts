@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { formatTable } from "../src/cli/table.ts";
-import { credentialsIn } from "../src/cli/dev/dev-credentials.ts";
-import { KEY_FOLDER } from "../src/cli/dev/dev-folder.ts";
+import { credentialsIn } from "../src/local/dev-credentials.ts";
+import { KEY_FOLDER } from "../src/local/dev-folder.ts";
 import { LoadProcess } from "./load/process.ts";
 import { progress } from "./measure.ts";
 import type { BenchOptions } from "./options.ts";

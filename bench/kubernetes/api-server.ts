@@ -7,7 +7,7 @@ import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { json, text } from "node:stream/consumers";
 import { createCa, issueServerCertificate } from "../../src/security/certificates/issue.ts";
-import { findPorts } from "../../src/cli/dev/ports.ts";
+import { findPorts } from "../../src/local/ports.ts";
 import { waitFor } from "../systems/wait.ts";
 
 const HOST = "127.0.0.1";

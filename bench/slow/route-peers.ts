@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { MAX_NODES } from "../../src/cli/dev/dev-folder.ts";
-import type { LocalCluster } from "../../src/cli/dev/local-cluster.ts";
+import { MAX_NODES } from "../../src/local/dev-folder.ts";
+import type { LocalCluster } from "../../src/local/local-cluster.ts";
 import type { SlowNetwork } from "./slow-network.ts";
 
 /** The `peersFile` of a local cluster in `folder` whose members talk through `routePeers`. */

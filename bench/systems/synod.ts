@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { LocalCluster } from "../../src/cli/dev/local-cluster.ts";
+import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
 import { heapFlags } from "../../src/server/process/size-heap.ts";
 import type { Status } from "../../src/api/types.ts";

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { ETCD_PORT, MEMBER_PORT } from "../controller/resource/names.ts";
 import { requestTo } from "./dev/link-token.ts";
-import type { LocalNode } from "./dev/local-node.ts";
+import type { LocalNode } from "../local/local-node.ts";
 import { NODE_ACTIONS, type NodeAction } from "./dev/node-actions.ts";
 import { readClusterFile } from "./endpoint.ts";
 import { type Call, exchange, requireOk } from "../api/calls/http-call.ts";

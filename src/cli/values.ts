@@ -5,7 +5,7 @@ import { isDialable, parseHostPort } from "../base/system/host-port.ts";
 import { leaseFromText } from "../api/lease-text.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../api/numbers.ts";
 import type { LeaseId } from "../api/types.ts";
-import { isNodeCount, MAX_NODES } from "./dev/dev-folder.ts";
+import { isNodeCount, MAX_NODES } from "../local/dev-folder.ts";
 import { isMemberId, isMemberName } from "../paxos/ids.ts";
 
 /** The local cluster's folder unless `--data` is given. */

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { reportFailure } from "../../src/cli/failure.ts";
 import { buildProgram } from "../../src/cli/program.ts";
 import { parseMs, parseSeconds } from "../../src/cli/values.ts";
-import { findPorts } from "../../src/cli/dev/ports.ts";
+import { findPorts } from "../../src/local/ports.ts";
 import { Program, Scratch } from "./dev/harness.ts";
 import { MAIN } from "../support/paths.ts";
 import { synod } from "../process/separate-members.ts";

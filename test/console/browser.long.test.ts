@@ -5,7 +5,7 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { requestTo } from "../../src/cli/dev/link-token.ts";
 import { serveLive } from "../../src/cli/dev/live-server.ts";
-import { LocalCluster } from "../../src/cli/dev/local-cluster.ts";
+import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { serveManager } from "../../src/cli/dev/manager-api.ts";
 import { showKey } from "../../src/console/text.ts";
 import { SynodClient } from "../../src/index.ts";

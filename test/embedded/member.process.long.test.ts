@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Worker } from "node:worker_threads";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { MemberClient } from "../../src/api/calls/member-client.ts";
-import { findPorts } from "../../src/cli/dev/ports.ts";
+import { findPorts } from "../../src/local/ports.ts";
 import { SynodClient } from "../../src/client/client.ts";
 import { type Member, type MemberOptions, startMember } from "../../src/embedded/index.ts";
 import { parseKeys } from "../../src/security/cluster-key/key.ts";

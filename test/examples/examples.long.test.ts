@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
-import { findPorts } from "../../src/cli/dev/ports.ts";
+import { findPorts } from "../../src/local/ports.ts";
 import { type Cluster, startCluster } from "../../src/testing/index.ts";
 import { Scratch } from "../cli/dev/harness.ts";
 import { commandsOf, REPOSITORY, Terminal } from "./commands.ts";

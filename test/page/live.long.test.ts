@@ -1,7 +1,7 @@
 import type { Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { serveLive } from "../../src/cli/dev/live-server.ts";
-import { LocalCluster } from "../../src/cli/dev/local-cluster.ts";
+import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { serveManager } from "../../src/cli/dev/manager-api.ts";
 import { Scratch } from "../cli/dev/harness.ts";
 import { axeFindings, HAS_BROWSER, setHidden, stopClock, useBrowser } from "./browser.ts";

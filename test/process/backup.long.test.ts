@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { findPorts } from "../../src/cli/dev/ports.ts";
+import { findPorts } from "../../src/local/ports.ts";
 import { withCluster } from "./cluster.ts";
 import { get, put } from "./http.ts";
 import { SeparateMembers, synod } from "./separate-members.ts";

@@ -2,7 +2,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { fetchStatus } from "../../src/api/calls/member-client.ts";
-import { findPorts } from "../../src/cli/dev/ports.ts";
+import { findPorts } from "../../src/local/ports.ts";
 import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
 import { get, put } from "./http.ts";
 import { canPreload, shiftedClock } from "./preload.ts";

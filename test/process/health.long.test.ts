@@ -8,7 +8,7 @@ import type { Members, Status } from "../../src/api/types.ts";
 import type { MemberCalls } from "../../src/controller/member-api/member-calls.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
 import { observeMembers } from "../../src/controller/reconcile/observe-members.ts";
-import { findPorts } from "../../src/cli/dev/ports.ts";
+import { findPorts } from "../../src/local/ports.ts";
 import { observe, planned, pod } from "../controller/plan/observation.ts";
 import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
 import { call, get, metric, put } from "./http.ts";

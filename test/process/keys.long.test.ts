@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { fingerprint } from "../../src/security/cluster-key/key.ts";
 import type { Status } from "../../src/api/types.ts";
-import { findPorts } from "../../src/cli/dev/ports.ts";
+import { findPorts } from "../../src/local/ports.ts";
 import { key, keyText } from "../security/cluster-key/keys.ts";
 import { Program, Scratch } from "../cli/dev/harness.ts";
 import { until } from "./cluster.ts";

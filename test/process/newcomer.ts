@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { Status } from "../../src/api/types.ts";
-import { findPorts } from "../../src/cli/dev/ports.ts";
+import { findPorts } from "../../src/local/ports.ts";
 import { Program } from "../cli/dev/harness.ts";
 import { call, get } from "./http.ts";
 import { type TestCluster, until } from "./cluster.ts";

@@ -2,7 +2,7 @@ import { chmod, lstat, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/pr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it, onTestFinished } from "vitest";
-import { LocalCluster } from "../../src/cli/dev/local-cluster.ts";
+import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { FILES, SecureCluster } from "../security/access/secure-cluster.ts";
 import { until } from "./cluster.ts";
 import { synod } from "./separate-members.ts";

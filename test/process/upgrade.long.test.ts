@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
 import { fetchStatus } from "../../src/api/calls/member-client.ts";
-import { findPorts } from "../../src/cli/dev/ports.ts";
+import { findPorts } from "../../src/local/ports.ts";
 import { NEXT_VERSION } from "../support/next-release/next-version.ts";
 import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
 import { call, get, put } from "./http.ts";

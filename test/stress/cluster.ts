@@ -4,7 +4,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
 import { defaultFetch } from "../../src/security/credentials/fetch-with.ts";
 import { fetchStatus } from "../../src/api/calls/member-client.ts";
-import { LocalCluster } from "../../src/cli/dev/local-cluster.ts";
+import { LocalCluster } from "../../src/local/local-cluster.ts";
 import type { Member } from "./door.ts";
 
 export const MEMORY_MIB = 512;

@@ -12,7 +12,7 @@ import { readRecord, writeRecord } from "../../client/bootstrap/record-file.ts";
 import { AdminClient } from "../../client/admin/admin.ts";
 import { MemberClient } from "../../api/calls/member-client.ts";
 import { retry } from "../../api/calls/retry.ts";
-import { findPorts } from "../dev/ports.ts";
+import { findPorts } from "../../local/ports.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { collectGarbage } from "../../server/process/process-memory.ts";
 import { startNode } from "../../server/process/start.ts";

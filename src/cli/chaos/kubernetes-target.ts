@@ -6,7 +6,7 @@ import { isOutcome } from "../../controller/kube/kube-error.ts";
 import type { Place } from "../../controller/kube/resources.ts";
 import { DATA_CLAIM, namesOf } from "../../controller/resource/names.ts";
 import { KIND, type PaxosCluster } from "../../controller/resource/paxos-cluster.ts";
-import type { LocalNode } from "../dev/local-node.ts";
+import type { LocalNode } from "../../local/local-node.ts";
 import type { PodNodes } from "../view/pod-nodes.ts";
 import type { Method, Target } from "./target.ts";
 

@@ -4,7 +4,7 @@ import { systemClock } from "../../base/system/system-clock.ts";
 import { pause } from "../../base/time/clock.ts";
 import { followStream } from "../../client/admin/event-stream.ts";
 import { ballotName } from "../dev/dev-view.ts";
-import type { LocalNode } from "../dev/local-node.ts";
+import type { LocalNode } from "../../local/local-node.ts";
 import { nowMs } from "./time.ts";
 
 /** The pause between attempts to open a member's events. News of a restarted leader can be this late. */

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { systemClock } from "../../base/system/system-clock.ts";
 import { pause } from "../../base/time/clock.ts";
 import { callManager } from "../dev-command.ts";
-import type { LocalNode } from "../dev/local-node.ts";
+import type { LocalNode } from "../../local/local-node.ts";
 import { readClusterFile } from "../endpoint.ts";
 import { DEFAULT_DEV_FOLDER as FOLDER } from "../values.ts";
 import type { Target } from "./target.ts";

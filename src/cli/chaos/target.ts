@@ -2,7 +2,7 @@ import { MemberClient } from "../../api/calls/member-client.ts";
 import type { Members } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { findingsIn } from "../inspect/describe-health.ts";
-import type { LocalNode } from "../dev/local-node.ts";
+import type { LocalNode } from "../../local/local-node.ts";
 
 /** For a status or the list of members, through a tunnel that has to be opened first. */
 export const ASK_MS = 10_000;

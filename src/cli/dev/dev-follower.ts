@@ -2,7 +2,7 @@ import type { ServiceEvent, Status } from "../../api/service.ts";
 import type { ViewNode } from "./dev-view.ts";
 import { EventOrder } from "./event-order.ts";
 import { followStream } from "../../client/admin/event-stream.ts";
-import type { LiveNodes, LocalNode } from "./local-node.ts";
+import type { LiveNodes, LocalNode } from "../../local/local-node.ts";
 import { fetchStatus } from "../../api/calls/member-client.ts";
 
 const REFRESH_MS = 1_000;

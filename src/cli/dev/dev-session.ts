@@ -11,7 +11,7 @@ import {
   statusLines,
   usageLines,
 } from "./dev-view.ts";
-import { LocalCluster, type LocalClusterOptions } from "./local-cluster.ts";
+import { LocalCluster, type LocalClusterOptions } from "../../local/local-cluster.ts";
 import { serveManager } from "./manager-api.ts";
 import { Screen, type Terminal } from "./screen.ts";
 import { untilAborted } from "../../client/signals.ts";

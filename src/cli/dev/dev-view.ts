@@ -1,5 +1,5 @@
 import type { ServiceEvent, Status } from "../../api/service.ts";
-import type { LocalNode } from "./local-node.ts";
+import type { LocalNode } from "../../local/local-node.ts";
 
 /** A node as the manager lists it, with its latest status. The status is null if the node did not respond in time. */
 export interface ViewNode extends LocalNode {

@@ -14,7 +14,7 @@ import {
   MAX_RECEIPTS,
   type Receipt,
 } from "../../page/live/live-state.ts";
-import type { LiveNodes, LocalNode } from "./local-node.ts";
+import type { LiveNodes, LocalNode } from "../../local/local-node.ts";
 
 /** Browsers open up to six connections per address, and each window needs one. */
 const MAX_STREAMS = 32;

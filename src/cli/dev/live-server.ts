@@ -9,7 +9,7 @@ import { Ledger, SMALL_SERVER_BYTES } from "../../base/ledger/ledger.ts";
 import { addConsoleRoutes, type ConsoleOptions } from "./console-routes.ts";
 import { LinkToken } from "./link-token.ts";
 import { LivePage, type LivePageOptions } from "./live-page.ts";
-import type { LiveNodes } from "./local-node.ts";
+import type { LiveNodes } from "../../local/local-node.ts";
 
 /** Longer than clients keep an idle connection, so that none is closed just as a request arrives. */
 const KEEP_ALIVE_MS = 72_000;

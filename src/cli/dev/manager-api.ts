@@ -1,10 +1,10 @@
 import type { FastifyInstance } from "fastify";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { shellLine } from "../../console/commands.ts";
-import { programAnywhere } from "./own-program.ts";
+import { programAnywhere } from "./program-anywhere.ts";
 import { serveLive } from "./live-server.ts";
-import type { LocalCluster } from "./local-cluster.ts";
-import type { LocalNode } from "./local-node.ts";
+import type { LocalCluster } from "../../local/local-cluster.ts";
+import type { LocalNode } from "../../local/local-node.ts";
 import { isNodeAction, NODE_ACTIONS, type NodeAction } from "./node-actions.ts";
 
 /**

@@ -6,7 +6,7 @@ import { isOutcome } from "../../controller/kube/kube-error.ts";
 import { PodTunnel } from "../../controller/kube/pod-tunnel.ts";
 import { selectorText } from "../../controller/manifests/labels.ts";
 import { MEMBER_PORT } from "../../controller/resource/names.ts";
-import type { LocalNode } from "../dev/local-node.ts";
+import type { LocalNode } from "../../local/local-node.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
 

@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { shellLine } from "../../console/commands.ts";
-import { programAnywhere } from "../dev/own-program.ts";
+import { programAnywhere } from "../dev/program-anywhere.ts";
 import { type KubernetesFlags, withKubernetesOptions } from "../kubernetes-option.ts";
 import { parseKubernetesName } from "../values.ts";
 

@@ -1,7 +1,7 @@
 import { EventEmitter, once } from "node:events";
 import { expect, it, onTestFinished } from "vitest";
 import { DevFollower } from "../../../src/cli/dev/dev-follower.ts";
-import type { LocalNode } from "../../../src/cli/dev/local-node.ts";
+import type { LocalNode } from "../../../src/local/local-node.ts";
 import { serve } from "../../support/serve.ts";
 
 /** Serves the status of a leader, and an event stream that stays open. */

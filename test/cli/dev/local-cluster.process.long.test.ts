@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it, vi } from "vitest";
-import { LocalCluster, type LocalClusterOptions } from "../../../src/cli/dev/local-cluster.ts";
+import { LocalCluster, type LocalClusterOptions } from "../../../src/local/local-cluster.ts";
 import { requestTo } from "../../../src/cli/dev/link-token.ts";
 import { serveManager } from "../../../src/cli/dev/manager-api.ts";
 import { clusterFile, fakeEntry, isAlive, isListening, Scratch } from "./harness.ts";

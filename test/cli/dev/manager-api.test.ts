@@ -1,7 +1,7 @@
 import { request } from "node:http";
 import { expect, it, onTestFinished } from "vitest";
 import { requestTo } from "../../../src/cli/dev/link-token.ts";
-import type { LocalCluster } from "../../../src/cli/dev/local-cluster.ts";
+import type { LocalCluster } from "../../../src/local/local-cluster.ts";
 import { serveManager } from "../../../src/cli/dev/manager-api.ts";
 
 /** Starts the manager of a cluster that notes which nodes are stopped. */

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LIMITS } from "../../../src/base/errors/limits.ts";
-import { findPorts } from "../../../src/cli/dev/ports.ts";
+import { findPorts } from "../../../src/local/ports.ts";
 import { SeparateMembers } from "../../process/separate-members.ts";
 import { Gateway } from "./gateway.ts";
 import { GrpcClient, type Reply } from "./grpc-client.ts";

@@ -1,4 +1,4 @@
-import { findPorts } from "../../../src/cli/dev/ports.ts";
+import { findPorts } from "../../../src/local/ports.ts";
 import type { SeparateMembers } from "../../process/separate-members.ts";
 import { until } from "../../process/cluster.ts";
 

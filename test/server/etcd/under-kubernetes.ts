@@ -2,7 +2,7 @@
 // kills and restarts one member every 45 seconds, until Ctrl-C. Every other victim is the leader.
 import { setTimeout as pause } from "node:timers/promises";
 import { setDefaultCredentials } from "../../../src/security/credentials/credentials.ts";
-import { LocalCluster } from "../../../src/cli/dev/local-cluster.ts";
+import { LocalCluster } from "../../../src/local/local-cluster.ts";
 
 const KILL_EVERY_MS = 45_000;
 const DOWN_MS = 3_000;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { MemberClient } from "../../../src/api/calls/member-client.ts";
 import type { Status } from "../../../src/api/types.ts";
-import { findPorts } from "../../../src/cli/dev/ports.ts";
+import { findPorts } from "../../../src/local/ports.ts";
 import { Program } from "../../cli/dev/harness.ts";
 import { listeningUrl, SYNOD } from "../../process/separate-members.ts";
 

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished } from "vitest";
-import { findPorts } from "../../../src/cli/dev/ports.ts";
+import { findPorts } from "../../../src/local/ports.ts";
 import { nodeOptions } from "../../../src/cli/etcd/node-options.ts";
 import { readOptions } from "../../../src/cli/etcd/read-options.ts";
 import { type NodeOptions, startNode } from "../../../src/server/process/start.ts";

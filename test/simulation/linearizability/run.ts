@@ -2,7 +2,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { LocalCluster } from "../../../src/cli/dev/local-cluster.ts";
+import { LocalCluster } from "../../../src/local/local-cluster.ts";
 import { checkHistory } from "../../../src/simulation/linearizability/checker.ts";
 import { bringFaults, type Fault, FAULTS } from "./faults.ts";
 import { HISTORY_FOLDER, HistoryFile, readHistory } from "./history-file.ts";

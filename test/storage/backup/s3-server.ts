@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { S3 } from "@aws-sdk/client-s3";
 import { vi } from "vitest";
-import { findPorts } from "../../../src/cli/dev/ports.ts";
+import { findPorts } from "../../../src/local/ports.ts";
 import { Program } from "../../cli/dev/harness.ts";
 import { findTool } from "../../../scripts/tools/path.ts";
 

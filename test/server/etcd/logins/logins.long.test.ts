@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { decodeJwt, SignJWT, UnsecuredJWT } from "jose";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
-import { findPorts } from "../../../../src/cli/dev/ports.ts";
+import { findPorts } from "../../../../src/local/ports.ts";
 import { METHODS } from "../../../../src/server/etcd/router.ts";
 import { readSnapshotFile } from "../../../../src/server/etcd/snapshot/read-snapshot.ts";
 import { Program } from "../../../cli/dev/harness.ts";

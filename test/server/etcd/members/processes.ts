@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFailed, onTestFinished } from "vitest";
-import { findPorts } from "../../../../src/cli/dev/ports.ts";
+import { findPorts } from "../../../../src/local/ports.ts";
 import { Program } from "../../../cli/dev/harness.ts";
 import { SYNOD } from "../../../process/separate-members.ts";
 import type { Reply } from "../grpc-client.ts";

@@ -8,7 +8,7 @@ import type { Readable, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { expect, onTestFinished } from "vitest";
-import { findPorts } from "../../../../src/cli/dev/ports.ts";
+import { findPorts } from "../../../../src/local/ports.ts";
 import { nodeOptions } from "../../../../src/cli/etcd/node-options.ts";
 import { readOptions } from "../../../../src/cli/etcd/read-options.ts";
 import { type RunningNode, startNode } from "../../../../src/server/process/start.ts";

@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { afterEach, expect, it } from "vitest";
-import { LocalCluster } from "../../../src/cli/dev/local-cluster.ts";
-import { findPorts } from "../../../src/cli/dev/ports.ts";
-import { Scratch } from "./harness.ts";
+import { LocalCluster } from "../../src/local/local-cluster.ts";
+import { findPorts } from "../../src/local/ports.ts";
+import { Scratch } from "../cli/dev/harness.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { deleteMemberFiles, hasMemberFiles } from "./member-files.ts";
 import { readJson, writeJson } from "./write-json.ts";
 

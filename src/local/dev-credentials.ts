@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ACCESS_FILE, type AccessFile, CA_FILE, sha256, TLS_FILE } from "../../security/access/access-file.ts";
-import { joinPem } from "../../security/certificates/pem.ts";
+import { ACCESS_FILE, type AccessFile, CA_FILE, sha256, TLS_FILE } from "../security/access/access-file.ts";
+import { joinPem } from "../security/certificates/pem.ts";
 
 const IDENTITY = "developer";
 
@@ -14,7 +14,7 @@ export function credentialsIn(keyFolder: string): string {
 /** Writes a new CA, a certificate and access rules. Clients get a token and a certificate with all rights. */
 export async function secureKeyFolder(keyFolder: string, host: string): Promise<void> {
   const { createCa, issueClientCertificate, issueServerCertificate } =
-    await import("../../security/certificates/issue.ts");
+    await import("../security/certificates/issue.ts");
   const ca = await createCa("synod dev");
   const server = await issueServerCertificate(ca, ["localhost", host]);
   const client = await issueClientCertificate(ca, IDENTITY);

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import { LogFile } from "./log-file.ts";
-import { parseListeningLine } from "../../server/process/run.ts";
+import { parseListeningLine } from "../server/process/run.ts";
 
 export type NodeState = "running" | "stopped" | "killed" | "paused" | "crashed";
 

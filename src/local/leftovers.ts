@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { setTimeout as pause } from "node:timers/promises";
 import { promisify } from "node:util";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import type { DevFolder } from "./dev-folder.ts";
 import { readJson } from "./write-json.ts";
 

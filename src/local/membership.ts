@@ -1,8 +1,8 @@
-import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
-import { AdminClient } from "../../client/admin/admin.ts";
-import { type RetryOptions, retry } from "../../api/calls/retry.ts";
-import type { MemberEntry, Members } from "../../api/types.ts";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import type { KeyRing } from "../security/cluster-key/key-ring.ts";
+import { AdminClient } from "../client/admin/admin.ts";
+import { type RetryOptions, retry } from "../api/calls/retry.ts";
+import type { MemberEntry, Members } from "../api/types.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 import type { LocalNode } from "./local-node.ts";
 
 /** How long to retry transient errors, such as during an election, in milliseconds. */

@@ -1,7 +1,5 @@
-import { join } from "node:path";
 import { shellLine } from "../../console/commands.ts";
-
-export const OWN_PROGRAM: string = join(import.meta.dirname, "../../../bin/synod.mjs");
+import { OWN_PROGRAM } from "../../local/own-program.ts";
 
 /** Runs synod from any folder. Outside the project that installed it, `npx synod` would run a stranger's package. */
 export function programAnywhere(): string {

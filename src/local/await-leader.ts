@@ -1,7 +1,7 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
-import { followStream } from "../../client/admin/event-stream.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { followStream } from "../client/admin/event-stream.ts";
 import type { Leader, LocalNode, LocalNodes } from "./local-node.ts";
-import { fetchStatus } from "../../api/calls/member-client.ts";
+import { fetchStatus } from "../api/calls/member-client.ts";
 
 /** Events that may mean a member has become leader. */
 const LEADER_EVENTS = new Set(["electionWon", "leaderReady", "leaderChanged"]);

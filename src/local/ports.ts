@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { readFile } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
-import { SynodError } from "../../base/errors/synod-error.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
 
 /** Lower ports belong to well-known services. `fetch` refuses some of them, up to 10,080. */
 const LOWEST_PORT = 11_000;
