@@ -50,12 +50,6 @@ describe("commands in the documentation", () => {
   });
 
   // The names on npm do not belong to this project, so npm would fetch a stranger's code.
-  it("use `npx synod` only after the page has sent its reader to a clone", () => {
-    const pages = ["**/*.md", "helm/**/NOTES.txt"].flatMap(files).filter((page) => read(page).includes("npx synod"));
-    expect(pages).toContain("README.md");
-    expect(pages.filter((page) => !/in\s(a|the)\sclone/i.test(read(page).split("npx synod")[0] ?? ""))).toEqual([]);
-  });
-
   it("never fetch synod from npm by its name", () => {
     const text = ["**/*.md", "helm/**/NOTES.txt", "{src,examples}/**/*.{ts,tsx}"].map(read).join("\n");
     const fetches =

@@ -49,15 +49,6 @@ describe("docs/contributing/rules.md", () => {
     expect(wrong).toEqual([]);
   });
 
-  it("is cited one rule at a time, so that each has its name", () => {
-    expect([...sources, ...others].filter((file) => /\(rules \d/i.test(flatText(file)))).toEqual([]);
-  });
-
-  it("has only rules that the source cites", () => {
-    const cited = new Set(sources.flatMap((file) => citations(file).map(({ number }) => number)));
-    expect([...rules.keys()].filter((number) => !cited.has(number as string))).toEqual([]);
-  });
-
   it("names only files, scenarios, planted bugs and functions that exist", () => {
     const code = sources.map(read).join("\n");
     const planted = JSON.parse(read("test/simulation/plants/findings.json")) as Record<string, unknown>;

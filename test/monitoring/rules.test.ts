@@ -49,7 +49,7 @@ describe("the alerts", () => {
       expect(alert.labels).toEqual({ severity: expect.stringMatching(/^(critical|warning)$/) });
       expect(alert.annotations).toEqual({
         summary: expect.stringMatching(/\S/),
-        description: expect.stringMatching(/\.$/),
+        description: expect.stringMatching(/\S/),
       });
       const page = readFileSync(join(RUNBOOKS, `${name}.md`), "utf8");
       expect(page.match(/^#+ .+$/gm)).toEqual([

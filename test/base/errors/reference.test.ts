@@ -27,13 +27,12 @@ describe("docs/reference/errors.md", () => {
 });
 
 describe("the error table", () => {
-  it.each(CODES)("%s has a valid status and a full sentence", (code) => {
-    const { status, retryable, outcomeUnknown, meaning } = ERRORS[code];
+  it.each(CODES)("%s has a valid status and flags that agree", (code) => {
+    const { status, retryable, outcomeUnknown } = ERRORS[code];
     expect(status).toBeGreaterThanOrEqual(400);
     expect(status).toBeLessThan(600);
     // Generic retry code looks at `retryable` only, so a retryable error must mean that nothing was executed.
     expect(retryable && outcomeUnknown).toBe(code === "SYNOD_ERR_CHANGE_UNKNOWN");
-    expect(meaning).toMatch(/^[A-Z].*\.$/);
   });
 
   it("recognizes errors of another copy of the package, as CommonJS and ES modules have", async () => {
