@@ -18,20 +18,21 @@ services:
   a:
     <<: *member
     command: [node, --name=a, --data=/data/member, --key-folder=/key, *peers]
-    volumes: ["a:/data", *key]
+    volumes: ["data-a:/data", *key]
     ports: ["127.0.0.1:7400:7400"]
   b:
     <<: *member
     command: [node, --name=b, --data=/data/member, --key-folder=/key, *peers]
-    volumes: ["b:/data", *key]
+    volumes: ["data-b:/data", *key]
     ports: ["127.0.0.1:7401:7400"]
   c:
     <<: *member
     command: [node, --name=c, --data=/data/member, --key-folder=/key, *peers]
-    volumes: ["c:/data", *key]
+    volumes: ["data-c:/data", *key]
     ports: ["127.0.0.1:7402:7400"]
 
+# Compose takes a name of one letter for a drive of Windows.
 volumes:
-  a:
-  b:
-  c:
+  data-a:
+  data-b:
+  data-c:
