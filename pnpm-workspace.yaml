@@ -1,8 +1,9 @@
-# pnpm runs no install scripts unless they are named here; the `node` package fetches its binary by one.
+# pnpm must be told about each install script. The `node` package fetches its binary by one, and bcrypt brings its own.
 packages:
   - .
 # pnpm 11 and later
 allowBuilds:
+  bcrypt: false
   node: true
 # pnpm 10
 onlyBuiltDependencies:
