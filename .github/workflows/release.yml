@@ -67,10 +67,10 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
-      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with: { node-version: 26 }
+      - uses: ./.github/actions/setup
+        with: { tools: helm kind kubectl }
       - run: gh release download "$GITHUB_REF_NAME" --dir .release && npm run release -- --verify
         env:
           GH_TOKEN: ${{ github.token }}
-      - run: kind create cluster
+      - run: kind create cluster --image "$KIND_NODE_IMAGE"
       - run: npm run release -- --install

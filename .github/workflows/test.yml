@@ -20,15 +20,18 @@ jobs:
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
-      - uses: ./.github/actions/setup
-        with: { tools: actionlint helm helm4 kubectl promtool shellcheck strace }
-      - run: npm test
+      - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with: { node-version: 26 }
+      - run: npm install && npm test
 
-  kind:
+  # The suites of .ci/run, with kind as their Kubernetes.
+  suites:
     runs-on: ubuntu-24.04
     timeout-minutes: 75
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with: { persist-credentials: false }
       - uses: ./.github/actions/setup
-      - run: SYNOD_E2E_CLUSTER=kind npm run test:e2e
+      # Only root can make networks and trace other processes. Git must then trust the runner's clone.
+      - run: sudo git config --system safe.directory '*'
+      - run: sudo env "PATH=$PATH" "HOME=$HOME" npm run test:all -- --ci

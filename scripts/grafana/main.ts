@@ -9,6 +9,7 @@ import { readDashboard } from "../../test/monitoring/dashboards.ts";
 import { ROOT, run } from "../programs.ts";
 import { readmeCommands } from "../readme.ts";
 import { addToolsToPath } from "../tools/path.ts";
+import { KIND_NODE_IMAGE } from "../tools/table.ts";
 import { faultyPanels, panelOf } from "./panels.ts";
 
 /** Prometheus has to start and find its targets. Rates then need a few scrapes. */
@@ -32,7 +33,7 @@ async function check(page: Page, file: string): Promise<void> {
 addToolsToPath();
 const [installStack = "", installSynod = "", printPassword = "", forward = ""] = readmeCommands("With a dashboard");
 for (const command of readmeCommands("On Kubernetes").filter((line) => /^(docker|kind) /.test(line)))
-  await shell(command);
+  await shell(command.replace("kind create cluster", `$& --image ${KIND_NODE_IMAGE}`));
 await shell(installStack);
 // The panel of the backups needs a schedule.
 await shell(`${installSynod} --set-json 'cluster.backup={"schedule": "0 0 1 1 *", "claimName": "backups"}'`);

@@ -1,37 +1,49 @@
-import { cp, rename } from "node:fs/promises";
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { mkdir, rm, symlink } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { inTemporaryFolder, run } from "../programs.ts";
-import { findTool, toolFolder } from "./path.ts";
+import { findTool, linkFolder, toolFolder } from "./path.ts";
 import { type Tool, TOOLS } from "./table.ts";
 
-/** Installs a program of the table if it is missing. Returns its path, or why this system does not get it. */
+/**
+ * Installs a program in the version of the table, even if another version is on PATH. Returns its path, or why this
+ * system does not get it.
+ */
 export async function provide(program: string): Promise<string> {
-  const found = findTool(program);
-  if (found !== null) return found;
   const tool = TOOLS[program] as Tool;
+  if (tool.from === "apt") return findTool(program) ?? installWithApt(program, tool.name);
   if ("linuxOnly" in tool && process.platform !== "linux") return "left out: it needs Linux";
-  if (tool.from === "apt") {
-    if (findTool("apt-get") === null) return "left out: install it with the package manager of your system";
-    await installWithApt(tool.name);
-  } else if (tool.from === "go") {
-    await compile(`${tool.name}@${tool.version}`, tool.tags, join(toolFolder(program, tool.version), "bin", program));
-  } else if (tool.from === "npm") {
-    await inTemporaryFolder(async (folder) => {
-      await run("npm", ["install", "--prefix", folder, `${tool.name}@${tool.version}`]);
-      await cp(join(folder, "node_modules", tool.name), toolFolder(program, tool.version), { recursive: true });
-    });
-  } else if (tool.from === "pypi") {
-    const folder = toolFolder(program, tool.version);
-    await run("python3", ["-m", "venv", folder]);
-    await run(join(folder, "bin", "pip"), ["install", `${tool.name}==${tool.version}`]);
-  } else {
-    const folder = toolFolder(program, tool.version);
-    await installWithConda(`${tool.name}==${tool.version}`, folder);
-    if (tool.renames !== undefined) await rename(join(folder, "bin", tool.renames), join(folder, "bin", program));
+  const link = join(linkFolder(program, tool.version), program);
+  if (existsSync(link)) return link;
+  const folder = toolFolder(program, tool.version);
+  // The link comes last, so a folder without it is what an interrupted installation left.
+  await rm(folder, { recursive: true, force: true });
+  const installed = await install(program, tool, folder);
+  if (!existsSync(installed)) throw new Error(`The package ${tool.name} has no program ${program}.`);
+  await mkdir(dirname(link));
+  await symlink(installed, link);
+  return link;
+}
+
+/** Returns the path of the program. */
+async function install(program: string, tool: Exclude<Tool, { from: "apt" }>, folder: string): Promise<string> {
+  const { name, version } = tool;
+  const inBin = join(folder, "bin", program);
+  switch (tool.from) {
+    case "go":
+      await compile(`${name}@${version}`, tool.tags, inBin);
+      return inBin;
+    case "npm":
+      await run("npm", ["install", "--prefix", folder, `${name}@${version}`]);
+      return join(folder, "node_modules", name, tool.file);
+    case "pypi":
+      await run("python3", ["-m", "venv", folder]);
+      await run(join(folder, "bin", "pip"), ["install", `${name}==${version}`]);
+      return inBin;
+    case "conda-forge":
+      await installWithConda(`${name}==${version}`, folder);
+      return join(folder, "bin", tool.renames ?? program);
   }
-  const installed = findTool(program);
-  if (installed === null) throw new Error(`The package ${tool.name} has no program ${program}.`);
-  return installed;
 }
 
 async function installWithConda(spec: string, folder: string): Promise<void> {
@@ -51,9 +63,13 @@ async function compile(spec: string, tags: string | undefined, output: string): 
   });
 }
 
-async function installWithApt(name: string): Promise<void> {
+async function installWithApt(program: string, name: string): Promise<string> {
+  if (findTool("apt-get") === null) return "left out: install it with the package manager of your system";
   const asRoot = process.getuid?.() === 0 ? "env" : "sudo";
   const apt = ["DEBIAN_FRONTEND=noninteractive", "apt-get"];
   await run(asRoot, [...apt, "update"]);
   await run(asRoot, [...apt, "install", "--yes", "--no-install-recommends", name]);
+  const installed = findTool(program);
+  if (installed === null) throw new Error(`The package ${name} has no program ${program}.`);
+  return installed;
 }

@@ -8,15 +8,22 @@ const FOLDER = process.env["SYNOD_TOOLS"] ?? join(homedir(), ".cache", "synod-to
 /** The name has the version, so a new version in the table counts as not installed. */
 export const toolFolder = (program: string, version: string): string => join(FOLDER, `${program}-${version}`);
 
+/** Holds only a link to the program. A package brings other programs too, which must not hide those of the user. */
+export const linkFolder = (program: string, version: string): string => join(toolFolder(program, version), "link");
+
 const searchPath = (): string[] => (process.env["PATH"] ?? "").split(delimiter);
 
-/** Lets this process and its children find what `npm run tools` installs. The user's own programs come first. */
-export function addToolsToPath(): void {
-  const folders = Object.entries(TOOLS).flatMap(([program, tool]) =>
-    tool.from === "apt" ? [] : [join(toolFolder(program, tool.version), "bin")],
+/** A PATH that finds what `npm run tools` installs, before any other version of it. */
+export function pathWithTools(): string {
+  const pinned = Object.entries(TOOLS).flatMap(([program, tool]) =>
+    tool.from === "apt" ? [] : [linkFolder(program, tool.version)],
   );
   // Debian has mkfs.ext4 in /usr/sbin, which is only on the PATH of root.
-  process.env["PATH"] = [...new Set([...searchPath(), "/usr/sbin", ...folders])].join(delimiter);
+  return [...new Set([...pinned, ...searchPath(), "/usr/sbin"])].join(delimiter);
+}
+
+export function addToolsToPath(): void {
+  process.env["PATH"] = pathWithTools();
 }
 
 /** Finds a program on PATH. Returns null if it is not installed. */

@@ -8,10 +8,11 @@ export type Tool =
       readonly renames?: string;
     }
   | { readonly from: "go"; readonly name: string; readonly version: string; readonly tags?: string }
-  | { readonly from: "npm"; readonly name: string; readonly version: string }
+  | { readonly from: "npm"; readonly name: string; readonly version: string; readonly file: string }
   | { readonly from: "pypi"; readonly name: string; readonly version: string }
   | { readonly from: "apt"; readonly name: string };
 
+const PLATFORM = `${process.platform}-${process.arch}`;
 // conda-forge has only etcd 3.4, and Prometheus 2 without promtool. So Go compiles them.
 const ETCD = { from: "go", version: "v3.7.5" } as const;
 /** The module version of Prometheus 3.13.5. The tags leave out the libraries of all cloud providers. */
@@ -21,9 +22,8 @@ const PROMETHEUS = { from: "go", version: "v0.313.5", tags: "remove_all_sd,enabl
 export const TOOLS: Readonly<Record<string, Tool>> = {
   actionlint: { from: "conda-forge", name: "actionlint", version: "1.7.12" },
   // conda-forge has only Bun 1.3. Its makers publish a package for each platform.
-  bun: { from: "npm", name: `@oven/bun-${process.platform}-${process.arch.replace("arm", "aarch")}`, version: "1.4.4" },
+  bun: { from: "npm", name: `@oven/bun-${PLATFORM.replace("arm64", "aarch64")}`, version: "1.4.4", file: "bin/bun" },
   deno: { from: "conda-forge", name: "deno", version: "2.8.0" },
-  "docker-compose": { from: "conda-forge", name: "docker-compose", version: "5.5.1", linuxOnly: true },
   go: { from: "conda-forge", name: "go-nocgo", version: "1.26.3" },
   helm: { from: "conda-forge", name: "kubernetes-helm", version: "3.19.0" },
   helm4: { from: "conda-forge", name: "kubernetes-helm", version: "4.2.0", renames: "helm" },
@@ -32,11 +32,13 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   kind: { from: "conda-forge", name: "kubernetes-kind", version: "0.31.0" },
   "kube-apiserver": { from: "conda-forge", name: "kubernetes-server", version: "1.34.3", linuxOnly: true },
   kubectl: { from: "conda-forge", name: "kubernetes-client", version: "1.34.3" },
+  minikube: { from: "conda-forge", name: "minikube", version: "1.38.1" },
   minio: { from: "conda-forge", name: "minio-server", version: "2025.01.20.14.49.07" },
   mvn: { from: "conda-forge", name: "maven", version: "3.9.16" },
   nginx: { from: "conda-forge", name: "nginx", version: "1.31.1" },
   node20: { from: "conda-forge", name: "nodejs", version: "20.20.2", renames: "node" },
   node22: { from: "conda-forge", name: "nodejs", version: "22.22.3", renames: "node" },
+  pnpm: { from: "npm", name: `@pnpm/exe.${PLATFORM}`, version: "12.31.0", file: "pnpm" },
   // The tests of python-etcd3 need packages that newer versions cannot run.
   "python3.11": { from: "conda-forge", name: "python", version: "3.11.14" },
   schemathesis: { from: "pypi", name: "schemathesis", version: "4.32.5" },
@@ -58,3 +60,8 @@ export const TOOLS: Readonly<Record<string, Tool>> = {
   "mkfs.ext4": { from: "apt", name: "e2fsprogs" },
   "systemd-analyze": { from: "apt", name: "systemd" },
 };
+
+/** The Kubernetes that kind and minikube get in tests and workflows. */
+export const KUBERNETES = "v1.34.3";
+/** The digest is that of the image for the version of kind above. */
+export const KIND_NODE_IMAGE = `kindest/node:${KUBERNETES}@sha256:08497ee19eace7b4b5348db5c6a1591d7752b164530a36f855cb0f2bdcbadd48`;

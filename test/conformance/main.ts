@@ -10,19 +10,16 @@ import { asVitestReport, remarks, succeeded, table } from "./report.ts";
 import { checkSandbox, checkServer, type Job, runInSandbox } from "./sandbox.ts";
 import { install, type Server, SERVERS } from "./servers.ts";
 import { type SuiteName, SUITES } from "./suites.ts";
-import { turnOf } from "./turns.ts";
 import { reasonFor, type Result } from "./verdict.ts";
 
 const LOGS = join(CACHE, "logs", basename(ROOT));
-const REPORTS = process.env["SYNOD_TEST_REPORTS"];
+const REPORT = process.env["SYNOD_TEST_REPORT"];
 const USAGE = `npm run conformance -- [SUITE…] [--run PATTERN] [--only synod|etcd] [--jobs N]
-npm run conformance -- --turn N
 
   SUITE    ${Object.keys(SUITES).join(", ")}; without any, all of them
   --run    only the tests whose names match this regular expression
   --only   only this server
-  --jobs   run up to this many tests at once, while cores are idle; the default is 1
-  --turn   what CI runs for commit number N: a part of one suite, with synod only`;
+  --jobs   run up to this many tests at once, while cores are idle; the default is 1`;
 
 interface Choice {
   readonly suites: readonly SuiteName[];
@@ -39,14 +36,13 @@ interface Task {
 
 function readArguments(): Choice {
   const text = { type: "string" } as const;
-  const options = { run: text, only: text, jobs: text, turn: text, help: { type: "boolean" } } as const;
+  const options = { run: text, only: text, jobs: text, help: { type: "boolean" } } as const;
   const { values, positionals } = parseArgs({ allowPositionals: true, options });
   const suites = (positionals.length > 0 ? [...new Set(positionals)] : Object.keys(SUITES)) as SuiteName[];
   const servers = SERVERS.filter((server) => server === (values.only ?? server));
   const jobs = Number(values.jobs ?? 1);
   const valid = suites.every((suite) => suite in SUITES) && servers.length > 0 && Number.isInteger(jobs) && jobs > 0;
-  if (values.help || !valid || !/^\d+$/.test(values.turn ?? "0")) throw new Error(USAGE);
-  if (values.turn !== undefined) return { ...turnOf(Number(values.turn)), servers: ["synod"], jobs };
+  if (values.help || !valid) throw new Error(USAGE);
   const pattern = new RegExp(values.run ?? "");
   return { suites, servers, jobs, includes: (test) => pattern.test(test) };
 }
@@ -77,7 +73,7 @@ async function perform({ suite, server, job }: Task, bin: string, results: reado
   const seconds = ((performance.now() - begun) / 1_000).toFixed(1);
   console.error(`${outcome.padEnd(7)} ${server.padEnd(5)} ${seconds.padStart(5)} s  ${suite} ${job.name}`);
   // CI keeps no files.
-  if (REPORTS && outcome === "failed") console.error((await readFile(log, "utf8")).slice(-8_000));
+  if (REPORT && outcome === "failed") console.error((await readFile(log, "utf8")).slice(-8_000));
 }
 
 /** A robustness run fails below 100 requests a second. */
@@ -104,7 +100,7 @@ async function main(): Promise<void> {
   });
   for (const [suite, ofSuite] of Map.groupBy(results, (result) => result.suite))
     await writeFile(join(LOGS, `${suite}.txt`), summary(ofSuite));
-  if (REPORTS) await writeFile(join(REPORTS, "conformance.json"), JSON.stringify(asVitestReport(results)));
+  if (REPORT) await writeFile(REPORT, JSON.stringify(asVitestReport(results)));
   console.log(`\n${summary(results)}\nThis took ${(process.uptime() / 60).toFixed(1)} min. The logs are in ${LOGS}.`);
   process.exitCode = succeeded(results) ? 0 : 1;
 }

@@ -38,17 +38,12 @@ export function table(results: readonly Result[]): string {
   return [head, ...rows].map((row) => row.map(pad).join("  ")).join("\n");
 }
 
-/** The fields of vitest's JSON report that `.ci/count.mjs` reads. */
+/** The fields of vitest's JSON report that `scripts/suites` reads. */
 export function asVitestReport(results: readonly Result[]): object {
   const assertionResults = results.filter(ran).map((result) => ({
     fullName: `${result.suite} ${result.test}`,
     status: fails(result) ? "failed" : passes(result, "synod") ? "passed" : "skipped",
     failureMessages: remarks(result),
   }));
-  return {
-    success: succeeded(results),
-    numPassedTests: assertionResults.filter(({ status }) => status === "passed").length,
-    numFailedTests: results.filter(fails).length,
-    testResults: [{ name: "test/conformance", assertionResults }],
-  };
+  return { testResults: [{ name: import.meta.dirname, assertionResults }] };
 }

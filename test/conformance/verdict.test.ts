@@ -1,8 +1,6 @@
 import { expect, it } from "vitest";
 import { goOutcomes, type Outcomes, pytestOutcomes } from "./outcomes.ts";
 import { succeeded } from "./report.ts";
-import { SUITES } from "./suites.ts";
-import { turnOf, TURNS } from "./turns.ts";
 import { failures } from "./verdict.ts";
 
 const TEST = { suite: "e2e", test: "T" } as const;
@@ -39,12 +37,4 @@ it("counts a test as failed if it does not end, or if its cleanup fails", () => 
   expect(goOutcomes(go)).toEqual({ TestA: "failed", "TestA/x": "passed" });
   const pytest = "t.py::A::a PASSED [1%]\nt.py::A::b PASSED [2%]\nt.py::A::b ERROR [2%]\nt.py::A::c ";
   expect(pytestOutcomes(pytest)).toEqual({ "A::a": "passed", "A::b": "failed", "A::c": "failed" });
-});
-
-it("gives a test of any suite exactly one turn in each round", () => {
-  const round = TURNS.map((_, index) => turnOf(1_000 + index));
-  for (const test of ["TestA", "TestB", "TestC/d"]) {
-    const suites = round.filter((turn) => turn.includes(test)).flatMap((turn) => turn.suites);
-    expect(suites.toSorted()).toEqual(Object.keys(SUITES).toSorted());
-  }
 });

@@ -5,7 +5,8 @@ import { expect, onTestFinished, test } from "vitest";
 import { filesOf } from "../../src/controller/credentials/files.ts";
 import { audienceOf } from "../../src/controller/resource/access.ts";
 import { ETCD_PORT, MEMBER_PORT } from "../../src/controller/resource/names.ts";
-import { HANGS_MS, SEED, shortRun } from "../stress/short-run.ts";
+import { HANGS_MS, shortRun } from "../stress/short-run.ts";
+import { SEED } from "../support/seed.ts";
 import { apply } from "./support/kubectl.ts";
 import type { PaxosUnderTest } from "./support/paxos-under-test.ts";
 import type { Place } from "./support/place.ts";
@@ -18,7 +19,7 @@ const PODS = ["synod-0", "synod-1", "synod-2"];
 const here = scene("stress");
 
 test(
-  `two minutes of the worst requests harm no pod with the chart's limit, SYNOD_STRESS_SEED=${SEED}`,
+  `two minutes of the worst requests harm no pod with the chart's limit, SYNOD_SEED=${SEED}`,
   { timeout: HANGS_MS + 2 * START_BOUND_MS },
   async ({ skip }) => {
     const { place } = here();

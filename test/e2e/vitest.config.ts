@@ -2,8 +2,8 @@ import { basename, join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 
-/** If set, results are also written to this folder as JSON, for CI. */
-const report = process.env["SYNOD_TEST_REPORTS"];
+/** `npm run test:all` reads the results from this file. */
+const report = process.env["SYNOD_TEST_REPORT"];
 
 const root = join(import.meta.dirname, "../..");
 
@@ -16,9 +16,6 @@ const SIDE_BY_SIDE = [
 /** The faults come last, because they can leave the cluster in disorder. */
 const CHAOS = "test/e2e/chaos/*.e2e.test.ts";
 
-/** The stress run is one of the long tests, unless SYNOD_STRESS=pods moves it here. */
-const leftOut = process.env["SYNOD_STRESS"] === "pods" ? [] : ["test/e2e/stress.e2e.test.ts"];
-
 /** Keeps the order of the list, so that no long file starts last. */
 class AsListed extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -28,7 +25,7 @@ class AsListed extends BaseSequencer {
 }
 
 const GROUPS = [
-  { name: "alone", include: ["test/e2e/*.e2e.test.ts"], exclude: [...SIDE_BY_SIDE, ...leftOut], maxWorkers: 1 },
+  { name: "alone", include: ["test/e2e/*.e2e.test.ts"], exclude: SIDE_BY_SIDE, maxWorkers: 1 },
   // A third file would saturate two cores, and bring the tests close to their deadlines.
   { name: "side by side", include: SIDE_BY_SIDE, maxWorkers: 2 },
   { name: "chaos", include: [CHAOS], maxWorkers: 1 },
@@ -39,7 +36,7 @@ export default defineConfig({
   root,
   test: {
     reporters: report === undefined ? ["verbose"] : ["verbose", "json"],
-    ...(report === undefined ? {} : { outputFile: { json: join(report, "end-to-end.json") } }),
+    ...(report === undefined ? {} : { outputFile: { json: report } }),
     globalSetup: "./test/e2e/support/global-setup.ts",
     sequence: { sequencer: AsListed },
     projects: GROUPS.map((group, index) => ({

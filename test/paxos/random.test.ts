@@ -1,15 +1,15 @@
 import { expect, it } from "vitest";
+import { SEED } from "../support/seed.ts";
 import { RandomRun, traceOf } from "./random-run.ts";
 
-/** SYNOD_RANDOM_RUNS sets the number of runs, SYNOD_RANDOM_SEED the first seed. */
+/** SYNOD_RANDOM_RUNS sets the number of runs, SYNOD_SEED the first seed. */
 const RUNS = Number(process.env["SYNOD_RANDOM_RUNS"] ?? 1_500);
-const FIRST_SEED = Number(process.env["SYNOD_RANDOM_SEED"] ?? 1);
 
-const TITLE = `keeps every invariant, answers linearizable reads and recovers from all faults, in ${RUNS} random runs from seed ${FIRST_SEED}`;
+const TITLE = `keeps every invariant, answers linearizable reads and recovers from all faults, in ${RUNS} random runs from seed ${SEED}`;
 
 it(TITLE, { timeout: 60_000 + RUNS * 200 }, () => {
   const failures: string[] = [];
-  for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS && failures.length < 3; seed++) {
+  for (let seed = SEED; seed < SEED + RUNS && failures.length < 3; seed++) {
     try {
       new RandomRun(seed).run();
     } catch {

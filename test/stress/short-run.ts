@@ -1,9 +1,7 @@
-import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import { CommandError, run } from "../e2e/support/run-command.ts";
+import { SEED } from "../support/seed.ts";
 
-/** Each run has another seed, unless SYNOD_STRESS_SEED names one. */
-export const SEED = process.env["SYNOD_STRESS_SEED"] ?? String(randomInt(1_000_000_000));
 /** A run that takes this long hangs. */
 export const HANGS_MS = 10 * 60_000;
 /** A busy machine can stall a member for seconds, and that must not fail a test. */
@@ -11,7 +9,14 @@ const TTL_MS = 30_000;
 
 /** Runs `npm run stress` for two minutes, and prints its output. Rejects with the harm that it has found. */
 export async function shortRun(options: readonly string[] = [], env: Record<string, string> = {}): Promise<void> {
-  const command = [join(import.meta.dirname, "main.ts"), "--seed", SEED, "--ttl-ms", String(TTL_MS), ...options];
+  const command = [
+    join(import.meta.dirname, "main.ts"),
+    "--seed",
+    String(SEED),
+    "--ttl-ms",
+    String(TTL_MS),
+    ...options,
+  ];
   try {
     process.stdout.write(await run(process.execPath, command, { env, timeoutMs: HANGS_MS }));
   } catch (error) {

@@ -1,4 +1,5 @@
 import { it } from "vitest";
-import { HANGS_MS, SEED, shortRun } from "./short-run.ts";
+import { SEED } from "../support/seed.ts";
+import { HANGS_MS, shortRun } from "./short-run.ts";
 
-it(`two minutes of the worst requests harm nobody, SYNOD_STRESS_SEED=${SEED}`, () => shortRun(), 1.1 * HANGS_MS);
+it(`two minutes of the worst requests harm nobody, SYNOD_SEED=${SEED}`, () => shortRun(), 1.1 * HANGS_MS);

@@ -2,7 +2,7 @@ name: Set up
 description: Installs Node.js, the npm packages and the other tools.
 inputs:
   tools:
-    description: The arguments of `npm run tools`. Without any, it installs all tools.
+    description: The arguments of `npm run tools`. An empty text installs all tools.
     default: ""
 runs:
   using: composite
@@ -23,3 +23,5 @@ runs:
       run: |
         npm install --no-audit --no-fund
         npm run tools -- $TOOLS
+        # The runner has other versions of some tools, so the pinned ones come first on PATH.
+        npm run -s tools -- --env >> "$GITHUB_ENV"

@@ -3,15 +3,15 @@ import type { Action } from "../../../src/controller/plan/actions.ts";
 import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
 import { ordinalOf, podName } from "../../../src/controller/resource/names.ts";
+import { SEED } from "../../support/seed.ts";
 import { resource } from "./resource.ts";
 import { World } from "./world.ts";
 import { perform, Refused } from "./world-actions.ts";
 import { configure, deleteDoomedPods, FAULTS, mendNodes } from "./world-faults.ts";
 
-/** `SYNOD_PLAN_RUNS` sets the number of runs, `SYNOD_PLAN_SEED` the first seed. */
+/** `SYNOD_PLAN_RUNS` sets the number of runs, `SYNOD_SEED` the first seed. */
 const RUNS = Number(process.env["SYNOD_PLAN_RUNS"] ?? 80);
 const BATCH = 10;
-const FIRST_SEED = Number(process.env["SYNOD_PLAN_SEED"] ?? 1);
 const TROUBLE_TICKS = 400;
 /** A cluster must match its resource within this many seconds after the last fault. */
 const CALM_TICKS = 900;
@@ -112,7 +112,7 @@ function calmDown(world: World): void {
 }
 
 describe("repeated plans and actions in a simulated Kubernetes cluster", () => {
-  const batches = Array.from({ length: Math.ceil(RUNS / BATCH) }, (_, index) => FIRST_SEED + index * BATCH);
+  const batches = Array.from({ length: Math.ceil(RUNS / BATCH) }, (_, index) => SEED + index * BATCH);
 
   it.each(batches)(
     "bring a cluster to its spec after any faults, one membership action at a time and without losing writes: seeds from %i",

@@ -1,17 +1,15 @@
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { SEED } from "../../support/seed.ts";
 import { ChaosRun } from "./chaos-run.ts";
-import { fitting, inSeededOrder } from "./choose.ts";
-import { FAULTS } from "./faults.ts";
+import { shuffledFaults } from "./faults.ts";
 import { reportTable } from "./report.ts";
 
-/** The seed chooses faults until they fill these minutes. With 30, all of them run. */
-const SEED = Number(process.env["SYNOD_E2E_SEED"] ?? Date.now() % 1_000_000);
-const MINUTES = Number(process.env["SYNOD_E2E_CHAOS_MINUTES"] ?? 8);
+/** Only the faults whose names match. All of them take half an hour. */
+const WANTED = new RegExp(process.env["SYNOD_E2E_FAULTS"] ?? "");
 
-const order = inSeededOrder(FAULTS, SEED);
-const chosen = fitting(order, MINUTES * 60_000);
+const order = shuffledFaults(SEED).filter(({ name }) => WANTED.test(name));
 
-describe(`faults under load, SYNOD_E2E_SEED=${SEED}`, () => {
+describe(`faults under load, SYNOD_SEED=${SEED}`, () => {
   let run: ChaosRun;
   let failed = false;
   const skipped: { fault: string; why: string }[] = [];
@@ -21,12 +19,12 @@ describe(`faults under load, SYNOD_E2E_SEED=${SEED}`, () => {
   });
 
   afterAll(async () => {
-    process.stdout.write(`\nChaos with SYNOD_E2E_SEED=${SEED}:\n${reportTable(run.rows, skipped)}\n\n`);
+    process.stdout.write(`\nChaos with SYNOD_SEED=${SEED}:\n${reportTable(run.rows, skipped)}\n\n`);
     await run.place.remove(failed);
   });
 
   test.for(order.map((fault) => [fault.name, fault] as const))("%s", async ([, fault], { skip, onTestFailed }) => {
-    const why = run.whyNot(fault) ?? (chosen.includes(fault) ? null : `not chosen by this seed for ${MINUTES} minutes`);
+    const why = run.whyNot(fault);
     if (why !== null) {
       skipped.push({ fault: fault.name, why });
       skip(why);

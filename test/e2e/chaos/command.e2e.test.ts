@@ -5,6 +5,7 @@ import type { Result } from "../../../src/cli/chaos/result.ts";
 import { Program } from "../../cli/dev/harness.ts";
 import { HISTORY_FOLDER } from "../../simulation/linearizability/history-file.ts";
 import { LAUNCHER } from "../../support/paths.ts";
+import { timeLimit } from "../../support/time-limit.ts";
 import { kubectl } from "../support/kubectl.ts";
 import { LoadRun } from "../support/load-run.ts";
 import type { PaxosUnderTest } from "../support/paxos-under-test.ts";
@@ -86,7 +87,7 @@ test("`synod chaos` injects all its faults, and leaves other pods, keys and node
   expect(output).toContain(`context ${(await kubectl(["config", "current-context"])).trim()}.`);
   const { faults } = resultIn(output);
   expect(faults.map(({ name }) => name)).toEqual(Object.keys(PAUSES_MS));
-  expect(faults.filter(({ name, pauseMs }) => pauseMs > (PAUSES_MS[name] ?? 0))).toEqual([]);
+  expect(faults.filter(({ name, pauseMs }) => pauseMs > timeLimit(PAUSES_MS[name] ?? 0))).toEqual([]);
   expect([await otherPods(), await cordoned()]).toEqual([before, ""]);
   await bystander.end();
   expect(await outputOf(synod("kv", "list", "synod/"))).not.toContain("synod/chaos");

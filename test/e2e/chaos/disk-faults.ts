@@ -44,7 +44,6 @@ export const DISK_FAULTS: readonly Fault[] = [
     name: "fill the leader's volume and delete its pod",
     needs: "sized volumes",
     boundMs: 90_000,
-    usualMs: 25_000,
     maxGapMs: 10_000,
     async inject(stage) {
       const pod = await stage.cluster.leader();
@@ -63,7 +62,6 @@ export const DISK_FAULTS: readonly Fault[] = [
     name: "make a volume read-only",
     needs: "sized volumes",
     boundMs: 120_000,
-    usualMs: 40_000,
     maxGapMs: 10_000,
     async inject(stage) {
       const { cluster, load } = stage;

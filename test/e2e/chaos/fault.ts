@@ -20,8 +20,6 @@ export interface Fault {
   readonly needs?: Ability;
   /** How long the cluster may take to return to full strength after the fault ended, in milliseconds. */
   readonly boundMs: number;
-  /** The usual duration including recovery, in milliseconds. Used to choose faults for a given time. */
-  readonly usualMs: number;
   /** The longest allowed pause of acknowledged writes, in milliseconds. Absent if the fault itself stops writes. */
   readonly maxGapMs?: number;
   /** Injects the fault. Resolves when it has lasted long enough to have an effect. */

@@ -1,3 +1,4 @@
+import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { DISK_FAULTS } from "./disk-faults.ts";
 import type { Fault } from "./fault.ts";
 import { FREEZE_FAULTS } from "./freeze-faults.ts";
@@ -8,7 +9,7 @@ import { PART_FAULTS } from "./part-faults.ts";
 import { SCALE_FAULTS } from "./scale-faults.ts";
 
 /** The faults that `synod chaos` does not have. */
-export const FAULTS: readonly Fault[] = [
+const FAULTS: readonly Fault[] = [
   ...SCALE_FAULTS,
   ...NETWORK_FAULTS,
   ...FREEZE_FAULTS,
@@ -17,3 +18,10 @@ export const FAULTS: readonly Fault[] = [
   ...OBJECT_FAULTS,
   ...IMAGE_FAULTS,
 ];
+
+/** All faults, in an order that depends only on the seed. */
+export function shuffledFaults(seed: number): readonly Fault[] {
+  const random = new SeededRandom(seed);
+  const left = [...FAULTS];
+  return FAULTS.map(() => left.splice(random.below(left.length), 1)[0] as Fault);
+}

@@ -21,21 +21,18 @@ export const FREEZE_FAULTS: readonly Fault[] = [
   {
     name: "freeze the leader",
     boundMs: 90_000,
-    usualMs: 25_000,
     maxGapMs: 10_000,
     inject: async (stage) => freezeMember(stage, await stage.cluster.leader()),
   },
   {
     name: "freeze a follower",
     boundMs: 90_000,
-    usualMs: 25_000,
     maxGapMs: 5_000,
     inject: async (stage) => freezeMember(stage, stage.random.pick(await stage.cluster.followers())),
   },
   {
     name: "freeze the controller for 30 s and delete a pod meanwhile",
     boundMs: 90_000,
-    usualMs: 45_000,
     maxGapMs: 5_000,
     async inject(stage) {
       const { cluster, controller, random } = stage;

@@ -10,7 +10,6 @@ export const IMAGE_FAULTS: readonly Fault[] = [
   {
     name: "roll out a new image",
     boundMs: 180_000,
-    usualMs: 60_000,
     maxGapMs: 2_000,
     async inject({ cluster, heals }) {
       const { image } = cluster.resource.spec;
@@ -24,7 +23,6 @@ export const IMAGE_FAULTS: readonly Fault[] = [
   {
     name: "roll out a broken image",
     boundMs: 180_000,
-    usualMs: 60_000,
     maxGapMs: 2_000,
     async inject({ cluster, load, heals }) {
       const { image } = cluster.resource.spec;

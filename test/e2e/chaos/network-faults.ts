@@ -16,7 +16,6 @@ function leaderCut(name: string, cut: Cut): Fault {
   return {
     name,
     boundMs: 60_000,
-    usualMs: 20_000,
     maxGapMs: 10_000,
     inject: async (stage) => cutPod(stage, await stage.cluster.leader(), cut),
   };
@@ -26,7 +25,6 @@ function followerCut(name: string, cut: Cut): Fault {
   return {
     name,
     boundMs: 60_000,
-    usualMs: 20_000,
     maxGapMs: 10_000,
     inject: async (stage) => cutPod(stage, stage.random.pick(await stage.cluster.followers()), cut),
   };

@@ -37,7 +37,6 @@ export const OBJECT_FAULTS: readonly Fault[] = [
   {
     name: "delete the Secret",
     boundMs: 60_000,
-    usualMs: 15_000,
     maxGapMs: 5_000,
     async inject(stage) {
       await deleteAndAwait(stage, "secret", stage.cluster.names.keySecret);
@@ -47,7 +46,6 @@ export const OBJECT_FAULTS: readonly Fault[] = [
   {
     name: "rotate the key",
     boundMs: 60_000,
-    usualMs: 15_000,
     maxGapMs: 5_000,
     async inject(stage) {
       const { cluster } = stage;
@@ -62,14 +60,12 @@ export const OBJECT_FAULTS: readonly Fault[] = [
   {
     name: "delete the leader ConfigMap",
     boundMs: 60_000,
-    usualMs: 5_000,
     maxGapMs: 2_000,
     inject: (stage) => deleteAndAwait(stage, "configmap", stage.cluster.names.leaderConfigMap),
   },
   {
     name: "delete the Services",
     boundMs: 60_000,
-    usualMs: 10_000,
     async inject(stage) {
       const { members, client, leader } = stage.cluster.names;
       await Promise.all([members, client, leader].map((name) => deleteAndAwait(stage, "service", name)));
@@ -78,13 +74,11 @@ export const OBJECT_FAULTS: readonly Fault[] = [
   {
     name: "delete the StatefulSet",
     boundMs: 120_000,
-    usualMs: 30_000,
     inject: (stage) => deleteAndAwait(stage, "statefulset", stage.cluster.names.statefulSet),
   },
   {
     name: "delete the StatefulSet but not its pods",
     boundMs: 90_000,
-    usualMs: 10_000,
     maxGapMs: 2_000,
     inject: (stage) => deleteAndAwait(stage, "statefulset", stage.cluster.names.statefulSet, "--cascade=orphan"),
   },

@@ -10,7 +10,6 @@ export const PART_FAULTS: readonly Fault[] = [
   {
     name: "kill the API server, then the leader's process",
     boundMs: 90_000,
-    usualMs: 35_000,
     maxGapMs: 15_000,
     async inject({ cluster, heals }) {
       const leader = await cluster.leader();
@@ -34,7 +33,6 @@ export const PART_FAULTS: readonly Fault[] = [
   {
     name: "stop the kubelet until its node is not ready",
     boundMs: 120_000,
-    usualMs: 90_000,
     maxGapMs: 5_000,
     async inject({ cluster, load, heals }) {
       const kubeletOf = cluster.pods[0]?.spec?.nodeName ?? "";

@@ -15,7 +15,6 @@ export const SCALE_FAULTS: readonly Fault[] = [
   {
     name: "scale 3, 5, 3, 1, 3",
     boundMs: EACH_BOUND_MS,
-    usualMs: 120_000,
     maxGapMs: 5_000,
     async inject(stage) {
       restoreSize(stage);
@@ -28,7 +27,6 @@ export const SCALE_FAULTS: readonly Fault[] = [
   {
     name: "kill the controller while it scales up and down",
     boundMs: EACH_BOUND_MS,
-    usualMs: 90_000,
     maxGapMs: 5_000,
     async inject(stage) {
       const { cluster, controller } = stage;
@@ -51,7 +49,6 @@ export const SCALE_FAULTS: readonly Fault[] = [
   {
     name: "edit the StatefulSet's replicas by hand",
     boundMs: 90_000,
-    usualMs: 20_000,
     async inject({ cluster }) {
       const before = cluster.view.statefulSets.named(cluster.names.statefulSet)?.metadata?.generation ?? 0;
       await cluster.kubectl("scale", `statefulset/${cluster.names.statefulSet}`, "--replicas=1");

@@ -1,5 +1,6 @@
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { KIND_NODE_IMAGE } from "../../../scripts/tools/table.ts";
 import { ZONE_LABEL } from "../../../src/controller/resource/names.ts";
 import { kubectl } from "../support/kubectl.ts";
 import { run } from "../support/run-command.ts";
@@ -56,7 +57,7 @@ async function create(): Promise<void> {
     labels: { [ZONE_LABEL]: `zone-${"abc"[index]}` },
   }));
   const config = JSON.stringify({ apiVersion: "kind.x-k8s.io/v1alpha4", kind: "Cluster", nodes });
-  await kind(["create", "cluster", "--config", "-", "--kubeconfig", KUBECONFIG], config);
+  await kind(["create", "cluster", "--image", KIND_NODE_IMAGE, "--config", "-", "--kubeconfig", KUBECONFIG], config);
   const system = (args: readonly string[], input = ""): Promise<string> =>
     kubectl(["--kubeconfig", KUBECONFIG, "-n", "kube-system", ...args], { ...SLOW, input });
   // kind's own --wait does not wait for the workers.

@@ -4,6 +4,7 @@ import { HistoryFile } from "../../simulation/linearizability/history-file.ts";
 import { requireLinearizable, type Summary } from "../../simulation/linearizability/summary.ts";
 import { loadPod, loadProgram } from "../load/pod.ts";
 import { CONTROL_PORT, type LoadSettings } from "../load/settings.ts";
+import { timeLimit } from "../../support/time-limit.ts";
 import type { Api } from "./api.ts";
 import { withCredentials } from "./client-pod.ts";
 import { apply, kubectl } from "./kubectl.ts";
@@ -102,7 +103,7 @@ export class LoadRun {
   /** Like `longestGapSince`, in milliseconds. If the pause is longer than `maxMs`, it saves the history and throws. */
   async requireGapWithin(maxMs: number, fromNs: number): Promise<number> {
     const { lengthMs, endNs } = await this.longestGapSince(fromNs);
-    if (lengthMs <= maxMs) return lengthMs;
+    if (lengthMs <= timeLimit(maxMs)) return lengthMs;
     const until = new Date(performance.timeOrigin + this.#originMs + endNs / 1e6).toISOString();
     throw new Error(
       `no write was acknowledged for ${lengthMs.toFixed(0)} ms until ${until}, but at most ${maxMs} ms are allowed\nHistory: ${await this.#keep()}`,

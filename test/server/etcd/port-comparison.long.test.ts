@@ -11,7 +11,7 @@ import { requests } from "./random-requests.ts";
 import { type Request, textOf } from "./requests.ts";
 import { startWithEtcdPort, untilHealthy } from "./synod-member.ts";
 
-const RANDOM = { seed: Number(process.env["SYNOD_ETCD_SEED"] ?? 1), numRuns: 30 };
+const RANDOM = { numRuns: 30 };
 const IDENTITY = new Set(["cluster_id", "member_id", "raft_term"]);
 
 /** `differences.ts` explains why a record without a value can lack its lease. */

@@ -1,4 +1,6 @@
 import { EventHistory } from "../../../src/server/http/event-history.ts";
+import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
+import { SEED } from "../../support/seed.ts";
 import { backupBytes } from "../../../src/storage/backup/backup-format.ts";
 import type {
   Backup,
@@ -89,9 +91,10 @@ export class FakeService implements Service {
   thrown: Error | null = null;
   /** Two services with the same state are two members of a cluster that never lag. */
   state = new StateMachine();
+  readonly #random = new SeededRandom(SEED);
   readonly watches = new WatchHub({
     nowMs: () => performance.now(),
-    random: () => Math.random(),
+    random: () => this.#random.next(),
     defer: (task) => void setImmediate(task),
     source: () => this.state,
     ended: () => {},

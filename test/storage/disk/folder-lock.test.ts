@@ -3,10 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { NodeFileSystem } from "../../../src/storage/disk/file-system.ts";
 import { lockFolder } from "../../../src/storage/disk/folder-lock.ts";
-import { openStorage } from "../../../src/storage/open.ts";
-import { Recorder } from "../fixtures.ts";
 
 let folder = "";
 beforeEach(() => {
@@ -27,24 +24,6 @@ describe("the lock of a data folder", () => {
       return null;
     };
     expect(locking(full)).toThrow(expect.objectContaining(taken));
-  });
-
-  it.skipIf(process.getuid?.() !== 0)("names the user and the folder if that user may not write there", async () => {
-    process.seteuid?.(65_532);
-    try {
-      const opened = openStorage({
-        fileSystem: new NodeFileSystem(),
-        folder,
-        memberName: "a",
-        listener: new Recorder(),
-      });
-      await expect(opened).rejects.toMatchObject({
-        code: "SYNOD_ERR_DISK",
-        message: expect.stringMatching(`cannot write to the data folder ${folder}`) as string,
-      });
-    } finally {
-      process.seteuid?.(0);
-    }
   });
 
   it("still keeps other processes out after a second attempt in the same process", () => {

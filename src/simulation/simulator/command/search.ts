@@ -9,8 +9,6 @@ export interface SearchOptions {
   /** How many seeds to run, and for how long. */
   readonly seeds: number;
   readonly untilMs: number;
-  /** The minimum number of seeds to run even if time runs out, as it can on a slow machine. */
-  readonly atLeast?: number;
   readonly jobs: number;
   readonly overrides: PlanOverrides;
   /** Maximum real time per seed. Default: see `usualLimitMs`. */
@@ -31,13 +29,13 @@ export interface SearchResult {
 
 /** Runs seeds in several threads until one fails, or until the number of seeds or the time is used up. */
 export async function search(options: SearchOptions): Promise<SearchResult> {
-  const { from, seeds, untilMs, atLeast = 0, tally = new Tally() } = options;
+  const { from, seeds, untilMs, tally = new Tally() } = options;
   const time = new Map<string, number>();
   let failure: SearchFailure | null = null;
   let cpuMs = 0;
   let next = from;
   const nextSeed = (): number | null => {
-    const hasTime = next < from + atLeast || options.nowMs() < untilMs;
+    const hasTime = options.nowMs() < untilMs;
     return failure === null && next < from + seeds && next <= LAST_SEED && hasTime ? next++ : null;
   };
   const take = (answer: SeedAnswer | ThreadTime): void => {

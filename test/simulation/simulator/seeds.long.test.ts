@@ -1,14 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
-import { search } from "../../../src/simulation/simulator/command/search.ts";
 import { simulate } from "../../../src/simulation/simulator/simulation.ts";
+import { SEED } from "../../support/seed.ts";
 import { CORPUS } from "./corpus.ts";
-import { expectFreshSeedsToPass, FIRST_SEED } from "./fresh-seeds.ts";
+import { expectSeedsToPass } from "./seeds.ts";
 
 const MINUTE_MS = 60_000;
-const SEARCH_MS = Number(process.env["SYNOD_SIM_MINUTES"] ?? 4) * MINUTE_MS;
-/** Far from the seeds that `fresh-seeds.test.ts` runs. */
-const NEXT_SEED = FIRST_SEED + 1_000_000;
+const FRESH_SEEDS = 300;
 const THREADS = 2;
 
 describe("a simulated cluster", () => {
@@ -21,15 +19,7 @@ describe("a simulated cluster", () => {
   );
 
   it("injects every fault and exercises every recovery path within 60 seeds", { timeout: 10 * MINUTE_MS }, async () => {
-    const { tally, failure } = await search({
-      from: 1,
-      seeds: 60,
-      untilMs: Infinity,
-      jobs: THREADS,
-      overrides: {},
-      nowMs: () => 0,
-    });
-    expect(failure).toBeNull();
+    const tally = await expectSeedsToPass(1, 60, THREADS);
     expect(tally.never).toEqual([]);
     const reached = tally.summary(1).join();
     for (const what of [
@@ -51,9 +41,7 @@ describe("a simulated cluster", () => {
     }
   });
 
-  it(
-    `stays safe under faults and recovers afterwards, with fresh seeds starting at ${NEXT_SEED}`,
-    { timeout: SEARCH_MS + 2 * MINUTE_MS },
-    () => expectFreshSeedsToPass(NEXT_SEED, SEARCH_MS, THREADS),
-  );
+  it(`stays safe under faults and recovers afterwards, SYNOD_SEED=${SEED}`, { timeout: 30 * MINUTE_MS }, async () => {
+    await expectSeedsToPass(SEED + 1_000_000, FRESH_SEEDS, THREADS);
+  });
 });

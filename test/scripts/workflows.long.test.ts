@@ -1,7 +1,8 @@
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { parseEnv } from "node:util";
 import { expect, it } from "vitest";
-import { ROOT, run } from "../../scripts/programs.ts";
+import { inTemporaryFolder, ROOT, run } from "../../scripts/programs.ts";
 import { findTool } from "../../scripts/tools/path.ts";
 import { TOOLS } from "../../scripts/tools/table.ts";
 
@@ -33,6 +34,25 @@ it("workflows name only scripts and tools that exist", () => {
   for (const names of all(/\{ tools: (.*) \}/g))
     expect(names.split(" ").filter((name) => !(name in TOOLS))).toEqual([]);
 });
+
+it("workflows give each cluster of kind the pinned image", () => {
+  for (const options of all(/kind create cluster(.*)/g)) expect(options).toBe(' --image "$KIND_NODE_IMAGE"');
+});
+
+it("a pinned tool hides another version on PATH, but the other programs of its package hide nothing", () =>
+  inTemporaryFolder(async (folder) => {
+    const script = join(ROOT, "scripts/tools/main.ts");
+    const runner = join(folder, "runner");
+    mkdirSync(runner);
+    const install = 'mkdir -p "$4/bin" && touch "$4/bin/jq" "$4/bin/helm"';
+    for (const [name, text] of Object.entries({ jq: "", helm: "", micromamba: install }))
+      writeFileSync(join(runner, name), `#!/bin/sh\n${text}`, { mode: 0o755 });
+    const env = { SYNOD_TOOLS: folder, PATH: `${runner}:/usr/bin:/bin` };
+    await run(process.execPath, [script, "jq"], { env });
+    const { PATH = "" } = parseEnv(await run(process.execPath, [script, "--env"], { env }));
+    const first = (name: string) => PATH.split(":").find((each) => existsSync(join(each, name)));
+    expect([first("jq"), first("helm")]).toEqual([expect.stringMatching(/jq-[\d.]+/), runner]);
+  }));
 
 it("the minikube job runs the README's commands, and loads the image that they build", async () => {
   expect(await run(process.execPath, [join(ROOT, "scripts/minikube-commands.ts")])).toMatch(

@@ -1,0 +1,51 @@
+import { globSync } from "node:fs";
+import { ROOT } from "../programs.ts";
+
+/** Tests that one command runs. The command writes vitest's JSON report to the file SYNOD_TEST_REPORT. */
+export interface Suite {
+  readonly name: string;
+  readonly command: readonly [string, ...string[]];
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+const files = (...patterns: string[]): string[] => globSync(patterns, { cwd: ROOT }).toSorted();
+
+const QUICK: Suite = { name: "quick", command: ["npm", "test"] };
+
+const long = (name: string, ...patterns: string[]): Suite => ({
+  name,
+  command: ["npx", "vitest", "run", ...files(...patterns.map((pattern) => `test/${pattern}.long.test.ts`))],
+});
+
+const KUBERNETES = ["npm", "run", "test:e2e", "--"] as const;
+const CONFORMANCE = ["npm", "run", "conformance", "--"] as const;
+
+/** All tests of the Python client, and etcd's own tests of keys, transactions, leases and watches. */
+const CONFORMANCE_SLICE = "^Test(Etcd3|Alarms|Utils|Client|Compares|KV|Txn|Lease|Watch)";
+
+/** The second tier, which `.ci/run` runs. It must fit into 25 minutes on two cores. */
+export const CI_SUITES: readonly Suite[] = [
+  QUICK,
+  long("faults", "process/{faults,sync-order,membership,locks}"),
+  long("page", "page/{page,live}"),
+  long("tools", "chart/{subchart,argo-cd,notes,kustomizations}", "monitoring/{rules,panels,chart}", "scripts/*"),
+  long("compose", "docker/compose"),
+  {
+    name: "conformance",
+    command: [...CONFORMANCE, "python-etcd3", "common", "--only=synod", "--jobs=2", `--run=${CONFORMANCE_SLICE}`],
+  },
+  {
+    name: "kubernetes",
+    command: [...KUBERNETES, ...files("test/e2e/{install,scale,upgrade,backup,chaos/command}.e2e.test.ts")],
+  },
+];
+
+const FOLDERS = new Set(files("test/**/*.long.test.ts").map((file) => file.split("/")[1] as string));
+
+/** The third tier. The long tests of each folder in `test` are a suite, so none can be forgotten. */
+export const ALL_SUITES: readonly Suite[] = [
+  QUICK,
+  ...[...FOLDERS].map((folder) => long(folder, `${folder}/**/*`)),
+  { name: "conformance", command: [...CONFORMANCE, "--jobs=2"] },
+  { name: "kubernetes", command: KUBERNETES },
+];
