@@ -1,6 +1,5 @@
-import { join } from "node:path";
 import type { Members } from "../src/api/types.ts";
-import { ChildNode } from "../src/local/child-node.ts";
+import { NodeProcesses } from "../src/local/node-processes.ts";
 import type { LoadResult } from "./load/job.ts";
 import type { LoadProcess } from "./load/process.ts";
 import type { SynodSystem } from "./systems/synod.ts";
@@ -8,7 +7,6 @@ import { compareWindows, fill, oneWindow, quietWindows } from "./write-windows.t
 
 /** Size of the state that the new member has to receive. Each value has 1 MiB. */
 const STATE_MIB = 200;
-const READY_TIMEOUT_MS = 20_000;
 const MAX_WINDOWS = 150;
 
 /**
@@ -19,9 +17,9 @@ const MAX_WINDOWS = 150;
 export async function runJoin(system: SynodSystem, load: LoadProcess, folder: string): Promise<string> {
   await fill(system.urls()[0] as string, STATE_MIB);
   const before = await quietWindows(system, load);
-  const newcomer = new ChildNode("newcomer", join(folder, "newcomer.log"), () => {});
+  const outside = new NodeProcesses({ folder });
   try {
-    const url = await newcomer.start({ command: command(folder), env: process.env, readyTimeoutMs: READY_TIMEOUT_MS });
+    const { url } = await outside.launch("newcomer");
     const startedAtMs = performance.now();
     const during: LoadResult[] = [];
     const added = add(system.urls()[0] as string, new URL(url).host);
@@ -30,14 +28,8 @@ export async function runJoin(system: SynodSystem, load: LoadProcess, folder: st
     const seconds = ((performance.now() - startedAtMs) / 1_000).toFixed(1);
     return compareWindows(`A new member received ${STATE_MIB} MiB of state in ${seconds} s`, before, during);
   } finally {
-    await newcomer.kill();
+    await outside.shutdown(0);
   }
-}
-
-function command(folder: string): readonly string[] {
-  const main = join(import.meta.dirname, "..", "src", "cli", "main.ts");
-  const data = join(folder, "newcomer-data");
-  return [process.execPath, main, "node", "--name", "newcomer", "--data", data, "--listen", "127.0.0.1:0"];
 }
 
 /** Adds the new member as a learner, and returns its id. */

@@ -26,9 +26,9 @@ export class SlowNetwork {
   #freeAtMs = 0;
 
   /** Starts a proxy and returns its port. It calls `target` for each connection, to get the port to forward to. */
-  async proxy(target: () => number): Promise<number> {
+  readonly proxy = async (target: () => number | null): Promise<number> => {
     const server = createServer({ noDelay: true, allowHalfOpen: true }, (near) => {
-      const far = connect({ host: HOST, port: target(), noDelay: true, allowHalfOpen: true });
+      const far = connect({ host: HOST, port: target() ?? 0, noDelay: true, allowHalfOpen: true });
       // TCP's handshake takes a round trip.
       this.#carry(near, far, performance.now() + this.conditions.roundTripMs);
       this.#carry(far, near, 0);
@@ -36,7 +36,7 @@ export class SlowNetwork {
     this.#servers.push(server);
     await once(server.listen(0, HOST), "listening");
     return (server.address() as AddressInfo).port;
-  }
+  };
 
   close(): void {
     for (const server of this.#servers) server.close();

@@ -5,9 +5,7 @@ import { heapFlags } from "../../src/server/process/size-heap.ts";
 import type { Status } from "../../src/api/types.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import type { LoadProcess } from "../load/process.ts";
-import { routePeers, slowPeersFile } from "../slow/route-peers.ts";
 import { withSlowSyncs } from "../slow/slow-disk.ts";
-import type { SlowNetwork } from "../slow/slow-network.ts";
 import type { Workload } from "../workloads.ts";
 import { cpuSeconds, residentMib, sumMetric } from "./process-facts.ts";
 import { SynodWriter } from "./synod-writer.ts";
@@ -40,7 +38,6 @@ export class SynodSystem implements System {
   readonly #cluster: LocalCluster;
   readonly #load: LoadProcess;
   readonly #profiled: boolean;
-  readonly #network: SlowNetwork | null;
   #paused: string | null = null;
 
   constructor(options: SynodOptions) {
@@ -55,7 +52,6 @@ export class SynodSystem implements System {
       slow = FULL_SPEED,
     } = options;
     this.#load = load;
-    this.#network = slow.network;
     this.#profiled = profileFolder !== null;
     // A profiled member cannot size its own heap.
     const heap = heapFlags(memoryMib * 1024 * 1024, nodeFlags.join(" "));
@@ -69,7 +65,7 @@ export class SynodSystem implements System {
       folder,
       entry: [...withSlowSyncs(slow.syncMs), process.execPath, ...nodeFlags, ...profile, main, "node"],
       nodeOptions: ["--memory-mib", String(memoryMib)],
-      peersFile: slow.network === null ? undefined : slowPeersFile(folder),
+      proxy: slow.network?.proxy,
       etcd: options.etcdPort === true,
     });
   }
@@ -79,7 +75,6 @@ export class SynodSystem implements System {
   }
 
   async start(): Promise<void> {
-    if (this.#network !== null) await routePeers(this.#cluster, this.#network);
     await this.#cluster.startAll();
     await this.leader();
   }
@@ -145,7 +140,7 @@ export class SynodSystem implements System {
   }
 
   #urlOf(member: string): string {
-    return this.#cluster.list().find((node) => node.name === member)?.url as string;
+    return this.#cluster.node(member).url;
   }
 
   cpuSeconds(): number {

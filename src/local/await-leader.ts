@@ -1,52 +1,34 @@
-import { SynodError } from "../base/errors/synod-error.ts";
-import { followStream } from "../client/admin/event-stream.ts";
-import type { Leader, LocalNode, LocalNodes } from "./local-node.ts";
+import { setTimeout as pause } from "node:timers/promises";
 import { fetchStatus } from "../api/calls/member-client.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import type { Leader, LocalNode } from "./local-node.ts";
 
-/** Events that may mean a member has become leader. */
-const LEADER_EVENTS = new Set(["electionWon", "leaderReady", "leaderChanged"]);
+/** A poll on this machine. It waits for no disk and no link. */
+const POLL_MS = 20;
+/** A node that is paused during a poll never answers. The next poll leaves it out. */
+const STATUS_MS = 2_000;
 
 /**
- * Resolves with the leader as soon as a node reports that role. Follows the events of all running nodes, including
- * those that start later, and reads a node's status when an event may have changed its role. Rejects with
+ * Asks `nodes` until one claims to lead. With `unanimous`, all others must name it too. Rejects with
  * `SYNOD_ERR_NO_LEADER` after `timeoutMs`.
  */
-export async function awaitLeader(cluster: LocalNodes, timeoutMs: number): Promise<Leader> {
-  const done = new AbortController();
-  const { promise, resolve, reject } = Promise.withResolvers<Leader>();
-  const timer = setTimeout(
-    () => reject(new SynodError("SYNOD_ERR_NO_LEADER", `No node became the leader within ${timeoutMs} ms.`)),
-    timeoutMs,
-  );
-  const followed = new Set<string>();
-  const followNew = (): void => {
-    for (const node of cluster.reachable()) {
-      const boot = `${node.name} ${node.pid}`;
-      if (followed.has(boot)) continue;
-      followed.add(boot);
-      follow(node, timeoutMs, done.signal, resolve);
-    }
-  };
-  cluster.on("change", followNew);
-  try {
-    followNew();
-    return await promise;
-  } finally {
-    cluster.off("change", followNew);
-    clearTimeout(timer);
-    done.abort();
+export async function awaitLeader(
+  nodes: () => readonly LocalNode[],
+  timeoutMs: number,
+  { unanimous = false } = {},
+): Promise<Leader> {
+  const deadline = performance.now() + timeoutMs;
+  while (performance.now() < deadline) {
+    const asked = await Promise.all(
+      nodes().map(async ({ name, url }) => ({ name, url, status: await fetchStatus(url, STATUS_MS) })),
+    );
+    // A deposed leader still claims its role for a while, with an older ballot.
+    const [leader] = asked
+      .filter(({ status }) => status?.role === "leader")
+      .sort((a, b) => (b.status?.ballot?.round ?? 0) - (a.status?.ballot?.round ?? 0));
+    if (leader !== undefined && (!unanimous || asked.every(({ status }) => status?.leader === leader.name)))
+      return { name: leader.name, url: leader.url };
+    await pause(POLL_MS);
   }
-}
-
-function follow(node: LocalNode, timeoutMs: number, signal: AbortSignal, found: (leader: Leader) => void): void {
-  const ask = async (): Promise<void> => {
-    const status = await fetchStatus(node.url, timeoutMs, signal);
-    if (status?.role === "leader") found({ name: node.name, url: node.url });
-  };
-  void followStream({
-    url: new URL("/v1/events", node.url).href,
-    signal,
-    onOpen: () => void ask(),
-    onEvent: (event) => void (LEADER_EVENTS.has(event.type) ? ask() : undefined),
-  });
+  throw new SynodError("SYNOD_ERR_NO_LEADER", `No node became the leader within ${timeoutMs} ms.`);
 }

@@ -3,6 +3,9 @@ import { SynodError } from "../base/errors/synod-error.ts";
 import { LogFile } from "./log-file.ts";
 import { parseListeningLine } from "../server/process/run.ts";
 
+/** How much of the output before the start is kept. */
+const MAX_STARTUP_CHARS = 16_384;
+
 export type NodeState = "running" | "stopped" | "killed" | "paused" | "crashed";
 
 export interface ChildCommand {
@@ -19,9 +22,10 @@ export class ChildNode {
   readonly #log: LogFile;
   readonly #onChange: () => void;
   #child: ChildProcess | null = null;
-  #exited: Promise<void> = Promise.resolve();
+  #exited: Promise<number | null> = Promise.resolve(null);
   #state: NodeState = "stopped";
   #listening = false;
+  #url = "";
   /** The state to enter when the process ends. */
   #endsAs: NodeState = "crashed";
 
@@ -44,16 +48,20 @@ export class ChildNode {
   get alive(): boolean {
     return this.#child !== null;
   }
-  /** Resolves when the process has ended, or at once if there is none. */
-  get exited(): Promise<void> {
+  /** Where the latest process listened. Empty before the first one does. */
+  get url(): string {
+    return this.#url;
+  }
+  /** Resolves with the exit code of the latest process, or with null if it had none. */
+  get exited(): Promise<number | null> {
     return this.#exited;
   }
 
   /**
-   * Starts a process and resolves with its URL once it is listening. Rejects with `SYNOD_ERR_NODE_STATE` if it exits or
-   * times out first.
+   * Starts a process and resolves once it is listening. Rejects with `SYNOD_ERR_NODE_STATE` if it exits or times out
+   * first.
    */
-  start({ command, env, readyTimeoutMs }: ChildCommand): Promise<string> {
+  start({ command, env, readyTimeoutMs }: ChildCommand): Promise<void> {
     this.#require(this.#child === null, "is already running");
     this.#log.rotate();
     this.#endsAs = "crashed";
@@ -66,7 +74,7 @@ export class ChildNode {
     this.#exited = new Promise((resolve) => {
       const ended = (): void => {
         this.#ended(child);
-        resolve();
+        resolve(child.exitCode);
       };
       child.once("error", ended).once("exit", ended);
     });
@@ -114,17 +122,22 @@ export class ChildNode {
     this.#become(this.#endsAs);
   }
 
-  #untilListening(child: ChildProcess, timeoutMs: number): Promise<string> {
-    const { promise, resolve, reject } = Promise.withResolvers<string>();
-    const output = new StartupOutput();
-    const fail = (why: string): void => {
-      reject(new SynodError("SYNOD_ERR_NODE_STATE", `Node ${this.name} ${why}.${output.quote()}`));
-    };
+  #untilListening(child: ChildProcess, timeoutMs: number): Promise<void> {
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    /** Gets either the line with the address, or the reason that the start failed. */
+    let output = "";
+    let url: string | undefined;
+    const fail = (why: string): void =>
+      reject(new SynodError("SYNOD_ERR_NODE_STATE", `Node ${this.name} ${why}.${quote(output)}`));
     this.#capture(child, (bytes) => {
-      const url = output.add(bytes);
-      if (url === null) return;
+      if (url !== undefined) return;
+      output = (output + bytes.toString("utf8")).slice(-MAX_STARTUP_CHARS);
+      const completeLines = output.split("\n").slice(0, -1);
+      url = completeLines.map(parseListeningLine).find((found) => found !== null);
+      if (url === undefined) return;
+      this.#url = url;
       this.#listening = true;
-      resolve(url);
+      resolve();
       this.#onChange();
     });
     const timer = setTimeout(() => {
@@ -160,34 +173,8 @@ export class ChildNode {
   }
 }
 
-/**
- * The output of a process up to the point where it starts listening. It contains either the line with the address or
- * the reason that startup failed.
- */
-class StartupOutput {
-  static readonly MAX_CHARS = 16_384;
-  #text = "";
-  #listening = false;
-
-  /** Appends output. Returns the URL once the line that contains it is complete. */
-  add(bytes: Buffer): string | null {
-    if (this.#listening) return null;
-    this.#text = (this.#text + bytes.toString("utf8")).slice(-StartupOutput.MAX_CHARS);
-    const complete = this.#text.split("\n").slice(0, -1);
-    const url = complete.map(parseListeningLine).find((found) => found !== null) ?? null;
-    if (url !== null) {
-      this.#listening = true;
-      this.#text = "";
-    }
-    return url;
-  }
-
-  quote(): string {
-    const lines = this.#text
-      .trim()
-      .split("\n")
-      .slice(-6)
-      .map((line) => `\n  ${line.slice(0, 300)}`);
-    return this.#text.trim() === "" ? "" : ` Its output:${lines.join("")}`;
-  }
+function quote(output: string): string {
+  if (output.trim() === "") return "";
+  const lines = output.trim().split("\n").slice(-6);
+  return ` Its output:${lines.map((line) => `\n  ${line.slice(0, 300)}`).join("")}`;
 }

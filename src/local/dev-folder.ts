@@ -56,9 +56,6 @@ export class DevFolder {
   get peersFile(): string {
     return join(this.path, "peers.json");
   }
-  get bootstrapFile(): string {
-    return join(this.path, "bootstrap.json");
-  }
   /** The folder that holds the cluster key, as passed to `synod node --key-folder`. */
   get keyFolder(): string {
     return join(this.path, KEY_FOLDER);
@@ -74,9 +71,6 @@ export class DevFolder {
 
   dataOf(name: string): string {
     return join(this.path, name);
-  }
-  logOf(name: string): string {
-    return join(this.path, `${name}.log`);
   }
 
   /**

@@ -16,13 +16,9 @@ export interface Leader {
   readonly url: string;
 }
 
-/** The nodes that the page shows. */
-export interface LiveNodes extends LocalNodes {
+/** The nodes that the page shows. Emits `change` when the state or address of a node changes. */
+export interface LiveNodes {
   list(): readonly LocalNode[];
-}
-
-/** The nodes of a cluster. Emits `change` when the state or address of a node changes. */
-export interface LocalNodes {
   /** The nodes that are running and listening. */
   reachable(): readonly LocalNode[];
   on(event: "change", listener: () => void): unknown;

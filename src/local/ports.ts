@@ -3,6 +3,8 @@ import { readFile } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { SynodError } from "../base/errors/synod-error.ts";
 
+/** The address of every local cluster. */
+export const HOST = "127.0.0.1";
 /** Lower ports belong to well-known services. `fetch` refuses some of them, up to 10,080. */
 const LOWEST_PORT = 11_000;
 const DEFAULT_EPHEMERAL_START = 32_768;

@@ -63,8 +63,8 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Kills a member with SIGKILL. Its data stays. */
-  kill(member: string): Promise<void> {
-    return this.#supervisor.call("kill", member);
+  async kill(member: string): Promise<void> {
+    await this.#supervisor.call("kill", member);
   }
 
   /** Starts a member again with its data, and resolves once it listens. Kills it first if it still runs. */
@@ -73,13 +73,13 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Freezes a member. Its connections stay open, and it answers nothing. */
-  pause(member: string): Promise<void> {
-    return this.#supervisor.call("pause", member);
+  async pause(member: string): Promise<void> {
+    await this.#supervisor.call("pause", member);
   }
 
   /** Lets a paused member continue. */
-  resume(member: string): Promise<void> {
-    return this.#supervisor.call("resume", member);
+  async resume(member: string): Promise<void> {
+    await this.#supervisor.call("resume", member);
   }
 
   /** Cuts these members off from the others, in place of any earlier partition. Clients still reach both sides. */

@@ -5,10 +5,10 @@ export interface Actions {
   /** Resolves with the endpoints of the members. */
   start(...names: string[]): Promise<string[]>;
   leader(): Promise<string>;
-  kill(name: string): Promise<void>;
+  kill(name: string): Promise<unknown>;
   restart(name: string): Promise<void>;
-  pause(name: string): void;
-  resume(name: string): void;
+  pause(name: string): Promise<unknown>;
+  resume(name: string): Promise<unknown>;
   partition(...names: string[]): void;
   heal(): void;
 }

@@ -1,12 +1,11 @@
-import { watch } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { routePeers, slowPeersFile } from "../../bench/slow/route-peers.ts";
 import type { SlowNetwork } from "../../bench/slow/slow-network.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import type { LocalNode } from "../../src/local/local-node.ts";
 import { fetchStatus } from "../../src/api/calls/member-client.ts";
+import type { Status } from "../../src/api/types.ts";
 import { heapFlags } from "../../src/server/process/size-heap.ts";
 import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
 import { get } from "./http.ts";
@@ -36,7 +35,7 @@ export interface ClusterOptions {
   readonly electionTimeoutMs?: number;
   /** A program with arguments that runs the command of a node. SYNOD_TEST_FOLDER has the folder of the cluster. */
   readonly wrapper?: readonly string[];
-  /** Carries the traffic between the nodes. Only `withCluster` connects it. */
+  /** Carries the traffic between the nodes. */
   readonly network?: SlowNetwork;
   /** Gives the cluster a key. Most tests make their changes without one. */
   readonly keyed?: boolean;
@@ -60,7 +59,7 @@ export class TestCluster extends LocalCluster {
       fresh: true,
       keyless: !keyed,
       etcd: options.etcd === true,
-      peersFile: options.network && slowPeersFile(folder),
+      proxy: options.network?.proxy,
       readyTimeoutMs: STEP_TIMEOUT_MS,
       entry: [
         ...wrapper,
@@ -92,29 +91,13 @@ export class TestCluster extends LocalCluster {
     return this.list().map(({ url }) => url);
   }
 
-  node(name: string): LocalNode {
-    const node = this.list().find((one) => one.name === name);
-    if (node === undefined) throw new RangeError(`no node ${name}`);
-    return node;
-  }
-
   /** Waits for a leader. */
   leader(): Promise<{ readonly name: string; readonly url: string }> {
     return this.waitForLeader(STEP_TIMEOUT_MS);
   }
 
-  /**
-   * Resolves once the node answers a linearizable read. Then it knows the leader and has applied all writes that were
-   * acknowledged before.
-   */
   untilServing(name: string): Promise<void> {
-    return until(`${name} serves`, async () => {
-      const { status, code } = await get(this.node(name).url, "anything").catch((error: Error) => ({
-        status: 0,
-        code: error.message,
-      }));
-      return status === 200 || code === "SYNOD_ERR_NOT_FOUND" ? null : `${status} ${code}`;
-    });
+    return untilServing(this.node(name));
   }
 
   /** Resolves once every other running member has a link to the node. */
@@ -127,17 +110,8 @@ export class TestCluster extends LocalCluster {
     });
   }
 
-  async status(name: string): Promise<NonNullable<Awaited<ReturnType<typeof fetchStatus>>>> {
-    const status = await fetchStatus(this.node(name).url, STEP_TIMEOUT_MS);
-    if (status === null) throw new Error(`${name} does not answer GET /v1/status`);
-    return status;
-  }
-
-  logPath(name: string): string {
-    return join(this.folder, `${name}.log`);
-  }
-  dataFolder(name: string): string {
-    return join(this.folder, name);
+  status(name: string): Promise<Status> {
+    return statusOf(this.node(name));
   }
 
   /** Waits until the output of the node since its last start matches, and resolves with that output. */
@@ -146,16 +120,30 @@ export class TestCluster extends LocalCluster {
   }
 }
 
+export async function statusOf({ name, url }: Pick<LocalNode, "name" | "url">): Promise<Status> {
+  const status = await fetchStatus(url, STEP_TIMEOUT_MS);
+  if (status === null) throw new Error(`${name} does not answer GET /v1/status`);
+  return status;
+}
+
+/**
+ * Resolves once the node answers a linearizable read. Then it knows the leader and has applied all writes that were
+ * acknowledged before.
+ */
+export function untilServing({ name, url }: Pick<LocalNode, "name" | "url">): Promise<void> {
+  return until(`${name} serves`, async () => {
+    const { status, code } = await get(url, "anything").catch((error: Error) => ({ status: 0, code: error.message }));
+    return status === 200 || code === "SYNOD_ERR_NOT_FOUND" ? null : `${status} ${code}`;
+  });
+}
+
 /** Waits until the text of an existing file is as expected, and resolves with the text. */
 export async function fileWith(path: string, what: string, isExpected: (text: string) => boolean): Promise<string> {
-  const timeout = AbortSignal.timeout(STEP_TIMEOUT_MS);
-  for (;;) {
-    const changed = nextChange(path, timeout);
-    const text = await readFile(path, "utf8");
-    if (isExpected(text)) return text;
-    await changed;
-    if (timeout.aborted) throw new Error(`${path} did not contain ${what} within ${STEP_TIMEOUT_MS} ms`);
-  }
+  let text = "";
+  await until(`${path} contains ${what}`, async () =>
+    isExpected((text = await readFile(path, "utf8"))) ? null : "no",
+  );
+  return text;
 }
 
 /** Repeats `findMissing` until it returns null. After a timeout the error contains the last result. */
@@ -170,22 +158,6 @@ export async function until(what: string, findMissing: () => Promise<string | nu
   }
 }
 
-/** Resolves when the file changes or `signal` is aborted. */
-function nextChange(path: string, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    // Watch the folder, because the file may be replaced by another one with the same name.
-    const watcher = watch(dirname(path), (_event, name) => {
-      if (name === basename(path)) done();
-    });
-    const done = (): void => {
-      watcher.close();
-      signal.removeEventListener("abort", done);
-      resolve();
-    };
-    signal.addEventListener("abort", done);
-  });
-}
-
 /**
  * Runs `body` on a new cluster with a leader. If the body fails, the folder stays and the error names the log files.
  */
@@ -195,7 +167,6 @@ export async function withCluster(
 ): Promise<void> {
   const cluster = new TestCluster(options);
   try {
-    if (options.network !== undefined) await routePeers(cluster, options.network);
     await cluster.startAll();
     await cluster.leader();
     await body(cluster);

@@ -2,11 +2,13 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { fetchStatus } from "../../src/api/calls/member-client.ts";
-import { findPorts } from "../../src/local/ports.ts";
+import type { StartProxy } from "../../src/local/peer-proxies.ts";
+import { readKeyFolder } from "../../src/security/cluster-key/key-folder.ts";
+import { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
 import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
 import { get, put } from "./http.ts";
 import { canPreload, shiftedClock } from "./preload.ts";
-import { SeparateMembers } from "./separate-members.ts";
+import { freePorts, SeparateMembers } from "./separate-members.ts";
 import { Wire } from "./wire.ts";
 
 const NAMES = ["a", "b", "c"] as const;
@@ -23,44 +25,35 @@ interface WiredCluster {
 
 async function withWires(keyed: boolean, body: (cluster: WiredCluster) => Promise<void>): Promise<void> {
   const wires = new Map<string, Wire>();
-  await SeparateMembers.use(async (members) => {
-    const ports = await findPorts(
-      "127.0.0.1",
-      NAMES.map(() => null),
-    );
-    const key = join(members.folder, "key");
-    await mkdir(key);
-    await writeFile(join(key, "current"), "5".repeat(64));
-    const keyFlags = keyed ? ["--key-folder", key] : [];
-    const flagsOf = async (name: string): Promise<string[]> => {
-      const addresses: Record<string, string> = {};
-      for (const [other, peer] of NAMES.entries()) {
-        if (peer === name) continue;
-        const wire = await Wire.to(ports[other] ?? 0);
-        wires.set(`${name}${peer}`, wire);
-        addresses[peer] = wire.address;
-      }
-      const file = join(members.folder, `peers-of-${name}.json`);
-      await writeFile(file, JSON.stringify(addresses));
-      return ["--peers-file", file, ...keyFlags];
-    };
-    const flags = await Promise.all(NAMES.map(flagsOf));
-    await Promise.all(
-      NAMES.map((name, index) =>
-        members.start([name], {
-          ports: [ports[index] ?? 0],
-          flags: flags[index] ?? [],
-          env: name === "c" && canPreload ? shiftedClock(members.folder, DAY_S) : {},
-        }),
-      ),
-    );
-    await members.bootstrap({}, keyed ? keyFlags : ["--without-key"]);
-    await body({
-      urls: members.urls,
-      wires: [...wires.values()],
-      between: (one, other) => [`${one}${other}`, `${other}${one}`].flatMap((pair) => wires.get(pair) ?? []),
-    });
-  }).finally(() => wires.forEach((wire) => wire.close()));
+  const ports = await freePorts(NAMES.length);
+  const proxy: StartProxy = async (_, from, to) => {
+    const wire = await Wire.to(ports[NAMES.findIndex((name) => name === to)] ?? 0);
+    wires.set(`${from}${to}`, wire);
+    return wire.port;
+  };
+  await SeparateMembers.use(
+    async (members) => {
+      const key = join(members.folder, "key");
+      await mkdir(key);
+      await writeFile(join(key, "current"), "5".repeat(64));
+      await Promise.all(
+        NAMES.map((name, index) =>
+          members.start([name], {
+            ports: [ports[index] ?? 0],
+            flags: keyed ? ["--key-folder", key] : [],
+            env: name === "c" && canPreload ? shiftedClock(members.folder, DAY_S) : {},
+          }),
+        ),
+      );
+      await members.bootstrap(keyed ? new KeyRing(await readKeyFolder(key)) : null);
+      await body({
+        urls: members.urls,
+        wires: [...wires.values()],
+        between: (one, other) => [`${one}${other}`, `${other}${one}`].flatMap((pair) => wires.get(pair) ?? []),
+      });
+    },
+    { proxy },
+  ).finally(() => wires.forEach((wire) => wire.close()));
 }
 
 /** Resolves when the member at `url` reports its link to `peer` like this. */

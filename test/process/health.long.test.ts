@@ -8,21 +8,15 @@ import type { Members, Status } from "../../src/api/types.ts";
 import type { MemberCalls } from "../../src/controller/member-api/member-calls.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
 import { observeMembers } from "../../src/controller/reconcile/observe-members.ts";
-import { findPorts } from "../../src/local/ports.ts";
 import { observe, planned, pod } from "../controller/plan/observation.ts";
 import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
 import { call, get, metric, put } from "./http.ts";
-import { SeparateMembers, synod } from "./separate-members.ts";
+import { freePorts, type SeparateMember, SeparateMembers, synod } from "./separate-members.ts";
 import { blockSyncs, whyNoAttach } from "./strace.ts";
 
 const REASON = "its disk does not respond";
 
-interface Running {
-  readonly name: string;
-  readonly url: string;
-  readonly etcd: string;
-  start(): Promise<unknown>;
-}
+type Running = SeparateMember & { readonly etcd: string };
 
 const clientOf = (url: string): MemberClient => new MemberClient(url, { timeoutMs: STEP_TIMEOUT_MS });
 const post = (url: string, body = "{}") => call(url, { method: "POST", body });
@@ -34,13 +28,12 @@ const untilReady = ({ name, url }: Running, status = 200): Promise<void> =>
 
 /** Starts ready members with etcd ports, named like the pods of the PaxosCluster `demo`. Returns the leader first. */
 async function startCluster(members: SeparateMembers, size: number): Promise<Running[]> {
-  const ports = await findPorts("127.0.0.1", Array<null>(2 * size).fill(null));
-  const all = Array.from({ length: size }, (_, ordinal) => {
-    const [name, port, etcd] = [`demo-${ordinal}`, ports[ordinal] ?? 0, `127.0.0.1:${ports[size + ordinal]}`];
-    const start = () => members.start([name], { ports: [port], flags: ["--etcd-listen", etcd] });
-    return { name, url: `http://127.0.0.1:${port}`, etcd: `http://${etcd}`, start };
-  });
-  await Promise.all(all.map(({ start }) => start()));
+  const all = await Promise.all(
+    (await freePorts(size)).map(async (port, ordinal) => ({
+      ...(await members.add(`demo-${ordinal}`, ["--etcd-listen", `127.0.0.1:${port}`])),
+      etcd: `http://127.0.0.1:${port}`,
+    })),
+  );
   await members.bootstrap();
   for (const member of all) await untilReady(member);
   const { leader } = await clientOf(all[0]?.url ?? "").status();
@@ -143,7 +136,7 @@ describe.skipIf(unavailable !== null)(`a hung disk${unavailable === null ? "" : 
         await expect(clientOf(leader.url).remove(healthy.name)).rejects.toMatchObject({
           code: "SYNOD_ERR_NO_LIVE_QUORUM",
         });
-        await members.stop([healthy.name]);
+        await healthy.stop();
         await untilReady(leader, 503);
       } finally {
         await unblock();
@@ -155,7 +148,7 @@ describe.skipIf(unavailable !== null)(`a hung disk${unavailable === null ? "" : 
 
 it("a restarted member shows no older revision on either port, from the moment that the port opens", () =>
   SeparateMembers.use(async (members) => {
-    const [{ name, url, etcd, start }] = (await startCluster(members, 1)) as [Running];
+    const [{ url, etcd, start, stop }] = (await startCluster(members, 1)) as [Running];
     const client = new SynodClient({ endpoints: [url] });
     for (let round = 0; round < 10; round++)
       await Promise.all(Array.from({ length: 500 }, (_, index) => client.put(`${round}/${index}`, "v")));
@@ -163,7 +156,7 @@ it("a restarted member shows no older revision on either port, from the moment t
     // The record of this write also marks the one before as chosen.
     await client.put("last", "v");
     await client.close();
-    await members.stop([name]);
+    await stop();
 
     const asks = [
       () => call(`${url}/v1/status`),

@@ -2,13 +2,11 @@ import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { fingerprint } from "../../src/security/cluster-key/key.ts";
-import type { Status } from "../../src/api/types.ts";
-import { findPorts } from "../../src/local/ports.ts";
 import { key, keyText } from "../security/cluster-key/keys.ts";
-import { Program, Scratch } from "../cli/dev/harness.ts";
+import { type Program, Scratch } from "../cli/dev/harness.ts";
 import { until } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
-import { memberProgram, SYNOD, synod as run } from "./separate-members.ts";
+import { memberProgram, type SeparateMember, SeparateMembers, synod as run } from "./separate-members.ts";
 
 const scratch = new Scratch();
 
@@ -16,56 +14,25 @@ afterAll(() => scratch.clean());
 
 const synod = (...args: readonly string[]) => run(args);
 
-/** A member started with `synod node`. */
-class Process {
-  readonly name: string;
-  readonly url: string;
+/** A member with a key folder of its own. */
+interface Process extends SeparateMember {
   readonly keyFolder: string;
-  readonly #command: readonly string[];
-  program: Program | null = null;
-
-  constructor(folder: string, name: string, port: number, flags: readonly string[] = []) {
-    this.name = name;
-    this.url = `http://127.0.0.1:${port}`;
-    this.keyFolder = join(folder, `${name}-key`);
-    const args = ["--name", name, "--data", join(folder, name), "--listen", `127.0.0.1:${port}`];
-    this.#command = [...SYNOD, "node", ...args, "--key-folder", this.keyFolder, ...flags];
-    scratch.onClean(() => this.end("SIGKILL"));
-  }
-
-  async start(): Promise<void> {
-    this.program = new Program(this.#command);
-    await this.program.says(/"synod":"listening"/);
-  }
-
-  async end(signal: NodeJS.Signals): Promise<number | NodeJS.Signals | null> {
-    this.program?.child.kill(signal);
-    return (await this.program?.ended) ?? null;
-  }
-
-  async keys(texts: { readonly current: string; readonly previous?: string }): Promise<void> {
-    await mkdir(this.keyFolder, { recursive: true });
-    for (const [name, text] of Object.entries(texts)) await writeFile(join(this.keyFolder, name), text);
-  }
-
-  async status(): Promise<Status> {
-    return JSON.parse((await call(`${this.url}/v1/status`)).body) as Status;
-  }
+  keys(texts: { readonly current: string; readonly previous?: string }): Promise<void>;
 }
 
-async function processes(
-  names: readonly string[],
-  flags: readonly string[] = [],
-): Promise<{ folder: string; all: Process[] }> {
-  const folder = scratch.folder();
-  const ports = await findPorts(
-    "127.0.0.1",
-    names.map(() => null),
-  );
-  const all = names.map((name, index) => new Process(folder, name, ports[index] as number, flags));
-  for (const one of all) await one.keys({ current: keyText(1) });
-  await Promise.all(all.map((one) => one.start()));
-  return { folder, all };
+async function processes(names: readonly string[], flags: readonly string[] = []) {
+  const members = await SeparateMembers.create();
+  scratch.onClean(() => members.remove());
+  const start = async (name: string): Promise<Process> => {
+    const keyFolder = join(members.folder, `${name}-key`);
+    const keys: Process["keys"] = async (texts) => {
+      for (const [file, text] of Object.entries(texts)) await writeFile(join(keyFolder, file), text);
+    };
+    await mkdir(keyFolder);
+    await keys({ current: keyText(1) });
+    return { ...(await members.add(name, ["--key-folder", keyFolder, ...flags])), keyFolder, keys };
+  };
+  return { folder: members.folder, all: await Promise.all(names.map(start)) };
 }
 
 const ready = (one: Process): Promise<void> =>
@@ -127,7 +94,7 @@ it("bootstrap and membership changes need the cluster key, and the key can be ro
     await one.keys({ current: keyText(2), previous: keyText(1) });
     await accepting(names)(one);
     if (one !== m1) continue;
-    await m2.end("SIGTERM");
+    await m2.stop();
     await m2.start();
     await ready(m2);
     expect((await m2.status()).keys).toEqual([names[1]]);
@@ -144,11 +111,11 @@ it("bootstrap and membership changes need the cluster key, and the key can be ro
   }
 
   // A member that restarts with only the new key can join the others. A member with a wrong key cannot.
-  await m3.end("SIGTERM");
+  await m3.stop();
   await m3.start();
   await ready(m3);
   expect((await m3.status()).keys).toEqual([names[0]]);
-  await m3.end("SIGTERM");
+  await m3.stop();
   await m3.keys({ current: keyText(9) });
   await m3.start();
   await until("m3 is refused", async () => {
@@ -174,12 +141,9 @@ it("a removed member can be reset with the cluster key, and restarts as a new me
     output: expect.stringContaining("SYNOD_ERR_MEMBER_NEEDED"),
   });
   expect(await synod("member", "remove", memberId, "--endpoint", m1.url, ...keyFlags)).toMatchObject({ code: 0 });
-  await until("m2 knows that it was removed", async () => {
-    const { role } = await m2.status();
-    return role === "removed" ? null : role;
-  });
+  await m2.untilRole("removed");
   expect(await synod(...reset, ...keyFlags)).toMatchObject({ code: 0 });
-  expect(await m2.program?.ended).toBe(75);
+  expect(await m2.exited()).toBe(75);
   await m2.start();
   const reborn = await m2.status();
   expect(reborn).toMatchObject({ cluster: null, configuration: { voters: [] } });
@@ -217,7 +181,7 @@ it("with --wait-for-folder a second process waits until the first releases the d
   });
   await patient.says(/waiting for it to end/);
   const { id: memberId } = await (m1 as Process).status();
-  await m1?.end("SIGKILL");
+  await m1?.kill();
   await patient.says(/"synod":"listening"/);
   const url = /"url":"(http:[^"]+)"/.exec(patient.output)?.[1] ?? "";
   expect(JSON.parse((await call(`${url}/v1/status`)).body)).toMatchObject({ id: memberId });

@@ -6,8 +6,9 @@ import { SeparateMembers, synod } from "./separate-members.ts";
  */
 const [, , host = "127.0.0.1"] = process.argv;
 await SeparateMembers.use(async (members) => {
-  const [first = "", second = ""] = await members.start(["a", "b"], { listen: "[::]", host });
-  await members.bootstrap();
+  const nodes = await Promise.all(["a", "b"].map((name) => members.launch(name, "[::]:0")));
+  const [first = "", second = ""] = nodes.map(({ url }) => `http://${host}:${new URL(url).port}`);
+  await members.bootstrap(null, [first, second]);
   const written = await synod(["kv", "put", "greeting", "hello", "--endpoint", first]);
   const read = await synod(["kv", "get", "greeting", "--endpoint", second]);
   process.stdout.write(written.code === 0 ? `${read.output}\n` : written.output);

@@ -8,7 +8,7 @@ import { STEPS, type Step, StepKiller } from "./step-killer.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "./cluster.ts";
 import { get, put } from "./http.ts";
 import { type LoadRun, underLoad } from "./load-run.ts";
-import { withNewcomers } from "./newcomer.ts";
+import { withNewcomers } from "./separate-members.ts";
 
 /** A client that uses all running members in turn, and retries after errors that may be temporary. */
 function retrying(cluster: TestCluster): AdminClient {

@@ -34,7 +34,7 @@ describe("members that all come back at other addresses", () => {
       await members.bootstrap();
       const write = ["kv", "put", "greeting", "hello", "--endpoint", members.urls[0] ?? ""];
       expect(await synod(write)).toMatchObject({ code: 0 });
-      await members.stop();
+      await members.stopAll();
 
       const urls = await members.start(NAMES);
       const [first = ""] = urls;
@@ -47,12 +47,12 @@ describe("members that all come back at other addresses", () => {
 
       // The addresses are in the log now, so the next start needs no help.
       const ports = urls.map((url) => Number(new URL(url).port));
-      await members.stop();
+      await members.stopAll();
       await members.start(NAMES, { ports });
       expect(await synod(["kv", "put", "greeting", "again", "--endpoint", first])).toMatchObject({ code: 0 });
 
       // The same machines, with their addresses swapped.
-      await members.stop();
+      await members.stopAll();
       await members.start(NAMES, { ports: [...ports.slice(1), ...ports.slice(0, 1)] });
       expect((await synod(["member", "move", ...members.urls])).output).toMatch(/leader/);
       expect(await synod(read)).toMatchObject({ code: 0, output: "again" });
@@ -62,7 +62,7 @@ describe("members that all come back at other addresses", () => {
     SeparateMembers.use(async (members) => {
       await members.start(NAMES);
       await members.bootstrap();
-      await members.stop();
+      await members.stopAll();
       const urls = await members.start(NAMES);
       const changes = (url: string): MemberClient => new MemberClient(url, { timeoutMs: 10_000 });
       const missing = async () =>
@@ -76,7 +76,7 @@ describe("members that all come back at other addresses", () => {
       const status = async (endpoint = ""): Promise<string> => (await synod(["status", "--endpoint", endpoint])).output;
       expect((await status(outside.join())).match(/^\w +(leader|follower) .* 2\/2 /gm)).toHaveLength(3);
       expect(await status(outside[0])).toMatch(/(^[bc] +(leader|follower), ready \(reported\).*\n){2}/m);
-      await members.stop(["c"]);
+      await members.stop("c");
       await expect.poll(() => status(outside[0]), { timeout: 30_000 }).toMatch(/^c +no answer/m);
     }));
 

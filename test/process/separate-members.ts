@@ -1,9 +1,14 @@
+import { readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findPorts } from "../../src/local/ports.ts";
+import type { Status } from "../../src/api/types.ts";
+import type { LocalNode } from "../../src/local/local-node.ts";
+import { NodeProcesses, type NodeProcessesOptions } from "../../src/local/node-processes.ts";
+import { findPorts, HOST } from "../../src/local/ports.ts";
 import { peakMib, Program } from "../cli/dev/harness.ts";
 import { MAIN } from "../support/paths.ts";
+import { statusOf, STEP_TIMEOUT_MS, type TestCluster, until, untilServing } from "./cluster.ts";
 
 export const SYNOD = [process.execPath, MAIN];
 
@@ -19,7 +24,7 @@ export async function synod(
   return { code, output: program.output };
 }
 
-/** Runs a member at a free port. `entry` is `synod node` by default. */
+/** Runs a member as a program, for tests of its output and its exit code. `entry` is `synod node` by default. */
 export function memberProgram(
   name: string,
   data: string,
@@ -37,27 +42,27 @@ export async function listeningUrl(member: Program): Promise<string> {
   return line.exec(member.output)?.[1] ?? "";
 }
 
-/**
- * Members that are started with `synod node` alone, as people do on their own machines: no manager knows their
- * addresses.
- */
-export class SeparateMembers {
-  readonly folder: string;
-  readonly #running = new Map<string, Program>();
-  readonly #urls = new Map<string, string>();
+interface StartOptions {
+  /** Default: a new free port for each start. */
+  readonly ports?: readonly number[];
+  readonly main?: string;
+  readonly flags?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+}
 
-  private constructor(folder: string) {
-    this.folder = folder;
-  }
+type GroupOptions = Omit<NodeProcessesOptions, "folder">;
 
+/** Members in a temporary folder, as people start them on their own machines: no manager knows their addresses. */
+export class SeparateMembers extends NodeProcesses {
   /** Call `remove` when you are done. */
-  static async create(): Promise<SeparateMembers> {
-    return new SeparateMembers(await mkdtemp(join(tmpdir(), "synod-separate-")));
+  static async create(options: GroupOptions = {}): Promise<SeparateMembers> {
+    const folder = await mkdtemp(join(tmpdir(), "synod-separate-"));
+    return new SeparateMembers({ folder, entry: [...SYNOD, "node"], readyTimeoutMs: 4 * STEP_TIMEOUT_MS, ...options });
   }
 
   /** Runs `body` with members in a new folder, and ends them afterwards. */
-  static async use(body: (members: SeparateMembers) => Promise<void>): Promise<void> {
-    const members = await SeparateMembers.create();
+  static async use(body: (members: SeparateMembers) => Promise<void>, options?: GroupOptions): Promise<void> {
+    const members = await SeparateMembers.create(options);
     try {
       await body(members);
     } finally {
@@ -65,24 +70,24 @@ export class SeparateMembers {
     }
   }
 
-  /** Stops all members and deletes their folder. */
+  /** Ends all members and deletes their folder. */
   async remove(): Promise<void> {
-    await this.stop();
+    await this.shutdown(0);
     await rm(this.folder, { recursive: true, force: true });
   }
 
-  /** The current URL of each running member, in the order of their start. */
+  /** The current URL of each running member, in the order of their first start. */
   get urls(): string[] {
-    return [...this.#urls.values()];
+    return this.reachable().map(({ url }) => url);
   }
 
-  /** Everything that a running member has printed. */
+  /** Everything that a member has printed since its last start. */
   logOf(name: string): string {
-    return this.#running.get(name)?.output ?? "";
+    return readFileSync(this.logPath(name), "utf8");
   }
 
   pidOf(name: string): number {
-    return this.#running.get(name)?.child.pid ?? NaN;
+    return this.node(name).pid ?? NaN;
   }
 
   /** The most memory that a running member has used so far, in MiB. NaN if it has crashed. */
@@ -90,54 +95,86 @@ export class SeparateMembers {
     return peakMib(this.pidOf(name));
   }
 
-  /** Starts members, each at a free port unless `ports` has one. Resolves when all listen. */
-  async start(
-    names: readonly string[],
-    { listen = "127.0.0.1", host = listen, ports, flags = [], env, main = MAIN }: StartOptions = {},
-  ): Promise<string[]> {
-    const none = names.map(() => null);
-    const free = ports ?? (await findPorts(host.replace(/^\[|\]$/g, ""), none));
-    await Promise.all(
-      names.map(async (name, index) => {
-        const data = ["--data", join(this.folder, name), "--listen", `${listen}:${free[index]}`];
-        const args = ["node", "--name", name, ...data, "--stop-with-parent", ...flags];
-        const program = new Program([process.execPath, main, ...args], env);
-        this.#running.set(name, program);
-        this.#urls.set(name, `http://${host}:${free[index]}`);
-        await program.says(/"synod":"listening"/);
-      }),
-    );
+  /** Starts members. Resolves with the URLs of all running members once these listen. */
+  async start(names: readonly string[], { ports, flags = [], env = {}, main }: StartOptions = {}): Promise<string[]> {
+    const free = ports ?? (await freePorts(names.length));
+    const own = { nodeOptions: flags, env, ...(main && { entry: [process.execPath, main, "node"] }) };
+    await Promise.all(names.map((name, index) => this.launch(name, `${HOST}:${free[index]}`, own)));
     return this.urls;
   }
 
-  /** Creates one cluster from all running members. */
-  async bootstrap(
-    env: Readonly<Record<string, string>> = {},
-    flags: readonly string[] = ["--without-key"],
-  ): Promise<void> {
-    const record = join(this.folder, "bootstrap.json");
-    const { code, output } = await synod(["bootstrap", ...flags, "--record", record, ...this.urls], env);
-    if (code !== 0) throw new Error(output);
+  /** Starts one member that keeps its port and its flags across restarts. */
+  async add(name: string, flags: readonly string[] = []): Promise<SeparateMember> {
+    const ports = await freePorts(1);
+    const address = `${HOST}:${ports[0]}`;
+    const member: SeparateMember = {
+      name,
+      address,
+      url: `http://${address}`,
+      start: () => this.start([name], { ports, flags }),
+      stop: () => this.stop(name),
+      kill: () => this.kill(name),
+      pause: () => this.child(name).pause(),
+      resume: () => this.child(name).resume(),
+      exited: () => this.child(name).exited,
+      status: () => statusOf(member),
+      untilServing: () => untilServing(member),
+      untilRole: (wanted) =>
+        until(`${name} has the role ${wanted}`, () =>
+          member.status().then(({ role }) => (role === wanted ? null : role)),
+        ),
+    };
+    await member.start();
+    return member;
   }
 
-  /** Stops members gracefully, by default all of them. */
-  async stop(names: readonly string[] = [...this.#running.keys()]): Promise<void> {
-    const running = names.flatMap((name) => this.#running.get(name) ?? []);
-    for (const name of names) {
-      this.#running.delete(name);
-      this.#urls.delete(name);
-    }
-    for (const { child } of running) child.kill("SIGTERM");
-    await Promise.all(running.map(({ ended }) => ended));
+  /** Fails if the member does not stop by itself. */
+  override async stop(name: string): Promise<LocalNode> {
+    await this.child(name).stop(STEP_TIMEOUT_MS);
+    if ((await this.child(name).exited) === null) throw new Error(`${name} did not stop:\n${this.logOf(name)}`);
+    return this.node(name);
+  }
+
+  async stopAll(): Promise<void> {
+    await Promise.all(this.reachable().map(({ name }) => this.stop(name)));
   }
 }
 
-interface StartOptions {
-  /** The address to listen on, and the one to reach the member at. IPv6 addresses have brackets. */
-  readonly listen?: string;
-  readonly host?: string;
-  readonly ports?: readonly number[];
-  readonly main?: string;
-  readonly flags?: readonly string[];
-  readonly env?: Readonly<Record<string, string>>;
+export interface SeparateMember {
+  readonly name: string;
+  readonly address: string;
+  readonly url: string;
+  start(): Promise<unknown>;
+  stop(): Promise<unknown>;
+  kill(): Promise<unknown>;
+  pause(): void;
+  resume(): void;
+  /** Resolves with the exit code. */
+  exited(): Promise<number | null>;
+  status(): Promise<Status>;
+  untilServing(): Promise<void>;
+  untilRole(role: string): Promise<void>;
+}
+
+export const freePorts = (count: number): Promise<number[]> => findPorts(HOST, Array<null>(count).fill(null));
+
+/** Starts an empty member for each name, which `cluster` can add. Runs `body` with them, and ends them. */
+export async function withNewcomers<const Names extends readonly string[]>(
+  cluster: TestCluster,
+  names: Names,
+  body: (...newcomers: { [Name in keyof Names]: SeparateMember }) => Promise<void>,
+): Promise<void> {
+  // In the cluster's folder, their logs stay after a failure.
+  const members = new SeparateMembers({
+    folder: cluster.folder,
+    entry: [...SYNOD, "node"],
+    readyTimeoutMs: STEP_TIMEOUT_MS,
+  });
+  try {
+    const flags = ["--peers-file", join(cluster.folder, "peers.json")];
+    const newcomers = await Promise.all(names.map((name) => members.add(name, flags)));
+    await body(...(newcomers as { [Name in keyof Names]: SeparateMember }));
+  } finally {
+    await members.shutdown(0);
+  }
 }

@@ -2,11 +2,10 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
 import { fetchStatus } from "../../src/api/calls/member-client.ts";
-import { findPorts } from "../../src/local/ports.ts";
 import { NEXT_VERSION } from "../support/next-release/next-version.ts";
 import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
-import { SeparateMembers } from "./separate-members.ts";
+import { freePorts, SeparateMembers } from "./separate-members.ts";
 import { MAIN, SOURCES } from "../support/paths.ts";
 
 const NAMES = ["n1", "n2", "n3"];
@@ -40,7 +39,7 @@ class Cluster {
   /** Restarts the members one at a time. */
   async roll(names: readonly string[], release: Release): Promise<void> {
     for (const name of names) {
-      await this.members.stop([name]);
+      await this.members.stop(name);
       await this.start([name], release);
       await this.untilServing();
     }
@@ -73,7 +72,7 @@ class Cluster {
 
 function withCluster(release: Release, body: (cluster: Cluster) => Promise<void>): Promise<void> {
   return SeparateMembers.use(async (members) => {
-    const cluster = new Cluster(members, await findPorts("127.0.0.1", [null, null, null, null]));
+    const cluster = new Cluster(members, await freePorts(4));
     await cluster.start(NAMES, release);
     await members.bootstrap();
     await cluster.untilServing();
@@ -114,7 +113,7 @@ it("a rolling update refuses the new command until every member knows it, and fr
     });
     expect((await put(cluster.url("n3"), "next/key", "2")).status).toBe(200);
 
-    await cluster.members.stop();
+    await cluster.members.stopAll();
     for (const name of NAMES)
       await expect(cluster.start([name], THIS)).rejects.toThrow(/SYNOD_ERR_VERSION.*has state version 2/s);
     await cluster.start(NAMES, NEXT);

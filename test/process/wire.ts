@@ -34,8 +34,8 @@ export class Wire {
     return wire;
   }
 
-  get address(): string {
-    return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
   }
 
   /** All bytes so far, in both directions. */

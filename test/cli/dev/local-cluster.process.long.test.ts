@@ -64,7 +64,7 @@ describe("the local cluster", () => {
     expect(bootstrapped[0]?.cluster).toMatch(/^[0-9a-f]{32}$/);
   });
 
-  it("finds the leader through the nodes' events", async () => {
+  it("finds the leader", async () => {
     const cluster = await running();
     expect(await cluster.waitForLeader(5_000)).toEqual({ name: "n2", url: cluster.list()[1]?.url });
   });

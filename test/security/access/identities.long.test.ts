@@ -163,7 +163,7 @@ describe("the cluster key", () => {
     const wire = await Wire.to(port());
     onTestFinished(() => wire.close());
     wire.decrypts = true;
-    await expect(cluster.admin(`http://${wire.address}`).remove("b")).rejects.toThrow("did not prove");
+    await expect(cluster.admin(`http://127.0.0.1:${wire.port}`).remove("b")).rejects.toThrow("did not prove");
     expect([wire.bytes.includes("/v1/key-proof"), wire.bytes.includes("/v1/members")]).toEqual([true, false]);
   });
 

@@ -82,7 +82,7 @@ export class SecureCluster {
   }
 
   async bootstrap(): Promise<void> {
-    await this.members.bootstrap({}, ["--key-folder", this.keyFolder]);
+    await this.members.bootstrap(keys);
     await this.untilAll(({ leader, peers }) => leader !== null && peers.every(({ link }) => link === "up"));
   }
 

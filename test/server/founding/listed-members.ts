@@ -1,23 +1,18 @@
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { MemberClient } from "../../../src/api/calls/member-client.ts";
 import type { Status } from "../../../src/api/types.ts";
-import { findPorts } from "../../../src/local/ports.ts";
-import { Program } from "../../cli/dev/harness.ts";
-import { listeningUrl, SYNOD } from "../../process/separate-members.ts";
+import { freePorts, SeparateMembers, SYNOD } from "../../process/separate-members.ts";
 
 export const PATIENCE = { timeout: 60_000, interval: 100 };
 
 /** Processes of `synod node --peers` with a key. They end with the test. */
 export async function listedMembers(names = ["a", "b", "c"]) {
-  const folder = await mkdtemp(join(tmpdir(), "synod-peers-"));
-  const ports = await findPorts(
-    "127.0.0.1",
-    names.map(() => null),
-  );
-  const programs = new Map<string, Program>();
+  const members = await SeparateMembers.create();
+  onTestFinished(() => members.remove());
+  const { folder } = members;
+  const ports = await freePorts(names.length);
   const address = (name: string) => `127.0.0.1:${ports[names.indexOf(name)]}`;
   const url = (name: string) => `http://${address(name)}`;
   const list = (listed = names) => listed.map((name) => `${name}=${address(name)}`).join();
@@ -33,9 +28,7 @@ export async function listedMembers(names = ["a", "b", "c"]) {
   async function run(label: string, args: readonly string[]): Promise<string> {
     // A later flag takes the place of an earlier one.
     const unique = new Map(args.map((arg) => [arg.split("=")[0], arg]));
-    const program = new Program([...SYNOD, ...unique.values(), "--stop-with-parent"]);
-    programs.set(label, program);
-    return listeningUrl(program);
+    return (await members.run(label, [...SYNOD, ...unique.values()])).url;
   }
 
   const argsOf = (name: string) => [
@@ -46,15 +39,10 @@ export async function listedMembers(names = ["a", "b", "c"]) {
     `--key-folder=${key}`,
   ];
 
-  async function kill(some = [...programs.keys()]): Promise<void> {
-    for (const name of some) programs.get(name)?.child.kill("SIGKILL");
-    for (const name of some) await programs.get(name)?.ended;
+  async function kill(some?: string[]): Promise<void> {
+    const running = members.reachable().filter(({ name }) => some?.includes(name) ?? true);
+    await Promise.all(running.map(({ name }) => members.kill(name)));
   }
-
-  onTestFinished(async () => {
-    await kill();
-    await rm(folder, { recursive: true, force: true });
-  });
 
   return {
     folder,
@@ -67,7 +55,7 @@ export async function listedMembers(names = ["a", "b", "c"]) {
     run,
     argsOf,
     kill,
-    log: (name: string) => programs.get(name)?.output,
+    log: (name: string) => members.logOf(name),
     start: (some = names, ...flags: string[]) =>
       Promise.all(some.map((name) => run(name, [...argsOf(name), ...flags]))),
     async loseDisks(some: string[]): Promise<void> {

@@ -58,7 +58,7 @@ test("the port of a secure member is never open without its root password", asyn
 
   const restartWith = async (password: string): Promise<GrpcClient> => {
     const ports = [Number(new URL(cluster.url).port)];
-    await members.stop();
+    await members.stopAll();
     await cluster.write("password", password);
     await members.start(["n1"], { flags, ports });
     await cluster.untilAll(({ leader }) => leader !== null);

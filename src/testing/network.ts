@@ -1,10 +1,37 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { HOST } from "../local/ports.ts";
 
-export const HOST = "127.0.0.1";
+/** The relays of a test cluster. Each member dials each peer through its own, so a partition can cut any pair. */
+export class Network {
+  readonly #links: { readonly from: string; readonly to: string; readonly relay: Relay }[] = [];
+  #cutOff: readonly string[] = [];
+
+  /** Starts a relay for clients, which no partition cuts. Resolves with its port. */
+  endpoint(target: () => number | null): Promise<number> {
+    return new Relay(target).listen();
+  }
+
+  /** Starts a relay between two members. Resolves with its port. */
+  link(target: () => number | null, from: string, to: string): Promise<number> {
+    const relay = new Relay(target);
+    this.#links.push({ from, to, relay });
+    return relay.listen();
+  }
+
+  /** Cuts these members off from the others, in place of any earlier partition. */
+  cut(names: readonly string[]): void {
+    this.#cutOff = names;
+    for (const { from, to, relay } of this.#links) relay.setCut(this.isCutOff(from) !== this.isCutOff(to));
+  }
+
+  isCutOff(name: string): boolean {
+    return this.#cutOff.includes(name);
+  }
+}
 
 /** A TCP proxy to a member. It keeps its port while the member is down, so no other test can take that port. */
-export class Relay {
+class Relay {
   readonly #target: () => number | null;
   readonly #sockets = new Set<Socket>();
   #isCut = false;
@@ -14,11 +41,10 @@ export class Relay {
     this.#target = target;
   }
 
-  /** Resolves with the relay's host:port. */
-  async listen(): Promise<string> {
+  async listen(): Promise<number> {
     const server = createServer({ noDelay: true }, (socket) => this.#accept(socket)).listen(0, HOST);
     await once(server, "listening");
-    return `${HOST}:${(server.address() as AddressInfo).port}`;
+    return (server.address() as AddressInfo).port;
   }
 
   /** A cut relay drops all bytes and tells nobody, as a broken network does. */

@@ -1,0 +1,51 @@
+import { join } from "node:path";
+import { HOST } from "./ports.ts";
+import { writeJson } from "./write-json.ts";
+
+/**
+ * Starts the proxy through which the node `from` reaches the node `to`, and resolves with its port. `target` returns
+ * the current port of `to`, or null while that node is down.
+ */
+export type StartProxy = (target: () => number | null, from: string, to: string) => Promise<number>;
+
+/** A proxy for each direction between each pair of nodes, and the files that tell the nodes about them. */
+export class PeerProxies {
+  readonly #folder: string;
+  readonly #start: StartProxy;
+  readonly #portOf: (name: string) => number | null;
+  /** For each node, the addresses at which it reaches its peers. */
+  readonly #addresses = new Map<string, Record<string, string>>();
+  #added: Promise<void> = Promise.resolve();
+
+  constructor(folder: string, start: StartProxy, portOf: (name: string) => number | null) {
+    this.#folder = folder;
+    this.#start = start;
+    this.#portOf = portOf;
+  }
+
+  /** Links a node to all others, unless it is linked already. Resolves with its `--peers-file`. */
+  async add(name: string): Promise<string> {
+    // Two nodes that were added at the same time would miss each other.
+    await (this.#added = this.#added.then(() => this.#link(name)));
+    return this.#fileOf(name);
+  }
+
+  async #link(name: string): Promise<void> {
+    if (this.#addresses.has(name)) return;
+    const own: Record<string, string> = {};
+    for (const [other, theirs] of this.#addresses) {
+      own[other] = await this.#proxy(name, other);
+      theirs[name] = await this.#proxy(other, name);
+    }
+    this.#addresses.set(name, own);
+    for (const [each, addresses] of this.#addresses) writeJson(this.#fileOf(each), addresses);
+  }
+
+  async #proxy(from: string, to: string): Promise<string> {
+    return `${HOST}:${await this.#start(() => this.#portOf(to), from, to)}`;
+  }
+
+  #fileOf(name: string): string {
+    return join(this.#folder, `${name}-peers.json`);
+  }
+}
