@@ -41,8 +41,10 @@ export interface StateBytes {
   readonly current: number;
   /** Older versions of keys, and deletions, until their memory is freed. */
   readonly history: number;
-  /** All of `history` if only the newest revision is left in it, and otherwise 0. No compaction can free it. */
-  readonly lastRevision: number;
+  /** The part of `history` that the changes after the last compaction have added. */
+  readonly uncompacted: number;
+  /** The part of `history` that the last compaction could not free. */
+  readonly leftOver: number;
   /** All memory allocated for keys and history, including unused gaps. */
   readonly store: number;
   /** The memory that deleting all keys would add to `store`, until the next compaction. */
@@ -53,11 +55,12 @@ export interface StateBytes {
 
 export function measureTables(tables: StateTables): StateBytes {
   const { keys, idempotencyKeys, sessions, leases, leasedKeys, users, tokens } = tables;
-  const { current, history, lastRevision, allocated, deletions } = keys.bytes;
+  const { current, history, uncompacted, leftOver, allocated, deletions } = keys.bytes;
   return {
     current,
     history,
-    lastRevision,
+    uncompacted,
+    leftOver,
     store: allocated,
     deletions,
     heap: idempotencyKeys.bytes + sessions.bytes + leases.bytes + leasedKeys.bytes + users.bytes + tokens.bytes,

@@ -44,15 +44,18 @@ export class MemoryGuard {
   }
 
   /**
-   * Whether the state has reached any member's quota, as far as this member knows. The values that the newest revision
-   * deleted do not count. They are freed after the next write, so they must not block that write.
+   * Like `own`, but without what the last compaction left over. Only a compaction after another write can free that, so
+   * it must not block writes.
    */
-  get full(): boolean {
+  get counted(): MemoryUse {
     const { bytes } = this.#context.state;
+    return { usedBytes: usedBytes({ ...bytes, store: bytes.store - bytes.leftOver }), quotaBytes: this.#quotaBytes };
+  }
+
+  /** Whether the state has reached any member's quota, as far as this member knows. */
+  get full(): boolean {
     const quota = this.#smallestQuota;
-    return (
-      usedBytes({ ...bytes, store: bytes.store - bytes.lastRevision }) >= quota || usedBytes(bytes) >= CEILING * quota
-    );
+    return this.counted.usedBytes >= quota || this.own.usedBytes >= CEILING * quota;
   }
 
   /** Whether the state is so close to the smallest quota that history must be compacted to make room. */

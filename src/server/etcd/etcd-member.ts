@@ -38,7 +38,7 @@ export interface EtcdHost {
   alarms(): readonly Alarm[];
   /** Whether the cluster's memory or this member's disk is full. */
   isFull(): boolean;
-  /** The size of all keys and their history. */
+  /** The size of all keys and of their history after the last compaction, which is what etcd keeps. */
   storedBytes(): number;
   /** The limit that the user has set for `storedBytes`. */
   readonly quotaBytes: number | undefined;

@@ -135,11 +135,11 @@ export class EtcdEndpoint {
       alarms: () => service.member?.state.alarms ?? [],
       isFull: () => service.member !== null && (service.member.memory.full || service.member.diskFull),
       storedBytes: () => {
-        const { current = 0, history = 0 } = service.member?.state.bytes ?? {};
-        return current + history;
+        const { current = 0, uncompacted = 0 } = service.member?.state.bytes ?? {};
+        return current + uncompacted;
       },
       quotaBytes: this.#options.etcdQuotaBytes,
-      memory: () => service.member?.memory.own ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },
+      memory: () => service.member?.memory.counted ?? { usedBytes: 0, quotaBytes: memory.quotaBytes },
       clientUrls: () => this.urls,
       roster: this.#parts.roster,
       memberRules: this.#parts.memberRules,

@@ -4,6 +4,8 @@ import type { Versions } from "./versions.ts";
 
 /** Set on log entries that created or deleted their key, as opposed to updating an existing key. */
 const CHANGES_COUNT = 0x80000000;
+/** The log sums its bytes for groups of this many changes, so a compaction counts at most one group again. */
+const GROUP_LENGTH = 1_024;
 
 /** The revisions that a frozen store needs: all that were readable when it was frozen. */
 export interface Pin {
@@ -29,6 +31,9 @@ export class History {
   /** How many entries of `#kept` must be rechecked because a frozen store was released. */
   #toReview = 0;
   #compactRevision = 0;
+  /** The shares of `uncompactedBytes`, by the number of their group. */
+  readonly #groupBytes = new Map<number, number>();
+  #uncompactedBytes = 0;
 
   constructor(versions: Versions, tree: KeyTree) {
     this.#versions = versions;
@@ -49,6 +54,14 @@ export class History {
     return this.#kept.length === 0 && this.since(this.#compactRevision) === this.#log.start;
   }
 
+  /**
+   * The memory of the deletions after the last compaction, and of the records that were replaced after it. It does not
+   * depend on how far `reclaimOne` has come.
+   */
+  get uncompactedBytes(): number {
+    return this.#uncompactedBytes;
+  }
+
   get allocatedBytes(): number {
     return this.#log.bytes + this.#kept.bytes;
   }
@@ -56,6 +69,7 @@ export class History {
   /** Adds a change at its position. `changesCount` tells whether it created or deleted the key. */
   add(position: number, id: number, changesCount: boolean): void {
     this.#log.set(position, changesCount ? (id | CHANGES_COUNT) >>> 0 : id);
+    this.#count(position, this.#versions.address(id));
   }
 
   /** Whether there is a change at this position. */
@@ -86,6 +100,26 @@ export class History {
 
   compact(revision: number): void {
     this.#compactRevision = Math.max(this.#compactRevision, revision);
+    const first = this.since(this.#compactRevision + 1);
+    const firstGroup = Math.floor(first / GROUP_LENGTH);
+    for (const [group, bytes] of this.#groupBytes) {
+      if (group > firstGroup) continue;
+      this.#groupBytes.delete(group);
+      this.#uncompactedBytes -= bytes;
+    }
+    const end = Math.min(this.end, (firstGroup + 1) * GROUP_LENGTH);
+    for (let position = first; position < end; position++) this.#count(position, this.versionAt(position));
+  }
+
+  /** Adds a change to `uncompactedBytes`. */
+  #count(position: number, at: number): void {
+    const versions = this.#versions;
+    const previous = versions.previous(at);
+    if (previous === 0 || versions.isDeletion(previous) || versions.revision(at) <= this.#compactRevision) return;
+    const bytes = versions.size(previous) + (versions.isDeletion(at) ? versions.size(at) : 0);
+    const group = Math.floor(position / GROUP_LENGTH);
+    this.#groupBytes.set(group, (this.#groupBytes.get(group) ?? 0) + bytes);
+    this.#uncompactedBytes += bytes;
   }
 
   pin(revision: number): Pin {

@@ -58,8 +58,13 @@ export interface StoreBytes {
   readonly current: number;
   /** All other versions, including those waiting for `reclaim`. */
   readonly history: number;
-  /** All of `history` if only the newest revision is left in it, and otherwise 0. No compaction can free it. */
-  readonly lastRevision: number;
+  /** The part of `history` that the changes after the last compaction have added. It is the same on all members. */
+  readonly uncompacted: number;
+  /**
+   * The rest of `history` once `reclaim` is done, and 0 until then. Watches from the compacted revision need what that
+   * revision replaced, so only a compaction at a later revision frees it.
+   */
+  readonly leftOver: number;
   /** All memory that the store holds, including the gaps between versions. */
   readonly allocated: number;
   /** The memory that deleting all keys would add, until the next compaction. Each deletion holds a copy of its key. */
@@ -135,11 +140,13 @@ export class KeyStore implements StateTable {
 
   get bytes(): StoreBytes {
     const history = this.#versions.bytes - this.#currentBytes;
+    const uncompacted = this.#history.uncompactedBytes;
     const columns = this.#history.allocatedBytes + this.#hints.bytes + this.#tree.allocatedBytes;
     return {
       current: this.#currentBytes + this.#tree.existing * KEY_OVERHEAD_BYTES,
       history,
-      lastRevision: this.compactRevision === this.#revision && this.#history.isReclaimed ? history : 0,
+      uncompacted,
+      leftOver: this.#history.isReclaimed ? history - uncompacted : 0,
       allocated: this.#versions.allocatedBytes + columns,
       deletions: this.#keyBytes + this.#tree.existing * DELETION_BYTES,
     };

@@ -4,7 +4,7 @@ import type { PeerMessage } from "../../../src/member/peers/peer-messages.ts";
 import type { MemberId } from "../../../src/paxos/ids.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
 import { encodeCommand } from "../../../src/state/commands.ts";
-import { Machine, put } from "../../state/helpers.ts";
+import { bytesOfSnapshot, Machine, put, restore } from "../../state/helpers.ts";
 import { fake } from "../fake.ts";
 
 const [SECOND, THIRD] = [2, 3].map(memberIdOf) as [MemberId, MemberId];
@@ -21,7 +21,7 @@ class World {
     fake(() => ({
       plan: { quotaBytes: 100 },
       core: { configuration: scenarioConfiguration(this.members), leads: this.leads },
-      state: { bytes: { deletions: 0, lastRevision: 0, store: this.store, heap: this.heap } },
+      state: { bytes: { deletions: 0, leftOver: 0, store: this.store, heap: this.heap } },
       peers: { all: () => [SECOND, THIRD], send: (...sent) => this.sent.push(sent) > 0 },
       parts: { observer: { memorySpace: (full) => this.changes.push(full) } },
     })),
@@ -91,4 +91,27 @@ it.each([8, 1_000])("a full state with keys of %i bytes can delete all of them a
   expect(guard.full).toBe(true);
   while (machine.state.reclaim(1_000));
   expect(guard.full).toBe(false);
+});
+
+it.each<[string, (machine: Machine) => void]>([
+  ["a transaction", (machine) => machine.run({ then: [{ delete: { prefix: "k" } }, { put: "a", value: "" }] })],
+  ["a revoked lease", (machine) => machine.revoke(1n)],
+  ["an expired lease", (machine) => machine.advanceTo(60_000)],
+])("a full state that %s has emptied takes more than one write, also after a restore", (_, empty) => {
+  const machine = new Machine();
+  const guard = new MemoryGuard(fake(() => ({ plan: { quotaBytes: 2_000_000 }, state: machine.state })));
+  const value = "v".repeat(100_000);
+  machine.advanceTo(1);
+  machine.grant(1n);
+  for (let index = 0; !guard.full; index++) machine.run({ then: [{ put: `k${index}`, value, lease: 1n }] });
+  empty(machine);
+  expect(guard.full).toBe(true);
+  machine.apply(encodeCommand({ type: "compact", revision: machine.state.revision, retry: { kind: "none" } }));
+  while (machine.state.reclaim(1_000));
+  for (const state of [machine.state, restore(bytesOfSnapshot(machine.state.snapshot()))]) {
+    machine.state = state;
+    expect(guard.full).toBe(false);
+    machine.apply(put("next", value));
+    expect(guard.full).toBe(false);
+  }
 });

@@ -116,6 +116,22 @@ describe("a compaction", () => {
     }
   });
 
+  test("takes the history up to its revision out of the count at once, and so does a restored store", () => {
+    const store = new KeyStore();
+    const counts = new Map([[1, 0]]);
+    for (let index = 0; index < 3_000; index++) {
+      const revision = index % 11 === 10 ? del(store, `key ${index % 7}`) : put(store, `key ${index % 7}`, `${index}`);
+      counts.set(revision, store.bytes.history);
+    }
+    const total = store.bytes.history;
+    for (const revision of [1, 500, 1_024, 1_025, 1_026, 2_900, store.revision]) {
+      store.compact(revision);
+      const uncompacted = total - (counts.get(revision) as number);
+      expect(store.bytes.uncompacted).toBe(uncompacted);
+      expect(restore(bytesOf(store.freeze())).bytes.uncompacted).toBe(uncompacted);
+    }
+  });
+
   test("frees the memory of deleted keys", () => {
     const store = new KeyStore(SMALL);
     const empty = store.bytes;
