@@ -196,4 +196,23 @@ describe("starting a cluster, and starting it again", () => {
       return ids.length === 3 && ids.every((one) => one === null) ? null : `they belong to ${ids.join(", ")}`;
     });
   });
+
+  test("a cluster whose claims and StatefulSet are deleted while no controller runs reports the loss", async () => {
+    const { cluster } = release;
+    await remove();
+    await cluster.kubectl("delete", "pvc,secret,configmap", "-l", `synod.dev/cluster=${cluster.name}`);
+    await create();
+    await cluster.untilFullStrength(START_BOUND_MS);
+    const lost = cluster.resource.status?.clusterId;
+    const controller = ["deployment", "-l", "app.kubernetes.io/component=controller"];
+    await cluster.kubectl("scale", ...controller, "--replicas=0");
+    await cluster.view.until("the controller is gone", 60_000, () => release.controller.podNames.join(", ") || null);
+    await cluster.kubectl("delete", "statefulset,pvc", "-l", `synod.dev/cluster=${cluster.name}`);
+    await cluster.view.until("the pods are gone", 60_000, () => (cluster.pods.length > 0 ? "they are not" : null));
+    await cluster.kubectl("scale", ...controller, "--replicas=1");
+    await cluster.view.until("the loss is reported", START_BOUND_MS, () =>
+      cluster.condition("Degraded")?.reason === "AllVolumesLost" ? null : "it is not",
+    );
+    expect(cluster.resource.status?.clusterId).toBe(lost);
+  });
 });

@@ -15,7 +15,7 @@ import { planReset, resetUnlisted } from "./reset.ts";
 import { planRollout } from "./rollout.ts";
 import { planScaleDown, planScaleUp } from "./scaling.ts";
 import { awaitCredentials, planCredentials } from "./security.ts";
-import { ordinalsBelow, type Situation, situationOf } from "./situation.ts";
+import { isRecordLeftOver, ordinalsBelow, type Situation, situationOf } from "./situation.ts";
 import { planStatus } from "./status.ts";
 import { AWAIT_MS, type Reason, type Step, wait } from "./step.ts";
 import { awaitStop } from "./stop.ts";
@@ -82,26 +82,23 @@ function reportOnly(situation: Situation, halted: Reason): Plan {
     // Keep protection and ownership up to date, so that pausing cannot cause data to be deleted later.
     actions: [...planProtection(situation), ...planOwners(situation), ...planLeaderLabel(situation)],
     notices: warnings(problems),
-    status: planStatus(situation, { halted, progress: null, problems }, situation.clusterId),
+    status: planStatus(situation, { halted, progress: null, problems }),
     againMs: IDLE_MS,
   };
 }
 
-/** When only the bootstrap record of an earlier cluster is left, deletes it before anything else is created. */
+/** Deletes the bootstrap record of an earlier PaxosCluster once its volumes are gone, before anything is created. */
 function startOver(situation: Situation): Plan | null {
-  const {
-    observed: { bootstrap, claims, pods, statefulSet, cluster },
-  } = situation;
-  if (statefulSet !== null || claims.length > 0 || pods.length > 0) return null;
-  if (bootstrap === null && cluster.status?.clusterId === undefined) return null;
-  const progress = {
-    reason: "Reinitializing",
-    message: "No volume of the previous cluster is left. Creating a new, empty cluster.",
-  };
+  const { bootstrap, claims, pods } = situation.observed;
+  if (bootstrap === null || !isRecordLeftOver(situation.observed)) return null;
+  const isGone = claims.length === 0 && pods.length === 0;
+  const message = isGone
+    ? "No volume of the previous cluster is left. Creating a new, empty cluster."
+    : "Waiting for Kubernetes to delete the pods and claims of the previous cluster.";
   return {
-    actions: bootstrap === null ? [] : [{ type: "deleteBootstrap", uid: bootstrap.uid }],
+    actions: isGone ? [{ type: "deleteBootstrap", uid: bootstrap.uid }] : [],
     notices: [],
-    status: planStatus({ ...situation, clusterId: null }, { halted: null, progress, problems: [] }, null),
+    status: planStatus(situation, { halted: null, progress: { reason: "Reinitializing", message }, problems: [] }),
     againMs: AWAIT_MS,
   };
 }
@@ -133,7 +130,7 @@ function planAll(situation: Situation): Plan {
   return {
     actions,
     notices: warnings([...problems, ...situation.observed.credentials.problems]),
-    status: planStatus(situation, { halted: null, progress, problems }, situation.clusterId),
+    status: planStatus(situation, { halted: null, progress, problems }),
     againMs: soonest(steps, actions, objects),
   };
 }

@@ -53,16 +53,27 @@ function isInCurrentPod(cluster: string, member: ObservedMember, pods: ReadonlyM
  * the same one.
  */
 function clusterIdOf(
-  { bootstrap, cluster }: Observed,
+  observed: Observed,
   desired: number,
   members: ReadonlyMap<number, ObservedMember>,
 ): string | null {
+  if (isRecordLeftOver(observed)) return null;
+  const { bootstrap, cluster } = observed;
   const known = bootstrap?.cluster ?? cluster.status?.clusterId;
   if (known !== undefined) return known;
   if (desired === 0) return null;
   const reported = new Set([...members.values()].map((member) => member.cluster).filter((id) => id !== null));
   const [only = null] = reported;
   return reported.size === 1 && ordinalsBelow(desired).every((ordinal) => members.has(ordinal)) ? only : null;
+}
+
+/**
+ * Whether the bootstrap record is all that an earlier PaxosCluster of the same name leaves behind. If the status has a
+ * cluster id, this PaxosCluster has served that cluster, and missing volumes are a loss.
+ */
+export function isRecordLeftOver({ bootstrap, cluster, statefulSet, claims, pods }: Observed): boolean {
+  if (bootstrap === null || cluster.status?.clusterId !== undefined) return false;
+  return statefulSet === null && [...claims, ...pods].every(({ terminating }) => terminating);
 }
 
 function stableOf(configuration: ObservedConfiguration | null): ObservedConfiguration | null {

@@ -10,23 +10,17 @@ import { restoredAccess } from "./restore.ts";
 import type { Situation } from "./situation.ts";
 import { rfc3339 } from "./time.ts";
 
-/**
- * The new status of the resource, or null if the current one is right. `clusterId` is null when the cluster no longer
- * exists.
- */
-export function planStatus(
-  situation: Situation,
-  findings: Findings,
-  clusterId: string | null,
-): PaxosClusterStatus | null {
+/** The new status of the resource, or null if the current one is right. */
+export function planStatus(situation: Situation, findings: Findings): PaxosClusterStatus | null {
   const { cluster } = situation.observed;
-  const status = statusOf(situation, findings, clusterId);
+  const status = statusOf(situation, findings);
   return equalJson(status, cluster.status ?? null) ? null : status;
 }
 
-function statusOf(situation: Situation, findings: Findings, clusterId: string | null): PaxosClusterStatus {
+function statusOf(situation: Situation, findings: Findings): PaxosClusterStatus {
   const {
     observed: { cluster, secret },
+    clusterId,
     configuration,
     desired,
     pods,

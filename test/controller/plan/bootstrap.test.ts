@@ -36,6 +36,9 @@ const emptied = notBootstrapped({
   },
 });
 
+/** Only the bootstrap record and the key are left. */
+const bare = { pods: [], members: [], claims: [], configuration: null, statefulSet: null, objects: new Map() };
+
 describe("bootstrap", () => {
   it("creates a record of all member ids, with DNS addresses", () => {
     const [action] = plan(observe({}, notBootstrapped())).actions;
@@ -186,15 +189,21 @@ describe("bootstrap", () => {
     expect(condition(lost, "Degraded")).toBe("True AllVolumesLost");
   });
 
-  it("starts over if no claim and no StatefulSet is left, after deleting the old record", () => {
-    const bare = { pods: [], members: [], claims: [], configuration: null, statefulSet: null, objects: new Map() };
-    const first = plan(observe({ status: { clusterId: CLUSTER } }, bare));
+  it("starts over for a new PaxosCluster without volumes, after deleting the old record", () => {
+    const first = plan(observe({}, bare));
     expect(first.actions).toEqual([{ type: "deleteBootstrap", uid: "bootstrap-uid" }]);
     expect(first.status?.clusterId).toBeUndefined();
-    const second = plan(observe({ status: { clusterId: CLUSTER } }, { ...bare, bootstrap: null }));
-    expect(second.actions).toEqual([]);
-    expect(second.status?.clusterId).toBeUndefined();
     expect(planned(observe({}, { ...bare, bootstrap: null, secret: null }))).toContain("apply StatefulSet/demo");
+  });
+
+  it.each<[string, Observed]>([
+    ["the old claims are being deleted", observe({}, { ...bare, claims: [claim(0, { terminating: true })] })],
+    ["the old pods are being deleted", observe({}, { ...bare, pods: [pod(0, { terminating: true })] })],
+    ["it is paused", observe({ spec: { pause: true } }, bare)],
+  ])("leaves a new PaxosCluster without the id of the old record while %s", (_, observed) => {
+    const { actions, status } = plan(observed);
+    expect(actions).toEqual([]);
+    expect(status).not.toHaveProperty("clusterId");
   });
 
   it.each<[string, Partial<Observed>]>([
