@@ -52,11 +52,7 @@ function isInCurrentPod(cluster: string, member: ObservedMember, pods: ReadonlyM
  * come from another cluster. So every desired member must have responded, and all that belong to a cluster must report
  * the same one.
  */
-function clusterIdOf(
-  observed: Observed,
-  desired: number,
-  members: ReadonlyMap<number, ObservedMember>,
-): string | null {
+function clusterIdOf(observed: Observed, desired: number, members: ReadonlyMap<number, ObservedMember>): string | null {
   if (isRecordLeftOver(observed)) return null;
   const { bootstrap, cluster } = observed;
   const known = bootstrap?.cluster ?? cluster.status?.clusterId;
