@@ -425,7 +425,7 @@ export class Member {
     return this.#components.watches;
   }
 
-  get memory(): Pick<MemoryGuard, "own" | "full"> {
+  get memory(): Pick<MemoryGuard, "own" | "counted" | "full"> {
     return this.#components.memory;
   }
 
