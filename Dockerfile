@@ -17,6 +17,8 @@
 #     --secret id=ca,src=company-ca.pem \
 #     --secret id=apt-sources,src=debian.sources .
 
+# The tag follows the fixes of Node.js 26. The tested release is 26.15.1, on a locally built stand-in for this image.
+# To stay on it, set NODE_IMAGE=node:26.15.1-bookworm-slim.
 ARG NODE_IMAGE=node:26-bookworm-slim
 
 FROM ${NODE_IMAGE} AS compiled

@@ -7,7 +7,7 @@ import module, { createRequire } from "module";
 import { dirname, join, sep } from "path";
 import { fileURLToPath, pathToFileURL } from "url";
 
-const OLDEST_MAJOR = 24;
+const OLDEST = "26.10";
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
 /** Uses the sources in a clone, and the compiled files in an installed package, where Node.js does not strip types. */
@@ -17,8 +17,9 @@ function findMain() {
   return !installed && existsSync(source) ? source : join(root, "dist", "cli", "main.js");
 }
 
-function majorOf(version) {
-  return Number(String(version).replace(/^v/, "").split(".")[0]);
+function rankOf(version) {
+  const [major, minor] = String(version).replace(/^v/, "").split(".");
+  return Number(major) * 1000 + Number(minor);
 }
 
 /**
@@ -51,7 +52,7 @@ function findNode() {
   for (const path of packagedNodes()) {
     if (!existsSync(path)) continue;
     const answer = spawnSync(path, ["--version"], { encoding: "utf8" });
-    if (answer.status === 0 && majorOf(answer.stdout) >= OLDEST_MAJOR) return path;
+    if (answer.status === 0 && rankOf(answer.stdout) >= rankOf(OLDEST)) return path;
   }
   return null;
 }
@@ -83,7 +84,7 @@ function fail(message) {
 
 // Without a listener, SIGUSR1 opens a debugger.
 process.on("SIGUSR1", () => {});
-if (majorOf(process.version) >= OLDEST_MAJOR) {
+if (rankOf(process.version) >= rankOf(OLDEST)) {
   const main = findMain();
   if (main.endsWith(".ts")) keepStrippedTypes();
   import(pathToFileURL(main).href);
@@ -93,7 +94,7 @@ if (majorOf(process.version) >= OLDEST_MAJOR) {
   else
     fail(
       "synod needs Node.js " +
-        OLDEST_MAJOR +
+        OLDEST +
         " or newer, and this is " +
         process.version +
         ". Install a newer Node.js. In a clone, `npm install` provides one, if install scripts are allowed.",

@@ -6,9 +6,13 @@ import { inTemporaryFolder, ROOT, run } from "../programs.ts";
 import { declarationsOf } from "../reference/declarations.ts";
 import { formatted } from "../reference/format.ts";
 import { exportsOf, mentionedBy } from "../reference/public-names.ts";
+import { TOOLS } from "../tools/table.ts";
 
 /** Bun replaces each module named `ws` with its own, which cannot take our TLS connection. */
 const WS_ALIAS = "ws-for-synod";
+
+/** The package promises no release that is older than the one in its tests, and no other major version. */
+const tested = (tool: string): string => `^${(TOOLS[tool] as { version: string }).version}`;
 
 const MANIFEST = {
   name: "synod-client",
@@ -29,7 +33,10 @@ const MANIFEST = {
     "./package.json": "./package.json",
   },
   dependencies: { [WS_ALIAS]: `npm:ws@${synod.dependencies.ws}` },
-  engines: { node: ">=20.19", bun: ">=1.4" },
+  engines: {
+    node: [...["node20", "node22", "node24"].map(tested), synod.engines.node].join(" || "),
+    bun: tested("bun"),
+  },
 };
 
 /** Builds the package `synod-client`, and returns the path of its tarball in `destination`. */

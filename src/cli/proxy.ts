@@ -1,5 +1,4 @@
 import http from "node:http";
-import { changeOwnVariable } from "./run/environment.ts";
 
 const PROXY_VARIABLES = ["http_proxy", "HTTP_PROXY", "https_proxy", "HTTPS_PROXY"];
 
@@ -11,8 +10,5 @@ const PROXY_VARIABLES = ["http_proxy", "HTTP_PROXY", "https_proxy", "HTTPS_PROXY
 export function avoidProxy(): void {
   const proxy = PROXY_VARIABLES.map((name) => process.env[name]).find((value) => value !== undefined && value !== "");
   if (proxy === undefined) return;
-  // Early releases of Node.js 24 lack this function, but read the variable for each request.
-  if (typeof http.setGlobalProxyFromEnv === "function")
-    http.setGlobalProxyFromEnv({ http_proxy: proxy, no_proxy: "*" });
-  else changeOwnVariable("no_proxy", "*");
+  http.setGlobalProxyFromEnv({ http_proxy: proxy, no_proxy: "*" });
 }

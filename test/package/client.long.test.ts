@@ -12,6 +12,7 @@ import { ca, FILES, secret, SecureCluster } from "../security/access/secure-clus
 const RUNTIMES = [
   ["node20"],
   ["node22"],
+  ["node24"],
   ["node"],
   ["bun"],
   ["deno", "run", "--allow-net", "--allow-env", "--allow-sys"],
@@ -51,6 +52,17 @@ it("installs one dependency, and less than 1 MB in blocks of 4 KiB", () => {
   expect(
     globSync(`${folder}/**`).reduce((sum, path) => sum + Math.ceil(statSync(path).size / 4096) * 4096, 0),
   ).toBeLessThan(1_000_000);
+});
+
+it.runIf(RUNTIMES.every(([runtime = ""]) => findTool(runtime)))("promises the releases that run below", async () => {
+  const { engines } = JSON.parse(readFileSync(join(cwd, "node_modules/synod-client/package.json"), "utf8"));
+  const rangeOf = async (tool: string) => (await run(findTool(tool) ?? "", ["--version"])).replace(/^v?/, "^");
+  const nodes = await Promise.all(
+    RUNTIMES.flat()
+      .filter((name) => /^node\d/.test(name))
+      .map(rangeOf),
+  );
+  expect(engines).toEqual({ node: [...nodes, `^${process.versions.node}`].join(" || "), bun: await rangeOf("bun") });
 });
 
 it("runs the example of its README", async () => {

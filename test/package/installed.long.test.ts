@@ -107,7 +107,7 @@ describe.each(["import", "require"])("the members that a program loads with %s",
     ["embedded", "startMember"],
   ])("say that synod/%s needs a newer Node.js", (path, start) => {
     const code = inFunction(`await (await ${load}("synod/${path}")).${start}();`);
-    expect(run(oldNode ?? "", "-e", code)).toContain(`${start} needs Node.js 24 or newer, and this is v`);
+    expect(run(oldNode ?? "", "-e", code)).toContain(`${start} needs Node.js 26.10 or newer, and this is v`);
   });
 });
 

@@ -14,16 +14,21 @@ export function requireDurableFolders(): void {
   );
 }
 
-/** The same as in bin/synod.mjs. The client runs on older versions too. */
-const OLDEST_MAJOR = 24;
+/** The release that the tests run, as in bin/synod.mjs. The client runs on older ones too. */
+const OLDEST = "26.10";
+
+function rankOf(version: string): number {
+  const [major, minor] = version.split(".");
+  return Number(major) * 1000 + Number(minor);
+}
 
 /** Throws `SYNOD_ERR_BAD_REQUEST` if this runtime or this system cannot run a member. `caller` names the function. */
 export function requireMemberPlatform(caller: string): void {
   const other = ["Bun", "Deno"].find((runtime) => runtime in globalThis);
-  if (other !== undefined || Number.parseInt(process.versions.node, 10) < OLDEST_MAJOR)
+  if (other !== undefined || rankOf(process.versions.node) < rankOf(OLDEST))
     throw new SynodError(
       "SYNOD_ERR_BAD_REQUEST",
-      `${caller} needs Node.js ${OLDEST_MAJOR} or newer, and this is ${other ?? process.version}. ` +
+      `${caller} needs Node.js ${OLDEST} or newer, and this is ${other ?? process.version}. ` +
         "Only the client runs here.",
     );
   requireDurableFolders();

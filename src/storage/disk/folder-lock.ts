@@ -1,7 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { accessSync, closeSync, constants, openSync, rmSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import type { DatabaseSync } from "node:sqlite";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
 const SQLITE_BUSY = 5;
@@ -51,7 +50,8 @@ function hasLocks(path: string, tryLock: TryLock): boolean {
  */
 const lockFile: TryLock = (path) => {
   requireWritable(path);
-  const database = openDatabase(path);
+  // An import would fail on an old Node.js, before synod can say which one it needs.
+  const database = new (process.getBuiltinModule("node:sqlite").DatabaseSync)(path, { timeout: 0 });
   try {
     // Keep the journal in memory. The transaction creates the database and would otherwise write a journal file first.
     database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
@@ -71,16 +71,4 @@ const lockFile: TryLock = (path) => {
 function requireWritable(path: string): void {
   if (statSync(path, { throwIfNoEntry: false })?.isFile() === true) accessSync(path, constants.W_OK);
   else closeSync(openSync(path, "a", 0o600));
-}
-
-/** Suppresses Node 24's warning that SQLite is experimental, because users can do nothing about it. */
-function openDatabase(path: string): DatabaseSync {
-  const emitWarning = process.emitWarning;
-  process.emitWarning = () => {};
-  try {
-    const { DatabaseSync } = process.getBuiltinModule("node:sqlite");
-    return new DatabaseSync(path, { timeout: 0 });
-  } finally {
-    process.emitWarning = emitWarning;
-  }
 }

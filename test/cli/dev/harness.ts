@@ -11,7 +11,7 @@ export const fakeEntry = [process.execPath, join(import.meta.dirname, "fake-node
 export function findOldNode(): string | null {
   const candidates = (process.env["PATH"] ?? "").split(delimiter).map((folder) => join(folder, "node"));
   const isOld = (path: string): boolean =>
-    Number(/^v(\d+)/.exec(spawnSync(path, ["--version"], { encoding: "utf8" }).stdout)?.[1]) < 24;
+    Number(/^v(\d+)/.exec(spawnSync(path, ["--version"], { encoding: "utf8" }).stdout)?.[1]) < 26;
   return candidates.find((path) => existsSync(path) && isOld(path)) ?? null;
 }
 
