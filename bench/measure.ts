@@ -2,15 +2,9 @@ import { measureGap } from "./gap/gap.ts";
 import { measureLargeStore } from "./large-store.ts";
 import type { BenchOptions } from "./options.ts";
 import type { GapSeries, Series, TrialSeries } from "./report/results.ts";
-import type { SynodSystem } from "./systems/synod.ts";
 import type { Measurement, System } from "./systems/system.ts";
 import { RUN_TRIAL } from "./trials.ts";
-import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, type Workload, WORKLOADS } from "./workloads.ts";
-
-interface Column {
-  readonly name: Series["column"];
-  readonly measure: System["measure"];
-}
+import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, type Workload } from "./workloads.ts";
 
 /** The warm-up round before each workload and trial has this share of its operations. It is not counted. */
 const WARM_UP_SHARE = 0.5;
@@ -18,39 +12,27 @@ const WARM_UP_SHARE = 0.5;
 /** Alternates between the systems after each round, so that other work on the machine affects all of them. */
 export async function measureThroughput(
   systems: readonly System[],
-  synod: SynodSystem,
-  { rounds, only, scale, http }: BenchOptions,
+  workloads: readonly Workload[],
+  { rounds, only, scale }: BenchOptions,
 ): Promise<Series[]> {
   const all: Series[] = [];
-  for (const workload of WORKLOADS.filter(({ id }) => only.has(id))) {
+  for (const workload of workloads.filter(({ id }) => only.has(id))) {
     const ops = Math.ceil(workload.ops * scale);
-    const measured = columns(systems, synod, workload, http).map((column) => ({
-      ...column,
-      rounds: [] as Measurement[],
-    }));
-    for (const { measure } of measured) await measure(workload, Math.ceil(ops * WARM_UP_SHARE));
+    const measured = systems.map((system) => ({ system, results: [] as Measurement[] }));
+    for (const { system } of measured) await system.measure(workload, Math.ceil(ops * WARM_UP_SHARE));
     for (let round = 1; round <= rounds; round++) {
-      for (const column of measured) {
-        const result = await column.measure(workload, ops);
-        column.rounds.push(result);
+      for (const { system, results } of measured) {
+        const result = await system.measure(workload, ops);
+        results.push(result);
         progress(
-          `${workload.id}, round ${round} of ${rounds}, ${column.name}: ${result.opsPerSecond.toFixed(0)} ops/s, p99 ${result.p99Ms.toFixed(2)} ms`,
+          `${workload.id}, round ${round} of ${rounds}, ${system.name}: ${result.opsPerSecond.toFixed(0)} ops/s, p99 ${result.p99Ms.toFixed(2)} ms`,
         );
       }
     }
-    for (const column of measured) all.push({ workload: workload.id, column: column.name, rounds: column.rounds });
+    for (const { system, results } of measured)
+      all.push({ workload: workload.id, column: columnOf(system), rounds: results });
   }
   return all;
-}
-
-function columns(systems: readonly System[], synod: SynodSystem, { op }: Workload, http: boolean): Column[] {
-  const byWs = systems.map((system): Column => ({
-    name: columnOf(system),
-    measure: (workload, ops) => system.measure(workload, ops),
-  }));
-  return http && (op === "put" || op === "read")
-    ? [...byWs, { name: "synod-http", measure: (workload, ops) => synod.measureHttp(workload, ops) }]
-    : byWs;
 }
 
 export async function measureTrials(

@@ -15,7 +15,6 @@ export interface BenchOptions {
   readonly scale: number;
   /** The ids of the workloads, trials and leader failures to measure. */
   readonly only: ReadonlySet<string>;
-  readonly http: boolean;
   readonly etcd: boolean;
   /** Duration of the stability run, which replaces the other measurements; null to run those. */
   readonly stabilityMinutes: number | null;
@@ -41,8 +40,6 @@ export interface BenchOptions {
   readonly profileFolder: string | null;
   /** Whether synod's members encrypt the links between them. */
   readonly encrypted: boolean;
-  /** Measure the cost of TLS and tokens, instead of the other measurements. */
-  readonly secure: boolean;
 }
 
 interface Flags {
@@ -51,7 +48,7 @@ interface Flags {
   readonly gapRounds?: number;
   readonly trialRounds?: number;
   readonly only?: string[];
-  readonly http: boolean;
+  readonly skip?: string[];
   readonly etcd: boolean;
   readonly stability?: number;
   readonly join?: true;
@@ -67,7 +64,6 @@ interface Flags {
   readonly memoryMib?: number;
   readonly profile?: string;
   readonly encrypted?: true;
-  readonly secure?: true;
 }
 
 const IDS = [...WORKLOADS, ...TRIALS, ...LARGE_STORE_TRIALS, ...LEADER_FAILURES].map(({ id }) => id);
@@ -89,7 +85,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
       parsePositive,
     )
     .option("--only <ids>", `measure only some of ${IDS.join(", ")}`, parseIds)
-    .option("--no-http", "do not measure synod over HTTP")
+    .option("--skip <ids>", "leave out these measurements", parseIds)
     .option("--no-etcd", "do not measure etcd")
     .option(
       "--stability <minutes>",
@@ -100,7 +96,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
       new Option("--backup [MiB]", "measure instead how a backup of a plain cluster slows down writes")
         .preset("1024")
         .argParser(parsePositive)
-        .conflicts(["encrypted", "secure"]),
+        .conflicts("encrypted"),
     )
     .option("--time-limits", "measure instead how long turns of the event loop and stops take, and fail if too long")
     .option("--join", "measure instead how a joining member slows down writes (200 MiB of state)")
@@ -108,7 +104,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
       new Option("--neighbour [seconds]", `measure instead what attacks do to another client: ${ATTACK_IDS.join(", ")}`)
         .preset("60")
         .argParser(parsePositive)
-        .conflicts(["etcdApi", "kubernetes", "secure"]),
+        .conflicts(["etcdApi", "kubernetes"]),
     )
     .option("--etcd-api", `run etcd's tool against both systems instead; the ids are ${API_IDS.join(", ")}`)
     .addOption(
@@ -127,21 +123,20 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
       parsePositive,
     )
     .option("--encrypted", "encrypt the links between synod's members; they are plain otherwise, as etcd's are")
-    .option("--secure", "compare synod with TLS and a token against plain synod and etcd with TLS instead")
     .option("--profile <folder>", "write CPU profiles of the members to this folder");
   const flags = program.parse([...argv], { from: "user" }).opts<Flags>();
   const quick = flags.quick === true;
   const scale = flags.scale ?? (quick ? 0.25 : 1);
   const ids = idsOf(flags);
-  const unknown = flags.only?.find((id) => !ids.includes(id));
+  const { only = ids, skip = [] } = flags;
+  const unknown = [...only, ...skip].find((id) => !ids.includes(id));
   if (unknown !== undefined) program.error(`There is no measurement "${unknown}". Choose from ${ids.join(", ")}.`);
   return {
     rounds: flags.rounds ?? (quick ? 1 : flags.etcdApi ? 3 : 5),
     gapRounds: flags.gapRounds ?? (quick ? 2 : 10),
     trialRounds: flags.trialRounds ?? (quick ? 1 : 3),
     scale,
-    only: new Set(flags.only ?? ids),
-    http: flags.http,
+    only: new Set(only.filter((id) => !skip.includes(id))),
     etcd: flags.etcd,
     stabilityMinutes: flags.stability ?? null,
     backupMib: flags.backup ?? null,
@@ -154,7 +149,6 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     objects: Math.ceil(flags.objects ?? 20_000 * scale),
     memoryMib: flags.memoryMib ?? (flags.kubernetes || flags.network ? 4096 : 512 + Math.ceil(3 * (flags.backup ?? 0))),
     profileFolder: flags.profile ?? null,
-    secure: flags.secure === true,
     encrypted: flags.encrypted === true,
   };
 }

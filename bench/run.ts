@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
+import { KEY_FOLDER } from "../src/local/dev-folder.ts";
 import { runBackup } from "./backup.ts";
 import { compareEtcdApi } from "./etcd-api/compare.ts";
 import { runJoin } from "./join.ts";
@@ -11,9 +12,8 @@ import { measureNeighbours } from "./neighbour/measure.ts";
 import { parseOptions } from "./options.ts";
 import { drawChart } from "./report/chart.ts";
 import { chartsOf } from "./report/panels.ts";
-import type { Results, TrialSeries } from "./report/results.ts";
+import type { Results, Series, TrialSeries } from "./report/results.ts";
 import { formatResults } from "./report/report.ts";
-import { SecureComparison } from "./secure.ts";
 import { SlowComparison } from "./slow/compare.ts";
 import { runStability } from "./stability.ts";
 import { EtcdSystem } from "./systems/etcd.ts";
@@ -25,6 +25,9 @@ import { checkTimeLimits } from "./time-limits/measure.ts";
 import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, WORKLOADS } from "./workloads.ts";
 
 const RESULTS_FOLDER = join(import.meta.dirname, "results");
+
+const PLAIN = WORKLOADS.filter(({ secure }) => secure !== true);
+const SECURE = WORKLOADS.filter(({ secure }) => secure === true);
 
 const NOTHING: Pick<Results, "series" | "trials" | "gaps" | "memoryMib" | "verified"> = {
   series: [],
@@ -45,7 +48,6 @@ for (const signal of ["SIGINT", "SIGTERM"] as const)
   process.once(signal, () => void end().then(() => process.exit(130)));
 try {
   if (options.networkOrDisk) say(await slow.run(await buildEtcdLoad()));
-  else if (options.secure) say(await compareSecure());
   else if (options.timeLimits) process.exitCode = (await checkTimeLimits(say)) ? 0 : 1;
   else if (options.join) say(await runJoin(await startSynod(), load, folder));
   else if (options.backupMib !== null) say(await runBackup(await startSynod(), load, folder, options.backupMib));
@@ -59,12 +61,14 @@ try {
 }
 
 /** Stops the clusters that run, and starts new ones with an empty store. Returns the one of synod. */
-async function startSynod(etcdLoad: EtcdLoad | null = null): Promise<SynodSystem> {
+async function startSynod(etcdLoad: EtcdLoad | null = null, secure = false): Promise<SynodSystem> {
   await stopSystems();
   const clusters = mkdtempSync(join(folder, "clusters-"));
   const etcdPort = options.etcdApi || options.kubernetes || options.neighbourSeconds !== null;
-  const synod = new SynodSystem({ folder: join(clusters, "synod"), load, etcdPort, ...options });
-  systems = etcdLoad === null ? [synod] : [synod, new EtcdSystem(join(clusters, "etcd"), etcdLoad)];
+  const synod = new SynodSystem({ folder: join(clusters, "synod"), load, etcdPort, ...options, secure });
+  // etcd uses the certificate that synod gets at its start.
+  const keyFolder = secure ? join(clusters, "synod", KEY_FOLDER) : null;
+  systems = etcdLoad === null ? [synod] : [synod, new EtcdSystem(join(clusters, "etcd"), etcdLoad, keyFolder)];
   for (const system of systems) await system.start();
   return synod;
 }
@@ -72,13 +76,6 @@ async function startSynod(etcdLoad: EtcdLoad | null = null): Promise<SynodSystem
 /** Returns null if etcd is missing, or if the options leave it out. */
 async function buildEtcdLoad(): Promise<EtcdLoad | null> {
   return options.etcd && (await findEtcd()) ? EtcdLoad.build(folder) : null;
-}
-
-async function compareSecure(): Promise<string> {
-  const etcdLoad = await buildEtcdLoad();
-  const comparison = new SecureComparison(folder, load, etcdLoad);
-  systems = comparison.systems;
-  return comparison.run(options);
 }
 
 async function compareNeighbours(seconds: number): Promise<string> {
@@ -99,10 +96,17 @@ async function compare(): Promise<void> {
   if (etcdLoad === null)
     progress("Measuring only synod. To compare it with etcd, put `etcd`, its `benchmark` tool and `go` on PATH.");
   const startedAt = new Date().toISOString();
-  const small = selects([...WORKLOADS, ...TRIALS, ...LEADER_FAILURES]) ? await measureSmallStore(etcdLoad) : NOTHING;
+  const small = selects([...PLAIN, ...TRIALS, ...LEADER_FAILURES]) ? await measureSmallStore(etcdLoad) : NOTHING;
+  const secure = selects(SECURE) ? await measureSecure(etcdLoad) : [];
   const large = selects(LARGE_STORE_TRIALS) ? await measureLargeStore(etcdLoad) : [];
   const machine = { node: process.version, cores: availableParallelism() };
-  report({ startedAt, ...machine, ...small, trials: [...small.trials, ...large] });
+  report({
+    startedAt,
+    ...machine,
+    ...small,
+    series: [...small.series, ...secure],
+    trials: [...small.trials, ...large],
+  });
 }
 
 function selects(list: readonly { readonly id: string }[]): boolean {
@@ -110,14 +114,21 @@ function selects(list: readonly { readonly id: string }[]): boolean {
 }
 
 async function measureSmallStore(etcdLoad: EtcdLoad | null): Promise<typeof NOTHING> {
-  const synod = await startSynod(etcdLoad);
-  const series = await measureThroughput(systems, synod, options);
+  await startSynod(etcdLoad);
+  const series = await measureThroughput(systems, PLAIN, options);
   const trials = await measureTrials(systems, options);
-  const memoryMib = Object.fromEntries(systems.map((system) => [system.name, system.memoryMib()]));
+  // The memory depends on the loads before it, so a run with only some workloads does not report it.
+  const loaded = PLAIN.every(({ id }) => options.only.has(id)) ? systems : [];
+  const memoryMib = Object.fromEntries(loaded.map((system) => [system.name, system.memoryMib()]));
   const gaps = await measureGaps(systems, options);
   const verified: Record<string, string> = {};
   for (const system of systems) verified[system.name] = await system.verify();
   return { series, trials, memoryMib, gaps, verified };
+}
+
+async function measureSecure(etcdLoad: EtcdLoad | null): Promise<Series[]> {
+  await startSynod(etcdLoad, true);
+  return measureThroughput(systems, SECURE, options);
 }
 
 async function measureLargeStore(etcdLoad: EtcdLoad | null): Promise<TrialSeries[]> {

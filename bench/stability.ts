@@ -10,7 +10,7 @@ const CONNECTIONS = 100;
 export async function runStability(system: SynodSystem, load: LoadProcess, minutes: number): Promise<string> {
   const leader = await system.leader();
   const before = await system.elections();
-  const work = { protocol: "ws", op: "put", urls: system.urls(), connections: CONNECTIONS, clients: CLIENTS } as const;
+  const work = { op: "put", urls: system.urls(), connections: CONNECTIONS, clients: CLIENTS } as const;
   const result = await withBusyCores(() =>
     load.load({ ...work, ops: Number.MAX_SAFE_INTEGER, durationMs: minutes * 60_000 }),
   );

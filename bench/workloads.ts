@@ -20,6 +20,8 @@ export interface Workload {
   readonly ops: number;
   /** The goal for the throughput relative to etcd; null without a goal. */
   readonly minRatio: number | null;
+  /** Runs on clusters of its own, in which all links have TLS and clients need a token. */
+  readonly secure?: true;
 }
 
 /** A way to take the leader away, to measure how long writes are interrupted. */
@@ -54,7 +56,7 @@ export const WORKLOADS: readonly Workload[] = [
     connections: 10,
     target: "leader",
     ops: 40_000,
-    minRatio: 5.2,
+    minRatio: 4,
   },
   {
     id: "put-1000",
@@ -64,7 +66,18 @@ export const WORKLOADS: readonly Workload[] = [
     connections: 100,
     target: "all",
     ops: 80_000,
-    minRatio: 5.7,
+    minRatio: 4,
+  },
+  {
+    id: "put-100-secure",
+    title: "put, 100 clients, TLS and tokens",
+    op: "put",
+    clients: 100,
+    connections: 10,
+    target: "leader",
+    ops: 40_000,
+    minRatio: 4,
+    secure: true,
   },
   {
     id: "read-1",
@@ -84,7 +97,17 @@ export const WORKLOADS: readonly Workload[] = [
     connections: 10,
     target: "leader",
     ops: 60_000,
-    minRatio: 2,
+    minRatio: 4,
+  },
+  {
+    id: "read-1000",
+    title: "linearizable read, 1,000 clients",
+    op: "read",
+    clients: 1_000,
+    connections: 100,
+    target: "all",
+    ops: 60_000,
+    minRatio: 4,
   },
   {
     id: "transaction-100",

@@ -27,7 +27,6 @@ export async function quietWindows(system: SynodSystem, load: LoadProcess): Prom
 
 export function oneWindow(system: SynodSystem, load: LoadProcess): Promise<LoadResult> {
   return load.load({
-    protocol: "ws",
     op: "put",
     urls: system.urls(),
     connections: CLIENTS,

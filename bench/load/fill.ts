@@ -1,42 +1,24 @@
-import type { ClientConnection } from "../../src/client/connection.ts";
-import { SynodError } from "../../src/base/errors/synod-error.ts";
-import { encodeCommand } from "../../src/state/commands.ts";
-import { NO_LEASE } from "../../src/state/records.ts";
-import type { Operation } from "../../src/state/transactions/transaction.ts";
+import type { Step, SynodClient } from "synod";
 import { LARGE_STORE_KEY_BYTES, LARGE_STORE_PREFIX, LARGE_STORE_VALUE_BYTES } from "../workloads.ts";
+import { inTurn } from "./clients.ts";
+import { randomText } from "./payload.ts";
 
 const KEYS_PER_TRANSACTION = 100;
 const WRITERS = 16;
 const DIGITS = LARGE_STORE_KEY_BYTES - LARGE_STORE_PREFIX.length;
 
 /** Puts `keys` keys with random values, many in each transaction. */
-export async function fill(connections: readonly ClientConnection[], keys: number): Promise<void> {
+export async function fill(clients: readonly SynodClient[], keys: number): Promise<void> {
   let next = 0;
-  const write = async (connection: ClientConnection): Promise<void> => {
+  const write = async (client: SynodClient): Promise<void> => {
     while (next < keys) {
-      const first = next;
-      next += KEYS_PER_TRANSACTION;
-      await putKeys(connection, first, Math.min(next, keys));
+      const length = Math.min(KEYS_PER_TRANSACTION, keys - next);
+      await client.transaction({ then: Array.from({ length }, () => putOf(next++)) });
     }
   };
-  const writers = Array.from({ length: WRITERS }, (_, index) =>
-    write(connections[index % connections.length] as ClientConnection),
-  );
-  await Promise.all(writers);
+  await Promise.all(Array.from({ length: WRITERS }, (_, index) => write(inTurn(clients, index))));
 }
 
-function putKeys(connection: ClientConnection, first: number, end: number): Promise<void> {
-  const success: Operation[] = [];
-  for (let index = first; index < end; index++) {
-    const key = new TextEncoder().encode(LARGE_STORE_PREFIX + String(index).padStart(DIGITS, "0"));
-    const value = crypto.getRandomValues(new Uint8Array(LARGE_STORE_VALUE_BYTES));
-    success.push({ type: "put", key, value, lease: NO_LEASE, returnPrevious: false });
-  }
-  const transaction = { compares: [], success, failure: [] };
-  return new Promise((resolve, reject) => {
-    connection.write(encodeCommand({ type: "transaction", transaction, retry: { kind: "none" } }), (outcome) => {
-      if (outcome instanceof SynodError) reject(outcome);
-      else resolve();
-    });
-  });
+function putOf(index: number): Step<string> {
+  return { put: LARGE_STORE_PREFIX + String(index).padStart(DIGITS, "0"), value: randomText(LARGE_STORE_VALUE_BYTES) };
 }

@@ -1,13 +1,21 @@
+import type { Credentials } from "synod";
 import type { Operation } from "../workloads.ts";
 
-/** A load for the load generator to run. */
-export interface LoadJob {
-  readonly type: "load";
-  readonly protocol: "ws" | "http";
-  readonly op: Operation;
+/** The target of a job. */
+export interface Cluster {
   /** Base URLs of the members. The connections are distributed over them. */
   readonly urls: readonly string[];
+  /** For a secure cluster. */
+  readonly credentials?: Credentials | undefined;
+}
+
+/** A load for the load generator to run. */
+export interface LoadJob extends Cluster {
+  readonly type: "load";
+  readonly op: Operation;
+  /** Each connection is one `SynodClient`. */
   readonly connections: number;
+  /** The callers, which share the connections. */
   readonly clients: number;
   /** The load ends after `ops` operations or `durationMs` milliseconds, whichever comes first. */
   readonly ops: number;
@@ -30,20 +38,17 @@ export interface LockLoad {
   readonly ops: number;
 }
 
-export interface WatchJob extends WatchLoad {
+export interface WatchJob extends WatchLoad, Cluster {
   readonly type: "watch";
-  readonly urls: readonly string[];
 }
 
-export interface LockJob extends LockLoad {
+export interface LockJob extends LockLoad, Cluster {
   readonly type: "lock";
-  readonly urls: readonly string[];
 }
 
 /** Puts the keys of a large store, see `LARGE_STORE_KEYS`. */
-export interface FillJob {
+export interface FillJob extends Cluster {
   readonly type: "fill";
-  readonly urls: readonly string[];
   readonly keys: number;
 }
 

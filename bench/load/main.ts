@@ -1,14 +1,11 @@
-import type { ClientConnection } from "../../src/client/connection.ts";
+import { CALLERS } from "./callers.ts";
+import { inTurn, withClients } from "./clients.ts";
 import { fill } from "./fill.ts";
-import { openConnections } from "./connections.ts";
-import { openHttpClients } from "./http-clients.ts";
 import type { Job, LedgerResult, LoadJob, LoadResult, WatchResult } from "./job.ts";
 import { Ledger } from "./ledger.ts";
 import { runLockLoad } from "./lock-load.ts";
-import { KeyDraw } from "./payload.ts";
-import { runClients } from "./run.ts";
+import { runCallers } from "./run.ts";
 import { runWatchLoad } from "./watch-load.ts";
-import { openWsClients } from "./ws-clients.ts";
 
 /*
  * The load generator process. It receives one job at a time from its parent, and replies with the result or an error.
@@ -18,7 +15,6 @@ import { openWsClients } from "./ws-clients.ts";
 const CONNECTIONS = 10;
 
 const ledger = new Ledger();
-const keys = new KeyDraw();
 
 process.on("message", (job: Job) => {
   void run(job).then(
@@ -34,34 +30,20 @@ async function run(job: Job): Promise<LoadResult | LedgerResult | WatchResult | 
     case "load":
       return await runLoad(job);
     case "lock":
-      return await runLockLoad(job.urls, job);
-    default:
-      return await withConnections(job.urls, async (connections) => {
-        if (job.type === "watch") return await runWatchLoad(connections, job);
-        await fill(connections, job.keys);
-        return job.keys;
-      });
+      return await withClients(job, job.contenders, (clients) => runLockLoad(clients, job));
+    case "watch":
+      return await withClients(job, CONNECTIONS, (clients) => runWatchLoad(clients, job));
+    case "fill":
+      await withClients(job, CONNECTIONS, (clients) => fill(clients, job.keys));
+      return job.keys;
   }
 }
 
-async function runLoad(job: LoadJob): Promise<LoadResult> {
-  const open = job.protocol === "ws" ? openWsClients : openHttpClients;
-  const { clients, close } = await open(job, ledger, keys);
-  try {
-    return await runClients(clients, job);
-  } finally {
-    close();
-  }
-}
-
-async function withConnections<T>(
-  urls: readonly string[],
-  use: (connections: ClientConnection[]) => Promise<T>,
-): Promise<T> {
-  const connections = await openConnections(urls, CONNECTIONS);
-  try {
-    return await use(connections);
-  } finally {
-    for (const connection of connections) connection.retire();
-  }
+function runLoad(job: LoadJob): Promise<LoadResult> {
+  return withClients(job, job.connections, async (clients) => {
+    const callers = Array.from({ length: job.clients }, async (_, index) =>
+      CALLERS[job.op](inTurn(clients, index), index, ledger),
+    );
+    return runCallers(await Promise.all(callers), job);
+  });
 }

@@ -8,12 +8,12 @@ export class LoadProcess {
   readonly #child: ChildProcess;
 
   /** Writes a CPU profile to `profileFolder` when it stops, to verify that the generator is not the bottleneck. */
-  constructor(profileFolder: string | null, env: Readonly<Record<string, string>> = {}) {
+  constructor(profileFolder: string | null) {
     const execArgv =
       profileFolder === null
         ? []
         : ["--cpu-prof", "--cpu-prof-dir", profileFolder, "--cpu-prof-name", "load.cpuprofile"];
-    this.#child = fork(join(import.meta.dirname, "main.ts"), [], { execArgv, env: { ...process.env, ...env } });
+    this.#child = fork(join(import.meta.dirname, "main.ts"), [], { execArgv });
   }
 
   load(job: Omit<LoadJob, "type">): Promise<LoadResult> {

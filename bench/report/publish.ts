@@ -1,10 +1,10 @@
-// `npm run bench:publish -- FILE` puts a run into the docs. Without a file, it draws the last one again.
+// `npm run bench:publish -- FILE` puts the rows of a run into the docs. Without a file, it draws them again.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { drawChart } from "./chart.ts";
 import { amount, chartsOf, verdictOf } from "./panels.ts";
 import { table } from "./report.ts";
-import type { Results } from "./results.ts";
+import { mergeResults, type Results } from "./results.ts";
 
 export const PUBLISHED = join(import.meta.dirname, "published.json");
 const DOCS = join(import.meta.dirname, "../../docs");
@@ -35,7 +35,8 @@ export function publishedFiles(results: Results): Map<string, string> {
 }
 
 if (import.meta.main) {
-  const results = JSON.parse(readFileSync(process.argv[2] ?? PUBLISHED, "utf8")) as Results;
+  const read = (file: string): Results => JSON.parse(readFileSync(file, "utf8")) as Results;
+  const results = mergeResults(read(PUBLISHED), read(process.argv[2] ?? PUBLISHED));
   for (const [path, text] of publishedFiles(results)) writeFileSync(path, text);
   writeFileSync(PUBLISHED, `${JSON.stringify(results)}\n`);
 }

@@ -42,19 +42,18 @@ export function table([headings = [], ...rows]: readonly (readonly string[])[]):
 }
 
 function throughputTable(results: Results): string[][] {
-  const rows = measured(results).map(({ workload, synod, http, etcd }) => {
+  const rows = measured(results).map(({ workload, synod, etcd }) => {
     const ratio = etcd === null ? null : synod.opsPerSecond / etcd.opsPerSecond;
     const goal = workload.minRatio;
     return [
       workload.title,
       perSecond(synod),
-      perSecond(http),
       perSecond(etcd),
       ratio?.toFixed(2) ?? MISSING,
       goal === null ? MISSING : goalCell(`≥ ${goal}`, ratio === null ? null : ratio >= goal),
     ];
   });
-  return [["Workload", "synod", "synod over HTTP", "etcd", "synod / etcd", "goal"], ...rows];
+  return [["Workload", "synod", "etcd", "synod / etcd", "goal"], ...rows];
 }
 
 function latencyTable(results: Results): string[][] {
@@ -144,7 +143,6 @@ type Medians = Omit<Measurement, "failures">;
 interface MeasuredWorkload {
   readonly workload: Workload;
   readonly synod: Medians;
-  readonly http: Medians | null;
   readonly etcd: Medians | null;
 }
 
@@ -152,8 +150,7 @@ function measured(results: Results): MeasuredWorkload[] {
   return WORKLOADS.flatMap((workload) => {
     const synod = mediansOf(results, workload, "synod");
     if (synod === null) return [];
-    const http = mediansOf(results, workload, "synod-http");
-    return [{ workload, synod, http, etcd: mediansOf(results, workload, "etcd") }];
+    return [{ workload, synod, etcd: mediansOf(results, workload, "etcd") }];
   });
 }
 

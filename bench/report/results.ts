@@ -3,7 +3,7 @@ import type { Measurement } from "../systems/system.ts";
 /** All rounds of a workload on one system. */
 export interface Series {
   readonly workload: string;
-  readonly column: "synod" | "synod-http" | "etcd";
+  readonly column: "synod" | "etcd";
   readonly rounds: readonly Measurement[];
 }
 
@@ -19,6 +19,22 @@ export interface TrialSeries {
   readonly trial: string;
   readonly column: "synod" | "etcd";
   readonly results: readonly number[];
+}
+
+/** A later run may have only some measurements. The others stay as they were. */
+export function mergeResults(earlier: Results, later: Results): Results {
+  const merge = <T>(old: readonly T[], fresh: readonly T[], id: keyof T): T[] => [
+    ...old.filter((row) => !fresh.some((each) => each[id] === row[id])),
+    ...fresh,
+  ];
+  return {
+    ...later,
+    series: merge(earlier.series, later.series, "workload"),
+    trials: merge(earlier.trials, later.trials, "trial"),
+    gaps: merge(earlier.gaps, later.gaps, "failure"),
+    memoryMib: { ...earlier.memoryMib, ...later.memoryMib },
+    verified: { ...earlier.verified, ...later.verified },
+  };
 }
 
 export interface Results {

@@ -1,10 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { measureGap } from "../gap/gap.ts";
 import { median } from "../load/latencies.ts";
-import { keyName } from "../load/payload.ts";
 import { withBusyCores } from "../stability.ts";
 import type { System } from "../systems/system.ts";
-import { type LeaderFailure, VALUE_BYTES, type Workload, WORKLOADS } from "../workloads.ts";
+import { type LeaderFailure, type Workload, WORKLOADS } from "../workloads.ts";
 import { measureRoundTrip } from "./round-trip.ts";
 import type { Figure, Goal, Measure } from "./row.ts";
 import { MIB_VALUE, writeUntil } from "./writers.ts";
@@ -27,9 +26,6 @@ const REQUESTS = [
 /** The median time of a put and of a read, at the leader and at a follower. */
 export function latency(roundTripMs: number): Measure {
   return async ({ system, network, scale }) => {
-    const writer = await system.writer(await system.leader());
-    await writer.write("v".repeat(VALUE_BYTES), keyName(0));
-    writer.close();
     const loopback = await medianTimes(system, MIN_OPS + Math.ceil(500 * scale));
     const proxyMs = await measureRoundTrip(network);
     network.conditions = { roundTripMs };

@@ -6,6 +6,8 @@ import { base64, call } from "./etcd-http.ts";
 import type { LoadMeasurement } from "./system.ts";
 
 const run = promisify(execFile);
+const ROOT = { name: "root", password: "benchmark" };
+const LOGIN = ["--user", `${ROOT.name}:${ROOT.password}`];
 
 /** Whether `etcd`, its `benchmark` tool and `go` are on PATH. */
 export async function findEtcd(): Promise<boolean> {
@@ -17,7 +19,14 @@ export async function findEtcd(): Promise<boolean> {
   }
 }
 
-/** Runs etcd's own load generator once. */
+/** Turns on etcd's authentication. Its one user has all rights, like the token of a secure local synod. */
+export async function requireLogin(url: string): Promise<void> {
+  await call(url, "/v3/auth/user/add", ROOT);
+  await call(url, "/v3/auth/user/grant", { user: ROOT.name, role: "root" });
+  await call(url, "/v3/auth/enable", {});
+}
+
+/** Runs etcd's own load generator once. With a CA, it uses TLS and logs in. */
 export async function runEtcdBenchmark(
   workload: Workload,
   ops: number,
@@ -26,7 +35,9 @@ export async function runEtcdBenchmark(
 ): Promise<LoadMeasurement> {
   const common = [
     "--endpoints",
-    ...(caFile === null ? [urls.join(",")] : [urls.join(",").replaceAll("http:", "https:"), "--cacert", caFile]),
+    ...(caFile === null
+      ? [urls.join(",")]
+      : [urls.join(",").replaceAll("http:", "https:"), "--cacert", caFile, ...LOGIN]),
     "--conns",
     String(workload.connections),
     "--clients",

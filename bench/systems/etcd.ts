@@ -7,7 +7,7 @@ import { findPorts } from "../../src/local/ports.ts";
 import type { LockLoad, WatchLoad, WatchResult } from "../load/job.ts";
 import { withSlowSyncs } from "../slow/slow-disk.ts";
 import { LARGE_STORE_KEY_BYTES, LARGE_STORE_VALUE_BYTES, VALUE_BYTES, type Workload } from "../workloads.ts";
-import { runEtcdBenchmark } from "./etcd-benchmark.ts";
+import { requireLogin, runEtcdBenchmark } from "./etcd-benchmark.ts";
 import type { EtcdLoad } from "./etcd-load.ts";
 import { call, EtcdWriter } from "./etcd-http.ts";
 import { verifyEtcd } from "./etcd-verify.ts";
@@ -54,7 +54,10 @@ export class EtcdSystem implements System {
   #paused: string | null = null;
   #puts = 0;
 
-  /** With a key folder, peers and the `benchmark` tool use TLS. Status requests stay plain, on the same port. */
+  /**
+   * With a key folder, peers and the `benchmark` tool use TLS, and the tool logs in for a token. Such a cluster serves
+   * only that tool and the metrics, which stay plain on the same port.
+   */
   constructor(folder: string, load: EtcdLoad, keyFolder: string | null = null, slow = FULL_SPEED) {
     this.#slow = slow;
     this.#tls = keyFolder === null ? null : { pem: join(keyFolder, TLS_FILE), ca: join(keyFolder, CA_FILE) };
@@ -66,7 +69,8 @@ export class EtcdSystem implements System {
     process.on("exit", this.#killAll);
     await this.#assignPorts(this.members);
     for (const member of this.members) this.#spawn(member);
-    await this.leader();
+    const leader = await this.leader();
+    if (this.#tls !== null) await requireLogin(this.#urlOf(leader));
   }
 
   async #assignPorts(members: readonly string[]): Promise<void> {

@@ -21,7 +21,7 @@ export interface SynodOptions {
   readonly profileFolder: string | null;
   /** Whether the members encrypt the links between them. */
   readonly encrypted?: boolean;
-  /** Whether clients need TLS and a token. The load generator must have the credentials. */
+  /** Whether clients need TLS and a token. */
   readonly secure?: boolean;
   /** Whether the members serve etcd's API. */
   readonly etcdPort?: boolean;
@@ -46,7 +46,7 @@ export class SynodSystem implements System {
       load,
       profileFolder,
       secure = false,
-      encrypted = secure,
+      encrypted = false,
       nodeFlags = [],
       memoryMib = 512,
       slow = FULL_SPEED,
@@ -60,7 +60,7 @@ export class SynodSystem implements System {
     const main = join(import.meta.dirname, "..", "..", "dist", "cli", "main.js");
     this.#cluster = new LocalCluster({
       nodes: 3,
-      keyless: !encrypted,
+      keyless: !encrypted && !secure,
       secure,
       folder,
       entry: [...withSlowSyncs(slow.syncMs), process.execPath, ...nodeFlags, ...profile, main, "node"],
@@ -85,15 +85,6 @@ export class SynodSystem implements System {
     await this.#cluster.shutdown();
   }
 
-  measure(workload: Workload, ops: number): Promise<Measurement> {
-    return this.#measure("ws", workload, ops);
-  }
-
-  /** Runs the workload over HTTP, with one connection per client. */
-  measureHttp(workload: Workload, ops: number): Promise<Measurement> {
-    return this.#measure("http", workload, ops);
-  }
-
   watch(load: WatchLoad): Promise<WatchResult> {
     return this.#load.watch(this.urls(), load);
   }
@@ -106,12 +97,13 @@ export class SynodSystem implements System {
     return this.#load.fill(this.urls(), keys);
   }
 
-  async #measure(protocol: "ws" | "http", workload: Workload, ops: number): Promise<Measurement> {
+  async measure(workload: Workload, ops: number): Promise<Measurement> {
     const urls = await this.#targets(workload);
     const syncs = await this.#syncs();
     const cpu = this.cpuSeconds();
     const { op, clients, connections } = workload;
-    const result = await this.#load.load({ protocol, op, urls, clients, connections, ops, durationMs: null });
+    const { credentials } = this.#cluster;
+    const result = await this.#load.load({ op, urls, credentials, clients, connections, ops, durationMs: null });
     if (result.failures > 0)
       process.stderr.write(`synod: ${result.failures} of ${result.ops} failed: ${result.failure}\n`);
     return {

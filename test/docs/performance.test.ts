@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { chartsOf, verdictOf } from "../../bench/report/panels.ts";
 import { PUBLISHED, publishedFiles } from "../../bench/report/publish.ts";
-import type { Results } from "../../bench/report/results.ts";
+import { mergeResults, type Results } from "../../bench/report/results.ts";
 import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, WORKLOADS } from "../../bench/workloads.ts";
 
 const results = JSON.parse(readFileSync(PUBLISHED, "utf8")) as Results;
@@ -15,6 +15,13 @@ it("the charts leave out no measurement", () => {
   const shown = chartsOf(results).flatMap(([, panels]) => panels.flatMap(({ rows }) => rows.map(({ title }) => title)));
   const all = [...WORKLOADS, ...TRIALS, ...LARGE_STORE_TRIALS, ...LEADER_FAILURES].map(({ title }) => title);
   expect(shown).toEqual(expect.arrayContaining(all));
+});
+
+it("a run of one workload replaces its rows, and keeps all others", () => {
+  const series = results.series.filter(({ workload }) => workload === "put-1").map((old) => ({ ...old, rounds: [] }));
+  const merged = mergeResults(results, { ...results, series, trials: [], gaps: [], memoryMib: {} });
+  const others = results.series.filter(({ workload }) => workload !== "put-1");
+  expect(merged).toEqual({ ...results, series: [...others, ...series] });
 });
 
 it("a run without etcd has no chart", () => {

@@ -1,0 +1,63 @@
+import { type SynodClient, SynodError } from "synod";
+import { LARGE_STORE_PREFIX, type Operation, VALUE_BYTES } from "../workloads.ts";
+import type { Ledger } from "./ledger.ts";
+import { KeyDraw, keyName, stampedValue } from "./payload.ts";
+
+/** Makes one call, and rejects if it fails. */
+export type Caller = () => Promise<unknown>;
+
+type CreateCaller = (client: SynodClient, index: number, ledger: Ledger) => Caller | Promise<Caller>;
+
+const LEASE_MS = 100_000;
+const PAGE_KEYS = 1_000;
+
+const keys = new KeyDraw();
+
+/** Prepares caller number `index` of a load. The preparation is not measured. */
+export const CALLERS: Readonly<Record<Operation, CreateCaller>> = {
+  put: (client, _, ledger) => () => put(client, keys.next(), ledger),
+
+  async read(client, index, ledger) {
+    if (index === 0) await put(client, 0, ledger);
+    const key = keyName(0);
+    return async () => {
+      if ((await client.get(key))?.value.length !== VALUE_BYTES) throw new Error("the key was not found");
+    };
+  },
+
+  /** Changes a key of its own if it is as this caller left it. Otherwise reads it, to succeed the next time. */
+  transaction(client, index) {
+    const [key, value] = [`t${String(index).padStart(7, "0")}`, stampedValue(index)];
+    let modRevision = 0;
+    return async () => {
+      const { revision, results } = await client.transaction({
+        if: [{ key, modRevision }],
+        then: [{ put: key, value }],
+        else: [{ get: key }],
+      });
+      const [result] = results;
+      modRevision = result?.type === "range" ? (result.items[0]?.modRevision ?? 0) : revision;
+    };
+  },
+
+  async renew(client) {
+    const { id } = await client.grantLease({ ttlMs: LEASE_MS });
+    return () => client.renewLease(id);
+  },
+
+  page: (client) => async () => {
+    const { items } = await client.range(LARGE_STORE_PREFIX, { limit: PAGE_KEYS });
+    if (items.length !== PAGE_KEYS) throw new Error("the page is not full");
+  },
+};
+
+async function put(client: SynodClient, key: number, ledger: Ledger): Promise<void> {
+  const stamp = ledger.nextStamp();
+  try {
+    const { revision } = await client.put(keyName(key), stampedValue(stamp));
+    ledger.acknowledged(key, stamp, revision);
+  } catch (error) {
+    if (error instanceof SynodError && error.outcomeUnknown) ledger.unknown();
+    throw error;
+  }
+}
