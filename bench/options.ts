@@ -48,7 +48,6 @@ interface Flags {
   readonly gapRounds?: number;
   readonly trialRounds?: number;
   readonly only?: string[];
-  readonly skip?: string[];
   readonly etcd: boolean;
   readonly stability?: number;
   readonly join?: true;
@@ -85,7 +84,6 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
       parsePositive,
     )
     .option("--only <ids>", `measure only some of ${IDS.join(", ")}`, parseIds)
-    .option("--skip <ids>", "leave out these measurements", parseIds)
     .option("--no-etcd", "do not measure etcd")
     .option(
       "--stability <minutes>",
@@ -128,15 +126,14 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
   const quick = flags.quick === true;
   const scale = flags.scale ?? (quick ? 0.25 : 1);
   const ids = idsOf(flags);
-  const { only = ids, skip = [] } = flags;
-  const unknown = [...only, ...skip].find((id) => !ids.includes(id));
+  const unknown = flags.only?.find((id) => !ids.includes(id));
   if (unknown !== undefined) program.error(`There is no measurement "${unknown}". Choose from ${ids.join(", ")}.`);
   return {
     rounds: flags.rounds ?? (quick ? 1 : flags.etcdApi ? 3 : 5),
     gapRounds: flags.gapRounds ?? (quick ? 2 : 10),
     trialRounds: flags.trialRounds ?? (quick ? 1 : 3),
     scale,
-    only: new Set(only.filter((id) => !skip.includes(id))),
+    only: new Set(flags.only ?? ids),
     etcd: flags.etcd,
     stabilityMinutes: flags.stability ?? null,
     backupMib: flags.backup ?? null,

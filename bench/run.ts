@@ -29,11 +29,15 @@ const RESULTS_FOLDER = join(import.meta.dirname, "results");
 const PLAIN = WORKLOADS.filter(({ secure }) => secure !== true);
 const SECURE = WORKLOADS.filter(({ secure }) => secure === true);
 
-const NOTHING: Pick<Results, "series" | "trials" | "gaps" | "memoryMib" | "verified"> = {
+const NOTHING: Results = {
+  startedAt: new Date().toISOString(),
+  node: process.version,
+  cores: availableParallelism(),
   series: [],
   trials: [],
   gaps: [],
   memoryMib: {},
+  etcdApi: {},
   verified: {},
 };
 
@@ -54,7 +58,7 @@ try {
   else if (options.stabilityMinutes !== null)
     say(await runStability(await startSynod(), load, options.stabilityMinutes));
   else if (options.neighbourSeconds !== null) say(await compareNeighbours(options.neighbourSeconds));
-  else if (options.etcdApi || options.kubernetes) say(await compareOnEtcdPort());
+  else if (options.etcdApi || options.kubernetes) await compareOnEtcdPort();
   else await compare();
 } finally {
   await end();
@@ -84,36 +88,30 @@ async function compareNeighbours(seconds: number): Promise<string> {
 }
 
 /** Measures synod and then etcd, unless the options leave etcd out. */
-async function compareOnEtcdPort(): Promise<string> {
+async function compareOnEtcdPort(): Promise<void> {
   if (!(await findEtcd())) throw new Error("Put `etcd`, its `benchmark` tool and `go` on PATH.");
   const etcdLoad = await EtcdLoad.build(folder);
   await startSynod(options.etcd ? etcdLoad : null);
-  return options.etcdApi ? compareEtcdApi(systems, options) : compareKubernetes(systems, options, folder, etcdLoad);
+  if (options.kubernetes) return say(await compareKubernetes(systems, options, folder, etcdLoad));
+  const { text, ratios } = await compareEtcdApi(systems, options);
+  report({ ...NOTHING, etcdApi: ratios }, text);
 }
 
 async function compare(): Promise<void> {
   const etcdLoad = await buildEtcdLoad();
   if (etcdLoad === null)
     progress("Measuring only synod. To compare it with etcd, put `etcd`, its `benchmark` tool and `go` on PATH.");
-  const startedAt = new Date().toISOString();
   const small = selects([...PLAIN, ...TRIALS, ...LEADER_FAILURES]) ? await measureSmallStore(etcdLoad) : NOTHING;
   const secure = selects(SECURE) ? await measureSecure(etcdLoad) : [];
   const large = selects(LARGE_STORE_TRIALS) ? await measureLargeStore(etcdLoad) : [];
-  const machine = { node: process.version, cores: availableParallelism() };
-  report({
-    startedAt,
-    ...machine,
-    ...small,
-    series: [...small.series, ...secure],
-    trials: [...small.trials, ...large],
-  });
+  report({ ...small, series: [...small.series, ...secure], trials: [...small.trials, ...large] });
 }
 
 function selects(list: readonly { readonly id: string }[]): boolean {
   return list.some(({ id }) => options.only.has(id));
 }
 
-async function measureSmallStore(etcdLoad: EtcdLoad | null): Promise<typeof NOTHING> {
+async function measureSmallStore(etcdLoad: EtcdLoad | null): Promise<Results> {
   await startSynod(etcdLoad);
   const series = await measureThroughput(systems, PLAIN, options);
   const trials = await measureTrials(systems, options);
@@ -123,7 +121,7 @@ async function measureSmallStore(etcdLoad: EtcdLoad | null): Promise<typeof NOTH
   const gaps = await measureGaps(systems, options);
   const verified: Record<string, string> = {};
   for (const system of systems) verified[system.name] = await system.verify();
-  return { series, trials, memoryMib, gaps, verified };
+  return { ...NOTHING, series, trials, memoryMib, gaps, verified };
 }
 
 async function measureSecure(etcdLoad: EtcdLoad | null): Promise<Series[]> {
@@ -136,11 +134,11 @@ async function measureLargeStore(etcdLoad: EtcdLoad | null): Promise<TrialSeries
   return measureLargeStores(systems, options);
 }
 
-function report(results: Results): void {
+function report(results: Results, text = formatResults(results)): void {
   mkdirSync(RESULTS_FOLDER, { recursive: true });
   const file = join(RESULTS_FOLDER, `${results.startedAt.replaceAll(":", "-")}.json`);
   writeFileSync(file, `${JSON.stringify(results, null, 2)}\n`);
-  say(`\n${formatResults(results)}\nResults of all rounds: ${file}`);
+  say(`\n${text}\nResults: ${file}`);
   for (const [name, panels] of chartsOf(results)) {
     const chart = file.replace(/\.json$/, `-${name}.svg`);
     writeFileSync(chart, drawChart(panels));

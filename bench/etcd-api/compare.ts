@@ -2,6 +2,7 @@ import { median } from "../load/latencies.ts";
 import { progress } from "../measure.ts";
 import type { BenchOptions } from "../options.ts";
 import { goalCell, MISSING, section } from "../report/report.ts";
+import type { Results } from "../report/results.ts";
 import { runBenchmarkTool } from "../systems/etcd-benchmark.ts";
 import { base64, call } from "../systems/etcd-http.ts";
 import type { System } from "../systems/system.ts";
@@ -23,6 +24,12 @@ interface Round {
   readonly cpuMicros: number;
 }
 
+interface ApiComparison {
+  /** The medians as Markdown. */
+  readonly text: string;
+  readonly ratios: Results["etcdApi"];
+}
+
 const HEADINGS = [
   "Command and clients",
   "synod",
@@ -36,12 +43,13 @@ const HEADINGS = [
   "etcd CPU µs",
 ];
 
-/** Runs etcd's tool against the systems in turn. Returns the medians as Markdown. Throws if a request fails. */
-export async function compareEtcdApi(systems: readonly System[], options: BenchOptions): Promise<string> {
+/** Runs etcd's tool against the systems in turn. Throws if a request fails. */
+export async function compareEtcdApi(systems: readonly System[], options: BenchOptions): Promise<ApiComparison> {
   const stores = await Promise.all(systems.map(prepare));
   const server = await startEchoServer();
   const echo: Target = { name: "echo", urls: [server.url], cpuSeconds: () => 0 };
   const table = [HEADINGS];
+  const ratios: Record<string, number> = {};
   const warm = new Set<ApiRow>();
   try {
     for (const row of API_ROWS.filter(({ id }) => options.only.has(id))) {
@@ -55,15 +63,18 @@ export async function compareEtcdApi(systems: readonly System[], options: BenchO
         for (const target of targets) rounds.push(await measure(row, target, options.scale));
       }
       progress(`${row.id}: ${rounds.map((each) => `${each.target} ${Math.round(each.opsPerSecond)}/s`).join(", ")}`);
-      table.push(cells(row, rounds));
+      const ratio = medianOf(rounds, "synod", "opsPerSecond") / medianOf(rounds, "etcd", "opsPerSecond");
+      if (!Number.isNaN(ratio)) ratios[row.id] = ratio;
+      table.push(cells(row, rounds, ratio));
     }
   } finally {
     await server.close();
   }
-  return [
+  const text = [
     section("etcd's API (requests per second; events per second for watch)", table),
     ...systems.map((system) => `Memory per member of ${system.name}: ${system.memoryMib().join(", ")} MiB`),
   ].join("\n\n");
+  return { text, ratios };
 }
 
 async function prepare(system: System): Promise<Target> {
@@ -85,20 +96,22 @@ async function measure(row: ApiRow, target: Target, scale: number): Promise<Roun
   };
 }
 
-function cells(row: ApiRow, rounds: readonly Round[]): string[] {
-  const value = (target: string, key: Exclude<keyof Round, "target">): number => {
-    const own = rounds.filter((round) => round.target === target);
-    return own.length === 0 ? NaN : median(own.map((round) => round[key]));
-  };
+function medianOf(rounds: readonly Round[], target: string, key: Exclude<keyof Round, "target">): number {
+  const own = rounds.filter((round) => round.target === target);
+  return own.length === 0 ? NaN : median(own.map((round) => round[key]));
+}
+
+function cells(row: ApiRow, rounds: readonly Round[], ratio: number): string[] {
   const text = (number: number, digits: number): string => (Number.isNaN(number) ? MISSING : number.toFixed(digits));
-  const ratio = value("synod", "opsPerSecond") / value("etcd", "opsPerSecond");
   return [
     row.id,
-    ...["synod", "etcd", "echo"].map((target) => text(value(target, "opsPerSecond"), 0)),
+    ...["synod", "etcd", "echo"].map((target) => text(medianOf(rounds, target, "opsPerSecond"), 0)),
     text(ratio, 2),
     goalCell(`≥ ${row.minRatio}`, Number.isNaN(ratio) ? null : ratio >= row.minRatio),
     // The tool does not measure how long an event takes to arrive.
-    ...["synod", "etcd"].map((target) => (row.opsPerRequest > 1 ? MISSING : text(value(target, "p99Ms"), 1))),
-    ...["synod", "etcd"].map((target) => text(value(target, "cpuMicros"), 0)),
+    ...["synod", "etcd"].map((target) =>
+      row.opsPerRequest > 1 ? MISSING : text(medianOf(rounds, target, "p99Ms"), 1),
+    ),
+    ...["synod", "etcd"].map((target) => text(medianOf(rounds, target, "cpuMicros"), 0)),
   ];
 }

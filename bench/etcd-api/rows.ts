@@ -18,7 +18,8 @@ export const RANGE_KEY = "range-key";
 /** Each client has this many watches, and each key this many watchers. */
 const WATCHERS = 10;
 const PUT = ["--key-size=8", `--val-size=${VALUE_BYTES}`, `--key-space-size=${KEY_SPACE}`];
-const COMMANDS = ["put", "txn-put", "watch", "range", "lease-keepalive"] as const;
+export const CLIENT_COUNTS = [1, 100, 1000];
+export const COMMANDS = ["put", "txn-put", "range", "watch", "lease-keepalive"] as const;
 
 type Command = (typeof COMMANDS)[number];
 
@@ -63,5 +64,5 @@ function row(command: Command, clients: number): ApiRow {
 }
 
 export const API_ROWS: readonly ApiRow[] = COMMANDS.flatMap((command) =>
-  [1, 100, 1000].map((clients) => row(command, clients)),
+  CLIENT_COUNTS.map((clients) => row(command, clients)),
 );

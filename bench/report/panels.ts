@@ -62,10 +62,10 @@ export function amount(value: number, unit: string): string {
   return `${value.toLocaleString("en", { maximumSignificantDigits: value < 100 ? 2 : 3 })} ${unit}`;
 }
 
-function workloads({ series }: Results, field: "opsPerSecond" | "p99Ms"): Comparison[] {
+export function workloads({ series }: Results, field: "opsPerSecond" | "p99Ms", list = WORKLOADS): Comparison[] {
   const kind =
     field === "p99Ms" ? ({ unit: "ms", better: "less" } as const) : ({ unit: "ops/s", better: "more" } as const);
-  return WORKLOADS.flatMap(({ id, title }) =>
+  return list.flatMap(({ id, title }) =>
     compare({ title, ...kind }, (column) =>
       series.find((each) => each.workload === id && each.column === column)?.rounds.map((round) => round[field]),
     ),

@@ -1,20 +1,71 @@
-// `npm run bench:publish -- FILE` puts the rows of a run into the docs. Without a file, it draws them again.
+// `npm run bench:publish -- FILE...` puts the rows of these runs into the docs. Without a file, it draws them again.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { CLIENT_COUNTS, COMMANDS } from "../etcd-api/rows.ts";
+import { WORKLOADS } from "../workloads.ts";
 import { drawChart } from "./chart.ts";
-import { amount, chartsOf, verdictOf } from "./panels.ts";
-import { table } from "./report.ts";
+import { amount, chartsOf, verdictOf, workloads } from "./panels.ts";
+import { MISSING, table } from "./report.ts";
 import { mergeResults, type Results } from "./results.ts";
 
 export const PUBLISHED = join(import.meta.dirname, "published.json");
-const DOCS = join(import.meta.dirname, "../../docs");
-const PAGE = join(DOCS, "performance.md");
-const TABLE = /(?<=<!-- results -->\n\n)(\|.*\n)*/;
+const ROOT = join(import.meta.dirname, "../..");
 
 /** The text of each file that shows these results, by its path. */
 export function publishedFiles(results: Results): Map<string, string> {
-  const charts = chartsOf(results);
-  const rows = charts
+  const summary = summaryOf(results);
+  return new Map([
+    ...chartsOf(results).map(
+      ([name, panels]) => [join(ROOT, `docs/images/bench-${name}.svg`), drawChart(panels)] as const,
+    ),
+    filled("README.md", { summary }),
+    filled("docs/performance.md", { summary, "etcd-api": apiTable(results), results: fullTable(results) }),
+  ]);
+}
+
+/** Replaces the paragraph after each comment `<!-- NAME -->` in a page. Returns the page's path and its new text. */
+function filled(page: string, paragraphs: Readonly<Record<string, string>>): [string, string] {
+  const path = join(ROOT, page);
+  let text = readFileSync(path, "utf8");
+  for (const [name, paragraph] of Object.entries(paragraphs)) {
+    const old = new RegExp(`(?<=<!-- ${name} -->\\n\\n)(.+\\n)+`);
+    if (!old.test(text)) throw new Error(`${page} has no paragraph after <!-- ${name} -->.`);
+    text = text.replace(old, `${paragraph}\n`);
+  }
+  return [path, text];
+}
+
+function summaryOf(results: Results): string {
+  const own = (...ids: string[]): string => {
+    const chosen = WORKLOADS.filter(({ id }) => ids.includes(id));
+    return times(workloads(results, "opsPerSecond", chosen).map(({ synod, etcd }) => synod / etcd));
+  };
+  const api = (...ids: string[]): string => times(ids.flatMap((id) => results.etcdApi[id] ?? []));
+  const [puts, reads] = [own("put-100", "put-1000"), own("read-100", "read-1000")];
+  const [apiPuts, apiReads] = [api("put-100", "put-1000"), api("range-100", "range-1000")];
+  return [
+    `- With 100 and 1,000 clients, synod makes ${puts} etcd's puts, and ${reads} its reads.`,
+    `- With TLS, tokens and 100 clients, it makes ${own("put-100-secure")} etcd's puts.`,
+    `- If etcd's own tool drives both, synod makes ${apiPuts} the puts, and ${apiReads} the reads.`,
+  ].join("\n");
+}
+
+function times(ratios: readonly number[]): string {
+  const ends = new Set([Math.min(...ratios), Math.max(...ratios)].map((ratio) => ratio.toFixed(1)));
+  return `${[...ends].join(" to ")} times`;
+}
+
+function apiTable({ etcdApi }: Results): string {
+  const headings = CLIENT_COUNTS.map((count) => (count === 1 ? "1 client" : `${count.toLocaleString("en")} clients`));
+  const rows = COMMANDS.map((command) => [
+    `\`${command}\``,
+    ...CLIENT_COUNTS.map((count) => etcdApi[`${command}-${count}`]?.toFixed(1) ?? MISSING),
+  ]);
+  return table([["Command", ...headings], ...rows]);
+}
+
+function fullTable(results: Results): string {
+  const rows = chartsOf(results)
     .flatMap(([, panels]) => panels)
     .flatMap((panel) => [
       [`**${panel.title}**`, "", "", ""],
@@ -25,18 +76,12 @@ export function publishedFiles(results: Results): Map<string, string> {
         verdictOf(row).text,
       ]),
     ]);
-  return new Map([
-    ...charts.map(([name, panels]) => [join(DOCS, `images/bench-${name}.svg`), drawChart(panels)] as const),
-    [
-      PAGE,
-      readFileSync(PAGE, "utf8").replace(TABLE, `${table([["Measurement", "synod", "etcd", "Better"], ...rows])}\n`),
-    ],
-  ]);
+  return table([["Measurement", "synod", "etcd", "Better"], ...rows]);
 }
 
 if (import.meta.main) {
-  const read = (file: string): Results => JSON.parse(readFileSync(file, "utf8")) as Results;
-  const results = mergeResults(read(PUBLISHED), read(process.argv[2] ?? PUBLISHED));
+  const runs = [PUBLISHED, ...process.argv.slice(2)].map((file) => JSON.parse(readFileSync(file, "utf8")) as Results);
+  const results = runs.reduce(mergeResults);
   for (const [path, text] of publishedFiles(results)) writeFileSync(path, text);
   writeFileSync(PUBLISHED, `${JSON.stringify(results)}\n`);
 }

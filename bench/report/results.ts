@@ -33,6 +33,7 @@ export function mergeResults(earlier: Results, later: Results): Results {
     trials: merge(earlier.trials, later.trials, "trial"),
     gaps: merge(earlier.gaps, later.gaps, "failure"),
     memoryMib: { ...earlier.memoryMib, ...later.memoryMib },
+    etcdApi: { ...earlier.etcdApi, ...later.etcdApi },
     verified: { ...earlier.verified, ...later.verified },
   };
 }
@@ -45,5 +46,7 @@ export interface Results {
   readonly trials: readonly TrialSeries[];
   readonly gaps: readonly GapSeries[];
   readonly memoryMib: Readonly<Record<string, readonly number[]>>;
+  /** synod's rate divided by etcd's, for each row of `--etcd-api`. */
+  readonly etcdApi: Readonly<Record<string, number>>;
   readonly verified: Readonly<Record<string, string>>;
 }

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
+import { API_ROWS } from "../../bench/etcd-api/rows.ts";
 import { chartsOf, verdictOf } from "../../bench/report/panels.ts";
 import { PUBLISHED, publishedFiles } from "../../bench/report/publish.ts";
 import { mergeResults, type Results } from "../../bench/report/results.ts";
@@ -7,19 +8,20 @@ import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, WORKLOADS } from "../../be
 
 const results = JSON.parse(readFileSync(PUBLISHED, "utf8")) as Results;
 
-it("the charts and the table show the published run: `npm run bench:publish` writes them again", () => {
+it("the charts, the tables and the summary show the published run: `npm run bench:publish` writes them again", () => {
   for (const [path, text] of publishedFiles(results)) expect(readFileSync(path, "utf8"), path).toBe(text);
 });
 
-it("the charts leave out no measurement", () => {
+it("the published run leaves out no measurement", () => {
   const shown = chartsOf(results).flatMap(([, panels]) => panels.flatMap(({ rows }) => rows.map(({ title }) => title)));
   const all = [...WORKLOADS, ...TRIALS, ...LARGE_STORE_TRIALS, ...LEADER_FAILURES].map(({ title }) => title);
   expect(shown).toEqual(expect.arrayContaining(all));
+  expect(Object.keys(results.etcdApi)).toEqual(expect.arrayContaining(API_ROWS.map(({ id }) => id)));
 });
 
 it("a run of one workload replaces its rows, and keeps all others", () => {
   const series = results.series.filter(({ workload }) => workload === "put-1").map((old) => ({ ...old, rounds: [] }));
-  const merged = mergeResults(results, { ...results, series, trials: [], gaps: [], memoryMib: {} });
+  const merged = mergeResults(results, { ...results, series, trials: [], gaps: [], memoryMib: {}, etcdApi: {} });
   const others = results.series.filter(({ workload }) => workload !== "put-1");
   expect(merged).toEqual({ ...results, series: [...others, ...series] });
 });
