@@ -4,13 +4,13 @@ import type { Cluster } from "./job.ts";
 
 /** Connects `count` clients with the default options, distributed over the members. Closes them after `use`. */
 export async function withClients<T>(
-  { urls, credentials = false }: Cluster,
+  { urls, credentials }: Cluster,
   count: number,
   use: (clients: readonly SynodClient[]) => Promise<T>,
 ): Promise<T> {
   const clients = Array.from(
     { length: count },
-    (_, index) => new SynodClient({ endpoints: [inTurn(urls, index)], credentials }),
+    (_, index) => new SynodClient({ endpoints: [inTurn(urls, index)], credentials: credentials ?? false }),
   );
   try {
     await Promise.all(clients.map((client) => client.status()));

@@ -12,8 +12,9 @@ export async function fill(clients: readonly SynodClient[], keys: number): Promi
   let next = 0;
   const write = async (client: SynodClient): Promise<void> => {
     while (next < keys) {
-      const length = Math.min(KEYS_PER_TRANSACTION, keys - next);
-      await client.transaction({ then: Array.from({ length }, () => putOf(next++)) });
+      const first = next;
+      next = Math.min(first + KEYS_PER_TRANSACTION, keys);
+      await client.transaction({ then: Array.from({ length: next - first }, (_, index) => putOf(first + index)) });
     }
   };
   await Promise.all(Array.from({ length: WRITERS }, (_, index) => write(inTurn(clients, index))));
