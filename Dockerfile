@@ -26,7 +26,8 @@ WORKDIR /opt/synod
 COPY package.json package-lock.json ./
 RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,target=/run/secrets/ca \
   NODE_EXTRA_CA_CERTS=$(ls /run/secrets/ca 2>/dev/null) npm install --ignore-scripts --no-audit --no-fund
-COPY tsconfig.json tsconfig.build.json ./
+COPY build.mjs tsconfig.json tsconfig.build.json ./
+COPY scripts/bundle ./scripts/bundle
 COPY src ./src
 COPY docs/lessons ./docs/lessons
 COPY docs/missions ./docs/missions
@@ -34,7 +35,7 @@ COPY docs/talk ./docs/talk
 COPY test/simulation/scenario ./test/simulation/scenario
 COPY test/simulation/plants ./test/simulation/plants
 # Types are for people who build with the library; nobody does in a container.
-RUN npm run build -- --declaration false && node src/page/build.mjs && node src/console/build.mjs
+RUN npm run build && rm -r dist/types dist/.sources
 
 FROM ${NODE_IMAGE} AS installed
 WORKDIR /opt/synod
@@ -50,6 +51,8 @@ RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,t
 COPY LICENSE ./
 COPY bin ./bin
 COPY --from=compiled /opt/synod/dist ./dist
+# COPY keeps the modes of the clone. Under a umask such as 027, only root could read its files.
+RUN chmod -R u=rwX,go=rX . && chmod 755 bin/*
 
 FROM ${NODE_IMAGE} AS synod
 LABEL org.opencontainers.image.title="synod" \

@@ -1,24 +1,32 @@
-// Compiles the package that others install: ES modules, and the client once more as CommonJS for tools that load
-// nothing else, such as Jest. npm runs this before it packs, after `npm install` in a clone, and when somebody installs
-// from git. It is plain JavaScript, for the Node.js that npm runs with.
+// Builds all that the package holds: the bundle, its types, the page and the console. npm runs this before it packs,
+// after `npm install` in a clone, and when somebody installs from git. It is plain JavaScript, for any Node.js.
 import { spawnSync } from "node:child_process";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 
-const COMPILER = "node_modules/typescript/bin/tsc";
+const STAMP = "dist/.sources";
+const STEPS = [
+  ["scripts/bundle/main.mjs"],
+  ["node_modules/typescript/bin/tsc", "-p", "tsconfig.build.json"],
+  ["src/page/build.mjs"],
+  ["src/console/build.mjs"],
+];
 
-// `npx synod` links the clone into npm's cache, and npm prepares each link. A clone runs from its sources.
+// `npx synod` links the clone into npm's cache, and npm prepares each link. The command refreshes its own bundle.
 if (process.env.npm_command === "exec" && process.env.npm_lifecycle_event === "prepare") process.exit(0);
-if (!existsSync(COMPILER)) {
-  console.log("Nothing is compiled, because TypeScript is not installed. In a clone, synod runs from its sources.");
-  process.exit(0);
+if (!existsSync("node_modules/rolldown")) {
+  console.error("SYNOD_ERR_BUILD: A clone needs its development dependencies. Run `npm install --include=dev`.");
+  process.exit(1);
 }
-for (const project of ["tsconfig.build.json", "tsconfig.commonjs.json"]) {
-  const { status } = spawnSync(process.execPath, [COMPILER, "-p", project], { stdio: "inherit" });
+// An empty stamp forces a new bundle. Its time is the beginning of this build, by the clock of the file system.
+mkdirSync("dist", { recursive: true });
+writeFileSync(STAMP, "");
+const began = statSync(STAMP).mtimeMs;
+for (const step of STEPS) {
+  const { status } = spawnSync(process.execPath, step, { stdio: "inherit" });
   if (status !== 0) process.exit(status ?? 1);
 }
-// The page that explains Paxos, and the console for operators.
-for (const bundle of existsSync("node_modules/vite") ? ["page", "console"] : []) {
-  const { status } = spawnSync(process.execPath, [`src/${bundle}/build.mjs`], { stdio: "inherit" });
-  if (status !== 0) process.exit(status ?? 1);
+// A package must not get the files of earlier builds. They go last, because synod may be running from this folder.
+for (const name of readdirSync("dist", { recursive: true })) {
+  const stats = statSync(`dist/${name}`, { throwIfNoEntry: false });
+  if (stats?.isFile() && stats.mtimeMs < began) rmSync(`dist/${name}`);
 }
-writeFileSync("dist/commonjs/package.json", `${JSON.stringify({ type: "commonjs" })}\n`);

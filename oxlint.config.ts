@@ -46,14 +46,14 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "server/peer-port": "base/errors security/certificates security/credentials",
   "server/service": `base/errors ${FAIRNESS} paxos state storage storage/backup security/access security/cluster-key
     api api/calls member server/metrics server/transport server/http server/health server/membership`,
-  "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos storage ${KEYS} ${RULES} api api/calls member
+  "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos state storage ${KEYS} ${RULES} api api/calls member
     server/transport server/gate server/http server/etcd server/health server/founding server/membership
     server/service server/peer-port`,
   "server/recovery": `${BASICS} base/input base/system paxos state storage storage/backup api api/calls member
     server/process`,
   client: `${BASICS} ${TIME} base/input paxos state ${KEYS} api api/calls`,
   "client/bootstrap": "base/errors paxos storage security/cluster-key api api/calls client",
-  local: `base/errors storage ${KEYS} ${RULES} api api/calls server/process client client/bootstrap`,
+  local: `base/errors base/system storage ${KEYS} ${RULES} api api/calls server/process client client/bootstrap`,
   controller: `base/errors ${TIME} base/ledger paxos ${KEYS} ${RULES} api api/calls client`,
   "simulation/linearizability": "base/codec",
   "simulation/scenario": "base/codec paxos",

@@ -20,7 +20,7 @@ const touchGlobals = globSync("test/**/*.test.ts", { cwd: import.meta.dirname })
 /** Each of these files gets a process of its own. The unit tests share workers, which load each module only once. */
 const processes = ["test/process/**/*.test.ts", "test/**/*.process.test.ts", ...touchGlobals];
 
-const globalSetup = "test/support/bundle-programs.ts";
+const globalSetup = "test/support/build-first.ts";
 
 /** Many tests wait for sockets or processes, so two cores can serve three workers. */
 const unitWorkers = Math.max(3, availableParallelism());

@@ -1,12 +1,11 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { OWN_PROGRAM } from "../src/local/own-program.ts";
 import type { LoadResult } from "./load/job.ts";
 import type { LoadProcess } from "./load/process.ts";
 import type { SynodSystem } from "./systems/synod.ts";
 import { compareWindows, fill, oneWindow, quietWindows } from "./write-windows.ts";
-
-const MAIN = join(import.meta.dirname, "..", "dist", "cli", "main.js");
 
 /**
  * Measures how much `synod backup save` from the leader slows down writes, and returns a report. The command and its
@@ -17,7 +16,7 @@ export async function runBackup(system: SynodSystem, load: LoadProcess, folder: 
   const before = await quietWindows(system, load);
   const leader = system.urls()[system.members.indexOf(await system.leader())] as string;
   const startedAtMs = performance.now();
-  const args = [MAIN, "backup", "save", join(folder, "bench.backup"), "--endpoint", leader];
+  const args = [OWN_PROGRAM, "backup", "save", join(folder, "bench.backup"), "--endpoint", leader];
   const ended = new AbortController();
   const save = async (): Promise<number> => {
     await promisify(execFile)(process.execPath, args).finally(() => ended.abort());

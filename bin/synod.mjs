@@ -1,20 +1,29 @@
 #!/usr/bin/env node
 // Starts the command line with a Node.js that is new enough. This file itself must run on old versions, from 12 up: it
 // has no build step, no dependencies and no new syntax.
-import { ChildProcess, spawnSync } from "child_process";
-import { existsSync } from "fs";
-import module, { createRequire } from "module";
-import { dirname, join, sep } from "path";
-import { fileURLToPath, pathToFileURL } from "url";
+import { createRequire } from "module";
+
+// An `import` of a built-in module would also load all that the module loads only on demand.
+const require = createRequire(import.meta.url);
+const { existsSync } = require("fs");
+const { dirname, join } = require("path");
 
 const OLDEST = "26.10";
-const root = dirname(dirname(fileURLToPath(import.meta.url)));
+const root = dirname(require.resolve("../package.json"));
 
-/** Uses the sources in a clone, and the compiled files in an installed package, where Node.js does not strip types. */
-function findMain() {
-  const source = join(root, "src", "cli", "main.ts");
-  const installed = root.split(sep).includes("node_modules");
-  return !installed && existsSync(source) ? source : join(root, "dist", "cli", "main.js");
+/** A clone builds its bundle again when a source has changed. A package and an image have no sources. */
+function refreshBundle() {
+  const folder = join(root, "scripts", "bundle");
+  if (!existsSync(folder) || require(join(folder, "sources.cjs")).isFresh()) return;
+  // The loaders and agents of this command are not meant for the bundler.
+  const env = Object.assign({}, process.env, { NODE_OPTIONS: "--no-warnings" });
+  const { status } = require("child_process").spawnSync(process.execPath, [join(folder, "main.mjs")], {
+    env,
+    stdio: ["ignore", 2, 2],
+  });
+  if (status === 0) return;
+  const advice = "Correct the error above, or run `npm install` there as a user who may write to it.";
+  fail("SYNOD_ERR_BUILD", "The sources in " + root + " have changed, and they could not be built. " + advice);
 }
 
 function rankOf(version) {
@@ -22,18 +31,8 @@ function rankOf(version) {
   return Number(major) * 1000 + Number(minor);
 }
 
-/**
- * In a clone, Node.js strips the types of 300 files at each start. It keeps the result in this folder, unless
- * NODE_COMPILE_CACHE names another. A folder that other users of the machine can write to would let them run code
- * here.
- */
-function keepStrippedTypes() {
-  module.enableCompileCache(join(root, "node_modules", ".cache", "synod"));
-}
-
 /** The binaries of the npm packages `node` and `node-<platform>-<cpu>`, if this package can resolve them. */
 function packagedNodes() {
-  const require = createRequire(import.meta.url);
   const platform = process.platform === "win32" ? "win" : process.platform;
   const binary = process.platform === "win32" ? "node.exe" : "node";
   const names = ["node", "node-" + platform + "-" + process.arch, "node-bin-" + platform + "-" + process.arch];
@@ -51,7 +50,7 @@ function packagedNodes() {
 function findNode() {
   for (const path of packagedNodes()) {
     if (!existsSync(path)) continue;
-    const answer = spawnSync(path, ["--version"], { encoding: "utf8" });
+    const answer = require("child_process").spawnSync(path, ["--version"], { encoding: "utf8" });
     if (answer.status === 0 && rankOf(answer.stdout) >= rankOf(OLDEST)) return path;
   }
   return null;
@@ -64,12 +63,13 @@ function findNode() {
 function runWith(node) {
   process.env.SYNOD_LAUNCHER_PID = String(process.pid);
   // The function `spawn` would damage variables that are not UTF-8.
+  const { ChildProcess } = require("child_process");
   const child = new ChildProcess();
   child.spawn({ file: node, args: [node].concat(process.argv.slice(1)), stdio: "inherit" });
   const signals = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR1", "SIGUSR2"];
   const forward = (signal) => child.kill(signal);
   for (const signal of signals) process.on(signal, forward);
-  child.on("error", (error) => fail("cannot start " + node + ": " + error.message));
+  child.on("error", (error) => fail("SYNOD_ERR_NODE_VERSION", "cannot start " + node + ": " + error.message));
   child.on("exit", (code, signal) => {
     for (const name of signals) process.removeListener(name, forward);
     if (signal) process.kill(process.pid, signal);
@@ -77,22 +77,23 @@ function runWith(node) {
   });
 }
 
-function fail(message) {
-  process.stderr.write("SYNOD_ERR_NODE_VERSION: " + message + "\n");
+function fail(code, message) {
+  process.stderr.write(code + ": " + message + "\n");
   process.exit(1);
 }
 
 // Without a listener, SIGUSR1 opens a debugger.
 process.on("SIGUSR1", () => {});
 if (rankOf(process.version) >= rankOf(OLDEST)) {
-  const main = findMain();
-  if (main.endsWith(".ts")) keepStrippedTypes();
-  import(pathToFileURL(main).href);
+  refreshBundle();
+  // oxlint-disable-next-line import/no-unassigned-import -- loading it runs the program
+  require("../dist/main.js");
 } else {
   const node = findNode();
   if (node) runWith(node);
   else
     fail(
+      "SYNOD_ERR_NODE_VERSION",
       "synod needs Node.js " +
         OLDEST +
         " or newer, and this is " +

@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { OWN_PROGRAM } from "../../src/local/own-program.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
 import { heapFlags } from "../../src/server/process/size-heap.ts";
@@ -56,14 +56,12 @@ export class SynodSystem implements System {
     // A profiled member cannot size its own heap.
     const heap = heapFlags(memoryMib * 1024 * 1024, nodeFlags.join(" "));
     const profile = profileFolder === null ? [] : ["--cpu-prof", "--cpu-prof-dir", profileFolder, ...heap];
-    // The compiled files, as in an installed package and in the image.
-    const main = join(import.meta.dirname, "..", "..", "dist", "cli", "main.js");
     this.#cluster = new LocalCluster({
       nodes: 3,
       keyless: !encrypted && !secure,
       secure,
       folder,
-      entry: [...withSlowSyncs(slow.syncMs), process.execPath, ...nodeFlags, ...profile, main, "node"],
+      entry: [...withSlowSyncs(slow.syncMs), process.execPath, ...nodeFlags, ...profile, OWN_PROGRAM, "node"],
       nodeOptions: ["--memory-mib", String(memoryMib)],
       proxy: slow.network?.proxy,
       etcd: options.etcdPort === true,

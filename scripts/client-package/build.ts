@@ -32,7 +32,7 @@ const MANIFEST = {
     },
     "./package.json": "./package.json",
   },
-  dependencies: { [WS_ALIAS]: `npm:ws@${synod.dependencies.ws}` },
+  dependencies: { [WS_ALIAS]: `npm:ws@${synod.devDependencies.ws}` },
   engines: {
     node: [...["node20", "node22", "node24"].map(tested), synod.engines.node].join(" || "),
     bun: tested("bun"),

@@ -1,4 +1,4 @@
-import { copyFile, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { copyFile, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import lock from "../../package-lock.json" with { type: "json" };
 import { inTemporaryFolder, ROOT, run } from "../programs.ts";
@@ -13,19 +13,31 @@ export async function buildPackages(plan: Plan, output: string): Promise<void> {
     await rewriteManifest(plan, tarball, file);
     await writeSbom(`file:${lockFile}`, packageName(plan, name), plan.version, file);
   };
-  // The compiler keeps the output of sources that no longer exist.
-  await rm(join(ROOT, "dist"), { recursive: true, force: true });
   await inTemporaryFolder(async (folder) => {
     await pack(ROOT, join(folder, "synod.tgz"));
-    await release("synod", join(folder, "synod.tgz"), join(ROOT, "package-lock.json"));
+    await release("synod", join(folder, "synod.tgz"), await writeSynodLock(folder));
     await release("synod-client", await packClient(folder), await writeClientLock(folder));
   });
 }
 
-/** Writes the part of the lock file that the client needs, and returns its path. */
-async function writeClientLock(folder: string): Promise<string> {
+/** The libraries in the bundle are development dependencies, which a list of software would leave out. */
+async function writeSynodLock(folder: string): Promise<string> {
+  const bundled = await readdir(join(ROOT, "dist/licenses"));
+  const packages = Object.entries(lock.packages).filter(([path, entry]) => {
+    const name = path.replace(/.*node_modules\//, "").replace("/", "+");
+    return !("dev" in entry) || bundled.includes(`${name}@${entry.version}`);
+  });
+  return writeLock(folder, packages);
+}
+
+function writeClientLock(folder: string): Promise<string> {
+  return writeLock(folder, [["node_modules/ws", lock.packages["node_modules/ws"]]]);
+}
+
+/** Writes this part of the lock file, and returns its path. */
+async function writeLock(folder: string, entries: readonly [string, object][]): Promise<string> {
   const file = join(folder, "package-lock.json");
-  const packages = { "node_modules/ws": lock.packages["node_modules/ws"] };
+  const packages = Object.fromEntries(entries.map(([path, entry]) => [path, { ...entry, dev: false }]));
   await writeFile(file, JSON.stringify({ lockfileVersion: lock.lockfileVersion, packages }));
   return file;
 }

@@ -6,11 +6,10 @@ import { endOnSignalsAsProcess1, ignoreUserSignals } from "./run/signals.ts";
 ignoreUserSignals();
 if (process.argv.slice(2).join(" ") === "etcd --version") {
   // Programs ask this before they start each member, so it does not wait for the whole command line to load.
-  const { printVersion } = await import("./etcd/print-version.ts");
-  printVersion();
+  void import("./etcd/print-version.ts").then(({ printVersion }) => printVersion());
 } else {
   // A restart would hide that an argument is not UTF-8.
   if (["node", "etcd"].includes(process.argv[2] ?? "") && hasReadableArguments(process.argv)) sizeHeap();
   endOnSignalsAsProcess1();
-  await import("./run-program.ts");
+  void import("./run-program.ts").then(({ runProgram }) => runProgram());
 }

@@ -122,7 +122,9 @@ async function runNode({ stopWithParent, heartbeatMs, electionTimeoutMs, ...opti
     ...(heartbeatMs === undefined ? {} : { heartbeatMs }),
     ...(electionTimeoutMs === undefined ? {} : { electionTimeoutMs }),
   };
-  await runNodeProcess((signal) => startNode({ ...options, timings, signal }), {
+  const hook = process.env["SYNOD_TEST_HOOK"];
+  const forTest = hook ? await (await import("../server/process/test-hook.ts")).runTestHook(hook, options) : {};
+  await runNodeProcess((signal) => startNode({ ...options, timings, ...forTest, signal }), {
     name: options.name,
     stopWithParent: stopWithParent === true,
   });

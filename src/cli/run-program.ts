@@ -13,18 +13,20 @@ async function loadProgram(name: string | undefined, signal: AbortSignal): Promi
   return (await import("./program.ts")).buildProgram(signal);
 }
 
-endWhenOutputFails();
-stopWithLauncher();
-avoidProxy();
-forgetEmptyVariables();
-/** Closes the tunnels of --kubernetes, which would keep the process alive. */
-const finished = new AbortController();
-try {
-  requireReadableArguments(process.argv);
-  const program = await loadProgram(process.argv[2], finished.signal);
-  await program.parseAsync(process.argv);
-} catch (error) {
-  process.exitCode = reportFailure(error);
-} finally {
-  finished.abort();
+export async function runProgram(): Promise<void> {
+  endWhenOutputFails();
+  stopWithLauncher();
+  avoidProxy();
+  forgetEmptyVariables();
+  /** Closes the tunnels of --kubernetes, which would keep the process alive. */
+  const finished = new AbortController();
+  try {
+    requireReadableArguments(process.argv);
+    const program = await loadProgram(process.argv[2], finished.signal);
+    await program.parseAsync(process.argv);
+  } catch (error) {
+    process.exitCode = reportFailure(error);
+  } finally {
+    finished.abort();
+  }
 }

@@ -9,8 +9,9 @@ import type { Report } from "./messages.ts";
 const STANDARD_ERROR = 2;
 
 const closing = new Promise<"close">((resolve) => parentPort?.once("message", () => resolve("close")));
-await run().catch(fail);
-process.exit();
+void run()
+  .catch(fail)
+  .then(() => process.exit());
 
 /** A reset deletes the member's data at its next start. No process manager does that here. */
 async function run(): Promise<void> {

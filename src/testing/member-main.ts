@@ -12,4 +12,4 @@ const { values } = parseArgs({
 });
 const { name, data, listen, "peers-file": peersFile } = values;
 const options = { name, data, listen, peersFile, storage: { segmentBytes: SEGMENT_BYTES } };
-await runNodeProcess((signal) => startNode({ ...options, signal }), { name: options.name, stopWithParent: true });
+void runNodeProcess((signal) => startNode({ ...options, signal }), { name: options.name, stopWithParent: true });

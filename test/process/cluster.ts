@@ -6,11 +6,11 @@ import { LocalCluster } from "../../src/local/local-cluster.ts";
 import type { LocalNode } from "../../src/local/local-node.ts";
 import { fetchStatus } from "../../src/api/calls/member-client.ts";
 import type { Status } from "../../src/api/types.ts";
-import { heapFlags } from "../../src/server/process/size-heap.ts";
 import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
 import { get } from "./http.ts";
+import { withSettings } from "./member-hook.ts";
 import type { Sync } from "./syncs.ts";
-import { NODE_UNDER_TEST } from "../support/paths.ts";
+import { MAIN } from "../support/paths.ts";
 
 /** Timeout for each step of a test, in milliseconds. It is generous because the machine can be busy. */
 export const STEP_TIMEOUT_MS = 45_000;
@@ -52,6 +52,13 @@ export class TestCluster extends LocalCluster {
   constructor(options: ClusterOptions) {
     const { nodes, disk, omitSync, electionTimeoutMs, memoryMib, wrapper = [], keyed = false, ...sizes } = options;
     const { segmentBytes = 128 * 1024, snapshotBytes = 64 * 1024, retainedBytes = 16 * 1024 } = sizes;
+    const settings = withSettings({
+      storage: { segmentBytes },
+      snapshotBytes,
+      limits: { retainedLogBytes: retainedBytes, ...(sizes.chosenBytes && { maxChosenBytes: sizes.chosenBytes }) },
+      volatile: disk === "volatile",
+      omitSync,
+    });
     const folder = join(HISTORY_FOLDER, `cluster-${process.pid}-${++clusters}`);
     super({
       nodes,
@@ -61,25 +68,12 @@ export class TestCluster extends LocalCluster {
       etcd: options.etcd === true,
       proxy: options.network?.proxy,
       readyTimeoutMs: STEP_TIMEOUT_MS,
-      entry: [
-        ...wrapper,
-        process.execPath,
-        ...(memoryMib === undefined ? [] : heapFlags(memoryMib * 2 ** 20, "")),
-        NODE_UNDER_TEST,
-      ],
-      env: { SYNOD_TEST_FOLDER: folder, ...options.env },
+      entry: [...wrapper, process.execPath, MAIN, "node"],
+      env: { SYNOD_TEST_FOLDER: folder, ...settings, ...options.env },
       nodeOptions: [
-        "--segment-bytes",
-        String(segmentBytes),
-        "--snapshot-bytes",
-        String(snapshotBytes),
-        "--retained-bytes",
-        String(retainedBytes),
-        ...(sizes.chosenBytes === undefined ? [] : ["--chosen-bytes", String(sizes.chosenBytes)]),
+        ...(options.etcd ? ["--etcd-progress-ms", "200"] : []),
         ...(electionTimeoutMs === undefined ? [] : ["--election-timeout-ms", String(electionTimeoutMs)]),
         ...(memoryMib === undefined ? [] : ["--memory-mib", String(memoryMib)]),
-        ...(disk === "volatile" ? ["--volatile"] : []),
-        ...(omitSync === undefined ? [] : ["--omit-sync", omitSync]),
       ],
     });
   }

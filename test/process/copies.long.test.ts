@@ -4,7 +4,7 @@ import { expect, it } from "vitest";
 import type { Program } from "../cli/dev/harness.ts";
 import { type TestCluster, until, withCluster } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
-import { NODE_UNDER_TEST } from "../support/paths.ts";
+import { withSettings } from "./member-hook.ts";
 import { listeningUrl, memberProgram } from "./separate-members.ts";
 
 interface Fenced {
@@ -26,7 +26,7 @@ async function startCopy(
   folder: string,
 ): Promise<{ readonly program: Program; readonly url: string }> {
   const files = ["--peers-file", join(cluster.folder, "peers.json"), "--key-folder", join(cluster.folder, "key")];
-  const program = memberProgram(name, folder, [...files, "--segment-bytes", "131072"], [NODE_UNDER_TEST]);
+  const program = memberProgram(name, folder, files, withSettings({ storage: { segmentBytes: 128 * 1024 } }));
   return { program, url: await listeningUrl(program) };
 }
 

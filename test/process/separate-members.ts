@@ -24,15 +24,15 @@ export async function synod(
   return { code, output: program.output };
 }
 
-/** Runs a member as a program, for tests of its output and its exit code. `entry` is `synod node` by default. */
+/** Runs a member as a program, for tests of its output and its exit code. */
 export function memberProgram(
   name: string,
   data: string,
   flags: readonly string[] = [],
-  entry = [MAIN, "node"],
+  env: Record<string, string> = {},
 ): Program {
   const args = ["--name", name, "--data", data, "--listen", "127.0.0.1:0", "--stop-with-parent"];
-  return new Program([process.execPath, ...entry, ...args, ...flags]);
+  return new Program([...SYNOD, "node", ...args, ...flags], env);
 }
 
 /** Resolves with the URL of a member once it listens. */
@@ -45,7 +45,6 @@ export async function listeningUrl(member: Program): Promise<string> {
 interface StartOptions {
   /** Default: a new free port for each start. */
   readonly ports?: readonly number[];
-  readonly main?: string;
   readonly flags?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -96,9 +95,9 @@ export class SeparateMembers extends NodeProcesses {
   }
 
   /** Starts members. Resolves with the URLs of all running members once these listen. */
-  async start(names: readonly string[], { ports, flags = [], env = {}, main }: StartOptions = {}): Promise<string[]> {
+  async start(names: readonly string[], { ports, flags = [], env = {} }: StartOptions = {}): Promise<string[]> {
     const free = ports ?? (await freePorts(names.length));
-    const own = { nodeOptions: flags, env, ...(main && { entry: [process.execPath, main, "node"] }) };
+    const own = { nodeOptions: flags, env };
     await Promise.all(names.map((name, index) => this.launch(name, `${HOST}:${free[index]}`, own)));
     return this.urls;
   }

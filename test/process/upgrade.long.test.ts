@@ -6,13 +6,12 @@ import { NEXT_VERSION } from "../support/next-release/next-version.ts";
 import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
 import { freePorts, SeparateMembers } from "./separate-members.ts";
-import { MAIN, SOURCES } from "../support/paths.ts";
 
 const NAMES = ["n1", "n2", "n3"];
 
 /** The environment that makes `synod node` one release or the other. */
 const THIS = {};
-const NEXT = { NODE_OPTIONS: `--import=${join(import.meta.dirname, "../support/next-release/preload.ts")}` };
+const NEXT = { SYNOD_TEST_HOOK: join(import.meta.dirname, "../support/next-release/hook.ts") };
 const NEXT_HELD = { ...NEXT, SYNOD_HOLD_STATE_VERSION: String(NEXT_VERSION - 1) };
 type Release = Readonly<Record<string, string>>;
 
@@ -31,9 +30,7 @@ class Cluster {
   }
 
   async start(names: readonly string[], env: Release): Promise<void> {
-    // The preload changes the modules of the sources.
-    const main = env === THIS ? MAIN : SOURCES.main;
-    await this.members.start(names, { ports: names.map((name) => this.#portOf(name)), env, main });
+    await this.members.start(names, { ports: names.map((name) => this.#portOf(name)), env });
   }
 
   /** Restarts the members one at a time. */

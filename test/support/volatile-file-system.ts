@@ -65,11 +65,15 @@ interface VolatileFolder {
  * `ignoreSync` names syncs that do nothing, to prove that.
  */
 export class VolatileFileSystem implements FileSystem {
-  readonly #real = new NodeFileSystem();
+  readonly #real: FileSystem;
   readonly #folders = new Map<string, Promise<VolatileFolder>>();
   readonly #ignoreSync: (kind: "datasync" | "syncFolder", path: string) => boolean;
 
-  constructor(ignoreSync: (kind: "datasync" | "syncFolder", path: string) => boolean = () => false) {
+  constructor(
+    ignoreSync: (kind: "datasync" | "syncFolder", path: string) => boolean = () => false,
+    real = new NodeFileSystem(),
+  ) {
+    this.#real = real;
     this.#ignoreSync = ignoreSync;
   }
 

@@ -3,10 +3,8 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { PACKAGE_ROOT } from "../../base/system/package-root.ts";
 import type { Route } from "./routes.ts";
-
-/** Where `src/page/build.mjs` writes its files, relative to the sources and to the compiled files. */
-const FOLDERS = ["../../../dist", "../.."].map((path) => join(import.meta.dirname, path));
 
 /** The page that teaches Paxos, and the slides of the talk about it. */
 export type PageFile = "page.html" | "talk.html";
@@ -25,14 +23,12 @@ const pages = new Map<PageFile, Buffer>();
 
 /** Throws `SYNOD_ERR_NO_ROUTE` if the file was not built. */
 export function readBuiltFile(file: PageFile | "console.html"): Buffer {
-  for (const folder of FOLDERS) {
-    try {
-      return readFileSync(join(folder, file));
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-    }
+  try {
+    return readFileSync(join(PACKAGE_ROOT, "dist", file));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+    throw new SynodError("SYNOD_ERR_NO_ROUTE", "The page was not built. `npm install` in a clone builds it.");
   }
-  throw new SynodError("SYNOD_ERR_NO_ROUTE", "The page was not built. `npm install` in a clone builds it.");
 }
 
 /** Returns a handler that sends the file. It throws `SYNOD_ERR_NO_ROUTE` if the file was not built. */

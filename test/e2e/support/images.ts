@@ -1,7 +1,6 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { compiledPreload } from "../../support/next-release/compiled.ts";
 import { testCluster } from "../cluster/chosen.ts";
 import { REPOSITORY } from "./repository.ts";
 
@@ -22,12 +21,12 @@ export function buildImage(): Promise<void> {
 
 /** Adds one small layer to the image under test. */
 export async function buildNextImage(): Promise<void> {
-  const target = "/opt/synod/test/support/next-release";
-  const steps = [`FROM ${SECOND_IMAGE}`, `COPY *.js ${target}/`, `ENV NODE_OPTIONS=--import=${target}/preload.js`];
-  const files = { ...compiledPreload(), Dockerfile: steps.join("\n") };
+  const target = "/opt/synod/next-release";
+  const steps = [`FROM ${SECOND_IMAGE}`, `COPY --chown=65532 *.ts ${target}/`, `ENV SYNOD_TEST_HOOK=${target}/hook.ts`];
   const folder = await mkdtemp(join(tmpdir(), "synod-e2e-image-"));
   try {
-    for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text);
+    await cp(join(REPOSITORY, "test/support/next-release"), folder, { recursive: true });
+    await writeFile(join(folder, "Dockerfile"), steps.join("\n"));
     await testCluster.buildImage(NEXT_IMAGE, folder);
   } finally {
     await rm(folder, { recursive: true });

@@ -1,53 +1,9 @@
-import { STATE_VERSIONS } from "../../../src/base/codec/formats.ts";
-import { Member } from "../../../src/member/member.ts";
-import { CommandFields } from "../../../src/state/command-fields.ts";
-import { BY_CODE, COMMANDS } from "../../../src/state/command-table.ts";
-import { decodeCommand } from "../../../src/state/commands.ts";
+// The patches, for the sources that a test has imported.
+import { INTERNALS } from "../../../src/server/process/test-hook.ts";
+import { addVersion, usePut } from "./patches.ts";
 
-/** The code of the command that the next version adds. It does what a put does. */
-const NEXT_PUT = 200;
+export { asNextPut } from "./patches.ts";
 
-export const NEXT_VERSION = STATE_VERSIONS.newest + 1;
-
-/** Turns an encoded put into the command that only the next version knows. */
-export function asNextPut(put: Uint8Array): Uint8Array {
-  return withCode(put, NEXT_PUT);
-}
-
-/** Teaches this process a state version that only tests know. Returns a function that undoes it. */
-export function addNextVersion(): () => void {
-  const { newest } = STATE_VERSIONS;
-  const parse = Reflect.get(CommandFields.prototype, "parse");
-  Object.assign(STATE_VERSIONS, { newest: NEXT_VERSION });
-  BY_CODE[NEXT_PUT] = { ...COMMANDS.put, code: NEXT_PUT, since: NEXT_VERSION };
-  CommandFields.prototype.parse = function (bytes) {
-    parse.call(this, bytes[0] === NEXT_PUT ? withCode(bytes, COMMANDS.put.code) : bytes);
-  };
-  return () => {
-    Object.assign(STATE_VERSIONS, { newest });
-    BY_CODE[NEXT_PUT] = undefined;
-    CommandFields.prototype.parse = parse;
-  };
-}
-
-/**
- * Makes all members of this process use the new command for the puts that `chooses` picks by their key. Returns a
- * function that undoes it.
- */
-export function useNextPut(chooses: (key: string) => boolean): () => void {
-  const write = Reflect.get(Member.prototype, "write");
-  Member.prototype.write = function (bytes, ...rest) {
-    const command = bytes[0] === COMMANDS.put.code ? decodeCommand(bytes) : null;
-    const isChosen = command?.type === "put" && chooses(Buffer.from(command.key).toString());
-    write.call(this, isChosen ? asNextPut(bytes) : bytes, ...rest);
-  };
-  return () => {
-    Member.prototype.write = write;
-  };
-}
-
-function withCode(command: Uint8Array, code: number): Uint8Array {
-  const copy = Uint8Array.from(command);
-  copy[0] = code;
-  return copy;
-}
+export const NEXT_VERSION = INTERNALS.STATE_VERSIONS.newest + 1;
+export const addNextVersion = (): (() => void) => addVersion(INTERNALS);
+export const useNextPut = (chooses: (key: string) => boolean): (() => void) => usePut(INTERNALS, chooses);

@@ -1,0 +1,66 @@
+import { readdirSync } from "node:fs";
+import { basename, join } from "node:path";
+import { decode, encode } from "@jridgewell/sourcemap-codec";
+import { build } from "rolldown";
+import { licenseFiles } from "./licenses.mjs";
+import { ROOT } from "./sources.cjs";
+
+const SRC = join(ROOT, "src");
+
+/** What applications load. */
+const LIBRARIES = { index: "index.ts", embedded: "embedded/index.ts", testing: "testing/index.ts" };
+
+/** What runs as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own folder. */
+function findPrograms() {
+  const others = readdirSync(SRC, { recursive: true }).filter((file) => file.endsWith("-main.ts"));
+  return { main: "cli/main.ts", ...Object.fromEntries(others.map((file) => [basename(file, ".ts"), file])) };
+}
+
+/** Only synod's own programs change how Node.js prints a stack. An application decides that for itself. */
+function traceSources(programs) {
+  const entries = Object.values(programs).map((file) => join(SRC, file));
+  const firstImport = `import ${JSON.stringify(join(SRC, "base/system/source-traces.ts"))};`;
+  const handler = (code, id) => (entries.includes(id) ? { code: firstImport + code, map: null } : null);
+  return { name: "trace-sources", transform: { filter: { id: /main\.ts$/ }, handler } };
+}
+
+/** Keeps only the places where a new line of a source begins. A member then reads the map without a long pause. */
+function onlyLines({ version, sources, mappings }) {
+  const beginsLine = ([, source, line], at, all) => source !== all[at - 1]?.[1] || line !== all[at - 1]?.[2];
+  const lines = decode(mappings).map((places) => places.filter(beginsLine).map((place) => place.slice(0, 4)));
+  return JSON.stringify({ version, sources, names: [], mappings: encode(lines) });
+}
+
+/** Returns the files of the bundle, as pairs of a path in `dist` and a text. A file comes after those that it needs. */
+export async function bundle(dependencies) {
+  const programs = findPrograms();
+  const { output } = await build({
+    cwd: SRC,
+    input: { ...LIBRARIES, ...programs },
+    platform: "node",
+    // `ws` tries to load the last two, and must find that they are missing.
+    external: [...dependencies, "bufferutil", "utf-8-validate"],
+    plugins: [traceSources(programs)],
+    onLog: (level, log, report) => report(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
+    write: false,
+    output: {
+      dir: join(ROOT, "dist"),
+      format: "cjs",
+      strict: true,
+      // A process that runs during a build keeps finding the chunks of its own build.
+      chunkFileNames: "[name]-[hash].js",
+      sourcemap: true,
+      sourcemapExcludeSources: true,
+      comments: false,
+    },
+  });
+  const chunks = output.filter(({ type }) => type === "chunk").toSorted((a, b) => a.isEntry - b.isEntry);
+  return [
+    ["package.json", '{ "type": "commonjs" }\n'],
+    ...licenseFiles(chunks.flatMap(({ moduleIds }) => moduleIds)),
+    ...chunks.flatMap(({ fileName, code, map }) => [
+      ...(map ? [[`${fileName}.map`, onlyLines(map)]] : []),
+      [fileName, code],
+    ]),
+  ];
+}

@@ -1,0 +1,47 @@
+import type { Internals } from "../../../src/server/process/test-hook.ts";
+
+/** The code of the command that the next version adds. It does what a put does. */
+const NEXT_PUT = 200;
+
+/** Turns an encoded put into the command that only the next version knows. */
+export function asNextPut(put: Uint8Array): Uint8Array {
+  return withCode(put, NEXT_PUT);
+}
+
+/** Teaches this process a state version that only tests know. Returns a function that undoes it. */
+export function addVersion({ BY_CODE, COMMANDS, CommandFields, STATE_VERSIONS }: Internals): () => void {
+  const { newest } = STATE_VERSIONS;
+  const parse = Reflect.get(CommandFields.prototype, "parse");
+  Object.assign(STATE_VERSIONS, { newest: newest + 1 });
+  BY_CODE[NEXT_PUT] = { ...COMMANDS.put, code: NEXT_PUT, since: newest + 1 };
+  CommandFields.prototype.parse = function (bytes) {
+    parse.call(this, bytes[0] === NEXT_PUT ? withCode(bytes, COMMANDS.put.code) : bytes);
+  };
+  return () => {
+    Object.assign(STATE_VERSIONS, { newest });
+    BY_CODE[NEXT_PUT] = undefined;
+    CommandFields.prototype.parse = parse;
+  };
+}
+
+/**
+ * Makes all members of this process use the new command for the puts that `chooses` picks by their key. Returns a
+ * function that undoes it.
+ */
+export function usePut({ COMMANDS, decodeCommand, Member }: Internals, chooses: (key: string) => boolean): () => void {
+  const write = Reflect.get(Member.prototype, "write");
+  Member.prototype.write = function (bytes, ...rest) {
+    const command = bytes[0] === COMMANDS.put.code ? decodeCommand(bytes) : null;
+    const isChosen = command?.type === "put" && chooses(Buffer.from(command.key).toString());
+    write.call(this, isChosen ? asNextPut(bytes) : bytes, ...rest);
+  };
+  return () => {
+    Member.prototype.write = write;
+  };
+}
+
+function withCode(command: Uint8Array, code: number): Uint8Array {
+  const copy = Uint8Array.from(command);
+  copy[0] = code;
+  return copy;
+}
