@@ -47,7 +47,7 @@ async function pauseOnDeletion(cluster: PaxosUnderTest, load: LoadRun, pod: stri
 /** Any pod that stops and starts slows its neighbours down. So the handover costs only the difference to a follower. */
 async function measurePauses(cluster: PaxosUnderTest): Promise<void> {
   // Clients that fail over end up on one member. Its deletion would then measure how long they take to reconnect.
-  const load = await LoadRun.start(cluster, { seed: 5, thinkMs: 30, pinned: true, cpu: "500m" });
+  const load = await LoadRun.start(cluster, { seed: 5, restMs: 30, pinned: true, cpu: "500m" });
   const leaderMs: number[] = [];
   const followerMs: number[] = [];
   for (let round = 0; round < ROUNDS; round++) {

@@ -1,15 +1,10 @@
 import { randomInt } from "node:crypto";
 import { expect, it } from "vitest";
-import { nowNs } from "../../src/cli/chaos/time.ts";
+import { Load } from "../../src/cli/chaos/load.ts";
 import { type Client, type Entry, type HeldLock } from "../../src/index.ts";
-import { checkHistory } from "../../src/simulation/linearizability/checker.ts";
-import {
-  isAcknowledgedWrite,
-  type Operation,
-  type Request,
-  type Result,
-} from "../../src/simulation/linearizability/operation.ts";
+import { isAcknowledgedWrite, type Request, type Result } from "../../src/simulation/linearizability/operation.ts";
 import { type Cluster, startCluster } from "../../src/testing/index.ts";
+import { judge } from "../cli/chaos/judge.ts";
 
 /** Values are unique. One from `update` names the value that it replaced, and a fenced one its token. */
 interface Value {
@@ -25,43 +20,40 @@ const found = (entry: Entry<Value> | null | void): Result =>
 const written = ({ revision, deleted }: { revision: number; deleted?: number }): Result =>
   deleted === 0 ? { is: "absent" } : { is: "written", revision };
 
-/** Replicas that use every kind of call until they are stopped. */
-class Load {
-  readonly operations: Operation[] = [];
-  readonly stop = new AbortController();
+/** The load, with replicas that use the calls which its own clients leave out. */
+class Replicas extends Load {
   /** The numbers of the ticks that ran. */
   readonly ticks: number[] = [];
-  #ids = 0;
 
-  run(client: Client<Value>): Promise<unknown> {
-    const { signal } = this.stop;
+  addReplica(client: Client<Value>): void {
+    const { signal } = this;
     let tick = 0;
     const writeFenced = (key: string, { client: fenced, token }: HeldLock<Value>): Promise<void> => {
-      const id = String(this.#ids++);
+      const id = this.newValue();
       return this.#record({ op: "write", key, value: id }, () => fenced.put(key, { id, token }).then(written));
     };
     const lead = async (lock: HeldLock<Value>): Promise<void> => {
       // It ignores its signal, as a paused process would.
       while (!signal.aborted) await writeFenced("keys/led", lock);
     };
-    return Promise.all([
-      client.whileLeading("leader", lead, { signal }),
-      this.#repeat(() => client.withLock("lock", (lock) => writeFenced("keys/locked", lock))),
-      this.#repeat(() => this.#call(client)),
-      this.#repeat(async () => {
-        const job = ({ at }: { at: Date }): unknown => this.ticks.push(at.getTime() / 1_000);
-        await client.oncePerTick("job", job, { everyMs: 1_000, at: new Date(1_000 * tick++) });
-      }),
-    ]);
+    this.add(async () => {
+      await client.whileLeading("leader", lead, { signal });
+      expect(signal.aborted, "only the end of the load ends a campaign").toBe(true);
+    });
+    this.#repeat(() => client.withLock("lock", (lock) => writeFenced("keys/locked", lock)));
+    this.#repeat(() => this.#call(client));
+    this.#repeat(() => {
+      const job = ({ at }: { at: Date }): unknown => this.ticks.push(at.getTime() / 1_000);
+      return client.oncePerTick("job", job, { everyMs: 1_000, at: new Date(1_000 * tick++) });
+    });
   }
 
-  async #repeat(step: () => Promise<void>): Promise<void> {
-    while (!this.stop.signal.aborted)
-      await step().catch((error: unknown) => expect(error).toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" }));
+  #repeat(step: () => Promise<unknown>): void {
+    this.add(() => step().catch((error: unknown) => expect(error).toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" })));
   }
 
   #call(client: Client<Value>): Promise<void> {
-    const [key, id] = [`keys/${randomInt(2)}`, String(this.#ids++)];
+    const [key, id] = [`keys/${randomInt(2)}`, this.newValue()];
     const write = { op: "write", key, value: id } as const;
     const update = () => client.update(key, (old) => ({ id, replaces: old?.id ?? null })).then(written);
     const calls: [Request, () => Promise<Result>][] = [
@@ -77,9 +69,7 @@ class Load {
 
   /** No outage outlasts the timeout, so only a lost lock may fail a call. */
   async #record(request: Request, call: () => Promise<Result>): Promise<void> {
-    const invokeNs = nowNs();
-    const result = await call();
-    this.operations.push({ ...request, outcome: "ok", result, client: 0, member: "any", invokeNs, returnNs: nowNs() });
+    await this.record(0, async () => ({ outcome: "ok", result: await call() }), request);
   }
 
   async goesOn(): Promise<void> {
@@ -88,7 +78,7 @@ class Load {
   }
 }
 
-async function injectFaults(cluster: Cluster, load: Load, endLeases: () => Promise<unknown>): Promise<void> {
+async function injectFaults(cluster: Cluster, load: Replicas, endLeases: () => Promise<unknown>): Promise<void> {
   for (const [fault, mend] of [
     ["kill", "restart"],
     ["pause", "resume"],
@@ -132,15 +122,13 @@ it("the calls of the client are linearizable, fenced and executed once under fau
   const mirror = await reader.mirror("keys/");
   const mirrored = new Map<number, object>();
   const stopMirroring = mirror.onChange(() => mirrored.set(mirror.revision, mirror.toJSON()));
-  const load = new Load();
+  const load = new Replicas();
   const endLeases = () => Promise.all(replicas.map((replica) => cluster.endLeases(replica)));
-  await Promise.all([
-    ...replicas.map((replica) => load.run(replica.namespace("app/").json())),
-    injectFaults(cluster, load, endLeases).finally(() => load.stop.abort()),
-  ]);
+  for (const replica of replicas) load.addReplica(replica.namespace("app/").json());
+  await injectFaults(cluster, load, endLeases).finally(() => load.stop());
   stopMirroring();
 
-  expect(checkHistory(load.operations)).toMatchObject({ verdict: "ok" });
+  judge("calls of the client", load.operations);
   const states = await replay(reader);
   const acknowledged = load.operations.filter(isAcknowledgedWrite).map(({ result }) => result.revision);
   expect([...states.keys()], "each write was executed once").toEqual(acknowledged.sort((a, b) => a - b));

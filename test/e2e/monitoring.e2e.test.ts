@@ -180,7 +180,7 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
   });
 
   test("has data for every query of the linked dashboards", async () => {
-    load = await LoadRun.start(release.cluster, { seed: 7, workers: 3, thinkMs: 20 });
+    load = await LoadRun.start(release.cluster, { seed: 7, workers: 3, restMs: 20 });
     for (const shown of details) {
       await until("every query has data", SHOWN_BOUND_MS, async () => {
         const blank = await shown.blank();

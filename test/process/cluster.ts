@@ -6,11 +6,10 @@ import { LocalCluster } from "../../src/local/local-cluster.ts";
 import type { LocalNode } from "../../src/local/local-node.ts";
 import { fetchStatus } from "../../src/api/calls/member-client.ts";
 import type { Status } from "../../src/api/types.ts";
-import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
 import { get } from "./http.ts";
 import { withSettings } from "./member-hook.ts";
 import type { Sync } from "./syncs.ts";
-import { MAIN } from "../support/paths.ts";
+import { HISTORY_FOLDER, MAIN } from "../support/paths.ts";
 
 /** Timeout for each step of a test, in milliseconds. It is generous because the machine can be busy. */
 export const STEP_TIMEOUT_MS = 45_000;

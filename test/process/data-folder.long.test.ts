@@ -1,7 +1,7 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
+import { HISTORY_FOLDER } from "../support/paths.ts";
 import { type TestCluster, until, withCluster } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
 import { listeningUrl, memberProgram, synod } from "./separate-members.ts";

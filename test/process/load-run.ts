@@ -1,69 +1,37 @@
-import { HistoryFile } from "../simulation/linearizability/history-file.ts";
-import { readEveryKey, runLoad } from "../simulation/linearizability/load.ts";
-import type { Operation } from "../../src/simulation/linearizability/operation.ts";
-import {
-  describeSummary,
-  requireLinearizable,
-  summarise,
-  type Summary,
-} from "../simulation/linearizability/summary.ts";
+import { setTimeout as pause } from "node:timers/promises";
+import { Load, type LoadOptions } from "../../src/cli/chaos/load.ts";
+import { isAcknowledgedWrite, type Operation } from "../../src/simulation/linearizability/operation.ts";
+import { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
+import { judge, summarise, type Summary } from "../cli/chaos/judge.ts";
+import { overHttp } from "../cli/chaos/plain-http.ts";
 import { STEP_TIMEOUT_MS, type TestCluster } from "./cluster.ts";
 
-export interface LoadRunOptions {
+export interface LoadRunOptions extends Pick<LoadOptions, "restMs"> {
   /** Names the history file. */
   readonly name: string;
   readonly seed: number;
   readonly clients?: number;
-  readonly keys?: number;
-  /** How many times to retry a write with its Idempotency-Key, each time on a different member. */
+  /** How many times to retry a write with its Idempotency-Key, each time on a random member. */
   readonly retries?: number;
-  readonly thinkMs?: number;
   /** The base URLs of the members to use, evaluated before every request; by default all members. */
   readonly through?: () => readonly string[];
 }
 
 let runs = 0;
 
-/** Clients that read and write through all members. `end` stops them and checks that the history is linearizable. */
-export class LoadRun {
-  readonly operations: Operation[] = [];
-  readonly #name: string;
-  readonly #stop = new AbortController();
-  readonly #options: Parameters<typeof readEveryKey>[0];
+/** The load over plain HTTP. Each request goes to a random member. */
+export class LoadRun extends Load {
+  readonly #prefix = `load-${++runs}/`;
   readonly #through: () => readonly string[];
-  readonly #load: Promise<void>;
-  readonly #listeners = new Set<(operation: Operation) => void>();
-  /** The member that gets most of the requests at the moment. */
   #preferred: string | null = null;
 
-  constructor(
-    cluster: TestCluster,
-    { name, seed, clients = 8, keys = 5, retries = 0, thinkMs = 8, through }: LoadRunOptions,
-  ) {
+  constructor(cluster: TestCluster, { seed, clients = 8, retries = 0, restMs = 8, through }: LoadRunOptions) {
+    const random = new SeededRandom(seed);
+    super({ random, restMs });
     this.#through = through ?? (() => cluster.urls);
-    this.#name = name;
-    const prefix = `${name.replaceAll(/[^a-z0-9]+/gi, "-")}-${++runs}-`;
-    const onOperation = (operation: Operation): void => {
-      this.operations.push(operation);
-      for (const listener of this.#listeners) listener(operation);
-    };
-    this.#options = { endpoints: this.#through, clients, keys, prefix, onOperation };
-    this.#load = runLoad({
-      ...this.#options,
-      endpoints: () => this.#endpoints(),
-      seed,
-      retries,
-      thinkMs,
-      signal: this.#stop.signal,
-    });
-    // `end` and the methods that wait for progress report a failure. Until then it must not count as unhandled.
-    this.#load.catch(() => {});
-  }
-
-  #endpoints(): readonly string[] {
-    const all = this.#through();
-    const preferred = this.#preferred;
-    return preferred === null ? all : [...all, ...all.flatMap(() => [preferred, preferred])];
+    const member = (): string => (random.chance(2 / 3) ? this.#preferred : null) ?? random.pick(this.#through());
+    const send = overHttp({ member, prefix: this.#prefix, timeoutMs: 2_000, retries });
+    for (let count = 0; count < clients; count++) this.add((number) => this.work(number, send));
   }
 
   /** Sends at least two of three requests to this member; null spreads them evenly again. */
@@ -73,86 +41,35 @@ export class LoadRun {
 
   /** Resolves after `count` more acknowledged writes, through `member` if given. */
   acknowledged(count: number, member?: string): Promise<void> {
-    return this.#waitFor(
-      count,
-      `${count} acknowledged writes${member === undefined ? "" : ` through ${member}`}`,
-      (it) =>
-        it.op !== "read" &&
-        it.outcome === "ok" &&
-        it.result.is === "written" &&
-        (member === undefined || it.member === member),
-    );
+    return this.#waitFor(count, "acknowledged writes", member, isAcknowledgedWrite);
   }
 
   /** Resolves after `count` more successful reads through `member`. */
   answeredReads(count: number, member: string): Promise<void> {
-    return this.#waitFor(
-      count,
-      `${count} reads through ${member}`,
-      (it) => it.op === "read" && it.outcome === "ok" && it.member === member,
-    );
+    return this.#waitFor(count, "reads", member, ({ op, outcome }) => op === "read" && outcome === "ok");
   }
 
   /** Resolves after `count` more requests to `member` have failed. Then other clients are waiting for it too. */
   unanswered(count: number, member: string): Promise<void> {
-    return this.#waitFor(
-      count,
-      `${count} failed requests to ${member}`,
-      (it) => it.outcome !== "ok" && it.member === member,
-    );
+    return this.#waitFor(count, "failed requests", member, ({ outcome }) => outcome !== "ok");
   }
 
-  async #waitFor(count: number, what: string, counts: (operation: Operation) => boolean): Promise<void> {
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
-    let left = count;
-    const listener = (operation: Operation): void => {
-      if (counts(operation) && --left === 0) resolve();
-    };
-    const timer = setTimeout(() => {
-      const summary = describeSummary(summarise(this.operations)).join("\n");
-      reject(
-        new Error(
-          `timed out after ${STEP_TIMEOUT_MS} ms, waiting for ${what}; there were ${count - left}.\nSo far: ${summary}`,
-        ),
-      );
-    }, STEP_TIMEOUT_MS);
-    this.#listeners.add(listener);
-    try {
-      await Promise.race([promise, this.#load.then(() => promise)]);
-    } finally {
-      clearTimeout(timer);
-      this.#listeners.delete(listener);
+  async #waitFor(count: number, what: string, member: string | undefined, counts: (it: Operation) => boolean) {
+    const [from, untilMs] = [this.operations.length, performance.now() + STEP_TIMEOUT_MS];
+    for (; ; await pause(5)) {
+      const since = this.operations.slice(from).filter((it) => member === undefined || it.member === member);
+      if (since.filter(counts).length >= count) return;
+      if (performance.now() < untilMs) continue;
+      const seen = JSON.stringify(summarise(since));
+      throw new Error(`timed out, waiting for ${count} ${what} through ${member ?? "any member"}: ${seen}`);
     }
   }
 
   /** Stops the load, and then reads every key once more through every member. */
   async finish(): Promise<void> {
     await this.stop();
-    await readEveryKey(this.#options);
-  }
-
-  /** Stops the load and waits for the running requests. */
-  async stop(): Promise<void> {
-    this.#stop.abort();
-    await this.#load;
-  }
-
-  /** Like `finish`, and checks the history. If it is not linearizable, saves it to a file and throws. */
-  async end(): Promise<Summary> {
-    await this.finish();
-    try {
-      return requireLinearizable(this.operations);
-    } catch (error) {
-      if (error instanceof Error) error.message += `\nThe history: ${await this.#saveHistory()}`;
-      throw error;
-    }
-  }
-
-  async #saveHistory(): Promise<string> {
-    const file = HistoryFile.named(this.#name);
-    for (const operation of this.operations) file.write(operation);
-    await file.close();
-    return file.path;
+    const reader = (url: string) => overHttp({ member: () => url, prefix: this.#prefix, timeoutMs: 45_000 });
+    await this.readKeys(this.#through().map(reader));
   }
 }
 
@@ -166,9 +83,9 @@ export async function underLoad(
   try {
     await load.acknowledged(20);
     await body(load);
-  } catch (error) {
-    await load.stop().catch(() => {});
-    throw error;
+  } finally {
+    await load.stop();
   }
-  return load.end();
+  await load.finish();
+  return judge(options.name, load.operations);
 }

@@ -3,7 +3,7 @@ import type { Members } from "../../src/api/types.ts";
 import { ERRORS, type ErrorCode } from "../../src/base/errors/table.ts";
 import { AdminClient } from "../../src/client/admin/admin.ts";
 import type { Configuration } from "../../src/paxos/configuration.ts";
-import { describeSummary, type Summary } from "../simulation/linearizability/summary.ts";
+import type { Summary } from "../cli/chaos/judge.ts";
 import { STEPS, type Step, StepKiller } from "./step-killer.ts";
 import { STEP_TIMEOUT_MS, type TestCluster, until, withCluster } from "./cluster.ts";
 import { get, put } from "./http.ts";
@@ -38,16 +38,12 @@ async function followers(cluster: TestCluster): Promise<string[]> {
 
 /** During a change a request may fail, but only with a code that allows a retry or says that the outcome is unknown. */
 function expectOnlyRetryableCodes({ codes }: Summary): void {
-  for (const [result, count] of codes) {
+  for (const [result, count] of Object.entries(codes)) {
     const [outcome, code = ""] = result.split(" ");
     const kind = ERRORS[code as ErrorCode] as (typeof ERRORS)[ErrorCode] | undefined;
     const isAllowed = outcome === "unknown" ? kind?.outcomeUnknown : kind?.retryable;
     expect(isAllowed, `${count} times ${result}`).toBe(true);
   }
-}
-
-function print(title: string, summary: Summary): void {
-  process.stdout.write(`${[title, ...describeSummary(summary)].join("\n  ")}\n`);
 }
 
 it("a cluster grows from one to five members and shrinks back to one under load, and stays linearizable", () =>
@@ -82,7 +78,6 @@ it("a cluster grows from one to five members and shrinks back to one under load,
         expect(cluster.names).toHaveLength(1);
       },
     );
-    print("1 → 5 → 1 members under load", summary);
     expectOnlyRetryableCodes(summary);
   }));
 
@@ -131,7 +126,7 @@ it("a membership change whose leader is killed at any step takes effect once aft
     for (const [number, step] of STEPS.entries()) {
       await withNewcomers(cluster, [`x${number}`, `y${number}`], async (first, second) => {
         const title = `leader killed at ${step} of an addition, a promotion, a replacement and a removal`;
-        const summary = await underLoad(cluster, { name: title, seed: number, retries: 3, through }, async (load) => {
+        await underLoad(cluster, { name: title, seed: number, retries: 3, through }, async (load) => {
           const withKill = (
             isExpected: (configuration: Configuration) => boolean,
             change: () => Promise<unknown>,
@@ -157,7 +152,6 @@ it("a membership change whose leader is killed at any step takes effect once aft
           const { members, removed } = await calls.members();
           expect([members.length, removed.slice(-2)]).toEqual([3, [learner.id, waiting.id]]);
         });
-        print(title, summary);
       });
     }
   }));

@@ -24,7 +24,7 @@ const MAX_ROUNDS = 40;
 async function killWithout(omitSync: Sync, atLeast: number, sizes: Partial<ClusterOptions>): Promise<string> {
   let detected = "nothing was detected";
   await withCluster({ nodes: 3, disk: "volatile", omitSync, ...sizes }, async (cluster) => {
-    const load = new LoadRun(cluster, { name: `without ${omitSync}`, seed: 1, thinkMs: 2 });
+    const load = new LoadRun(cluster, { name: `without ${omitSync}`, seed: 1, restMs: 2 });
     try {
       await load.acknowledged(100);
       for (let round = 0; !(await haveSkipped(cluster, atLeast)); round++) {

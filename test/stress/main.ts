@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { splitEndpoints } from "../../src/client/endpoint.ts";
 import { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
-import { HISTORY_FOLDER } from "../simulation/linearizability/history-file.ts";
+import { HISTORY_FOLDER } from "../support/paths.ts";
 import type { Attack } from "./attack.ts";
 import { findCluster, startCluster } from "./cluster.ts";
 import { type StateName, STATES } from "./states.ts";

@@ -1,6 +1,8 @@
 import { join } from "node:path";
 
 export const ROOT = join(import.meta.dirname, "../..");
+/** Failed tests leave their histories and logs here. Git ignores it. */
+export const HISTORY_FOLDER = ".history";
 /** The `synod` command, as users start it. */
 export const LAUNCHER = join(ROOT, "bin/synod.mjs");
 export const MAIN = LAUNCHER;

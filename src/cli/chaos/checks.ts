@@ -2,7 +2,7 @@ import { checkHistory } from "../../simulation/linearizability/checker.ts";
 import { isAcknowledgedWrite, type Operation } from "../../simulation/linearizability/operation.ts";
 
 export const LOCK = "lock";
-/** Only the holder of the lock may write this key. Its values begin with the fencing token. */
+/** Only the holder of the lock may write this key. Its values begin with the fencing token and the holder. */
 export const GUARDED_KEY = "guarded";
 const MAX_EXAMPLES = 10;
 
@@ -46,8 +46,10 @@ export function checkAll({ operations, watched, history }: Evidence): Checks {
     durable: against((changes) => lostWrites(operations, changes)),
     linearizable: linearizability(operations),
     once: against((changes) => surplusWrites(operations, changes)),
-    watch: against((changes) => firstDifference(watched, changes)),
-    lock: wasLocked ? against(unguardedWrites) : undecided("No client wrote under the lock."),
+    watch: against((changes) => [...disorder(watched), ...firstDifference(watched, changes)]),
+    lock: wasLocked
+      ? against((changes) => [...unguardedWrites(changes), ...sharedTokens(changes)])
+      : undecided("No client wrote under the lock."),
   };
 }
 
@@ -68,7 +70,7 @@ function lostWrites(operations: readonly Operation[], history: readonly Change[]
     .filter((write) => !kept.has(write));
 }
 
-function linearizability(operations: readonly Operation[]): Check {
+export function linearizability(operations: readonly Operation[]): Check {
   const checked = checkHistory(operations);
   if (checked.verdict === "ok") return found([]);
   if (checked.verdict === "undecided") return undecided(checked.reason);
@@ -92,6 +94,11 @@ function surplusWrites(operations: readonly Operation[], history: readonly Chang
   return surplus;
 }
 
+function disorder(watched: readonly Change[]): readonly string[] {
+  const late = watched.filter(({ revision }, index) => revision < (watched[index - 1]?.revision ?? 0));
+  return late.map((change) => `The watch delivered ${describe(change)} after a later change.`);
+}
+
 function firstDifference(watched: readonly Change[], history: readonly Change[]): readonly string[] {
   for (let index = 0; index < Math.max(watched.length, history.length); index++) {
     const [got, kept] = [describe(watched[index]), describe(history[index])];
@@ -113,6 +120,16 @@ function unguardedWrites(history: readonly Change[]): readonly string[] {
       unguarded.push(`${describe(change)}, while ${holder === undefined ? "nobody" : `token ${holder}`} held the lock`);
   }
   return unguarded;
+}
+
+function sharedTokens(history: readonly Change[]): readonly string[] {
+  const holders = new Map<string, string>();
+  return history.flatMap((change) => {
+    if (change.key !== GUARDED_KEY || change.value === null) return [];
+    const [token = "", holder = ""] = change.value.split(" ");
+    if (!holders.has(token)) holders.set(token, holder);
+    return holders.get(token) === holder ? [] : `${describe(change)}, with the token of another holder`;
+  });
 }
 
 const isContender = ({ key }: Change): boolean => key.startsWith(`${LOCK}/`);

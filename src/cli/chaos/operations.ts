@@ -1,8 +1,10 @@
-// The end-to-end tests mount this file into a pod, so it imports only types.
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { PutOptions } from "../../client/options.ts";
 import type { Client } from "../../client/scoped-client.ts";
 import type { Outcome, Request, Result } from "../../simulation/linearizability/operation.ts";
+
+/** The way of a client to the cluster. `member` says who answered, if that is known. */
+export type Send = (request: Request) => Promise<Outcome & { readonly member?: string }>;
 
 /**
  * A read, a write, a compare-and-set or, rarely, a delete. `draw` is a random number from [0, 1), and `prevRevision`
@@ -16,19 +18,20 @@ export function drawRequest(draw: number, key: string, value: string, prevRevisi
 }
 
 /**
- * Sends a request. A read without an answer counts as failed, since it has no effect. A write counts as failed only if
- * the error rules out that it was executed.
+ * Sends through the client library. A read without an answer counts as failed, since it has no effect. A write counts
+ * as failed only if the error rules out that it was executed.
  */
-export function perform(client: Client, request: Request, options: PutOptions): Promise<Outcome> {
-  return send(client, request, options).then(
-    (result) => ({ outcome: "ok", result }),
-    (error: SynodError) => {
-      if (error.kind === undefined) throw error;
-      if (error.code === "SYNOD_ERR_PRECONDITION" && "prevRevision" in request)
-        return { outcome: "ok", result: { is: "refused" } };
-      return { outcome: request.op !== "read" && error.kind.outcomeUnknown ? "unknown" : "fail", code: error.code };
-    },
-  );
+export function overClient(client: Client, options: PutOptions): Send {
+  return (request) =>
+    send(client, request, options).then(
+      (result) => ({ outcome: "ok", result }),
+      (error: SynodError) => {
+        if (error.kind === undefined) throw error;
+        if (error.code === "SYNOD_ERR_PRECONDITION" && "prevRevision" in request)
+          return { outcome: "ok", result: { is: "refused" } };
+        return { outcome: request.op !== "read" && error.kind.outcomeUnknown ? "unknown" : "fail", code: error.code };
+      },
+    );
 }
 
 async function send(client: Client, request: Request, given: PutOptions): Promise<Result> {

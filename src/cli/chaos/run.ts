@@ -6,6 +6,7 @@ import { longestGap } from "../../simulation/linearizability/write-gap.ts";
 import type { Screen } from "../dev/screen.ts";
 import { printable } from "../table.ts";
 import { toMs } from "../values.ts";
+import type { Audit } from "./audit.ts";
 import { checkAll } from "./checks.ts";
 import { type Fault, fewestFaults, victimsOf } from "./faults.ts";
 import { type ChaosFlags, MAX_SECONDS } from "./flags.ts";
@@ -28,6 +29,7 @@ export interface RunParts {
   readonly flags: ChaosFlags;
   readonly target: Target;
   readonly load: Load;
+  readonly audit: Audit;
   readonly screen: Screen;
   /** The leader's status at the start. */
   readonly status: Status;
@@ -207,12 +209,12 @@ export class Run {
   }
 
   async #judge(ending: Ending | null): Promise<Result> {
-    const { load, target, status } = this.#parts;
+    const { load, audit, target, status } = this.#parts;
     const endedAtMs = nowMs();
     this.#measureOpenFaults();
     // The clients need some time to connect. That is no pause of the cluster.
     const longestPauseMs = this.#longestPauseMs(Math.max(this.#startedAtMs, msOf(load.acknowledgedNs[0] ?? 0)));
-    const checks = checkAll(await load.finish());
+    const checks = checkAll(await audit.finish());
     const errors: Record<string, number> = {};
     for (const it of load.operations) if (it.outcome !== "ok") errors[it.code] = (errors[it.code] ?? 0) + 1;
     const names = new Set([...status.configuration.voters, ...target.nodes()].map(({ name }) => name));

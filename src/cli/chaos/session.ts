@@ -8,10 +8,12 @@ import { badRequest } from "../../base/input/checks.ts";
 import { Screen } from "../dev/screen.ts";
 import { agrees } from "../question.ts";
 import { printable } from "../table.ts";
+import { Audit, KEYS_TTL_MS } from "./audit.ts";
 import { CLAIMS, type Checks } from "./checks.ts";
+import { addClients, connector } from "./clients.ts";
 import { chooseFaults, type Fault } from "./faults.ts";
 import type { ChaosFlags } from "./flags.ts";
-import { KEYS_TTL_MS, Load } from "./load.ts";
+import { Load } from "./load.ts";
 import { localTarget } from "./local-target.ts";
 import { renderReport } from "./report.ts";
 import { EXIT_CODES, remarksOn, type Result, verdictLine } from "./result.ts";
@@ -37,13 +39,15 @@ export async function runSession(flags: ChaosFlags): Promise<number> {
     status = await healthyLeader(target);
   }
   const interrupt = interruptOnSignals(screen);
-  const load = new Load(prefix, () => target.nodes().map(({ url }) => url));
+  const connect = connector(() => target.nodes().map(({ url }) => url));
+  const load = new Load();
+  const audit = new Audit(load, connect(0), prefix);
   let result: Result;
   try {
-    await load.start();
-    result = await new Run({ flags, target, load, screen, status, interrupt }).complete(round);
+    addClients(load, connect, prefix, await audit.start());
+    result = await new Run({ flags, target, load, audit, screen, status, interrupt }).complete(round);
   } finally {
-    if (!(await load.close())) screen.print([`The keys under ${prefix} expire within ${KEYS_TTL_MS / 3.6e6} hours.`]);
+    if (!(await audit.close())) screen.print([`The keys under ${prefix} expire within ${KEYS_TTL_MS / 3.6e6} hours.`]);
   }
   screen.print(["", ...problemsOf(result).map(printable), verdictLine(result)]);
   if (flags.json === true) process.stdout.write(`${JSON.stringify(result, null, 2)}\n`);

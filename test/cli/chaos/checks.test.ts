@@ -37,8 +37,11 @@ it.each<[string, Evidence, string[]]>([
   ["a refused write that took effect", seen(...HISTORY, change(5, "k", "refused")), ["once"]],
   ["a gap in the watch", { ...SOUND, watched: HISTORY.slice(1) }, ["watch"]],
   ["a watched change that is gone", { ...SOUND, watched: RELEASED }, ["watch"]],
+  ["a watch that goes back", seen(...HISTORY, change(6, "k", "unknown"), change(5, "k", null)), ["watch"]],
+  ["a second write of the holder", seen(...HISTORY, change(5, "guarded", "2 a 1")), []],
+  ["two holders with one token", seen(...HISTORY, change(5, "guarded", "2 b")), ["lock"]],
   ["a write of a waiter", seen(...HISTORY, change(5, "guarded", "3 b")), ["lock"]],
-  ["a write of a former holder", seen(...RELEASED, change(6, "guarded", "2 b")), ["lock"]],
+  ["a write of a former holder", seen(...RELEASED, change(6, "guarded", "2 a 1")), ["lock"]],
 ])("the checks judge %s", (_name, evidence, broken) => {
   const checks = checkAll(evidence);
   expect(Object.entries(checks).flatMap(([name, { violations }]) => (violations === 0 ? [] : name))).toEqual(broken);

@@ -1,8 +1,6 @@
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
-import type { Summary } from "../../simulation/linearizability/summary.ts";
+import type { Summary } from "../../cli/chaos/judge.ts";
 import { testCluster } from "../cluster/chosen.ts";
-import { Holders } from "../holders/holders.ts";
-import { IMAGE } from "../support/images.ts";
 import { LoadRun } from "../support/load-run.ts";
 import { Place } from "../support/place.ts";
 import { Release } from "../support/release.ts";
@@ -20,10 +18,8 @@ export class ChaosRun {
   readonly rows: FaultRow[] = [];
   readonly place: Place;
   readonly #stage: Omit<Stage, "heals">;
-  readonly #holders: Holders;
 
-  private constructor(place: Place, { holders, ...stage }: Omit<Stage, "heals"> & { readonly holders: Holders }) {
-    this.#holders = holders;
+  private constructor(place: Place, stage: Omit<Stage, "heals">) {
     this.place = place;
     this.#stage = stage;
   }
@@ -42,10 +38,8 @@ export class ChaosRun {
     });
     const { cluster, controller } = release;
     await cluster.untilFullStrength(START_BOUND_MS);
-    const { namespace } = place;
-    const holders = await Holders.start({ namespace, image: IMAGE, cluster, endpoints: cluster.addresses(MEMBERS) });
-    const load = await LoadRun.start(cluster, { seed, cpu: "500m" });
-    return new ChaosRun(place, { holders, cluster, controller, load, random: new SeededRandom(seed) });
+    const load = await LoadRun.start(cluster, { seed, cpu: "500m", audited: true });
+    return new ChaosRun(place, { cluster, controller, load, random: new SeededRandom(seed) });
   }
 
   /** Why a fault cannot be injected on this cluster, or null if it can. */
@@ -57,11 +51,6 @@ export class ChaosRun {
     const row = await runFault(fault, this.#stage);
     this.rows.push(row);
     return row;
-  }
-
-  /** Checks the writes that were made under a lock. Resolves with a summary. */
-  checkHolders(): Promise<string> {
-    return this.#holders.check();
   }
 
   /** Stops the load and checks everything that its clients saw. */

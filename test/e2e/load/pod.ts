@@ -1,35 +1,21 @@
-import { readFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 import type { V1ConfigMap, V1Pod } from "@kubernetes/client-node";
+import { build, type Rolldown } from "vite";
 import { IMAGE } from "../support/images.ts";
-import { REPOSITORY } from "../support/repository.ts";
 import { CONTROL_PORT, type LoadSettings } from "./settings.ts";
 
-const MOUNT = "/e2e";
-
-/** The program's files. They keep their paths from the repository, so that imports work in the pod. */
-const FILES = [
-  ...["main.ts", "worker.ts", "epochs.ts", "record.ts", "settings.ts"].map((name) => join(import.meta.dirname, name)),
-  ...[
-    "src/cli/chaos/operations.ts",
-    "src/simulation/scenario/seeded-random.ts",
-    "src/simulation/linearizability/last-seen.ts",
-    "test/simulation/linearizability/now.ts",
-  ].map((path) => join(REPOSITORY, path)),
-].map((path) => relative(REPOSITORY, path));
-
-/** Keys of a ConfigMap cannot contain slashes. */
-const keyOf = (path: string): string => path.replaceAll("/", "__");
+/** Inside the package's folder, the program can import `synod`. */
+const MOUNT = "/opt/synod/e2e";
 
 /** The program as a ConfigMap, because the published image contains no test code. */
-export function loadProgram(name: string, namespace: string): V1ConfigMap {
-  const files = FILES.map((path) => [keyOf(path), readFileSync(join(REPOSITORY, path), "utf8")] as const);
-  return {
-    apiVersion: "v1",
-    kind: "ConfigMap",
-    metadata: { name, namespace },
-    data: { ...Object.fromEntries(files), "package.json": JSON.stringify({ type: "module" }) },
-  };
+export async function loadProgram(name: string, namespace: string): Promise<V1ConfigMap> {
+  const rolldownOptions = { input: join(import.meta.dirname, "main.ts"), external: ["synod"] };
+  const { output } = (await build({
+    configFile: false,
+    logLevel: "error",
+    build: { ssr: true, target: "esnext", write: false, rolldownOptions },
+  })) as Rolldown.RolldownOutput;
+  return { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data: { "load.mjs": output[0].code } };
 }
 
 /** A pod that runs the program with the published image. */
@@ -40,7 +26,6 @@ export function loadPod(
   settings: LoadSettings,
   nodeName?: string,
 ): V1Pod {
-  const items = [...FILES.map((path) => ({ key: keyOf(path), path })), { key: "package.json", path: "package.json" }];
   return {
     apiVersion: "v1",
     kind: "Pod",
@@ -57,7 +42,7 @@ export function loadPod(
           name: "load",
           image: IMAGE,
           imagePullPolicy: "IfNotPresent",
-          command: ["node", `${MOUNT}/${relative(REPOSITORY, join(import.meta.dirname, "main.ts"))}`],
+          command: ["node", `${MOUNT}/load.mjs`],
           env: [{ name: "LOAD", value: JSON.stringify(settings) }],
           ports: [{ containerPort: CONTROL_PORT }],
           readinessProbe: { httpGet: { path: "/time", port: CONTROL_PORT }, periodSeconds: 1 },
@@ -72,7 +57,7 @@ export function loadPod(
           volumeMounts: [{ name: "program", mountPath: MOUNT, readOnly: true }],
         },
       ],
-      volumes: [{ name: "program", configMap: { name, items } }],
+      volumes: [{ name: "program", configMap: { name } }],
     },
   };
 }

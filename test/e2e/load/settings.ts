@@ -1,27 +1,18 @@
-/** Settings of the load program, passed in its environment. */
+/** The settings of the load's pod. It gets them as JSON in the variable LOAD. */
 export interface LoadSettings {
-  /** `host:port` of members, or of a Service in front of them. */
+  /** `host:port` of the members. */
   readonly endpoints: readonly string[];
-  readonly workers: number;
-  /** Number of keys in an epoch. */
-  readonly keys: number;
-  readonly seed: number;
-  /** The longest pause of a worker between two operations. Each pause is random, from 0 to this. */
-  readonly thinkMs: number;
-  /** Whether each worker stays with its first member, instead of failing over to the others. */
-  readonly pinned: boolean;
-  /** Prefix of every key and value, so that each run starts with absent keys. */
+  /** Of every key, so that each run starts with absent keys. */
   readonly prefix: string;
+  readonly seed: number;
+  readonly workers: number;
+  /** The longest rest of a client between two requests. */
+  readonly restMs?: number;
+  /** Whether each worker stays with its first member, instead of failing over to the others. */
+  readonly pinned?: boolean;
+  /** Adds clients that compete for a lock, and a watch. The run must then pass all checks of `synod chaos`. */
+  readonly audited?: boolean;
 }
 
-export function settingsFrom(environment: Readonly<Record<string, string | undefined>>): LoadSettings {
-  const text = environment["LOAD"];
-  if (text === undefined) throw new Error("LOAD must hold the settings as JSON");
-  return JSON.parse(text) as LoadSettings;
-}
-
-/** Timeout of a call, in milliseconds. */
-export const CALL_TIMEOUT_MS = 5_000;
-
-/** The port of the program's own HTTP server. */
+/** The port of the pod's own HTTP server. */
 export const CONTROL_PORT = 8080;

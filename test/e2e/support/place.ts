@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { HISTORY_FOLDER } from "../../simulation/linearizability/history-file.ts";
+import { HISTORY_FOLDER } from "../../support/paths.ts";
 import { Api } from "./api.ts";
 import { PREFIX } from "./images.ts";
 import { apply, kubectl } from "./kubectl.ts";
