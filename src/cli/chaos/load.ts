@@ -33,6 +33,8 @@ export class Load {
   readonly operations: Operation[] = [];
   /** When each write was acknowledged, on the same clock. */
   readonly acknowledgedNs: number[] = [];
+  /** The writes that await their answer. Others may have seen them, so a check of a running load needs them too. */
+  readonly underWay = new Set<Operation>();
   readonly #random: () => number;
   readonly #restMs: number;
   readonly #stop = new AbortController();
@@ -126,9 +128,11 @@ export class Load {
 
   /** Sends a request, and adds it to the history. */
   async record(number: number, send: Send, request: Request): Promise<Operation> {
-    const invokeNs = nowNs();
-    const answer = await send(request);
-    const operation = { ...request, member: "any", ...answer, client: number, invokeNs, returnNs: nowNs() };
+    const sent = { ...request, member: "any", client: number, invokeNs: nowNs() };
+    const open: Operation = { ...sent, outcome: "unknown", code: "under way", returnNs: sent.invokeNs };
+    if (request.op !== "read") this.underWay.add(open);
+    const operation = { ...sent, ...(await send(request)), returnNs: nowNs() };
+    this.underWay.delete(open);
     this.operations.push(operation);
     if (isAcknowledgedWrite(operation)) this.acknowledgedNs.push(operation.returnNs);
     return operation;

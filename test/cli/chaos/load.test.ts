@@ -80,6 +80,21 @@ it.each([
   expect(lines.map((line) => JSON.parse(line) as unknown)).toEqual(await history);
 });
 
+it("a running load passes if a read has seen a write that still awaits its answer", async () => {
+  const [load, store, answer] = [new Load(), new AtomicStore(), Promise.withResolvers<void>()];
+  const answerLate: Send = (request) => {
+    const outcome = store.apply(request);
+    return answer.promise.then(() => outcome);
+  };
+  const writing = load.record(0, answerLate, { op: "write", key: "k", value: "v" });
+  await load.record(1, async (request) => store.apply(request), { op: "read", key: "k" });
+  expect(linearizability(load.operations).violations).toBe(1);
+  expect(linearizability([...load.operations, ...load.underWay]).violations).toBe(0);
+  answer.resolve();
+  await writing;
+  expect(load.underWay.size).toBe(0);
+});
+
 it("the load reports the error of a client when it stops", async () => {
   const load = new Load();
   load.add((number) => load.work(number, () => Promise.reject(new Error("no revision"))));

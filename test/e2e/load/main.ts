@@ -8,7 +8,7 @@ import { Load } from "../../../src/cli/chaos/load.ts";
 import { overClient, type Send } from "../../../src/cli/chaos/operations.ts";
 import { nowNs } from "../../../src/cli/chaos/time.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
-import { CONTROL_PORT, type LoadSettings } from "./settings.ts";
+import { CONTROL_PORT, type LoadSettings, type Page } from "./settings.ts";
 
 const HOLDERS = 3;
 const WORKER_TIMEOUT_MS = 5_000;
@@ -46,14 +46,20 @@ async function finish(): Promise<Checks | undefined> {
   return audit === null ? undefined : checkAll(await audit.finish());
 }
 
+function pageFrom(from: number): Page {
+  const operations = load.operations.slice(from, from + MAX_FETCHED);
+  return { operations, underWay: operations.length < MAX_FETCHED ? [...load.underWay] : null };
+}
+
 const ROUTES: Readonly<Record<string, (argument: number) => unknown>> = {
   time: nowNs,
-  operations: (from) => load.operations.slice(from, from + MAX_FETCHED),
+  operations: pageFrom,
   epoch: () => load.beginEpoch(),
   finish,
 };
 
-createServer((request, response) => {
+// The proxy of the API server does not repeat a POST if this server closes an idle connection under it.
+createServer({ keepAliveTimeout: 0 }, (request, response) => {
   const [, name = "", argument] = (request.url ?? "").split("/");
   Promise.resolve(ROUTES[name]?.(Number(argument))).then(
     (result) => response.end(JSON.stringify(result ?? null)),

@@ -1,3 +1,5 @@
+import type { Operation } from "../../../src/simulation/linearizability/operation.ts";
+
 /** The settings of the load's pod. It gets them as JSON in the variable LOAD. */
 export interface LoadSettings {
   /** `host:port` of the members. */
@@ -12,6 +14,13 @@ export interface LoadSettings {
   readonly pinned?: boolean;
   /** Adds clients that compete for a lock, and a watch. The run must then pass all checks of `synod chaos`. */
   readonly audited?: boolean;
+}
+
+/** A part of the pod's history. */
+export interface Page {
+  readonly operations: readonly Operation[];
+  /** The writes that await their answer. Null if more pages follow. */
+  readonly underWay: readonly Operation[] | null;
 }
 
 /** The port of the pod's own HTTP server. */

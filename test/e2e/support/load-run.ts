@@ -3,8 +3,8 @@ import { isAcknowledgedWrite, type Operation } from "../../../src/simulation/lin
 import { type Gap, longestGap } from "../../../src/simulation/linearizability/write-gap.ts";
 import { judge, saveHistory, type Summary } from "../../cli/chaos/judge.ts";
 import { loadPod, loadProgram } from "../load/pod.ts";
-import { CONTROL_PORT, type LoadSettings } from "../load/settings.ts";
 import { timeLimit } from "../../support/time-limit.ts";
+import { CONTROL_PORT, type LoadSettings, type Page } from "../load/settings.ts";
 import type { Api } from "./api.ts";
 import { withCredentials } from "./client-pod.ts";
 import { apply, kubectl } from "./kubectl.ts";
@@ -104,15 +104,13 @@ export class LoadRun {
 
   /** If the history so far is not linearizable, saves it and throws. */
   async check(): Promise<Summary> {
-    await this.#fetch();
-    return judge(this.name, this.operations);
+    return judge(this.name, await this.#fetch());
   }
 
   /** Stops the load, reads every key through every worker, and checks the whole history. */
   async end(): Promise<Summary> {
     const checks = await this.#call<Checks | null>("finish", FINISH_MS);
-    await this.#fetch();
-    const summary = judge(this.name, this.operations, checks ?? undefined);
+    const summary = judge(this.name, await this.#fetch(), checks ?? undefined);
     await kubectl(["-n", this.#namespace, "delete", "pod,configmap", this.name, "--ignore-not-found", "--wait=false"]);
     return summary;
   }
@@ -121,13 +119,13 @@ export class LoadRun {
     return JSON.parse(await this.#api.text(`${this.#proxy}/${route}`, { method: "POST", timeoutMs })) as T;
   }
 
-  /** Fetches the operations that have completed since the last call. Calls may overlap. */
-  async #fetch(): Promise<void> {
+  /** Fetches the new operations, and resolves with the whole history at one moment. Calls may overlap. */
+  async #fetch(): Promise<readonly Operation[]> {
     for (;;) {
       const from = this.operations.length;
-      const fetched = await this.#call<Operation[]>(`operations/${from}`);
-      if (fetched.length === 0) return;
-      for (const [index, operation] of fetched.entries()) this.operations[from + index] = operation;
+      const { operations, underWay } = await this.#call<Page>(`operations/${from}`);
+      for (const [index, operation] of operations.entries()) this.operations[from + index] = operation;
+      if (underWay !== null) return this.operations.slice(0, from + operations.length).concat(underWay);
     }
   }
 
