@@ -126,6 +126,13 @@ const BANS: Readonly<Record<string, Ban>> = {
   page: { message: "src/page may import only preact and reveal.js.", imports: "^([^.pr]|p[^r]|r[^e])" },
 };
 
+/** No row of `MAY_IMPORT` names the simulator, so no real member can get tiny bounds. */
+const TINY_BOUNDS = {
+  regex: "/bound\\.ts$",
+  importNames: ["withBounds"],
+  message: "Only the simulator may change the internal bounds.",
+};
+
 const SOURCES = globSync("*/**/*.{ts,tsx}", { cwd: `${import.meta.dirname}/src` });
 const FOLDERS = [...new Set(SOURCES.map((file) => posix.dirname(file.replaceAll("\\", "/"))))];
 
@@ -153,10 +160,11 @@ function forbiddenFolders(folder: string): { regex: string; message: string } {
 function rulesOf(folder: string): OxlintOverride {
   const { message = "", imports, allowTypeImports = false, globals } = BANS[rowOf(folder, BANS)] ?? {};
   const banned = imports === undefined ? [] : [{ regex: imports, message, allowTypeImports }];
+  const tinyBounds = folder === "simulation/simulator" ? [] : [TINY_BOUNDS];
   return {
     files: [`src/${folder}/*.{ts,tsx}`],
     rules: {
-      "no-restricted-imports": ["error", { patterns: [forbiddenFolders(folder), ...banned] }],
+      "no-restricted-imports": ["error", { patterns: [forbiddenFolders(folder), ...banned, ...tinyBounds] }],
       ...(folder !== "paxos" && { "max-lines": ["error", { max: 600 }] }),
       ...(globals && {
         "no-restricted-globals": ["error", ...globals.map((name) => ({ name, message }))],

@@ -1,4 +1,5 @@
 import { assert } from "../base/codec/assert.ts";
+import { bound } from "../base/codec/bound.ts";
 import type { Watch, WatchReader, WatchRequest } from "../api/service.ts";
 import type { Health } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
@@ -32,7 +33,7 @@ import type { MemberRequest, MembersView, MemberAnswer } from "./membership/memb
 /** A margin that covers the rounding errors from adding up times. */
 const ROUNDING_MS = 0.001;
 /** How many messages may wait for a disk that does not respond. Further ones are dropped, as if they had been lost. */
-const MAX_STALLED_MESSAGES = 16;
+const MAX_STALLED_MESSAGES = bound("stalledMessages", 16);
 /** How often a member that stops looks for open requests. It is only the resolution of that wait. */
 const DRAIN_POLL_MS = 5;
 
@@ -150,7 +151,7 @@ export class Member {
     }
     for (const message of effects.messages) {
       if (!this.#held.mustWait(message)) peers.transmit(message);
-      else if (!this.#context.diskStalled || this.#held.size < MAX_STALLED_MESSAGES) this.#held.add(message);
+      else if (!this.#context.diskStalled || this.#held.size < MAX_STALLED_MESSAGES.value) this.#held.add(message);
     }
     applier.push(effects.chosen);
     for (const { proposalId, failure } of effects.failedProposals) writes.failed(proposalId, failure);

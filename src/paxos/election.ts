@@ -1,4 +1,5 @@
 import { assert } from "../base/codec/assert.ts";
+import { bound } from "../base/codec/bound.ts";
 import { type Ballot, compareBallots } from "./ballot.ts";
 import { isQuorum } from "./configuration.ts";
 import type { Context } from "./context.ts";
@@ -13,7 +14,7 @@ import type { PreVoteReply } from "./messages.ts";
 const LINK_LOSS_DELAY_MS = 20;
 
 /** Answers count for this many of the latest rounds of pre-votes. A round trip can span several. */
-const MAX_OPEN_PRE_VOTES = 16;
+const MAX_OPEN_PRE_VOTES = bound("openPreVotes", 16, 2);
 
 /**
  * One round of pre-votes. `invitation` is the ballot of the leader that asked this member to take over, if one did
@@ -279,7 +280,7 @@ export class Election {
     const { outbox, configuration, self, nowMs } = this.#context;
     const nonce = this.#context.nextNonce();
     const round = { nonce, granted: new Set([self, invitation?.memberId ?? self]), startedAtMs: nowMs, invitation };
-    this.#preVotes = [...this.#preVotes.slice(1 - MAX_OPEN_PRE_VOTES), round];
+    this.#preVotes = [...this.#preVotes.slice(1 - MAX_OPEN_PRE_VOTES.value), round];
     // The leader stays in place meanwhile and can answer reads, so there is no hurry.
     if (invitation === null && this.inContactWithLeader) this.#waitElectionTimeout();
     else if (invitation === null) this.#waitRetry();
@@ -318,7 +319,7 @@ export class Election {
   }
 
   #hasPreVotes({ granted }: PreVoteRound): boolean {
-    assert(this.#preVotes.length <= MAX_OPEN_PRE_VOTES, "the open rounds of pre-votes are bounded");
+    assert(this.#preVotes.length <= MAX_OPEN_PRE_VOTES.value, "the open rounds of pre-votes are bounded");
     if (!isQuorum(this.#context.configuration, (voter) => granted.has(voter))) return false;
     this.#preVotes = [];
     return true;

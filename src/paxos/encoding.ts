@@ -1,3 +1,4 @@
+import { bound } from "../base/codec/bound.ts";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import type { Ballot } from "./ballot.ts";
@@ -8,7 +9,7 @@ const MEMBER_ID_BYTES = 16;
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
 
 // There are few member ids, and each is converted millions of times. Cache the latest conversions.
-const MAX_CACHED = 64;
+const MAX_CACHED = bound("cachedMemberIds", 64);
 const bytesByMemberId = new Map<MemberId, Uint8Array>();
 
 function memberIdBytes(memberId: MemberId): Uint8Array {
@@ -18,7 +19,7 @@ function memberIdBytes(memberId: MemberId): Uint8Array {
   for (let index = 0; index < MEMBER_ID_BYTES; index++) {
     bytes[index] = Number.parseInt(memberId.slice(index * 2, index * 2 + 2), 16);
   }
-  if (bytesByMemberId.size >= MAX_CACHED) bytesByMemberId.clear();
+  if (bytesByMemberId.size >= MAX_CACHED.value) bytesByMemberId.clear();
   bytesByMemberId.set(memberId, bytes);
   return bytes;
 }

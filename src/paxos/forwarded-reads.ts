@@ -31,11 +31,11 @@ export class ForwardedReads {
     if (leader === null) return this.abandon();
     if (nowMs < this.quietUntilMs(leader)) return;
     // The new request replaces the newest one. The older ones are nearer to their answers.
-    const replaced = this.#asked.length >= MAX_OPEN_ROUNDS ? (this.#asked.pop()?.reads ?? []) : [];
+    const replaced = this.#asked.length >= MAX_OPEN_ROUNDS.value ? (this.#asked.pop()?.reads ?? []) : [];
     const nonce = this.#context.nextNonce();
     this.#asked.push({ nonce, reads: replaced.concat(this.#waiting), atMs: nowMs });
     this.#waiting = [];
-    assert(this.#asked.length <= MAX_OPEN_ROUNDS, "the open requests are bounded");
+    assert(this.#asked.length <= MAX_OPEN_ROUNDS.value, "the open requests are bounded");
     assert(leader !== this.#context.self, "a leader does not ask itself for a read index");
     outbox.send(leader, { type: "readIndexRequest", nonce });
   }
@@ -43,7 +43,7 @@ export class ForwardedReads {
   /** When the next request is due: for new reads, or because the last request or its reply seems to be lost. */
   quietUntilMs(leader: MemberId): number {
     const last = this.#asked.at(-1);
-    const hasNews = this.#waiting.length > 0 && this.#asked.length < MAX_OPEN_ROUNDS;
+    const hasNews = this.#waiting.length > 0 && this.#asked.length < MAX_OPEN_ROUNDS.value;
     if (last === undefined) return hasNews ? -Infinity : Infinity;
     const { timeouts } = this.#context;
     // The answer takes a round trip to the leader, and the leader's own round.

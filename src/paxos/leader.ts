@@ -1,4 +1,5 @@
 import { assert } from "../base/codec/assert.ts";
+import { bound } from "../base/codec/bound.ts";
 import type { Acceptor } from "./acceptor.ts";
 import { ballotsEqual, type Ballot } from "./ballot.ts";
 import { allMembers, type Configuration, isMember, isQuorum, isVoter, quorumSize } from "./configuration.ts";
@@ -35,9 +36,9 @@ interface QueuedProposal {
   readonly bytes: number;
 }
 
-const MAX_PROBE_DOUBLINGS = 4;
+const MAX_PROBE_DOUBLINGS = bound("probeDoublings", 4);
 /** Members report their progress only in replies to heartbeats. Without one for too long, they would seem to lag. */
-const MAX_SLOTS_PER_HEARTBEAT = 100;
+const MAX_SLOTS_PER_HEARTBEAT = bound("slotsPerHeartbeat", 100);
 
 /** The progress of one member, as its leader knows it. */
 export interface MemberProgress {
@@ -647,7 +648,7 @@ export class Leader {
   }
 
   get #savesHeartbeats(): boolean {
-    return this.#isThrifty && this.#context.log.chosenThrough - this.#announcedThrough < MAX_SLOTS_PER_HEARTBEAT;
+    return this.#isThrifty && this.#context.log.chosenThrough - this.#announcedThrough < MAX_SLOTS_PER_HEARTBEAT.value;
   }
 
   get #owesAnnouncement(): boolean {
@@ -678,7 +679,9 @@ export class Leader {
   /** When to ask what became of unacknowledged entries. The timeout doubles with each probe. */
   #probeAtMs({ peer, window, linkUp, progressAtMs, probes }: Progress): number {
     if (window.isEmpty || !linkUp) return Infinity;
-    return progressAtMs + (this.#context.timeouts.contactMs(peer) / 2) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS);
+    return (
+      progressAtMs + (this.#context.timeouts.contactMs(peer) / 2) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS.value)
+    );
   }
 
   /** The next time at which a tick has something to do, if no message arrives first. */

@@ -1,4 +1,5 @@
 import { assert } from "../base/codec/assert.ts";
+import { bound } from "../base/codec/bound.ts";
 import type { Context } from "./context.ts";
 import type { MemberId, Slot } from "./ids.ts";
 import type { Leader } from "./leader.ts";
@@ -6,7 +7,7 @@ import type { Leader } from "./leader.ts";
 /** While a round is open, the next one starts at the first later tick. */
 export const OVERLAP_AFTER_MS = 1;
 /** Enough for a round at every tick during a round trip of 600 ms. Further reads wait. */
-export const MAX_OPEN_ROUNDS = 64;
+export const MAX_OPEN_ROUNDS = bound("openReadRounds", 64);
 
 /** A waiting read: a local one, or a follower's request. */
 type Waiting = { readonly readId: number } | { readonly follower: MemberId; readonly nonce: number };
@@ -45,7 +46,7 @@ export class ReadRounds {
     this.#leader.heartbeat();
     this.#rounds.push({ nonce: this.#leader.nonce, slot: log.chosenThrough, reads: this.#waiting, startedAtMs: nowMs });
     this.#waiting = [];
-    assert(this.#rounds.length <= MAX_OPEN_ROUNDS, "the open rounds are bounded");
+    assert(this.#rounds.length <= MAX_OPEN_ROUNDS.value, "the open rounds are bounded");
     this.#complete();
   }
 
@@ -53,7 +54,9 @@ export class ReadRounds {
   get quietUntilMs(): number {
     if (this.#waiting.length === 0 || !this.#leader.servesReads) return Infinity;
     const { length } = this.#rounds;
-    return length >= MAX_OPEN_ROUNDS ? Infinity : (this.#rounds.at(-1)?.startedAtMs ?? -Infinity) + OVERLAP_AFTER_MS;
+    return length >= MAX_OPEN_ROUNDS.value
+      ? Infinity
+      : (this.#rounds.at(-1)?.startedAtMs ?? -Infinity) + OVERLAP_AFTER_MS;
   }
 
   #complete(): void {

@@ -1,4 +1,5 @@
 import { assert } from "../base/codec/assert.ts";
+import { bound } from "../base/codec/bound.ts";
 import type { Ballot } from "./ballot.ts";
 import { type Configuration, isQuorum, isVoter } from "./configuration.ts";
 import type { Context } from "./context.ts";
@@ -11,9 +12,9 @@ import { PhaseOne } from "./phase-one.ts";
 import type { Progress } from "./progress.ts";
 
 /** A learner can be promoted if it is at most this many slots behind (rule 17, learner first). */
-const MAX_LEARNER_LAG_SLOTS = 1_000;
+const MAX_LEARNER_LAG_SLOTS = bound("learnerLagSlots", 1_000, 8);
 /** The maximum number of requests that wait for a change to complete. */
-const MAX_WAITING = 16;
+const MAX_WAITING = bound("waitingChanges", 16);
 
 /** The part of the leader's state that decides whether a change is allowed. */
 export interface LeaderView {
@@ -171,7 +172,7 @@ export class Reconfiguration {
   #await(request: ChangeRequest, ready: boolean): void {
     const { changeId } = request;
     if (ready && this.#canAnswer) this.#answer(request);
-    else if (this.#waiting.length < MAX_WAITING) this.#waiting.push(request);
+    else if (this.#waiting.length < MAX_WAITING.value) this.#waiting.push(request);
     else this.#context.outbox.answerChange({ changeId, ok: false, failure: "changePending" });
   }
 
@@ -223,7 +224,7 @@ export class Reconfiguration {
   isCaughtUp(progress: Progress | undefined): boolean {
     if (progress === undefined || progress.answeredNonce === 0 || !this.#isAlive(progress)) return false;
     if (this.#context.sick.has(progress.peer) || this.#context.behind.has(progress.peer)) return false;
-    return this.#context.log.chosenThrough - progress.chosenThrough <= MAX_LEARNER_LAG_SLOTS;
+    return this.#context.log.chosenThrough - progress.chosenThrough <= MAX_LEARNER_LAG_SLOTS.value;
   }
 
   /**

@@ -1,7 +1,8 @@
+import { bound } from "../base/codec/bound.ts";
 import type { Steps } from "./steps.ts";
 
 /** The total cost of the comparisons in one step. */
-const COST_PER_STEP = 8_192;
+const COST_PER_STEP = bound("costPerStep", 8_192);
 
 /**
  * The first `limit` items in the order of `compare`. It is a merge sort, so ties keep their order. `costOf` bounds the
@@ -27,7 +28,7 @@ export function* firstInOrder<T>(
         const item = from[takesLeft ? left++ : right++] as T;
         to[at] = item;
         cost += costOf(item);
-        if (cost < COST_PER_STEP) continue;
+        if (cost < COST_PER_STEP.value) continue;
         cost = 0;
         yield;
       }

@@ -48,7 +48,8 @@ export function* readRange(
     found.push(...passing);
     // The first item is returned whatever its size, so only a second one shows that there is more.
     if (order === undefined && (found.length > limit || (bytes > maxBytes && found.length > 1))) break;
-    if (order !== undefined && found.length > 2 * limit + KEYS_PER_STEP) found = yield* shortlist(found, order, limit);
+    if (order !== undefined && found.length > 2 * limit + KEYS_PER_STEP.value)
+      found = yield* shortlist(found, order, limit);
     yield;
   }
   const sorted = order === undefined ? found : yield* best(found, order, limit);

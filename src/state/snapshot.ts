@@ -1,8 +1,9 @@
+import { bound } from "../base/codec/bound.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { type StatePosition, writeEnd, writeHeader } from "./snapshot-format.ts";
 import type { FrozenTable } from "./state-table.ts";
 
-const CHUNK_BYTES = 64 * 1024;
+const CHUNK_BYTES = bound("stateChunkBytes", 64 * 1024);
 
 /** The state at one moment. Later commands do not change it. It may be read at any pace, and more than once. */
 export class StateSnapshot {
@@ -46,7 +47,7 @@ export class StateSnapshot {
     for (const table of this.#tables) {
       const records = table.writeRecords(writer);
       while (records.next().done !== true) {
-        if (writer.length < CHUNK_BYTES) continue;
+        if (writer.length < CHUNK_BYTES.value) continue;
         yield lend ? writer.view() : writer.finish();
         writer.reset();
       }

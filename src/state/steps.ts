@@ -1,3 +1,5 @@
+import { bound } from "../base/codec/bound.ts";
+
 /**
  * Work that is done in steps. Each step takes well under a millisecond, so that a command that touches every key does
  * not hold up the event loop (rule 26, bounded work).
@@ -5,7 +7,7 @@
 export type Steps<T> = Generator<void, T, undefined>;
 
 /** The number of keys that one step reads or writes. */
-export const KEYS_PER_STEP = 256;
+export const KEYS_PER_STEP = bound("keysPerStep", 256);
 
 /** Comparing or copying a long key takes as long as this many ordinary keys. */
 export function weightOfKey(bytes: number): number {

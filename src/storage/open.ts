@@ -1,3 +1,4 @@
+import { bound } from "../base/codec/bound.ts";
 import type { Timers } from "../base/time/clock.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { MemberId, Slot } from "../paxos/ids.ts";
@@ -50,7 +51,8 @@ export interface OpenStorage {
   readonly options?: StorageOptions;
 }
 
-const DEFAULTS = { segmentBytes: 8 * 1024 * 1024, maxBatchBytes: 1024 * 1024, markAfterMs: 50, timers: systemClock };
+const MAX_BATCH_BYTES = bound("logBatchBytes", 1024 * 1024);
+const DEFAULTS = { segmentBytes: 8 * 1024 * 1024, markAfterMs: 50, timers: systemClock };
 
 /**
  * Opens the data folder of a member, or creates it. When this resolves, everything that was read is durable, and the
@@ -144,6 +146,7 @@ async function openLog(open: OpenStorage, snapshots: SnapshotStore, memberId: Me
   const { summary, synced, nextSequence, nextRecord, nextSegment, state, bytesAboveSnapshot } = recovered;
   const log = new LogWriter({
     ...DEFAULTS,
+    maxBatchBytes: MAX_BATCH_BYTES.value,
     ...open.options,
     fileSystem,
     folder,

@@ -77,6 +77,6 @@ describe("a leader whose disk alone is slow", () => {
     const command = put("key", "v".repeat(1_000_000));
     let taken = 0;
     while (taken < 40 && (await cluster.write(leader, command)).ms < 50) taken += 1;
-    expect(taken * command.length).toBeLessThan(MAX_UNSYNCED_BYTES + 3 * command.length);
+    expect(taken * command.length).toBeLessThan(MAX_UNSYNCED_BYTES.value + 3 * command.length);
   });
 });

@@ -160,7 +160,7 @@ describe("on slow disks and links", () => {
   it("a follower bounds its open requests, and one reply answers all reads before it", () => {
     const core = new LoneCore().receive(2, heartbeat);
     for (let readId = 1; readId <= 70; readId++) core.input({ type: "read", readId }).pass(10).receive(2, heartbeat);
-    expect(core.all("readIndexRequest")).toHaveLength(MAX_OPEN_ROUNDS);
+    expect(core.all("readIndexRequest")).toHaveLength(MAX_OPEN_ROUNDS.value);
     const { nonce } = core.pass(200).last("readIndexRequest");
     core.receive(2, { type: "readIndexReply", ballot: ballot(1, 2), nonce, slot: slot(3) });
     expect(core.reads.filter(({ ok }) => ok)).toHaveLength(70);

@@ -1,4 +1,5 @@
 import { assert } from "../../base/codec/assert.ts";
+import { bound } from "../../base/codec/bound.ts";
 import { type Ballot, ZERO_BALLOT } from "../../paxos/ballot.ts";
 import type { Slot } from "../../paxos/ids.ts";
 import type { ChosenEntry } from "../../paxos/interface.ts";
@@ -27,9 +28,9 @@ const BUDGET_MS = 5;
 /**
  * How many steps of memory reclamation to run per turn. Each command leaves about one version to free and one to move.
  */
-const RECLAIM_STEPS = 1_024;
+const RECLAIM_STEPS = bound("reclaimSteps", 1_024);
 /** How many small commands to apply between clock checks. A larger one can have a thousand steps. */
-const COMMANDS_PER_TIME_CHECK = 64;
+const COMMANDS_PER_TIME_CHECK = bound("commandsPerTimeCheck", 64);
 const SMALL_COMMAND_BYTES = 1_024;
 
 type AppliedPrefix = Omit<SnapshotHandle, "checksum" | "promised">;
@@ -123,7 +124,7 @@ export class Applier {
   /** Applies entries for a few milliseconds, then frees memory. Returns true if more is left to do. */
   run(listener: ApplyListener = {}): boolean {
     const more = this.#applyQueue(listener);
-    this.#freeing = this.#state.reclaim(RECLAIM_STEPS);
+    this.#freeing = this.#state.reclaim(RECLAIM_STEPS.value);
     return this.#freeing || more;
   }
 
@@ -178,7 +179,7 @@ export class Applier {
       const result = this.#applyCommand(slot, command, untilMs);
       if (result === null) return false;
       results.push(result);
-      const isDue = results.length % COMMANDS_PER_TIME_CHECK === 0 || command.length > SMALL_COMMAND_BYTES;
+      const isDue = results.length % COMMANDS_PER_TIME_CHECK.value === 0 || command.length > SMALL_COMMAND_BYTES;
       if (isDue && results.length < commands.length && this.#clock.nowMs() >= untilMs) return false;
     }
     return true;

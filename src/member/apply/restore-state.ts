@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import { DecodeError } from "../../base/codec/byte-reader.ts";
 import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../state/limits.ts";
 import { StateRestorer } from "../../state/restorer.ts";
@@ -6,7 +7,7 @@ import { decodeOrCorrupt } from "../../storage/errors.ts";
 import type { SnapshotReader, Storage } from "../../storage/interface.ts";
 
 /** Restoring this much takes a few milliseconds (rule 26, bounded work). */
-const READ_BYTES = 1024 * 1024;
+const READ_BYTES = bound("restoreReadBytes", 1024 * 1024, 100);
 
 /**
  * Restores the state from the newest snapshot on disk; an empty state if there is none. `limits` must be the same on
@@ -29,7 +30,7 @@ async function restore(reader: SnapshotReader, limits: StateLimits): Promise<Sta
   const name = `the snapshot of slot ${reader.handle.slot}`;
   const restorer = new StateRestorer(limits);
   // The disk reads the next part while this one is restored, so there are two buffers.
-  const length = Math.min(READ_BYTES, reader.size);
+  const length = Math.min(READ_BYTES.value, reader.size);
   const buffers = [new Uint8Array(length), new Uint8Array(length)];
   const read = (offset: number): Promise<Uint8Array> => reader.read(offset, length, buffers.reverse()[0]);
   let next = read(0);

@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import { ballotsEqual } from "../../paxos/ballot.ts";
 import { isQuorum, isVoter } from "../../paxos/configuration.ts";
 import type { CoreStatus } from "../../paxos/core.ts";
@@ -17,7 +18,7 @@ const MIN_PATIENCE_MS = 5_000;
 /** A member no longer hears a linked peer after this many of the peer's reports are missing. */
 const MISSED_REPORTS = 6;
 /** A member takes no more entries while this many bytes wait for its disk (rule 26, bounded work). */
-export const MAX_UNSYNCED_BYTES = 32 * 1024 * 1024;
+export const MAX_UNSYNCED_BYTES = bound("unsyncedBytes", 32 * 1024 * 1024, 1_000);
 
 interface Peer {
   /** Null until the first report arrives. */
@@ -105,7 +106,7 @@ export class MemberHealth {
     if (message.type !== "paxos") return true;
     const { type } = message.message;
     if (type !== "accept" && type !== "chosenEntries") return true;
-    return !this.#context.diskStalled && this.#context.parts.storage.stats().waitingBytes < MAX_UNSYNCED_BYTES;
+    return !this.#context.diskStalled && this.#context.parts.storage.stats().waitingBytes < MAX_UNSYNCED_BYTES.value;
   }
 
   linkUp(peer: MemberId): void {

@@ -1,14 +1,15 @@
+import { bound } from "../../base/codec/bound.ts";
 import { type Configuration, isVoter, quorumSize } from "../../paxos/configuration.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 
 /** The distance between checkpoints: slots at which checksums are compared. */
-const CHECKPOINT_SLOTS = 64;
+const CHECKPOINT_SLOTS = bound("checkpointSlots", 64);
 /** Each level has one checkpoint for every eight in the level below. */
 const LEVEL_STEP = 8;
 /** The checkpoints of the highest level are 262,144 slots apart, more than a cluster applies between two reports. */
 const LEVELS = 5;
 /** How many checkpoints are kept per level. Older ones are no longer compared. */
-const KEPT = 16;
+const KEPT = bound("keptCheckpoints", 16);
 
 export type Agreement =
   | { readonly kind: "fine" }
@@ -46,7 +47,7 @@ export class StateComparison {
 
   /** Records the checksum and returns true if `slot` is a checkpoint. */
   applied(slot: Slot, checksum: number): boolean {
-    if (slot % CHECKPOINT_SLOTS !== 0) return false;
+    if (slot % CHECKPOINT_SLOTS.value !== 0) return false;
     this.#newest.set(levelOf(slot), { slot, checksum });
     this.#record(this.#self, slot, checksum);
     return true;
@@ -58,7 +59,7 @@ export class StateComparison {
   }
 
   received(from: MemberId, slot: Slot, checksum: number): void {
-    if (slot % CHECKPOINT_SLOTS === 0) this.#record(from, slot, checksum);
+    if (slot % CHECKPOINT_SLOTS.value === 0) this.#record(from, slot, checksum);
   }
 
   #record(member: MemberId, slot: Slot, checksum: number): void {
@@ -67,7 +68,7 @@ export class StateComparison {
     if (checksums === undefined) {
       checksums = new Map();
       level.set(slot, checksums);
-      if (level.size > KEPT) level.delete(Math.min(...level.keys()) as Slot);
+      if (level.size > KEPT.value) level.delete(Math.min(...level.keys()) as Slot);
     }
     checksums.set(member, checksum);
   }
@@ -139,7 +140,7 @@ function firstDifference(
 /** The highest level that a checkpoint belongs to: 0 for most. */
 function levelOf(slot: Slot): number {
   let level = 0;
-  for (let step = CHECKPOINT_SLOTS * LEVEL_STEP; level < LEVELS - 1 && slot % step === 0; step *= LEVEL_STEP)
+  for (let step = CHECKPOINT_SLOTS.value * LEVEL_STEP; level < LEVELS - 1 && slot % step === 0; step *= LEVEL_STEP)
     level += 1;
   return level;
 }

@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
 import { isVoter } from "../../paxos/configuration.ts";
@@ -8,7 +9,7 @@ import type { MemberHealth } from "../health/member-health.ts";
 import type { MemberRequest, MembersView, MemberAnswer } from "./member-request-codec.ts";
 
 /** The maximum number of open requests, counted separately for clients and for peers. */
-const MAX_REQUESTS = 64;
+const MAX_REQUESTS = bound("memberRequests", 64);
 /** The timeout for listing the members: one round trip. The caller can fall back on what this member knows. */
 const VIEW_TIMEOUT_MS = 1_000;
 /** The pause before the next attempt when there is no leader to ask. */
@@ -55,7 +56,7 @@ export class MemberRequests {
   }
 
   submit(request: MemberRequest, done: (answer: MemberAnswer) => void): void {
-    if (this.#open.size >= MAX_REQUESTS) return done(new SynodError("SYNOD_ERR_BUSY"));
+    if (this.#open.size >= MAX_REQUESTS.value) return done(new SynodError("SYNOD_ERR_BUSY"));
     const nowMs = this.#context.clock.nowMs();
     this.#open.set(this.#nextId++, {
       request,
@@ -107,7 +108,7 @@ export class MemberRequests {
   take(from: MemberId, id: number, request: MemberRequest, answer: (answer: MemberAnswer) => void): void {
     const key = `${from} ${id}`;
     if (this.#fromPeers.has(key)) return;
-    if (this.#fromPeers.size >= MAX_REQUESTS) return answer(new SynodError("SYNOD_ERR_BUSY"));
+    if (this.#fromPeers.size >= MAX_REQUESTS.value) return answer(new SynodError("SYNOD_ERR_BUSY"));
     this.#fromPeers.add(key);
     this.#serve(request, (outcome) => {
       this.#fromPeers.delete(key);

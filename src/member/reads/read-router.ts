@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ReadOutcome } from "../../paxos/interface.ts";
 import type { Context } from "../context.ts";
@@ -10,7 +11,7 @@ export interface ReadLimits {
   readonly maxReads: number;
 }
 
-export const DEFAULT_READ_LIMITS: ReadLimits = Object.freeze({ maxReads: 65_536 });
+const MAX_READS = bound("pendingReads", 65_536, 4);
 
 interface Read {
   readonly answer: ReadAnswer;
@@ -33,7 +34,7 @@ export class ReadRouter {
   #nextId = 1;
   #held = 0;
 
-  constructor(context: Context, limits: ReadLimits = DEFAULT_READ_LIMITS) {
+  constructor(context: Context, limits: ReadLimits = { maxReads: MAX_READS.value }) {
     this.#context = context;
     this.#limits = limits;
   }

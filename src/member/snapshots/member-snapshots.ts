@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
 import type { Storage } from "../../storage/interface.ts";
@@ -15,7 +16,7 @@ const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
 const KEPT_SNAPSHOTS = 2;
 const KEPT_LOGS = 4;
 /** Room on top of that, because the log grows and shrinks by whole segments. */
-const SEGMENTS_BYTES = 128 * 1024 * 1024;
+const SEGMENTS_BYTES = bound("spareLogBytes", 128 * 1024 * 1024);
 
 export interface MemberSnapshotsDeps {
   /** A fetched snapshot is durable: replace the member's state with it. */
@@ -132,7 +133,8 @@ export class MemberSnapshots {
     const above = Math.min(this.#server.lowestSlot, this.#context.core.laggingThrough ?? Infinity);
     if (above === Infinity) return null;
     const { logBytes, snapshotBytes, full } = this.#storage.stats();
-    const fits = !full && logBytes <= KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES;
+    const fits =
+      !full && logBytes <= KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES.value;
     return fits ? (above as Slot) : null;
   }
 

@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import type { MemberId, Slot } from "../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
 import { SnapshotCheck } from "../../state/snapshot-check.ts";
@@ -7,9 +8,9 @@ import { MAX_WINDOW_PARTS } from "./snapshot-server.ts";
 /** How long to wait for a part before asking what became of it. The question makes the peer send nothing twice. */
 const RETRY_MS = 1_000;
 /** How many retries may go unanswered before the fetch is abandoned. The peer may be restarting. */
-const MAX_RETRIES = 15;
+const MAX_RETRIES = bound("fetchRetries", 15, 2);
 /** How many retries may go unanswered before another peer's snapshot is preferred. */
-const PATIENT_RETRIES = 5;
+const PATIENT_RETRIES = bound("patientRetries", 5);
 /**
  * Received parts become garbage, and V8 would let up to 64 MiB of it pile up. That is too much on top of the old state.
  */
@@ -85,7 +86,7 @@ export class SnapshotFetch {
 
   /** Whether the peer has not responded for so long that it may be gone for good. */
   get stalled(): boolean {
-    return this.#retries > PATIENT_RETRIES;
+    return this.#retries > PATIENT_RETRIES.value;
   }
 
   /**
@@ -109,7 +110,7 @@ export class SnapshotFetch {
     const { partBytes } = this.#deps;
     const bytesPerMs = this.#written / Math.max(WINDOW_MS, this.#deps.nowMs() - this.#startedAtMs);
     const share = Math.floor(Math.min(this.#size * WINDOW_SHARE, bytesPerMs * WINDOW_MS) / partBytes);
-    const windowBytes = partBytes * Math.min(MAX_WINDOW_PARTS, Math.max(MIN_WINDOW_PARTS, share));
+    const windowBytes = partBytes * Math.min(MAX_WINDOW_PARTS.value, Math.max(MIN_WINDOW_PARTS, share));
     const end = Math.min(this.#size, this.#written + windowBytes);
     if (end > this.#requested && !this.#ended) this.#request(end - this.#requested);
   }
@@ -195,7 +196,7 @@ export class SnapshotFetch {
     const waits = this.#handle === null || this.#offset < this.#requested;
     if (this.#ended || !waits || this.#deps.nowMs() - this.#activeAtMs < RETRY_MS) return;
     this.#retries += 1;
-    if (this.#retries > MAX_RETRIES) return this.abandon();
+    if (this.#retries > MAX_RETRIES.value) return this.abandon();
     this.#rewound = false;
     this.#request(0);
   }

@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { SnapshotReader, Storage } from "../../storage/interface.ts";
 import type { PeerMessage } from "../peers/peer-messages.ts";
@@ -5,7 +6,7 @@ import type { PeerMessage } from "../peers/peer-messages.ts";
 /** Bytes of snapshot data per message. */
 export const SNAPSHOT_PART_BYTES = 192 * 1024;
 /** The most parts that one request can ask for. They fit in the queue of a link, beside accepts and chosen entries. */
-export const MAX_WINDOW_PARTS = 64;
+export const MAX_WINDOW_PARTS = bound("windowParts", 64);
 /** The maximum number of concurrent transfers. A transfer that gets no request for `IDLE_MS` is closed. */
 const MAX_TRANSFERS = 16;
 /** A fetcher asks again at least once per part, and a part takes far less than this even at 20 Mbit/s. */
@@ -25,7 +26,7 @@ export interface SnapshotServerDeps {
 }
 
 /** A read takes a few turns of the event loop. With one part per read, a busy member would leave the link idle. */
-const PARTS_PER_READ = 4;
+const PARTS_PER_READ = bound("partsPerRead", 4);
 /** The delay before each read while clients are waiting for this member. It allows about 1.5 Gbit/s. */
 const PACE_MS = 4;
 
@@ -80,7 +81,7 @@ export class SnapshotServer {
       transfer.usedAtMs = this.#deps.nowMs();
       // A request that does not continue the previous one replaces it.
       if (offset !== transfer.end) transfer.next = offset;
-      transfer.end = Math.min(size, offset + Math.min(request.length, MAX_WINDOW_PARTS * this.#deps.partBytes));
+      transfer.end = Math.min(size, offset + Math.min(request.length, MAX_WINDOW_PARTS.value * this.#deps.partBytes));
       if (!transfer.sending) await this.#send(from, transfer);
     } catch (error) {
       this.#deps.failed(error);
@@ -97,7 +98,7 @@ export class SnapshotServer {
       // The transfer may have ended in the meantime.
       if (this.#transfers.get(to) !== transfer) return;
       const offset = transfer.next;
-      transfer.next = Math.min(transfer.end, offset + PARTS_PER_READ * this.#deps.partBytes);
+      transfer.next = Math.min(transfer.end, offset + PARTS_PER_READ.value * this.#deps.partBytes);
       const bytes = await reader.read(offset, transfer.next - offset).catch((error: unknown) => {
         // A read fails if its transfer ends under it. That says nothing about the disk.
         if (this.#transfers.get(to) === transfer) throw error;

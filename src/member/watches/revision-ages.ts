@@ -1,5 +1,7 @@
+import { bound } from "../../base/codec/bound.ts";
+
 /** One entry is kept for each second in which the store changed, so this covers at least the last ten minutes. */
-const MAX_ENTRIES = 600;
+const MAX_ENTRIES = bound("revisionAges", 600);
 const MS_PER_ENTRY = 1_000;
 
 /** Remembers when the store reached its recent revisions, so that the lag of a watch can be measured in time. */
@@ -11,7 +13,7 @@ export class RevisionAges {
     const last = this.#entries.at(-1);
     if (last !== undefined && (revision <= last.revision || nowMs < last.atMs + MS_PER_ENTRY)) return;
     this.#entries.push({ revision, atMs: nowMs });
-    if (this.#entries.length > MAX_ENTRIES) this.#entries.shift();
+    if (this.#entries.length > MAX_ENTRIES.value) this.#entries.shift();
   }
 
   /**

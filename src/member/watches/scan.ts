@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import type { WatchReader } from "../../api/service.ts";
 import { type ChangeBatch, type HistoryPosition, isBefore, type WatchQuery } from "../../api/watch-types.ts";
 import type { KeyRange } from "../../state/key-range.ts";
@@ -53,11 +54,11 @@ interface Group extends KeyRange {
 }
 
 /** A batch of this size is sent before another revision is added. */
-const FULL_BYTES = 256 * 1024;
+const FULL_BYTES = bound("fullWatchBatchBytes", 256 * 1024);
 /** A batch of this size is sent even if more changes of its revision follow. */
-const SPLIT_BYTES = 1024 * 1024;
+const SPLIT_BYTES = bound("splitWatchBatchBytes", 1024 * 1024);
 /** A revision is interrupted only after this many changes and matches, so that most revisions arrive in one piece. */
-const WORK_PER_REVISION = 2048;
+const WORK_PER_REVISION = bound("workPerRevision", 2048);
 /** Encoding this many bytes is one unit of work, and adding a watcher to a scan is this many units. */
 const BYTES_PER_WORK = 64;
 export const MOVE_WORK = 4;
@@ -198,7 +199,7 @@ export class Scan {
         this.#skip = 0;
       }
       if (this.#revision > stop.revision || (this.#revision === stop.revision && this.#skip >= stop.skip)) return true;
-      if (beginsRevision || work >= WORK_PER_REVISION) {
+      if (beginsRevision || work >= WORK_PER_REVISION.value) {
         if (limit.isUpAfter(work)) return false;
         work = 0;
       }
@@ -258,8 +259,8 @@ function wants({ only }: Group, { record }: Change): boolean {
 
 /** Whether the group's batch must be sent before this change is added. */
 function isFull(group: Group, change: Change): boolean {
-  if (group.bytes < FULL_BYTES || !wants(group, change)) return false;
-  return group.bytes >= SPLIT_BYTES || group.changes.at(-1)?.revision !== change.revision;
+  if (group.bytes < FULL_BYTES.value || !wants(group, change)) return false;
+  return group.bytes >= SPLIT_BYTES.value || group.changes.at(-1)?.revision !== change.revision;
 }
 
 /** Two bytes in each character. V8 gives all strings of the same length one hash if they exceed 16,383 characters. */

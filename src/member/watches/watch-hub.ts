@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import { type HistoryPosition, isBefore } from "../../api/watch-types.ts";
 import type { Watch, WatchReader, WatchRequest } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -23,7 +24,7 @@ const HISTORY_BUDGET_MS = 1;
 /** How long one scan of the history may run while watchers further behind are waiting. */
 const SCAN_SHARE_MS = 50;
 /** If more watchers than this wait, a scan begins early enough for all of them, instead of one scan for each. */
-const CROWD = 16;
+const CROWD = bound("watcherCrowd", 16);
 /**
  * How often idle watchers get a progress notification. Each needs its own message, which costs far more than the change
  * itself, so about 100 are notified per second. Each watcher is still notified at least once a second, as long as that
@@ -241,7 +242,7 @@ export class WatchHub {
   /** Returns null if nobody is left to serve, or if ending the watchers whose history is gone took all the time. */
   #startHistory(limit: TimeLimit): Scan | null {
     for (;;) {
-      const first = this.#behind.size > CROWD && !this.#wasCutShort ? this.#behind.first() : this.#behind.oldest;
+      const first = this.#behind.size > CROWD.value && !this.#wasCutShort ? this.#behind.first() : this.#behind.oldest;
       if (first === undefined) return null;
       if (first.position.revision >= this.#deps.source().compactRevision) {
         this.#historyUntilMs = this.#deps.nowMs() + SCAN_SHARE_MS;

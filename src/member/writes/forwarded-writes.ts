@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberId } from "../../paxos/ids.ts";
 import type { Result } from "../../state/results.ts";
@@ -8,11 +9,11 @@ import type { Context } from "../context.ts";
 import type { WriteDone, WriteSource } from "./write.ts";
 
 /** A message is sent once its answers hold this many bytes of records. One answer adds up to about 4 MiB. */
-const MESSAGE_BYTES = 256 * 1024;
+const MESSAGE_BYTES = bound("answerMessageBytes", 256 * 1024);
 /** While a link has this many bytes queued, the peer's writes that have large answers are not proposed. */
-const CONGESTED_BYTES = 4 * 1024 * 1024;
+const CONGESTED_BYTES = bound("congestedBytes", 4 * 1024 * 1024, 500);
 /** Beyond this many queued bytes, answers with records are given up. The log needs the rest of the link's queue. */
-const OVERFLOW_BYTES = 16 * 1024 * 1024;
+const OVERFLOW_BYTES = bound("overflowBytes", 16 * 1024 * 1024, 500);
 
 /** The answers to one batch that were not sent yet. */
 interface Reply {
@@ -39,13 +40,13 @@ export class ForwardedWrites {
   /** Submits each command of batch `id`, and sends its outcome to `peer` exactly once. */
   take(peer: MemberId, id: number, commands: readonly Uint8Array[]): void {
     const reply: Reply = { peer, id, answers: [], bytes: 0 };
-    const source: WriteSource = { isCongested: () => this.#context.peers.queuedBytes(peer) >= CONGESTED_BYTES };
+    const source: WriteSource = { isCongested: () => this.#context.peers.queuedBytes(peer) >= CONGESTED_BYTES.value };
     let missing = commands.length;
     commands.forEach((command, index) => {
       const done: WriteDone = (outcome) => {
         missing -= 1;
         this.#add(reply, index, outcome);
-        if (missing === 0 || reply.bytes >= MESSAGE_BYTES) this.#send(reply);
+        if (missing === 0 || reply.bytes >= MESSAGE_BYTES.value) this.#send(reply);
         else this.#unsent.add(reply);
       };
       this.#router.submit(command, done, source);
@@ -59,7 +60,7 @@ export class ForwardedWrites {
 
   #add(reply: Reply, index: number, outcome: Result | SynodError): void {
     const bytes = "type" in outcome && outcome.type === "transaction" ? recordBytes(outcome) : 0;
-    const fits = bytes === 0 || this.#context.peers.queuedBytes(reply.peer) < OVERFLOW_BYTES;
+    const fits = bytes === 0 || this.#context.peers.queuedBytes(reply.peer) < OVERFLOW_BYTES.value;
     reply.answers.push({ index, outcome: fits ? outcome : new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN") });
     if (fits) reply.bytes += bytes;
   }

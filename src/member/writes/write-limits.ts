@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 
 /** Limits on the client writes that a member holds. */
@@ -25,12 +26,21 @@ export interface WriteLimits {
   readonly leaseTimeMs: number;
 }
 
-export const DEFAULT_WRITE_LIMITS: Omit<WriteLimits, "maxBytes"> = Object.freeze({
-  maxWrites: LIMITS.pendingWrites.value,
-  batchCommands: 1_024,
-  batchBytes: 256 * 1024,
-  turnBytes: 1024 * 1024,
-  windowBytes: 4 * 1024 * 1024,
-  logTimeMs: 1_000,
-  leaseTimeMs: 250,
-});
+const MAX_WRITES = bound("pendingWrites", LIMITS.pendingWrites.value, 4);
+const BATCH_COMMANDS = bound("batchCommands", 1_024);
+const BATCH_BYTES = bound("batchBytes", 256 * 1024);
+const TURN_BYTES = bound("turnBytes", 1024 * 1024);
+const WINDOW_BYTES = bound("writeWindowBytes", 4 * 1024 * 1024, 500);
+
+export function defaultWriteLimits(maxBytes: number): WriteLimits {
+  return {
+    maxWrites: MAX_WRITES.value,
+    maxBytes,
+    batchCommands: BATCH_COMMANDS.value,
+    batchBytes: BATCH_BYTES.value,
+    turnBytes: TURN_BYTES.value,
+    windowBytes: WINDOW_BYTES.value,
+    logTimeMs: 1_000,
+    leaseTimeMs: 250,
+  };
+}

@@ -1,4 +1,5 @@
 import { assert } from "../../base/codec/assert.ts";
+import { bound } from "../../base/codec/bound.ts";
 import { STATE_VERSIONS } from "../../base/codec/formats.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -16,7 +17,7 @@ import { joinRenewals, separateResults } from "./joined-renewals.ts";
 import { partyOf, WritePacer } from "./write-pacer.ts";
 import type { Context } from "../context.ts";
 import { ANSWERED, type Batch, type Write, type WriteDone, type WriteSource } from "./write.ts";
-import { DEFAULT_WRITE_LIMITS, type WriteLimits } from "./write-limits.ts";
+import { defaultWriteLimits, type WriteLimits } from "./write-limits.ts";
 import { tooNewError } from "./too-new.ts";
 import type { MemoryGuard } from "../memory/memory-guard.ts";
 import type { SpaceGuard } from "../health/space-guard.ts";
@@ -32,7 +33,7 @@ const PEER_HEADSTART_MS = 500;
 /** The share of `maxBytes` that expensive writes may take while they wait. */
 const PACED_SHARE = 3 / 4;
 /** How many lease renewals a member accepts beyond `maxWrites`. */
-const RENEWAL_RESERVE = 4_096;
+const RENEWAL_RESERVE = bound("renewalReserve", 4_096);
 /** An upper bound for the size of a command that advances log time. */
 const LOG_TIME_BYTES = 32;
 /** An upper bound for the bytes that a proposal adds to each command, even when it holds only one. */
@@ -94,7 +95,7 @@ export class WriteRouter {
     this.#memory = memory;
     // The first id is random, because a leader may answer a batch of the previous boot over a link of this one.
     this.#nextId = context.parts.nonceSeed;
-    this.#limits = { ...DEFAULT_WRITE_LIMITS, maxBytes: context.plan.writesBytes, ...limits };
+    this.#limits = { ...defaultWriteLimits(context.plan.writesBytes), ...limits };
   }
 
   /** The number of unanswered writes, and how many of them wait for a leader. */
@@ -131,7 +132,9 @@ export class WriteRouter {
   get #logIsFull(): boolean {
     const { parts, plan, core } = this.#context;
     const { bytesSinceSnapshot, waitingBytes } = parts.storage.stats();
-    return bytesSinceSnapshot >= 1.5 * plan.logBytes || waitingBytes >= MAX_UNSYNCED_BYTES || core.waitsForCatchUp;
+    return (
+      bytesSinceSnapshot >= 1.5 * plan.logBytes || waitingBytes >= MAX_UNSYNCED_BYTES.value || core.waitsForCatchUp
+    );
   }
 
   /** Whether `route` has writes to send and a member that may accept them. */
@@ -152,7 +155,7 @@ export class WriteRouter {
     const isFull = this.#held >= maxWrites || this.#heldBytes + command.length > maxBytes;
     // A flood of other writes must not cost anybody a lease.
     const goesFirst = (isFull || this.#exceedsWindow) && traitsOf(command) === COMMANDS.renewLease;
-    if (isFull && !(goesFirst && this.#held < maxWrites + RENEWAL_RESERVE))
+    if (isFull && !(goesFirst && this.#held < maxWrites + RENEWAL_RESERVE.value))
       return done(new SynodError("SYNOD_ERR_BUSY"));
     this.#disordered ||= goesFirst;
     this.#held += 1;

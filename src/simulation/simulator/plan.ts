@@ -6,7 +6,7 @@ import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../state/limits.ts";
 import { type Climate, drawClimate, slowestStepMs } from "./climate.ts";
 import type { NetworkFaults } from "./network.ts";
 import { SHAPES, type Shape } from "./partitions.ts";
-import { familyOf } from "./world.ts";
+import { familyOf, hashText } from "./world.ts";
 
 /** Faults of machines, disks and links, and disruptive actions of clients and operators. Each has its own rate. */
 export const FAULTS = [
@@ -49,6 +49,9 @@ export const BACKLOG_BYTES = 32 * 1024 * 1024;
 
 /** Seeds have 32 bits. Higher numbers would repeat the runs of lower ones. */
 export const LAST_SEED = 0xffff_ffff;
+
+/** Lower seeds have no tiny bounds. Many of them are recorded, and must keep their runs. */
+export const FIRST_TINY_SEED = 20_000;
 
 /** Everything that the seed decides before the run starts: the cluster, its load and its faults. */
 export interface Plan {
@@ -93,10 +96,9 @@ export interface Plan {
   readonly stepMs: number;
   /** The rate of each machine's clock, relative to simulated time. */
   readonly clockRates: readonly number[];
-  readonly limits: Pick<
-    Limits,
-    "retainedLogBytes" | "maxMessageBytes" | "maxUnchosenBytes" | "maxChosenBytes" | "maxAheadBytes"
-  >;
+  readonly limits: Limits;
+  /** Whether some internal bounds are tiny. See `drawBound`. */
+  readonly tinyBounds: boolean;
   readonly thrifty: boolean;
   /**
    * Limits on sessions and their results. Idempotency keys keep the production limits, because an expired key may
@@ -154,7 +156,24 @@ export function drawPlan(wholeSeed: number, { climate: wanted, ...overrides }: P
   const stepMs = slowestStepMs(climate, longValueBytes);
   const fast = { ...drawFastPlan(seed), climate, longValueBytes, stepMs, spell };
   const plan = stepMs === 0 ? fast : slowedDown(fast);
-  return override(stepMs === 0 && spell !== "backlog" ? plan : withRealSizes(plan), overrides);
+  if (stepMs > 0 || spell === "backlog") return override(withRealSizes(plan), overrides);
+  // A spell expects that no request is refused as busy.
+  const isTiny = seed >= FIRST_TINY_SEED && seed % 3 === 1 && spell === "none";
+  return override(isTiny ? withTinyBounds(plan, seed) : plan, overrides);
+}
+
+function withTinyBounds(plan: Plan, seed: number): Plan {
+  const maxInflightBytes = drawBound(seed, "inflightBytes", plan.limits.maxInflightBytes, 500);
+  return { ...plan, tinyBounds: true, limits: { ...plan.limits, maxInflightBytes } };
+}
+
+/**
+ * The value of a bound in a run with tiny bounds. Half of them stay as they are, because one tiny bound can keep the
+ * load from reaching the next. Each has its own random stream, so a new bound changes no other.
+ */
+export function drawBound(seed: number, name: string, usual: number, least: number): number {
+  const random = new SeededRandom(hashText(name, familyOf(seed)));
+  return Math.min(usual, random.pick([usual, usual, usual, least, least, least * random.integer(2, 4)]));
 }
 
 /** A spell takes as long as the rest of a run, and a backlog several times as long. So most runs have none. */
@@ -197,7 +216,9 @@ function drawFastPlan(seed: number): FastPlan {
     },
     syncMs: random.pick([0.2, 2, 20]),
     clockRates: Array.from({ length: 9 }, () => 1 + drift * (2 * random.next() - 1)),
+    tinyBounds: false,
     limits: {
+      maxInflightBytes: DEFAULT_LIMITS.maxInflightBytes,
       retainedLogBytes: random.pick([0, 0, 2_000, 1_000_000]),
       maxMessageBytes: random.pick([500, 100_000]),
       maxUnchosenBytes: random.pick([4_000, 16_000_000]),

@@ -1,5 +1,6 @@
 import { checkHistory } from "../linearizability/checker.ts";
 import { MAX_STEP_MS } from "../../member/writes/log-clock.ts";
+import { withBounds } from "../../base/codec/bound.ts";
 import { STATE_VERSIONS } from "../../base/codec/formats.ts";
 import { PEER_CODEC, type PeerCodec } from "../../member/peers/peer-codec.ts";
 import { ballotsEqual, ZERO_BALLOT } from "../../paxos/ballot.ts";
@@ -19,12 +20,12 @@ import { checkJournal } from "./coordination/check-journal.ts";
 import { Faults } from "./faults.ts";
 import { Machine } from "./machine.ts";
 import { Network } from "./network.ts";
-import { drawPlan, type Plan, type PlanOverrides } from "./plan.ts";
+import { drawBound, drawPlan, type Plan, type PlanOverrides } from "./plan.ts";
 import { checkRestores } from "./restores.ts";
 import { NoProgress, NotLinearizable, NotSteady } from "./violations.ts";
 import { SafetyChecker } from "./safety-checker.ts";
 import { runSpell } from "./spells/spell.ts";
-import { type DrainPromises, familyOf, World } from "./world.ts";
+import { type DrainPromises, familyOf, hashText, World } from "./world.ts";
 
 export interface SimulationOptions {
   readonly seed: number;
@@ -72,8 +73,14 @@ export interface SimulationReport {
  * with a spell. Throws the violation that it finds.
  */
 export async function simulate(options: SimulationOptions): Promise<SimulationReport> {
-  const run = new Simulation(options);
-  return run.run();
+  const { seed, overrides, log } = options;
+  const plan = drawPlan(seed, overrides);
+  const choose = (name: string, usual: number, least: number): number => {
+    const value = plan.tinyBounds ? drawBound(seed, name, usual, least) : usual;
+    if (value !== usual) log?.(`0.000 bound ${name} is ${value}`);
+    return value;
+  };
+  return withBounds(choose, () => new Simulation(options, plan).run());
 }
 
 class Simulation {
@@ -91,10 +98,10 @@ class Simulation {
   readonly #updated = new Set<number>();
   #fingerprint = 0;
 
-  constructor(options: SimulationOptions) {
+  constructor(options: SimulationOptions, plan: Plan) {
     this.#options = options;
     const world = (this.#world = new World(options.seed, options.drainPromises));
-    const plan = (this.#plan = drawPlan(options.seed, options.overrides));
+    this.#plan = plan;
     this.#bounds = boundsFor(plan);
     const log = (line: string): void => this.#log(line);
     const configuration = scenarioConfiguration(plan.size);
@@ -424,11 +431,4 @@ class Simulation {
       fingerprint: this.#fingerprint,
     };
   }
-}
-
-/** FNV-1a over the UTF-16 code units of a string, continuing from `seed`. Avoids encoding the text to bytes. */
-function hashText(text: string, seed: number): number {
-  let hash = seed ^ 0x811c9dc5;
-  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
-  return hash >>> 0;
 }

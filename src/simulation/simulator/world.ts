@@ -112,3 +112,10 @@ export class World {
       throw new InvariantError(`more than ${MAX_EVENTS_PER_MOMENT} events at ${atMs} ms: time does not advance`);
   }
 }
+
+/** FNV-1a over the UTF-16 code units of a string, continuing from `seed`. Avoids encoding the text to bytes. */
+export function hashText(text: string, seed: number): number {
+  let hash = seed ^ 0x811c9dc5;
+  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  return hash >>> 0;
+}

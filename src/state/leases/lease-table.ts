@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
 import { bigintMap, type OrderedMap } from "../ordered-map.ts";
@@ -23,7 +24,7 @@ export interface Lease {
 const RECORD_KIND = 7;
 /** The size of a record without the name of its owner, which fills the rest. */
 const RECORD_BYTES = 1 + 4 * 8;
-const MIN_STALE_ENDS = 64;
+const MIN_STALE_ENDS = bound("staleLeaseEnds", 64);
 /** The approximate size of a lease, in bytes. */
 const LEASE_BYTES = 256;
 
@@ -95,7 +96,7 @@ export class LeaseTable implements StateTable {
     const lease = this.#leases.get(id);
     if (lease !== undefined) this.#leasesOf.add(lease.owner, -1);
     this.#leases.delete(id);
-    if (this.#ends.size > 2 * this.#leases.size + MIN_STALE_ENDS) this.#tidy();
+    if (this.#ends.size > 2 * this.#leases.size + MIN_STALE_ENDS.value) this.#tidy();
   }
 
   /** Drops the queue entries of leases that no longer exist. Otherwise revoked leases with long TTLs would pile up. */

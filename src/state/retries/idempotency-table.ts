@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { utf8 } from "../../base/codec/utf8.ts";
@@ -38,7 +39,7 @@ interface OwnEntries {
 
 const RECORD_KIND = 3;
 /** The maximum number of entries removed per command, so that a jump in log time does not make one command slow. */
-const EXPIRED_PER_COMMAND = 8;
+const EXPIRED_PER_COMMAND = bound("expiredKeysPerCommand", 8);
 /** The approximate size of an entry without its key and its result, in bytes. */
 const ENTRY_BYTES = 224;
 
@@ -98,7 +99,7 @@ export class IdempotencyTable implements ExpiringTable {
   }
 
   expire(logTimeMs: number): void {
-    for (let count = 0; count < EXPIRED_PER_COMMAND; count++) {
+    for (let count = 0; count < EXPIRED_PER_COMMAND.value; count++) {
       if (this.#oldest === undefined || !this.#isExpired(this.#oldest, logTimeMs)) return;
       this.#remove(this.#oldest);
     }

@@ -1,4 +1,5 @@
 import { assert } from "../../base/codec/assert.ts";
+import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { MAX_SESSION_WINDOW, type StateLimits } from "../limits.ts";
@@ -11,7 +12,7 @@ import type { ExpiringTable, FrozenTable } from "../state-table.ts";
 
 const RECORD_KIND = 4;
 /** The maximum number of sessions ended per command, so that a jump in log time does not make one command slow. */
-const ENDED_PER_COMMAND = 8;
+const ENDED_PER_COMMAND = bound("endedSessionsPerCommand", 8);
 /** The approximate size of a session without its results, in bytes. */
 const SESSION_BYTES = 512;
 
@@ -115,7 +116,7 @@ export class SessionTable implements ExpiringTable {
   }
 
   expire(logTimeMs: number): void {
-    for (let count = 0; count < ENDED_PER_COMMAND; count++) {
+    for (let count = 0; count < ENDED_PER_COMMAND.value; count++) {
       const oldest = this.#order.oldest;
       if (oldest === null || !this.#isIdle(oldest, logTimeMs)) return;
       this.#end(oldest);

@@ -112,7 +112,7 @@ export class FrozenStore implements FrozenTable {
         const [id, place] = [versions.id(at), this.#placeOf(at)];
         if (place === 0) older[olderCount++] = id;
         else changes[place - 1] = id;
-        if (++seen % KEYS_PER_STEP !== 0) continue;
+        if (++seen % KEYS_PER_STEP.value !== 0) continue;
         yield;
         at = versions.address(id);
         cursor.continueAfter(versions.key(at));

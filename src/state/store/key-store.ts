@@ -1,4 +1,5 @@
 import { assert } from "../../base/codec/assert.ts";
+import { bound } from "../../base/codec/bound.ts";
 import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { includesKey, isOneKey, isToTheEnd, type KeyRange } from "../key-range.ts";
 import {
@@ -21,7 +22,7 @@ import { VERSION_RECORD, VersionBlock } from "./version-block.ts";
 import { type NewVersion, Versions, type VersionsOptions } from "./versions.ts";
 
 /** How many keys or changes one step may look at without returning them. */
-const VISITS_PER_STEP = 2_048;
+const VISITS_PER_STEP = bound("visitsPerStep", 2_048);
 
 /**
  * The memory overhead per key, in bytes, excluding its versions: its entries in the columns, the tree and the hints.
@@ -131,11 +132,11 @@ export class KeyStore implements StateTable {
 
   /** Fewer than `KEYS_PER_STEP` if there are long keys. It can differ between members, so no result depends on it. */
   get keysPerStep(): number {
-    return Math.ceil(KEYS_PER_STEP / weightOfKey(this.#longestKey));
+    return Math.ceil(KEYS_PER_STEP.value / weightOfKey(this.#longestKey));
   }
 
   get #visitsPerStep(): number {
-    return Math.ceil(VISITS_PER_STEP / weightOfKey(this.#longestKey));
+    return Math.ceil(VISITS_PER_STEP.value / weightOfKey(this.#longestKey));
   }
 
   get bytes(): StoreBytes {

@@ -16,8 +16,8 @@ export function* sortInSteps(ids: Uint32Array, rankOf: (id: number) => number, m
 }
 
 function* eachInSteps(ids: Uint32Array, visit: (id: number) => void): Steps<void> {
-  for (let start = 0; start < ids.length; start += KEYS_PER_STEP) {
-    for (const id of ids.subarray(start, start + KEYS_PER_STEP)) visit(id);
+  for (let start = 0; start < ids.length; start += KEYS_PER_STEP.value) {
+    for (const id of ids.subarray(start, start + KEYS_PER_STEP.value)) visit(id);
     yield;
   }
 }

@@ -126,7 +126,7 @@ class TransactionRun {
       else if (operation.type === "transaction") results.push(yield* this.#nested(nested));
       else if (isOneKey(operation) && !operation.returnPrevious) results.push(this.#deleteKey(operation.start));
       else results.push(yield* this.#delete(operation));
-      if (results.length % KEYS_PER_STEP === 0) yield;
+      if (results.length % KEYS_PER_STEP.value === 0) yield;
     }
     return results;
   }

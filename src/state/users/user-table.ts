@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
@@ -46,7 +47,7 @@ const MAX_ENTRY_BYTES = LIMITS.userBytes.value;
 /** The approximate size of an object without its strings, in bytes. */
 const OBJECT_BYTES = 128;
 /** The rights cache is cleared when it holds this many permissions. */
-const MAX_CACHED_PERMISSIONS = 100_000;
+const MAX_CACHED_PERMISSIONS = bound("cachedPermissions", 100_000);
 
 /** The part of the table that code outside the state machine may use. */
 export type Users = Pick<
@@ -140,7 +141,7 @@ export class UserTable implements StateTable {
     const read = new KeySpans(permissions.filter(({ access }) => access !== "write"));
     const write = new KeySpans(permissions.filter(({ access }) => access !== "read"));
     const rights = { root: false, read, write };
-    if (this.#cachedPermissions >= MAX_CACHED_PERMISSIONS) this.#clearCache();
+    if (this.#cachedPermissions >= MAX_CACHED_PERMISSIONS.value) this.#clearCache();
     this.#cachedPermissions += permissions.length;
     this.#cache.set(name, rights);
     return rights;

@@ -1,8 +1,9 @@
+import { bound } from "../../base/codec/bound.ts";
 import type { LogRecord } from "../../paxos/records.ts";
 import { entrySlot } from "./log-summary.ts";
 
 /** A run stops growing at this size, because it is always read as a whole. A single batch can be larger. */
-const RUN_BYTES = 256 * 1024;
+const RUN_BYTES = bound("runBytes", 256 * 1024, 512);
 
 /** Entries that were written one after the other, for consecutive slots. */
 export interface SlotRun {
@@ -43,7 +44,7 @@ export class SegmentIndex {
       if (slot === 0) continue;
       this.#highestSlot = Math.max(this.#highestSlot, slot);
       const run = this.#open;
-      if (run?.lastSlot === slot - 1 && (run.end === end || end - run.offset <= RUN_BYTES)) {
+      if (run?.lastSlot === slot - 1 && (run.end === end || end - run.offset <= RUN_BYTES.value)) {
         run.lastSlot = slot;
         run.end = end;
       } else {

@@ -1,13 +1,14 @@
+import { bound } from "../../base/codec/bound.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { CHUNK_BYTES, chunkChecksum, SEALED_CHUNK_BYTES } from "./snapshot-format.ts";
 
 /** This many chunks are written at once, because each write has to wake another thread. */
-const CHUNKS_PER_WRITE = 4;
+const CHUNKS_PER_WRITE = bound("chunksPerWrite", 4);
 
 /** Splits the state of a snapshot into chunks, each with its checksum, and collects them for one write. */
 export class SealedChunks {
   readonly #slot: number;
-  readonly #writer = new ByteWriter(CHUNKS_PER_WRITE * SEALED_CHUNK_BYTES);
+  readonly #writer = new ByteWriter(CHUNKS_PER_WRITE.value * SEALED_CHUNK_BYTES);
   /** Where the open chunk begins in the writer, and its index in the snapshot. */
   #start = 0;
   #index = 0;
@@ -24,7 +25,7 @@ export class SealedChunks {
 
   /** Whether the buffer is full and should be written. If so, all its chunks are complete. */
   get isFull(): boolean {
-    return this.#writer.length === CHUNKS_PER_WRITE * SEALED_CHUNK_BYTES;
+    return this.#writer.length === CHUNKS_PER_WRITE.value * SEALED_CHUNK_BYTES;
   }
 
   /**

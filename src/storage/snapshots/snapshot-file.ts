@@ -67,7 +67,7 @@ export class SnapshotFile {
         throw corrupt(path, 0, `this is the snapshot of slot ${header.handle.slot}, not ${slot}`);
       const count = Math.ceil(header.size / CHUNK_BYTES);
       const memory = memoryFor(count);
-      for (let index = 0; index < count; index += CHUNKS_PER_READ)
+      for (let index = 0; index < count; index += CHUNKS_PER_READ.value)
         await readChunks(path, file, { header, headerBytes }, [index, count], memory);
       return new SnapshotFile(path, file, header.handle, header.size, headerBytes);
     } catch (error) {
@@ -125,5 +125,5 @@ export class SnapshotFile {
 
 /** Memory for one read of up to `chunks` chunks. */
 function memoryFor(chunks: number): Uint8Array {
-  return new Uint8Array(Math.max(0, Math.min(chunks, CHUNKS_PER_READ)) * SEALED_CHUNK_BYTES);
+  return new Uint8Array(Math.max(0, Math.min(chunks, CHUNKS_PER_READ.value)) * SEALED_CHUNK_BYTES);
 }

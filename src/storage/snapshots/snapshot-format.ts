@@ -1,3 +1,4 @@
+import { bound } from "../../base/codec/bound.ts";
 import { crc32 } from "node:zlib";
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
@@ -16,7 +17,7 @@ export const CHUNK_BYTES = 64 * 1024;
 /** The size of a chunk including its checksum. */
 export const SEALED_CHUNK_BYTES = CHUNK_BYTES + CHECKSUM_BYTES;
 /** This many chunks are read at once, because each read has to wait for another thread. */
-export const CHUNKS_PER_READ = 16;
+export const CHUNKS_PER_READ = bound("chunksPerRead", 16);
 
 /** The beginning of a snapshot file. */
 export interface SnapshotHeader {
@@ -96,7 +97,7 @@ export async function readChunks(
   memory: Uint8Array,
 ): Promise<Uint8Array[]> {
   const offset = chunkOffset(headerBytes, index);
-  const count = Math.min(end - index, CHUNKS_PER_READ);
+  const count = Math.min(end - index, CHUNKS_PER_READ.value);
   const bytes = await file.read(offset, count * SEALED_CHUNK_BYTES, memory);
   return Array.from({ length: count }, (_, place) => {
     const start = place * SEALED_CHUNK_BYTES;

@@ -71,10 +71,10 @@ it("a member stores no more entries while too many bytes wait for its disk", asy
   const values = [encodeValue({ kind: "commands", origin: ballot, commands: [put("k", "v")] })];
   const message = { type: "accept", ballot, firstSlot: slot(1), values, chosenThrough: slot(0) } as const;
   const lone = new LoneMember();
-  lone.stats = { ...lone.stats, waitingBytes: MAX_UNSYNCED_BYTES };
+  lone.stats = { ...lone.stats, waitingBytes: MAX_UNSYNCED_BYTES.value };
   await lone.receive({ type: "paxos", message });
   expect(lone.member.status().lastSlot).toBe(0);
-  lone.stats = { ...lone.stats, waitingBytes: MAX_UNSYNCED_BYTES - 1 };
+  lone.stats = { ...lone.stats, waitingBytes: MAX_UNSYNCED_BYTES.value - 1 };
   await lone.receive({ type: "paxos", message });
   expect(lone.member.status().lastSlot).toBe(1);
 });

@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import type { ErrorCode } from "../../../src/base/errors/table.ts";
-import { DEFAULT_READ_LIMITS, type ReadLimits, ReadRouter } from "../../../src/member/reads/read-router.ts";
+import { type ReadLimits, ReadRouter } from "../../../src/member/reads/read-router.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { plain } from "../outcome.ts";
 import { fake } from "../fake.ts";
@@ -17,7 +17,7 @@ class ReadWorld {
   appliedSlot = 0;
   readonly asked: number[] = [];
 
-  constructor(limits: Partial<ReadLimits> = {}) {
+  constructor(limits?: ReadLimits) {
     this.router = new ReadRouter(
       fake(() => ({
         clock: { nowMs: () => this.nowMs },
@@ -26,7 +26,7 @@ class ReadWorld {
         core: { leads: this.knowsLeader, step: (input) => input.type === "read" && this.asked.push(input.readId) },
         applier: { slot: slot(this.appliedSlot) },
       })),
-      { ...DEFAULT_READ_LIMITS, ...limits },
+      limits,
     );
   }
 

@@ -242,6 +242,19 @@ export const LEADERSHIP: readonly Plant[] = [
     ],
   },
   {
+    name: "read-joins-the-last-open-round",
+    rule: "11",
+    mistake: "When no further round may open, a new read joins the last one, which began before the read arrived.",
+    test: "test/paxos/leader.test.ts",
+    patches: [
+      {
+        file: "paxos/read-rounds.ts",
+        replace: "this.#waiting.push(waiting);",
+        by: "(this.#rounds[MAX_OPEN_ROUNDS.value - 1]?.reads ?? this.#waiting).push(waiting);",
+      },
+    ],
+  },
+  {
     name: "read-of-a-later-boot-is-answered",
     rule: "11",
     mistake: "Each boot numbers its read index requests from 1, and an answer to an older request counts.",

@@ -43,8 +43,8 @@ export const SPEED: readonly Plant[] = [
       },
       {
         file: "paxos/leader.ts",
-        replace: "(this.#context.timeouts.contactMs(peer) / 2) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS)",
-        by: "(peer === this.#context.self ? 0 : 200) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS)",
+        replace: "(this.#context.timeouts.contactMs(peer) / 2) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS.value)",
+        by: "(peer === this.#context.self ? 0 : 200) * 2 ** Math.min(probes, MAX_PROBE_DOUBLINGS.value)",
       },
     ],
   },

@@ -137,6 +137,11 @@ export const TRACES: readonly Trace[] = [
   },
   {
     rule: "11",
+    trace: "As many rounds are open as may be. A write is acknowledged, and then a read arrives.",
+    plants: ["read-joins-the-last-open-round"],
+  },
+  {
+    rule: "11",
     trace: "The number of a read is used again after a restart.",
     plants: ["read-of-a-later-boot-is-answered"],
   },

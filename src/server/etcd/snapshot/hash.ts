@@ -37,7 +37,7 @@ function* hasKeysAt(versions: Iterable<StoredVersion>, at: number): Steps<boolea
   let seen = 0;
   for (const { revision, replacedAt, record } of versions) {
     if (record !== null && revision <= at && at < replacedAt) return true;
-    if (++seen % KEYS_PER_STEP === 0) yield;
+    if (++seen % KEYS_PER_STEP.value === 0) yield;
   }
   return false;
 }

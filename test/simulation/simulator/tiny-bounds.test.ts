@@ -1,0 +1,36 @@
+import { globSync, readFileSync } from "node:fs";
+import { expect, it } from "vitest";
+import { MAX_OPEN_ROUNDS } from "../../../src/paxos/read-rounds.ts";
+import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
+import { simulate } from "../../../src/simulation/simulator/simulation.ts";
+import { ROOT } from "../../support/paths.ts";
+
+/** Constants that are named like a bound but that no seed shrinks, by the reason. */
+const FIXED = {
+  "They belong to a format, or limit input": `MAX_MEMBERS MAX_REMOVED MAX_ROUNDS_AHEAD MAX_FIRST_ROUND MAX_SLOT
+    MAX_FIXED_BYTES MAX_HEADER_BYTES MAX_COMMAND_BYTES MAX_RECORD_BYTES MAX_SESSION_WINDOW MAX_DEPTH`,
+  "They measure time or cost": `MAX_TICK_STEPS WINDOW MAX_LANE_WEIGHT PROGRESS_MS_PER_WATCHER BYTES_PER_WORK MS_PER_ENTRY
+    BYTES_PER_KEY KEYS_PER_PART COMPARED_BYTES_PER_KEY CHANGES_PER_KEY COMPARISONS_PER_VALUE LOG_BYTES_PER_SCANNED_KEY`,
+  "They size memory, which the simulator does not model": `MAX_OVERSHOOT MAX_STATE_BYTES MAX_LOG_BYTES MAX_WRITES_BYTES
+    MAX_CLIENTS_BYTES MAX_GARBAGE_BYTES MAX_SHARED_MESSAGE MAX_SHARED_BYTES MAX_UNUSED_PART MAX_PREFIXES`,
+  "Another bound caps them": "WINDOW_SHARE",
+  // A transfer keeps its place for 10 s after its end. With few places, peers would wait longer than a run allows.
+  "All peers must fit at once": "MAX_TRANSFERS",
+};
+
+it("every constant of the simulated code that is named like a bound is one, or has a reason not to be", () => {
+  const files = globSync(`${ROOT}/src/{paxos,storage,member,state}/**/*.ts`).filter(
+    (file) => !file.includes("/storage/backup/"),
+  );
+  const names = files
+    .flatMap((file) => [...readFileSync(file, "utf8").matchAll(/^(?:export )?const ([A-Z_]+) = \d/gm)])
+    .map(([, name = ""]) => name)
+    .filter((name) => /^MAX_|_PER_|WINDOW|QUEUE|LIMIT|CAPACITY/.test(name) && !/^(MIN|HAS)_|_MS$/.test(name));
+  expect(new Set(names)).toEqual(new Set(Object.values(FIXED).join(" ").split(/\s+/)));
+});
+
+it("a cluster stays safe and recovers with tiny bounds, which end with its run", async () => {
+  const seen = new Set<number>();
+  await simulate({ seed: 20_392, drainPromises, log: () => seen.add(MAX_OPEN_ROUNDS.value) });
+  expect([Math.min(...seen), MAX_OPEN_ROUNDS.value]).toEqual([1, 64]);
+});
