@@ -109,5 +109,8 @@ for (const [index, mutant] of mutants.entries()) {
 }
 await vitest.close();
 const tried = counts.killed + counts.survived + counts.unreached;
-console.log(`Tried ${tried} of ${all.length} mutants, and killed ${Math.round((100 * counts.killed) / tried)}%:`, counts);
+console.log(
+  `Tried ${tried} of ${all.length} mutants, and killed ${Math.round((100 * counts.killed) / tried)}%:`,
+  counts,
+);
 process.exit(0);

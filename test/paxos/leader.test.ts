@@ -2,6 +2,7 @@ import { describe, expect, it } from "vitest";
 import { ZERO_BALLOT } from "../../src/paxos/ballot.ts";
 import { PaxosCore } from "../../src/paxos/core.ts";
 import { slot } from "../../src/paxos/ids.ts";
+import { MAX_OPEN_ROUNDS } from "../../src/paxos/read-rounds.ts";
 import { memberIdOf } from "../../src/simulation/scenario/names.ts";
 import { ballot, commands, LoneCore, members, NOTHING, snapshotHandle } from "./lone-core.ts";
 
@@ -13,6 +14,43 @@ describe("a leader", () => {
     expect(core.core.status().chosenThrough).toBe(1);
     core.sync();
     expect(core.core.status().chosenThrough).toBe(2);
+  });
+
+  it("counts its own vote for no slot beyond the records that are durable", () => {
+    const core = new LoneCore().serve();
+    core.fastDisk = false;
+    const record = core.propose(1, "a").records.length;
+    core.propose(2, "b").acknowledge(3).input({ type: "durable", record });
+    expect(core.core.status().chosenThrough).toBe(2);
+  });
+
+  it("does not lead, even alone, before its ballot is durable", () => {
+    const core = new LoneCore({ size: 1 });
+    core.fastDisk = false;
+    core.input({ type: "campaign" });
+    core.input({ type: "durable", record: core.records.length - 1 });
+    expect(core.core.leads).toBe(false);
+    expect(core.sync().core.leads).toBe(true);
+  });
+
+  it("confirms no read once it has heard a heartbeat of a higher ballot", () => {
+    const core = new LoneCore().serve().input({ type: "read", readId: 1 });
+    core.receive(3, { type: "heartbeat", ballot: ballot(9, 3), nonce: 1, chosenThrough: slot(1) });
+    expect(core.answerHeartbeat([2], 1).reads).toEqual([{ readId: 1, ok: false }]);
+  });
+
+  it("keeps a read out of all earlier rounds, even when no further round may open", () => {
+    const core = new LoneCore().serve();
+    const late = MAX_OPEN_ROUNDS.value + 1;
+    for (let readId = 1; readId < late; readId++) {
+      // Acknowledgements keep the leader in office, but confirm no round.
+      core.input({ type: "read", readId }).pass(10).acknowledge(1);
+    }
+    const { ballot: at, nonce } = core.last("heartbeat");
+    core.propose(1, "a").acknowledge(2).input({ type: "read", readId: late }).pass(10);
+    core.receive(2, { type: "heartbeatReply", ballot: at, nonce, chosenThrough: slot(1), durableThrough: slot(1) });
+    expect(core.reads.filter(({ ok }) => ok)).toHaveLength(MAX_OPEN_ROUNDS.value);
+    expect(core.answerHeartbeat([2], 2).reads.at(-1)).toEqual({ readId: late, ok: true, slot: 2 });
   });
 
   it("reports a chosen slot as unannounced until an accept or a heartbeat has announced it", () => {

@@ -81,6 +81,23 @@ describe("a damaged log", () => {
     expect((await errorOf(disk))?.code).toBe("SYNOD_ERR_CORRUPT");
   });
 
+  it("is corrupt when the header sector of the newest segment is zero, although older segments are whole", async () => {
+    const disk = await twoBatches(true);
+    const boot = await Boot.start(disk);
+    await boot.keep(accepted(3, 1, "three"));
+    await boot.keep(accepted(4, 1, "four"));
+    disk.losePower(0);
+    const newest = disk.paths().findLast((path) => path.endsWith(".log") && disk.contents(path).some(Boolean)) ?? "";
+    disk.plant(newest, disk.contents(newest).fill(0, 0, SECTOR));
+    expect(await errorOf(disk)).toMatchObject({ code: "SYNOD_ERR_CORRUPT", details: { file: newest } });
+  });
+
+  it("is corrupt when it has records, but the bootstrap record is gone", async () => {
+    const disk = await twoBatches(true);
+    await disk.fileSystem().remove(`${FOLDER}/bootstrap.json`);
+    expect(await errorOf(disk)).toMatchObject({ code: "SYNOD_ERR_CORRUPT" });
+  });
+
   it("is corrupt when a batch is in the place of another (misdirected write)", async () => {
     const disk = await twoBatches(true);
     const bytes = disk.contents(LOG);

@@ -63,6 +63,20 @@ describe("a full disk", () => {
     expect(entriesOf((await Boot.start(disk)).recovered)).toHaveLength(at);
   });
 
+  it("keeps the records in the reserve through a power loss", async () => {
+    const disk = new SimulatedDisk();
+    const boot = await Boot.start(disk);
+    const reserve = `${FOLDER}/log/reserve`;
+    await boot.keep(accepted(1, 1, "first"));
+    while (!disk.paths().includes(reserve) || disk.contents(reserve).length === 0) await undefined;
+    disk.capacityBytes = 3 * 8192;
+    let last = 1;
+    while (disk.paths().includes(reserve)) await boot.keep(accepted(++last, 1, "more"));
+    disk.losePower(0);
+    disk.capacityBytes = Infinity;
+    expect((await Boot.start(disk)).recovered.entries).toHaveLength(last);
+  });
+
   it("does not use the reserve for a batch that is too large for it: that batch waits for space", async () => {
     const { disk, boot } = await startOnSmallDisk();
     const at = await fill(boot);

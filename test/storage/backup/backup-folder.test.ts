@@ -1,4 +1,4 @@
-import { mkdtemp, readdir, rm, utimes, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -34,6 +34,19 @@ describe("a folder of backups", () => {
       "2026-01-02T16-00-00Z-0123456789ab.backup",
       "by-hand.backup",
     ]);
+  });
+
+  it("deletes nothing while it has fewer backups than it keeps", async () => {
+    for (let hour = 0; hour < 5; hour++) expect(await save(NOON_MS + hour * HOUR_MS, 5)).toBe(0);
+  });
+
+  it("never overwrites a backup", async () => {
+    const store = new BackupFolder(folder);
+    const staged = await store.stage();
+    await writeFile(staged, "new");
+    await writeFile(store.locate("one.backup"), "old");
+    await expect(store.add("one.backup", staged)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST" });
+    expect(await readFile(store.locate("one.backup"), "utf8")).toBe("old");
   });
 
   it("never deletes a backup of another format", async () => {

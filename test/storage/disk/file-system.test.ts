@@ -55,6 +55,20 @@ describe.each([
   });
 });
 
+describe("the real file system", () => {
+  it.runIf(process.platform === "linux")("reports a write or a sync that fails", async () => {
+    // Linux refuses to sync this device.
+    const device = await new NodeFileSystem().open("/dev/null", "read");
+    await expect(device.write(Uint8Array.of(1), 0)).rejects.toMatchObject({ syscall: "write" });
+    await expect(device.datasync()).rejects.toMatchObject({ syscall: "fdatasync" });
+    await device.close();
+  });
+
+  it("does not take a file that it cannot read for a missing one", async () => {
+    await expect(new NodeFileSystem().readFile(folder)).rejects.toMatchObject({ code: "EISDIR" });
+  });
+});
+
 it("the volatile file system writes only synced data to the real disk", async () => {
   const [files, disk] = [new VolatileFileSystem(), new NodeFileSystem()];
   const path = join(folder, "one");

@@ -170,3 +170,33 @@ it("counts the record bytes since the last snapshot, even after a restart", asyn
   expect(bytesSinceSnapshot).toBeGreaterThan(2000);
   expect(bytesSinceSnapshot).toBeLessThan(3000);
 });
+
+it("starts from the snapshot with the highest slot when a crash has left an older one", async () => {
+  const disk = new SimulatedDisk();
+  const { storage } = await Boot.start(disk);
+  await storage.writeSnapshot(snapshotHandle(9), stream(Uint8Array.of(1)));
+  const older = disk.contents(`${SNAPSHOTS}/9.snap`);
+  await storage.writeSnapshot(snapshotHandle(10), stream(Uint8Array.of(2)));
+  disk.losePower(0);
+  disk.plant(`${SNAPSHOTS}/9.snap`, older);
+  expect((await Boot.start(disk)).recovered.snapshot?.slot).toBe(10);
+});
+
+it("refuses a snapshot that has the name of another slot", async () => {
+  const disk = new SimulatedDisk();
+  const { storage } = await Boot.start(disk);
+  await storage.writeSnapshot(snapshotHandle(7), stream(Uint8Array.of(1)));
+  disk.losePower(0);
+  disk.plant(`${SNAPSHOTS}/8.snap`, disk.contents(`${SNAPSHOTS}/7.snap`));
+  await expect(Boot.start(disk)).rejects.toMatchObject({ code: "SYNOD_ERR_CORRUPT" });
+});
+
+it("does not give a snapshot to a new member when all other files are gone", async () => {
+  const disk = new SimulatedDisk();
+  const { storage } = await Boot.start(disk);
+  await storage.writeSnapshot(snapshotHandle(7), stream(Uint8Array.of(1)));
+  const bare = new SimulatedDisk();
+  bare.plant(`${SNAPSHOTS}/7.snap`, disk.contents(`${SNAPSHOTS}/7.snap`));
+  await expect(Boot.start(bare)).rejects.toMatchObject({ code: "SYNOD_ERR_CORRUPT" });
+  expect(bare.paths().filter((path) => path.endsWith("identity.json"))).toEqual([]);
+});
