@@ -6,27 +6,35 @@ import type { LogRecord } from "../../src/paxos/records.ts";
 import { readBatch } from "../../src/storage/log/batch-codec.ts";
 import { readRecord } from "../../src/storage/log/record-codec.ts";
 import { readSegmentHeader } from "../../src/storage/log/segment-header.ts";
+import type { TracedDisk } from "./traced-disk.ts";
 import type { SystemCall } from "./strace.ts";
 
-/** A log record of a member, and the sync that made it durable. */
+/** A log record of a member. */
 export interface DurableRecord {
   readonly record: LogRecord;
-  readonly sync: SystemCall;
+  readonly write: SystemCall;
+  /** From this moment on, a start after a power loss finds the record. Infinity if it never does. */
+  readonly durableAt: number;
 }
 
 /**
- * All records that a traced member wrote and synced. The sync of a write is the first one that began after it returned.
+ * All records that a member wrote to `folder`. A start reads them only if it also finds their segment, the member's
+ * identity and the bootstrap record.
  */
-export function durableRecords(calls: readonly SystemCall[], memberId: MemberId): DurableRecord[] {
-  const syncs = calls.filter(({ name, result }) => /^f(data)?sync$/.test(name) && result === 0);
+export function durableRecords(
+  calls: readonly SystemCall[],
+  { folder, memberId }: { readonly folder: string; readonly memberId: MemberId },
+  disk: TracedDisk,
+): DurableRecord[] {
   return calls.filter(isBatchWrite).flatMap((write) => {
-    const sync = syncs.find((call) => call.target === write.target && call.began > write.returned);
-    return sync === undefined ? [] : recordsOf(write, memberId).map((record) => ({ record, sync }));
+    const needed = [write.target, `${folder}/identity.json`, `${folder}/bootstrap.json`];
+    const durableAt = Math.max(...needed.map((path) => disk.durableAt(path, write.returnedAt)));
+    return recordsOf(write, memberId).map((record) => ({ record, write, durableAt }));
   });
 }
 
 /** Whether a call writes a batch to the log, not the zeros of a preallocated segment. */
-function isBatchWrite({ name, target, bytes }: SystemCall): boolean {
+export function isBatchWrite({ name, target, bytes }: SystemCall): boolean {
   return name.startsWith("pwrite") && /\/log\/\d{10}\.log$/.test(target) && bytes.some((byte) => byte !== 0);
 }
 

@@ -51,10 +51,10 @@ export function sentStreams(calls: readonly SystemCall[]): SentStream[] {
   return streams.map((one) => new SentStream(one));
 }
 
-/** The revisions in successful HTTP responses to writes on this connection. */
+/** The revisions in successful HTTP responses on this connection. */
 export function answeredRevisions(stream: SentStream): Sent<number>[] {
   const text = stream.bytes.toString("latin1");
-  const answers = text.matchAll(/HTTP\/1\.1 200 OK\r\n(?:[^\r\n]+\r\n)*\r\n\{"revision":(\d+)\}/g);
+  const answers = text.matchAll(/HTTP\/1\.1 200 OK\r\n(?:[^\r\n]+\r\n)*\r\n\{[^{}\r]*"revision":(\d+)/g);
   return [...answers].map((match) => ({ what: Number(match[1]), first: stream.callAt(match.index) }));
 }
 

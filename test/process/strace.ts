@@ -1,36 +1,32 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 
-/** A system call of a traced process. The lines of the trace are in chronological order. */
+/** A system call of a traced process that succeeded. */
 export interface SystemCall {
   readonly name: string;
-  /** The file or the connection behind the file descriptor, as strace prints it. */
+  /** The path that the call names, or the file or connection behind its file descriptor. */
   readonly target: string;
+  /** The new path of a rename. */
+  readonly to: string | null;
   readonly bytes: Uint8Array;
   /** The position in the file; null for calls without one. */
   readonly offset: number | null;
-  /** The return value: bytes written, 0 for a sync, negative after an error. */
-  readonly result: number;
-  /** The lines of the trace where the call began and where it returned. */
-  readonly began: number;
-  readonly returned: number;
-  /** The same moments as Unix time in seconds, to compare calls of different processes. */
+  /** Unix time in seconds. */
   readonly beganAt: number;
   readonly returnedAt: number;
 }
 
-const CALLS = "write,writev,pwrite64,pwritev,pwritev2,sendto,sendmsg,sendmmsg,fsync,fdatasync";
+/** A pattern, because the names differ between processors. */
+const CALLS = "'/^(p?write|send|f(data)?sync$|ftruncate|open(at)?$|mkdir|rename|unlink|rmdir)'";
 
 /**
  * Runs the command that follows under strace. With `-D` the command stays a direct child of its parent. The trace goes
- * to `<pid>.trace` in the folder that SYNOD_TEST_FOLDER names.
+ * to `<pid>.trace` in the folder that SYNOD_TEST_FOLDER names. It has the first `bytes` of each write.
  */
-export const STRACE_WRAPPER = [
-  "sh",
-  "-c",
-  `exec strace -D -f --seccomp-bpf -ttt -T -yy -xx -s 4194304 -e signal=none -e trace=${CALLS} -o "$SYNOD_TEST_FOLDER/$$.trace" -- "$@"`,
-  "sh",
-];
+export function straceWrapper(bytes: number): string[] {
+  const flags = `-D -f --seccomp-bpf -ttt -T -yy -xx -s ${bytes} -e signal=none -e trace=${CALLS}`;
+  return ["sh", "-c", `exec strace ${flags} -o "$SYNOD_TEST_FOLDER/$$.trace" -- "$@"`, "sh"];
+}
 
 /** Why strace does not work on this machine; null if it does. */
 export function whyNoStrace(): string | null {
@@ -66,54 +62,52 @@ export function isComplete(trace: string, pid: number): boolean {
 }
 
 const LINE = /^(\d+) +(\d+\.\d+) (.*)$/;
-const BEGIN = /^(\w+)\((\d+)<(.*?)>(?=[,)])/;
+const ON_DESCRIPTOR = /^\w+\(\d+<(.*?)>(?=[,)])/;
+const ON_PATH = /^(open|mkdir|rename|unlink|rmdir)/;
 const END = /\) += (-?\d+|\?).*?(?:<(\d+\.\d+)>)?$/;
 
 interface Unfinished {
-  readonly line: number;
   readonly at: number;
   readonly text: string;
 }
 
 /**
- * Parses the trace of one process. The calls are in the order in which they began; those that never returned are
- * omitted.
+ * Parses the trace of one process. The calls are in the order in which they began; those that failed or never returned
+ * are omitted. So are those that open a file without creating it.
  */
 export function parseTrace(trace: string): SystemCall[] {
   const calls: SystemCall[] = [];
   const unfinished = new Map<string, Unfinished>();
-  trace.split("\n").forEach((text, line) => {
+  trace.split("\n").forEach((text) => {
     const [, thread = "", time = "", rest = ""] = LINE.exec(text) ?? [];
     if (rest.endsWith("<unfinished ...>")) {
-      unfinished.set(thread, { line, at: Number(time), text: rest.slice(0, -" <unfinished ...>".length) });
+      unfinished.set(thread, { at: Number(time), text: rest.slice(0, -" <unfinished ...>".length) });
       return;
     }
     const resumed = /^<\.\.\. \w+ resumed>/.exec(rest);
-    const begun = resumed === null ? { line, at: Number(time), text: "" } : unfinished.get(thread);
+    const begun = resumed === null ? { at: Number(time), text: "" } : unfinished.get(thread);
     if (begun === undefined) return;
     const whole = begun.text + (resumed === null ? rest : rest.slice(resumed[0].length));
-    const call = parseCall(whole, begun, line, resumed === null ? null : Number(time));
+    const call = parseCall(whole, begun, resumed === null ? null : Number(time));
     if (call !== null) calls.push(call);
   });
-  return calls.sort((a, b) => a.began - b.began);
+  return calls.sort((a, b) => a.beganAt - b.beganAt);
 }
 
-function parseCall(text: string, begun: Unfinished, line: number, resumedAt: number | null): SystemCall | null {
-  const begin = BEGIN.exec(text);
-  const end = END.exec(text);
-  if (begin === null || end === null) return null;
-  const [, name = "", , target = ""] = begin;
-  const result = Number(end[1]);
-  if (!Number.isInteger(result)) return null;
-  const bytes = writtenBytes(name, text, result);
+function parseCall(text: string, begun: Unfinished, resumedAt: number | null): SystemCall | null {
+  const name = text.slice(0, text.indexOf("("));
+  const end = END.exec(text.slice(-4_096));
+  const result = Number(end?.[1]);
+  if (end === null || !(result >= 0) || (name.startsWith("open") && !text.includes("O_CREAT"))) return null;
+  const [target = "", to = null] = (
+    ON_PATH.test(name) ? [...text.matchAll(/"([^"]*)"/g)].map((match) => match[1]) : [ON_DESCRIPTOR.exec(text)?.[1]]
+  ).map((path = "") => (path.startsWith("\\x") ? unescape(path).toString("utf8") : path));
   return {
     name,
-    target: target.startsWith("\\x") ? unescape(target).toString("utf8") : target,
-    bytes,
-    result,
+    target,
+    to,
+    bytes: /^(p?write|send)/.test(name) ? writtenBytes(name, text, result) : new Uint8Array(0),
     offset: name.startsWith("pwrite") ? Number(/, (\d+)\) +=/.exec(text)?.[1]) : null,
-    began: begun.line,
-    returned: line,
     beganAt: begun.at,
     returnedAt: resumedAt ?? begun.at + Number(end[2] ?? 0),
   };
@@ -121,7 +115,6 @@ function parseCall(text: string, begun: Unfinished, line: number, resumedAt: num
 
 /** The bytes that the call wrote: the concatenated buffers, up to the return value. */
 function writtenBytes(name: string, text: string, result: number): Uint8Array {
-  if (name.endsWith("sync") || result <= 0) return new Uint8Array(0);
   const buffers = /^(write|pwrite64|sendto)$/.test(name) ? /, "([^"]*)"/g : /iov_base="([^"]*)"/g;
   const all = Buffer.concat([...text.matchAll(buffers)].map((match) => unescape(match[1] ?? "")));
   return all.subarray(0, result);

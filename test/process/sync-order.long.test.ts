@@ -1,180 +1,156 @@
-import { join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
-import { decodePeerMessage } from "../../src/member/peers/peer-messages.ts";
-import { ballotsEqual } from "../../src/paxos/ballot.ts";
 import type { MemberId } from "../../src/paxos/ids.ts";
-import type { Message } from "../../src/paxos/messages.ts";
-import { DEFAULT_LIMITS } from "../../src/server/transport/limits.ts";
-import { MessageAssembler } from "../../src/server/transport/message-assembler.ts";
+import { DiskThread } from "../../src/storage/disk/disk-thread.ts";
+import { Program } from "../cli/dev/harness.ts";
+import { MAIN } from "../support/paths.ts";
 import { fileWith, type TestCluster, withCluster } from "./cluster.ts";
-import { type DurableRecord, durableRecords, promises } from "./durable-records.ts";
-import { put } from "./http.ts";
-import { answeredRevisions, type Sent, sentStreams, webSocketMessages } from "./sent-stream.ts";
-import { isComplete, parseTrace, STRACE_WRAPPER, type SystemCall, whyNoStrace } from "./strace.ts";
+import { reliances, sentToPeers, type Traced, type TracedMember } from "./durability-check.ts";
+import { isBatchWrite } from "./durable-records.ts";
+import { call, put } from "./http.ts";
+import { isComplete, parseTrace, straceWrapper, type SystemCall, whyNoStrace } from "./strace.ts";
+import { isSync } from "./traced-disk.ts";
 
-/** The system calls of one member. */
-interface Traced {
-  readonly name: string;
-  readonly memberId: MemberId;
-  readonly calls: readonly SystemCall[];
-}
+// The simulator replaces the real disk. These tests check the real one, from the system calls of real processes.
 
-interface Findings {
-  readonly violations: string[];
-  /** The number of acknowledgements checked, by kind. */
-  readonly checked: Map<string, number>;
-}
+const SMALL = { segmentBytes: 16 * 1024, snapshotBytes: 16 * 1024, retainedBytes: 1024, chosenBytes: 1024 };
 
-const HELLOS = 1;
+/** A cluster under strace, with the traces of the processes that have ended. */
+class TracedRun {
+  readonly cluster: TestCluster;
+  readonly processes: Traced[] = [];
+  /** The acknowledged writes by revision. The values are unique, so the traces show where they went. */
+  readonly values = new Map<number, string>();
+  readonly #members = new Map<string, TracedMember>();
 
-/** The Paxos messages that a member sent to its peers. */
-function sentMessages(calls: readonly SystemCall[]): Sent<Message>[] {
-  return sentStreams(calls).flatMap((stream) => {
-    const assembler = new MessageAssembler(DEFAULT_LIMITS.messageBytes);
-    return webSocketMessages(stream)
-      .slice(HELLOS)
-      .flatMap(({ what, first }) =>
-        assembler
-          .read(what)
-          .map(decodePeerMessage)
-          .flatMap((message) => (message.type === "paxos" ? [{ what: message.message, first }] : [])),
-      );
-  });
-}
+  constructor(cluster: TestCluster) {
+    this.cluster = cluster;
+  }
 
-/**
- * Whether all records that a message acknowledges were durable before its first byte was sent (rule 5, durable first).
- * Null if the message acknowledges none.
- */
-function isCovered({ what: message, first }: Sent<Message>, durable: readonly DurableRecord[]): boolean | null {
-  const before = durable.filter(({ sync }) => sync.returned < first.began).map(({ record }) => record);
-  switch (message.type) {
-    case "accepted": {
-      const atBallot = before
-        .filter((record) => record.type === "accepted")
-        .filter(({ ballot }) => ballotsEqual(ballot, message.ballot));
-      const slots = new Set(atBallot.map(({ slot }) => slot));
-      for (let slot = message.from; slot <= message.through; slot++) if (!slots.has(slot)) return false;
-      return true;
+  get calls(): SystemCall[] {
+    return this.processes.flatMap(({ calls }) => calls);
+  }
+
+  /** Writes concurrently through every running member. */
+  async write(part: string): Promise<void> {
+    await Promise.all(
+      this.cluster.reachable().flatMap(({ name, url }) =>
+        [1, 2, 3].map(async (client) => {
+          for (let number = 0; number < 8; number++) {
+            const value = `<${part} ${name} ${client} ${number}>`;
+            const { status, revision, body } = await put(url, `k${number}`, value.padEnd(number * 300));
+            expect(status, body).toBe(200);
+            this.values.set(revision ?? 0, value);
+          }
+        }),
+      ),
+    );
+  }
+
+  async stop(name: string): Promise<void> {
+    const { pid } = this.cluster.node(name);
+    const { id } = await this.cluster.status(name);
+    const member = this.#members.get(name) ?? { folder: this.cluster.dataFolder(name), memberId: id as MemberId };
+    this.#members.set(name, member);
+    await this.cluster.stop(name);
+    await this.#read(pid, member);
+  }
+
+  async synod(...args: string[]): Promise<void> {
+    const program = new Program([...straceWrapper(16), process.execPath, MAIN, ...args], {
+      SYNOD_TEST_FOLDER: this.cluster.folder,
+    });
+    expect(await program.ended, program.output).toBe(0);
+    await this.#read(program.child.pid, null);
+  }
+
+  async #read(pid: number | null | undefined, member: TracedMember | null): Promise<void> {
+    const path = join(this.cluster.folder, `${pid}.trace`);
+    const trace = await fileWith(path, "the end of the trace", (text) => isComplete(text, pid ?? 0));
+    this.processes.push({ calls: parseTrace(trace), member });
+  }
+
+  /** Expects that each of these kinds of reliance occurred, and that all of any kind held. */
+  expectDurable(kinds: readonly string[]): void {
+    const { folder } = this.cluster;
+    const all = reliances(folder, this.processes, this.values);
+    expect(all.filter(({ holds }) => !holds)).toEqual([]);
+    expect(new Set(all.map(({ kind }) => kind))).toEqual(new Set(kinds));
+    const answered = all.filter(({ kind }) => kind === "answer").map(({ what }) => what);
+    expect(new Set(answered)).toEqual(new Set(this.values.values()));
+
+    // Check the checker. If no sync returns in time, each kind must fail, and so must every acknowledgement.
+    const unsynced = reliances(folder, this.#without(isSync), this.values);
+    expect(new Set(unsynced.filter(({ holds }) => !holds).map(({ kind }) => kind))).toEqual(new Set(kinds));
+    expect(unsynced.filter(({ kind, holds }) => holds && !/rename|deleted segment|exit/.test(kind))).toEqual([]);
+    // It must also notice if the syncs of any one kind of file or folder are missing, unless nothing changed there.
+    const changed = new Set(
+      this.calls.flatMap((one) => (isSync(one) ? [] : [one.target, one.to ?? one.target]).map((path) => dirname(path))),
+    );
+    for (const { target, bytes } of this.calls) if (bytes.length > 0) changed.add(target);
+    const kindOf = ({ target }: SystemCall): string => relative(folder, target).replaceAll(/\d+/g, "N");
+    const syncs = this.calls.filter((one) => isSync(one) && one.target.startsWith(folder) && changed.has(one.target));
+    for (const kind of new Set(syncs.map(kindOf))) {
+      const traces = this.#without((one) => isSync(one) && kindOf(one) === kind);
+      const holds = reliances(folder, traces, new Map()).every((reliance) => reliance.holds);
+      expect(holds, `without the syncs of ./${kind}`).toBe(false);
     }
-    case "promise":
-    case "promiseNeedsSnapshot":
-      return before.some((record) => promises(record, message.ballot));
-    case "prepare":
-      return before.some((record) => record.type === "campaign" && ballotsEqual(record.ballot, message.ballot));
-    default:
-      return null;
+  }
+
+  #without(isOmitted: (call: SystemCall) => boolean): Traced[] {
+    return this.processes.map(({ calls, member }) => ({ member, calls: calls.filter((one) => !isOmitted(one)) }));
   }
 }
 
-/** Checks every acknowledgement to a peer or a client. `values` has the acknowledged writes by revision. */
-function check(members: readonly Traced[], values: ReadonlyMap<number, string>): Findings {
-  const findings: Findings = { violations: [], checked: new Map() };
-  const note = (kind: string, isRight: boolean, violation: () => string): void => {
-    findings.checked.set(kind, (findings.checked.get(kind) ?? 0) + 1);
-    if (!isRight) findings.violations.push(violation());
-  };
-  const durable = members.map(({ calls, memberId }) => durableRecords(calls, memberId));
-  members.forEach(({ name, calls }, index) => {
-    for (const sent of sentMessages(calls)) {
-      const covered = isCovered(sent, durable[index] ?? []);
-      if (covered === null) continue;
-      note(
-        sent.what.type,
-        covered,
-        () => `line ${sent.first.began} of ${name}: ${JSON.stringify(sent.what)} was sent before its record was synced`,
-      );
-    }
-    for (const { what: revision, first } of sentStreams(calls).flatMap(answeredRevisions)) {
-      const value = values.get(revision);
-      if (value === undefined) continue;
-      const holders = durable.filter((records) =>
-        records.some(
-          ({ record, sync }) =>
-            sync.returnedAt < first.beganAt && record.type === "accepted" && Buffer.from(record.value).includes(value),
-        ),
-      );
-      const isChosen = holders.length > members.length / 2;
-      note(
-        "answer",
-        isChosen,
-        () =>
-          `line ${first.began} of ${name}: ${value} was acknowledged when only ${holders.length} members had synced it`,
-      );
-    }
-  });
-  return findings;
-}
-
-/** Writes concurrently through every running member. The values are unique, so the traces show where they went. */
-async function writeThroughAll(cluster: TestCluster, values: Map<number, string>, part: string): Promise<void> {
-  await Promise.all(
-    cluster.reachable().flatMap(({ name, url }) =>
-      [1, 2, 3].map(async (client) => {
-        for (let number = 0; number < 8; number++) {
-          const value = `<${part} ${name} ${client} ${number}>`;
-          const { status, revision, body } = await put(url, `k${number}`, value);
-          expect(status, body).toBe(200);
-          values.set(revision ?? 0, value);
-        }
-      }),
-    ),
+function traced(nodes: number, body: (run: TracedRun) => Promise<void>): Promise<void> {
+  return withCluster({ ...SMALL, nodes, disk: "real", wrapper: straceWrapper(2 * DiskThread.MAX_BYTES) }, (cluster) =>
+    body(new TracedRun(cluster)),
   );
 }
 
-async function stopAndRead(cluster: TestCluster, names: readonly string[]): Promise<Traced[]> {
-  return Promise.all(
-    names.map(async (name) => {
-      const { pid } = cluster.node(name);
-      const { id: memberId } = await cluster.status(name);
-      await cluster.stop(name);
-      const trace = await fileWith(join(cluster.folder, `${pid}.trace`), "the end of the trace", (text) =>
-        isComplete(text, pid ?? 0),
-      );
-      return { name, memberId: memberId as MemberId, calls: parseTrace(trace) };
-    }),
-  );
-}
-
+const ON_DISK = ["answer", "batch", "rename", "deleted segment", "deleted snapshot", "exit"];
 const unavailable = whyNoStrace();
 
 describe.skipIf(unavailable !== null)(
-  `a trace of all system calls${unavailable === null ? "" : ` (skipped: ${unavailable})`}`,
+  `everything is synced before anything relies on it${unavailable === null ? "" : ` (skipped: ${unavailable})`}`,
   () => {
-    it.each([1, 3])(
-      "shows that members of a cluster of %i acknowledge a record only after its fdatasync has returned",
-      (nodes) =>
-        withCluster({ nodes, disk: "real", wrapper: STRACE_WRAPPER }, async (cluster) => {
-          const values = new Map<number, string>();
-          await writeThroughAll(cluster, values, "all run");
-          // Without one follower each acknowledgement needs the sync of the leader and that of the other follower.
-          const { name: leader } = await cluster.leader();
-          const follower = cluster.names.find((name) => name !== leader);
-          const early = follower === undefined ? [] : await stopAndRead(cluster, [follower]);
-          await writeThroughAll(cluster, values, "one is down");
-          const late = await stopAndRead(
-            cluster,
-            cluster.names.filter((name) => name !== follower),
-          );
-          const members = [...early, ...late];
+    it("while three members found a cluster, write, restart, and take and receive snapshots", () =>
+      traced(3, async (run) => {
+        const { cluster } = run;
+        await run.write("all run");
+        // Without one follower each acknowledgement needs the sync of the leader and that of the other follower.
+        const { name: leader } = await cluster.leader();
+        const follower = cluster.names.find((name) => name !== leader) as string;
+        await run.stop(follower);
+        for (const part of ["one is down", "it is far behind"]) await run.write(part);
+        await cluster.start(follower);
+        await cluster.untilServing(follower);
+        await run.write("it is back");
+        for (const name of cluster.names) await run.stop(name);
+        const sent = run.processes.flatMap(({ calls }) => sentToPeers(calls));
+        expect(sent.map(({ what }) => what.type)).toContain("snapshotChunk");
+        run.expectDurable([...ON_DISK, "prepare", "promise", "accepted", "heartbeatReply"]);
+      }));
 
-          const { violations, checked } = check(members, values);
-          expect(violations).toEqual([]);
-          expect(checked.get("answer")).toBe(values.size);
-          const kinds = nodes === 1 ? [] : (["prepare", "promise", "accepted"] as const);
-          for (const kind of kinds) expect(checked.get(kind), kind).toBeGreaterThan(0);
-
-          // Check the checker: if every sync returned too late, every acknowledgement must be a violation.
-          const unsynced = members.map((member) => ({ ...member, calls: member.calls.map(withLateSync) }));
-          const found = check(unsynced, values);
-          expect(found.checked).toEqual(checked);
-          expect(found.violations).toHaveLength([...checked.values()].reduce((sum, count) => sum + count, 0));
-        }),
-      180_000,
-    );
+    it("while one member writes a batch too large for its disk thread, and is saved, restored and recovered", () =>
+      traced(1, async (run) => {
+        const { cluster } = run;
+        const { name, url } = await cluster.leader();
+        await run.write("small");
+        const value = "<large>".padEnd(DiskThread.MAX_BYTES / 2);
+        const body = JSON.stringify({ then: ["a", "b"].map((key) => ({ put: key, value })) });
+        const large = await call(`${url}/v1/transactions`, { method: "POST", body });
+        expect(large.status, large.body).toBe(200);
+        run.values.set(large.revision ?? 0, "<large>");
+        const backup = join(cluster.folder, "backups/new/one.backup");
+        await run.synod("backup", "save", backup, "--endpoint", url);
+        await run.stop(name);
+        const restored = ["--name", "a", "--data", join(cluster.folder, "restored/a"), "--address", "127.0.0.1:1"];
+        await run.synod("backup", "restore", backup, ...restored);
+        // The second recovery opens the folder, and so moves the files of the first one into place.
+        for (let times = 0; times < 2; times++) await run.synod("recover", "--data", cluster.dataFolder(name), "--yes");
+        expect(run.calls.some((one) => isBatchWrite(one) && one.bytes.length > DiskThread.MAX_BYTES)).toBe(true);
+        run.expectDurable([...ON_DISK, "swap"]);
+      }));
   },
 );
-
-function withLateSync(call: SystemCall): SystemCall {
-  return call.name.endsWith("sync") ? { ...call, returned: Infinity, returnedAt: Infinity } : call;
-}
