@@ -12,7 +12,10 @@ const SOURCES = "src/{paxos,storage}/**/*.ts";
 const NEAR_TESTS = ["test/paxos/", "test/storage/", "test/simulation/scenario/scenarios"];
 /** A mutant gets the cheapest tests that reach it, until they have cost this much. */
 const TESTS_CPU_MS = 3_000;
-const ENDLESS_CPU_MS = 12_000;
+/** Tests that cost this many times as much as without the mutant are in an endless loop. */
+const ENDLESS_FACTOR = 4;
+/** The same for a test that waits forever. It is higher, because a busy machine stretches that time. */
+const HANG_FACTOR = 10;
 
 const { values: flags, positionals: named } = parseArgs({
   allowPositionals: true,
@@ -45,7 +48,7 @@ const vitest = await createVitest(
     watch: false,
     include: ["test/**/*.test.ts"],
     exclude: ["**/*.long.test.ts"],
-    setupFiles: [join(import.meta.dirname, "setup.ts")],
+    setupFiles: [join(ROOT, "test/support/seed-fast-check.ts"), join(import.meta.dirname, "setup.ts")],
     reporters: [{}],
     silent: true,
     bail: 1,
@@ -65,31 +68,42 @@ async function survey(): Promise<TestCase[]> {
   const { testModules } = await vitest.runTestSpecifications(await vitest.globTestSpecifications(flags.tests));
   const failed = testModules.find((module) => !module.ok());
   if (failed !== undefined) throw new Error(`${failed.moduleId} fails without a mutant.`);
-  process.env["SYNOD_MUTANT_CPU_MS"] = String(ENDLESS_CPU_MS);
   for (const { file } of mutants) vitest.invalidateFile(join(ROOT, file));
   return testModules.flatMap((module) => [...module.children.allTests("passed")]);
 }
 
-function cheapest(tests: readonly { cpuMs: number; file: string; id: string }[]): TestSpecification[] {
-  let spentMs = 0;
-  const chosen = tests
-    .toSorted((a, b) => a.cpuMs - b.cpuMs)
-    .filter(({ cpuMs }, index) => (spentMs += cpuMs) <= TESTS_CPU_MS || index === 0 || named.length > 0);
-  return [...Map.groupBy(chosen, ({ file }) => file)].map(([file, inFile]) =>
-    vitest.getRootProject().createSpecification(file, { testIds: inFile.map(({ id }) => id) }),
-  );
+interface Reaching {
+  readonly id: string;
+  readonly file: string;
+  readonly cpuMs: number;
 }
 
-async function judge(mutant: Mutant, tests: TestSpecification[]): Promise<"killed" | "survived" | "unreached"> {
-  if (tests.length === 0) return "unreached";
+function cheapest(tests: readonly Reaching[]): Reaching[] {
+  let spentMs = 0;
+  return tests
+    .toSorted((a, b) => a.cpuMs - b.cpuMs)
+    .filter(({ cpuMs }, index) => (spentMs += cpuMs) <= TESTS_CPU_MS || index === 0 || named.length > 0);
+}
+
+/** What kills the mutant: the name of a test, or the end of its process. Null if it survives. */
+async function killerOf(mutant: Mutant, tests: readonly Reaching[]): Promise<string | null> {
+  const usualMs = tests.reduce((sum, { cpuMs }) => sum + cpuMs, 0);
+  const budgetMs = Math.max(usualMs, TESTS_CPU_MS);
+  process.env["SYNOD_MUTANT_CPU_MS"] = String(ENDLESS_FACTOR * budgetMs);
   change = (source, file) => (file === mutant.file ? mutated(source, mutant) : source);
   vitest.invalidateFile(join(ROOT, mutant.file));
   vitest.state.filesMap.clear();
   vitest.state.clearErrors();
-  vitest.getRootProject().config.testTimeout = 30_000;
-  const { testModules, unhandledErrors } = await vitest.runTestSpecifications(tests);
+  vitest.getRootProject().config.testTimeout = HANG_FACTOR * budgetMs;
+  const { testModules, unhandledErrors } = await vitest.runTestSpecifications(
+    [...Map.groupBy(tests, ({ file }) => file)].map(([file, inFile]) =>
+      vitest.getRootProject().createSpecification(file, { testIds: inFile.map(({ id }) => id) }),
+    ),
+  );
   vitest.invalidateFile(join(ROOT, mutant.file));
-  return unhandledErrors.length > 0 || testModules.some((module) => !module.ok()) ? "killed" : "survived";
+  const [failed] = testModules.flatMap((module) => [...module.children.allTests("failed")]);
+  const crashed = unhandledErrors.length > 0 || testModules.some((module) => !module.ok());
+  return failed?.name ?? (crashed ? "a crash or an endless loop" : null);
 }
 
 const endMs = Date.now() + Number(flags.minutes) * 60_000;
@@ -103,9 +117,12 @@ const counts = { killed: 0, survived: 0, unreached: 0 };
 const oneLine = (code: string): string => code.replaceAll(/\s+/g, " ").slice(0, 140);
 for (const [index, mutant] of mutants.entries()) {
   if (Date.now() > endMs) break;
-  const verdict = await judge(mutant, cheapest(tests.filter(({ reached }) => reached.has(index))));
+  const reaching = cheapest(tests.filter(({ reached }) => reached.has(index)));
+  const killer = reaching.length === 0 ? null : await killerOf(mutant, reaching);
+  const verdict = reaching.length === 0 ? "unreached" : killer === null ? "survived" : "killed";
   counts[verdict]++;
   console.log(`${verdict} ${mutant.name}  ${oneLine(mutant.was)}  ->  ${oneLine(mutant.by)}`);
+  if (killer !== null) console.log(`  by: ${killer}`);
 }
 await vitest.close();
 const tried = counts.killed + counts.survived + counts.unreached;

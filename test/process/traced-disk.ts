@@ -52,7 +52,7 @@ export class TracedDisk {
   isDiscarded(change: SystemCall): boolean {
     const deletes = ({ name, target, beganAt }: SystemCall): boolean =>
       name.startsWith("unlink") && target === change.target && beganAt > change.beganAt;
-    return changesContents(change) && this.#changes.keys().some(deletes);
+    return changesContents(change) && [...this.#changes.keys()].some(deletes);
   }
 
   #lastSync(moment: number, matters: (change: SystemCall) => boolean): number {

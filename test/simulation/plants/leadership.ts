@@ -245,7 +245,7 @@ export const LEADERSHIP: readonly Plant[] = [
     name: "read-joins-the-last-open-round",
     rule: "11",
     mistake: "When no further round may open, a new read joins the last one, which began before the read arrived.",
-    test: "test/paxos/leader.test.ts",
+    test: "paxos/leader.test.ts",
     patches: [
       {
         file: "paxos/read-rounds.ts",
