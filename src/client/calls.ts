@@ -10,6 +10,7 @@ import { Aborted, type Answer, Operation, type Work } from "./operation.ts";
 import { refusalError } from "../api/refusal.ts";
 import { MAX_WATCHES } from "../api/protocol.ts";
 import { Events } from "./events.ts";
+import { LinkedQueue } from "./linked-queue.ts";
 import type { CallOptions, ClientOptions } from "./options.ts";
 import { onAbort } from "./signals.ts";
 import { Session } from "./session.ts";
@@ -59,11 +60,11 @@ export class Calls {
   readonly #room: { readonly limit: number; used: number };
   /** A client can have as many locks as watches, and `close` releases them all at once. */
   readonly #leaseRoom = { limit: MAX_WATCHES, used: 0 };
-  readonly #operations = new Set<Operation>();
+  readonly #operations = new LinkedQueue<Operation>();
   /** Operations to send as soon as there is a connection. */
-  readonly #waiting = new Set<Operation>();
+  readonly #waiting = new LinkedQueue<Operation>();
   /** Writes that are waiting for a sequence number, which requires a session with room in its window. */
-  readonly #unnumbered = new Set<Operation>();
+  readonly #unnumbered = new LinkedQueue<Operation>();
   /** Watches that are waiting for a connection. */
   readonly #unconnected = new Set<Subscription>();
   #session: Session | null = null;
@@ -84,7 +85,7 @@ export class Calls {
     this.#connector = new Connector(endpoints.map(endpointUrl), options.clock ?? backgroundClock, {
       events: this.events,
       onUp: () => this.#pump(),
-      isNeeded: () => this.#operations.size > 0 || this.#watches > 0,
+      isNeeded: () => this.#operations.first !== null || this.#watches > 0,
       credentials,
       onDenied: (error) => this.#denied(error),
     });
@@ -92,7 +93,7 @@ export class Calls {
 
   /** Fails everything that waits for a connection, because a timeout would hide the cause. */
   #denied(error: SynodError): void {
-    for (const operation of [...this.#waiting, ...this.#unnumbered]) operation.deny(error);
+    for (const operation of [...this.#waiting.toArray(), ...this.#unnumbered.toArray()]) operation.deny(error);
     const subscriptions = [...this.#unconnected];
     this.#unconnected.clear();
     for (const subscription of subscriptions) subscription.deny(error);
@@ -107,7 +108,7 @@ export class Calls {
   async #close(): Promise<void> {
     this.#cancelOpening();
     const closed = new SynodError("SYNOD_ERR_CLOSED");
-    for (const operation of [...this.#operations]) operation.abort(closed, "The client was closed.");
+    for (const operation of this.#operations.toArray()) operation.abort(closed, "The client was closed.");
     this.#closeSession();
     await this.#connector.close(CLOSE_GRACE_MS).then(keepProcessAlive());
   }
@@ -134,15 +135,14 @@ export class Calls {
         return reject(new SynodError("SYNOD_ERR_BUSY", `This client already has ${room.limit} calls in progress.`));
       const operation = new Operation(work, (outcome) => {
         room.used -= 1;
-        this.#operations.delete(operation);
-        this.#waiting.delete(operation);
-        this.#unnumbered.delete(operation);
+        place.leave();
         stopListening?.();
         if (outcome instanceof SynodError) reject(outcome);
         else if (outcome instanceof Aborted) reject(outcome.reason);
         else resolve(outcome);
       });
       room.used += 1;
+      const place = this.#operations.add(operation);
       const stopListening =
         signal &&
         onAbort(signal, () => {
@@ -188,9 +188,7 @@ export class Calls {
       operation.settle(operation.abandonError(`No response within ${timeoutMs} ms.${failure}`));
       this.#pump();
     });
-    this.#operations.add(operation);
-    if (operation.wantsSequence) this.#unnumbered.add(operation);
-    else this.#waiting.add(operation);
+    operation.waitIn(operation.wantsSequence ? this.#unnumbered : this.#waiting);
     this.#pump();
   }
 
@@ -198,13 +196,13 @@ export class Calls {
   #pump(): void {
     const connection = this.#connector.current;
     if (connection === null || this.#closed !== null) return;
-    if (this.#unnumbered.size > 0) this.#number(connection);
+    if (this.#unnumbered.first !== null) this.#number(connection);
     for (const subscription of this.#unconnected) {
       this.#unconnected.delete(subscription);
       subscription.attach(connection);
     }
-    for (const operation of this.#waiting) {
-      this.#waiting.delete(operation);
+    while (this.#waiting.first !== null) {
+      const operation = this.#waiting.shift() as Operation;
       operation.send(connection, (outcome) => this.#ended(operation, connection, outcome));
     }
   }
@@ -216,11 +214,10 @@ export class Calls {
     if (nowMs - this.#sessionUsedMs > SESSION_REST_MS && this.#session?.isIdle === true) this.#closeSession();
     this.#sessionUsedMs = nowMs;
     if (this.#session === null) return this.#openSession(connection);
-    for (const operation of this.#unnumbered) {
-      if (!this.#session.hasRoom) return;
+    while (this.#unnumbered.first !== null && this.#session.hasRoom) {
+      const operation = this.#unnumbered.first;
       operation.joinSession(this.#session);
-      this.#unnumbered.delete(operation);
-      this.#waiting.add(operation);
+      operation.waitIn(this.#waiting);
     }
   }
 
@@ -237,7 +234,7 @@ export class Calls {
       const error = errorOf(outcome) as SynodError;
       // A full cluster opens no session, but deletes must work. A denied write gets an error that names its key.
       if (isDenial(outcome) || error.code === "SYNOD_ERR_NO_SPACE") return this.#sendUnnumbered();
-      if (!error.outcomeUnknown) for (const operation of this.#unnumbered) operation.attemptFailed(error);
+      if (!error.outcomeUnknown) for (const operation of this.#unnumbered.toArray()) operation.attemptFailed(error);
       if (MEMBER_ERRORS.has(error.code)) this.#connector.abandon(connection);
       if (this.#closed === null) this.#cancelOpening = this.clock.schedule(BACK_OFF.mostMs, () => this.#pump());
     });
@@ -245,8 +242,7 @@ export class Calls {
 
   /** Outside a session, a write is not repeated if it may have been executed. */
   #sendUnnumbered(): void {
-    for (const operation of this.#unnumbered) this.#waiting.add(operation);
-    this.#unnumbered.clear();
+    for (const operation of this.#unnumbered.toArray()) operation.waitIn(this.#waiting);
     this.#pump();
   }
 
@@ -258,7 +254,7 @@ export class Calls {
     } else {
       this.#attemptFailed(operation, connection, error);
     }
-    if (this.#unnumbered.size > 0) this.#pump();
+    if (this.#unnumbered.first !== null) this.#pump();
   }
 
   #attemptFailed(operation: Operation, connection: ClientConnection, error: SynodError): void {
@@ -270,7 +266,7 @@ export class Calls {
     if (!mayRepeat(operation, error)) return operation.settle(error);
     const delayMs = backOffMs(BACK_OFF, operation.failures, this.clock.random());
     operation.cancelRetry = this.clock.schedule(delayMs, () => {
-      this.#waiting.add(operation);
+      operation.waitIn(this.#waiting);
       this.#pump();
     });
   }

@@ -28,6 +28,8 @@ const BATCH_BYTES = 4096;
 const DEFAULT_HANDSHAKE_TIMEOUT_MS = 2000;
 /** A ping may stay unanswered for this many probes. With only one, finding a silent member could take twice as long. */
 export const PROBES_PER_PING = 5;
+/** The map of requests is copied after this many requests more than it holds, so a copy costs each request little. */
+const REQUESTS_PER_COPY = 64;
 const MAX_ID = 0xffffffff;
 
 const NORMAL = 1000;
@@ -77,7 +79,8 @@ export class ClientConnection {
   readonly url: string;
   readonly #socket: WebSocket;
   readonly #events: ConnectionEvents;
-  readonly #pending = new Map<number, Pending>();
+  #pending = new Map<number, Pending>();
+  #sinceCopy = 0;
   /** The watches that the member knows of; null for those that this side has ended. */
   readonly #watches = new Map<number, WatchEvents | null>();
   #batch = new ByteWriter(BATCH_BYTES);
@@ -237,6 +240,12 @@ export class ClientConnection {
 
   #add(pending: Pending): number {
     const id = this.#nextId();
+    this.#sinceCopy += 1;
+    if (this.#sinceCopy > this.#pending.size + REQUESTS_PER_COPY) {
+      // A copy ends the chain of the map's old tables. `LinkedQueue` says why that chain is costly.
+      this.#pending = new Map(this.#pending);
+      this.#sinceCopy = 0;
+    }
     this.#pending.set(id, pending);
     return id;
   }

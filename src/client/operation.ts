@@ -4,6 +4,7 @@ import { type Command, encodeCommand, type RetryToken } from "../state/commands.
 import type { Result } from "../state/results.ts";
 import { countOperations } from "../state/transactions/check.ts";
 import type { ClientConnection } from "./connection.ts";
+import type { LinkedQueue, Place } from "./linked-queue.ts";
 import type { Session } from "./session.ts";
 import type { Consistency, Query, QueryResult, Status, Write } from "../api/types.ts";
 
@@ -32,6 +33,7 @@ export class Operation {
   #command: Uint8Array | null = null;
   #session: Session | null = null;
   #sequence = 0;
+  #place: Place | null = null;
   #sending = false;
   #possiblyExecuted = false;
   #settled = false;
@@ -71,6 +73,12 @@ export class Operation {
     return work.idempotencyKey !== undefined || this.#session !== null;
   }
 
+  /** An operation waits in at most one queue, and leaves it when it ends. */
+  waitIn(queue: LinkedQueue<Operation>): void {
+    this.#place?.leave();
+    this.#place = queue.add(this);
+  }
+
   /** Takes the session's next sequence number. All attempts use the same one. */
   joinSession(session: Session): void {
     const write = this.work.op === "write" ? this.work.write : null;
@@ -104,6 +112,7 @@ export class Operation {
   settle(outcome: Outcome): void {
     if (this.#settled) return;
     this.#settled = true;
+    this.#place?.leave();
     this.cancelDeadline();
     this.cancelRetry();
     this.#session?.finish(this.#sequence);

@@ -11,11 +11,9 @@ const MAX_STEPS = MAX_SESSION_WINDOW - DEFAULT_STATE_LIMITS.sessionWindow - LIMI
 /** The client's side of one session: assigns sequence numbers and tracks which ones are finished. */
 export class Session {
   readonly id: number;
-  readonly #unfinished = new Set<number>();
-  /** The steps of each write above `#acknowledged`, oldest first. `#allSteps` is their sum. */
-  readonly #steps: number[] = [];
+  /** The writes above `#acknowledged`, oldest first. `#allSteps` is the sum of their steps. */
+  readonly #writes: { readonly steps: number; isFinished: boolean }[] = [];
   #allSteps = 0;
-  #next = 1;
   /** All writes up to this one are finished. */
   #acknowledged = 0;
 
@@ -25,27 +23,28 @@ export class Session {
 
   /** False while the next write would be too far ahead of the oldest unfinished one, outside the session's window. */
   get hasRoom(): boolean {
-    return this.#next - this.#acknowledged <= DEFAULT_STATE_LIMITS.sessionWindow && this.#allSteps < MAX_STEPS;
+    return this.#writes.length < DEFAULT_STATE_LIMITS.sessionWindow && this.#allSteps < MAX_STEPS;
   }
 
   get isIdle(): boolean {
-    return this.#unfinished.size === 0;
+    return this.#writes.length === 0;
   }
 
   /** The retry token of a new write. Call `finish` when the write has its result or is abandoned. */
   take(steps = 0): RetryToken & { readonly kind: "session" } {
-    const sequence = this.#next++;
-    this.#unfinished.add(sequence);
-    this.#steps.push(steps);
+    this.#writes.push({ steps, isFinished: false });
+    const sequence = this.#acknowledged + this.#writes.length;
     this.#allSteps += steps;
     return { kind: "session", session: this.id, sequence, acknowledged: this.#acknowledged };
   }
 
   finish(sequence: number): void {
-    this.#unfinished.delete(sequence);
-    while (this.#acknowledged + 1 < this.#next && !this.#unfinished.has(this.#acknowledged + 1)) {
+    const write = this.#writes[sequence - this.#acknowledged - 1];
+    if (write !== undefined) write.isFinished = true;
+    while (this.#writes[0]?.isFinished === true) {
       this.#acknowledged += 1;
-      this.#allSteps -= this.#steps.shift() as number;
+      this.#allSteps -= this.#writes[0].steps;
+      this.#writes.shift();
     }
   }
 }
