@@ -7,7 +7,6 @@ import { keysWithPrefix } from "../../src/state/key-range.ts";
 import { getQuery } from "../../src/state/queries.ts";
 import { Gateway } from "../../test/server/etcd/gateway.ts";
 import { GrpcClient, type Reply } from "../../test/server/etcd/grpc-client.ts";
-import { startWithEtcdPort } from "../../test/server/etcd/synod-member.ts";
 import { GATEWAY_BODIES, HTTP_BODIES } from "../../test/process/costly-bodies.ts";
 import { SeparateMembers } from "../../test/process/separate-members.ts";
 import { until } from "../../test/process/cluster.ts";
@@ -28,7 +27,8 @@ let url: string;
 let client: GrpcClient;
 
 async function startFilled(): Promise<void> {
-  url = await startWithEtcdPort(members, { NODE_OPTIONS: `--import ${import.meta.resolve("./turn-meter.ts")}` });
+  url = (await members.addWithEtcd("a", [], { NODE_OPTIONS: `--import ${import.meta.resolve("./turn-meter.ts")}` }))
+    .etcd;
   await members.bootstrap();
   client = new GrpcClient(url);
   const lease = (await client.call("Lease/LeaseGrant", { ID: 1, TTL: 3_600 })).ID;

@@ -19,10 +19,8 @@ let etcdUrl = "";
 
 beforeAll(async () => {
   members = await SeparateMembers.create();
-  const flags = ["--etcd-listen", "127.0.0.1:0", "--memory-mib", `${MEMORY_MIB}`];
-  [url = ""] = await members.start(["a"], { flags });
+  ({ url, etcd: etcdUrl } = await members.addWithEtcd("a", ["--memory-mib", `${MEMORY_MIB}`]));
   await members.bootstrap();
-  etcdUrl = ((await (await fetch(`${url}/v1/status`)).json()) as { etcd: string }).etcd;
   await until("the member is ready", async () => ((await call(`${url}/readyz`)).status === 200 ? null : "not yet"));
 });
 afterAll(() => members.remove());

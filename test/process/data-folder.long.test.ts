@@ -1,10 +1,9 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { HISTORY_FOLDER } from "../support/paths.ts";
 import { type TestCluster, until, withCluster } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
-import { listeningUrl, memberProgram, synod } from "./separate-members.ts";
+import { memberProgram, SeparateMembers, synod } from "./separate-members.ts";
 import { AdminClient } from "../../src/client/admin/admin.ts";
 
 function onRealDisks(nodes: number, body: (cluster: TestCluster) => Promise<void>): Promise<void> {
@@ -30,25 +29,22 @@ it("a member whose data folder is deleted while it runs acknowledges nothing mor
     expect((await cluster.status("n1")).fenced).toContain("the data folder was deleted, moved or unmounted");
   }));
 
-it("a member with an empty folder waits to be bootstrapped, even after a restart", async () => {
-  const data = join(HISTORY_FOLDER, `not-bootstrapped-${process.pid}`);
-  let memberId: unknown;
-  for (let boot = 0; boot < 2; boot++) {
-    const program = memberProgram("alone", data);
-    const url = await listeningUrl(program);
-    const status = JSON.parse((await call(`${url}/v1/status`)).body) as Record<string, unknown>;
-    expect(status).toMatchObject({ cluster: null, leader: null, revision: 0 });
-    expect(status["id"]).toBe(memberId ?? status["id"]);
-    memberId = status["id"];
-    for (const answer of [await put(url, "k", "v"), await get(url, "k"), await call(`${url}/v1/kv?prefix=`)]) {
-      expect(answer).toMatchObject({ status: 503, code: "SYNOD_ERR_NOT_BOOTSTRAPPED" });
+it("a member with an empty folder waits to be bootstrapped, even after a restart", () =>
+  SeparateMembers.use(async (members) => {
+    let memberId: string | undefined;
+    for (let boot = 0; boot < 2; boot++) {
+      const { url, status, stop, exited } = await members.add("alone");
+      const found = await status();
+      expect(found).toMatchObject({ cluster: null, leader: null, revision: 0, id: memberId ?? found.id });
+      memberId = found.id;
+      for (const answer of [await put(url, "k", "v"), await get(url, "k"), await call(`${url}/v1/kv?prefix=`)]) {
+        expect(answer).toMatchObject({ status: 503, code: "SYNOD_ERR_NOT_BOOTSTRAPPED" });
+      }
+      expect((await call(`${url}/readyz`)).status).toBe(503);
+      await stop();
+      expect(await exited()).toBe(0);
     }
-    expect((await call(`${url}/readyz`)).status).toBe(503);
-    program.child.kill("SIGTERM");
-    expect(await program.ended).toBe(0);
-  }
-  await rm(data, { recursive: true });
-});
+  }));
 
 it("a member that lost its data folder comes back as a new member without a vote, and one command replaces it", () =>
   onRealDisks(3, async (cluster) => {

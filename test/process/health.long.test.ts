@@ -11,7 +11,7 @@ import { observeMembers } from "../../src/controller/reconcile/observe-members.t
 import { observe, planned, pod } from "../controller/plan/observation.ts";
 import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
 import { call, get, metric, put } from "./http.ts";
-import { freePorts, type SeparateMember, SeparateMembers, synod } from "./separate-members.ts";
+import { type SeparateMember, SeparateMembers, synod } from "./separate-members.ts";
 import { blockSyncs, whyNoAttach } from "./strace.ts";
 
 const REASON = "its disk does not respond";
@@ -28,12 +28,7 @@ const untilReady = ({ name, url }: Running, status = 200): Promise<void> =>
 
 /** Starts ready members with etcd ports, named like the pods of the PaxosCluster `demo`. Returns the leader first. */
 async function startCluster(members: SeparateMembers, size: number): Promise<Running[]> {
-  const all = await Promise.all(
-    (await freePorts(size)).map(async (port, ordinal) => ({
-      ...(await members.add(`demo-${ordinal}`, ["--etcd-listen", `127.0.0.1:${port}`])),
-      etcd: `http://127.0.0.1:${port}`,
-    })),
-  );
+  const all = await Promise.all(Array.from({ length: size }, (_, ordinal) => members.addWithEtcd(`demo-${ordinal}`)));
   await members.bootstrap();
   for (const member of all) await untilReady(member);
   const { leader } = await clientOf(all[0]?.url ?? "").status();

@@ -103,14 +103,14 @@ export class SeparateMembers extends NodeProcesses {
   }
 
   /** Starts one member that keeps its port and its flags across restarts. */
-  async add(name: string, flags: readonly string[] = []): Promise<SeparateMember> {
+  async add(name: string, flags: readonly string[] = [], env: StartOptions["env"] = {}): Promise<SeparateMember> {
     const ports = await freePorts(1);
     const address = `${HOST}:${ports[0]}`;
     const member: SeparateMember = {
       name,
       address,
       url: `http://${address}`,
-      start: () => this.start([name], { ports, flags }),
+      start: () => this.start([name], { ports, flags, env }),
       stop: () => this.stop(name),
       kill: () => this.kill(name),
       pause: () => this.child(name).pause(),
@@ -125,6 +125,16 @@ export class SeparateMembers extends NodeProcesses {
     };
     await member.start();
     return member;
+  }
+
+  /** The same as `add`. The member also serves etcd's API, at the URL `etcd`. */
+  async addWithEtcd(
+    name: string,
+    flags: readonly string[] = [],
+    env: StartOptions["env"] = {},
+  ): Promise<SeparateMember & { readonly etcd: string }> {
+    const address = `${HOST}:${(await freePorts(1))[0]}`;
+    return { ...(await this.add(name, ["--etcd-listen", address, ...flags], env)), etcd: `http://${address}` };
   }
 
   /** Fails if the member does not stop by itself. */

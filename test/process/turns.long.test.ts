@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { GrpcClient } from "../server/etcd/grpc-client.ts";
-import { startWithEtcdPort } from "../server/etcd/synod-member.ts";
 import { SeparateMembers } from "./separate-members.ts";
 
 const KEYS = 20_000;
@@ -16,7 +15,7 @@ let client: GrpcClient;
 
 beforeAll(async () => {
   members = await SeparateMembers.create();
-  url = await startWithEtcdPort(members);
+  url = (await members.addWithEtcd("a")).etcd;
   await members.bootstrap();
   client = new GrpcClient(url);
   for (let first = 0; first < KEYS; first += 100) {

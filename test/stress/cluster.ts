@@ -39,7 +39,7 @@ export async function startCluster(folder: string): Promise<Cluster> {
     members: () => cluster.list(),
     restart: (name) => cluster.kill(name).then(() => cluster.start(name)),
     peakBytes(name) {
-      const { state, pid } = cluster.list().find((node) => node.name === name) ?? {};
+      const { state, pid } = cluster.node(name);
       if (state !== "running") throw new Error(`${name} has crashed`);
       return 1024 * Number(/^VmHWM:\s+(\d+)/m.exec(readProc(pid, "status"))?.[1] ?? 0);
     },
@@ -52,7 +52,7 @@ export async function startCluster(folder: string): Promise<Cluster> {
 }
 
 /** Empty if the process has just ended, or the system has no such file. */
-function readProc(pid: number | null | undefined, file: string): string {
+function readProc(pid: number | null, file: string): string {
   try {
     return readFileSync(`/proc/${pid}/${file}`, "utf8");
   } catch {

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
 import { startNode } from "../../../src/server/process/start.ts";
 import { GrpcClient } from "../../server/etcd/grpc-client.ts";
-import { untilHealthy } from "../../server/etcd/synod-member.ts";
+import { untilHealthy } from "../../server/etcd/until-healthy.ts";
 import { metric } from "../../process/http.ts";
 import { SeparateMembers } from "../../process/separate-members.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { SeparateMembers } from "../../process/separate-members.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
-import { startWithEtcdPort, untilHealthy } from "./synod-member.ts";
+import { untilHealthy } from "./until-healthy.ts";
 
 type Step = readonly [path: string, body?: object];
 
@@ -31,7 +31,7 @@ async function answer(url: string, [path, body]: Step): Promise<unknown> {
 
 test.skipIf(findEtcd() === null)("alarms that are raised by hand stop the same calls as in etcd", () =>
   SeparateMembers.use(async (members) => {
-    const [etcd, url] = await Promise.all([EtcdProcess.start(), startWithEtcdPort(members)]);
+    const [etcd, { etcd: url }] = await Promise.all([EtcdProcess.start(), members.addWithEtcd("a")]);
     onTestFinished(() => etcd.stop());
     await members.bootstrap();
     await untilHealthy(url);

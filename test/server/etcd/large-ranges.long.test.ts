@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vit
 import { SeparateMembers } from "../../process/separate-members.ts";
 import { EtcdProcess, findEtcd } from "./etcd-process.ts";
 import { GrpcClient, type OpenCall, type Reply } from "./grpc-client.ts";
-import { startWithEtcdPort, untilHealthy } from "./synod-member.ts";
+import { untilHealthy } from "./until-healthy.ts";
 
 /** This leaves clients 32 MiB, so no copy of the large range fits. */
 const FLAGS = ["--memory-mib", "320"];
@@ -21,7 +21,7 @@ let client: GrpcClient;
 
 beforeAll(async () => {
   members = await SeparateMembers.create();
-  url = await startWithEtcdPort(members, {}, FLAGS);
+  url = (await members.addWithEtcd("a", FLAGS)).etcd;
   await members.bootstrap();
   await untilHealthy(url);
   client = new GrpcClient(url);

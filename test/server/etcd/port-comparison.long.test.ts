@@ -9,7 +9,7 @@ import { EtcdStore } from "./etcd-store.ts";
 import { Gateway } from "./gateway.ts";
 import { requests } from "./random-requests.ts";
 import { type Request, textOf } from "./requests.ts";
-import { startWithEtcdPort, untilHealthy } from "./synod-member.ts";
+import { untilHealthy } from "./until-healthy.ts";
 
 const RANDOM = { numRuns: 30 };
 const IDENTITY = new Set(["cluster_id", "member_id", "raft_term"]);
@@ -81,7 +81,7 @@ describe.skipIf(findEtcd() === null)(
       ],
     ] as const)("for %s", ([, lists]) =>
       SeparateMembers.use(async (members) => {
-        const [etcd, url] = await Promise.all([EtcdProcess.start(), startWithEtcdPort(members)]);
+        const [etcd, { etcd: url }] = await Promise.all([EtcdProcess.start(), members.addWithEtcd("a")]);
         onTestFinished(() => etcd.stop());
         await members.bootstrap();
         await untilHealthy(url);

@@ -4,7 +4,7 @@ import { Program } from "../../cli/dev/harness.ts";
 import { temporaryFolder } from "../../cli/etcd/machine.ts";
 import { MAIN } from "../../support/paths.ts";
 import { findEtcd } from "./etcd-process.ts";
-import { untilHealthy } from "./synod-member.ts";
+import { untilHealthy } from "./until-healthy.ts";
 
 const NO_SPACE = "etcdserver: mvcc: database space exceeded";
 const ALL_KEYS = { key: btoa("k"), range_end: btoa("l") };

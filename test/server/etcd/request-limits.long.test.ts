@@ -1,10 +1,9 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LIMITS } from "../../../src/base/errors/limits.ts";
-import { findPorts } from "../../../src/local/ports.ts";
 import { SeparateMembers } from "../../process/separate-members.ts";
 import { Gateway } from "./gateway.ts";
 import { GrpcClient, type Reply } from "./grpc-client.ts";
-import { untilHealthy } from "./synod-member.ts";
+import { untilHealthy } from "./until-healthy.ts";
 
 const MOST = LIMITS.highestTxnOps.value;
 const LONGEST = LIMITS.keyBytes.value;
@@ -17,13 +16,10 @@ let gateway: Gateway;
 
 beforeAll(async () => {
   members = await SeparateMembers.create();
-  const ports = await findPorts("127.0.0.1", [null, null, null, null]);
   const urls = await Promise.all(
     Object.entries(SETTINGS).map(async ([name, [steps, size]]) => {
-      const address = `127.0.0.1:${ports.pop()}`;
-      const flags = [`--etcd-listen=${address}`, `--etcd-max-txn-ops=${steps}`, `--etcd-max-request-bytes=${size}`];
-      await members.start([name], { ports: ports.splice(-1), flags });
-      return `http://${address}`;
+      const flags = [`--etcd-max-txn-ops=${steps}`, `--etcd-max-request-bytes=${size}`];
+      return (await members.addWithEtcd(name, flags)).etcd;
     }),
   );
   await members.bootstrap();

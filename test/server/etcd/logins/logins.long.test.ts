@@ -4,20 +4,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { decodeJwt, SignJWT, UnsecuredJWT } from "jose";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
-import { findPorts } from "../../../../src/local/ports.ts";
 import { METHODS } from "../../../../src/server/etcd/router.ts";
 import { readSnapshotFile } from "../../../../src/server/etcd/snapshot/read-snapshot.ts";
 import { Program } from "../../../cli/dev/harness.ts";
-import { MAIN } from "../../../support/paths.ts";
 import { findEtcd } from "../etcd-process.ts";
+import { etcdMember, READY } from "../members/processes.ts";
 import { etcdctl, startEtcd } from "../snapshot/migration.ts";
 import { connect, DENIED, FOREIGN, INVALID_TOKEN, logIn, NO_USER, OWN, protect } from "./users.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "synod-logins-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function start(command: readonly string[], env: Record<string, string> = {}): Program {
-  const program = new Program([...command], env);
+function start(command: readonly string[]): Program {
+  const program = new Program(command);
   onTestFinished(async () => {
     program.child.kill("SIGKILL");
     await program.ended;
@@ -27,14 +26,9 @@ function start(command: readonly string[], env: Record<string, string> = {}): Pr
 
 /** Starts `synod etcd`, and returns its URL. */
 async function startSynod(flags: readonly string[] = [], env: Record<string, string> = {}): Promise<string> {
-  const [url = "", peer] = (await findPorts("127.0.0.1", [null, null])).map((port) => `http://127.0.0.1:${port}`);
-  const place = [
-    `--data-dir=${mkdtempSync(join(folder, "data-"))}`,
-    ...[`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`],
-    ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
-  ];
-  await start([process.execPath, MAIN, "etcd", ...place, ...flags], env).says(/ready to serve client requests/);
-  return url;
+  const member = await etcdMember("default", env);
+  await member.start(...flags).says(READY);
+  return member.clientUrl;
 }
 
 test("ETCD_ROOT_PASSWORD protects the port, and 300 logins at once are served", async () => {

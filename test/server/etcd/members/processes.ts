@@ -2,17 +2,16 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFailed, onTestFinished } from "vitest";
-import { findPorts } from "../../../../src/local/ports.ts";
 import { Program } from "../../../cli/dev/harness.ts";
-import { SYNOD } from "../../../process/separate-members.ts";
+import { freePorts, SYNOD } from "../../../process/separate-members.ts";
 import type { Reply } from "../grpc-client.ts";
 
 export const READY = /ready to serve client requests/;
 
 /** A process of `synod etcd`. Calls use the gateway, where 64-bit ids stay exact. */
-export async function etcdMember(name: string) {
+export async function etcdMember(name: string, env: Record<string, string> = {}) {
   const data = await mkdtemp(join(tmpdir(), "synod-members-"));
-  const ports = await findPorts("127.0.0.1", [null, null, null]);
+  const ports = await freePorts(3);
   const [clientUrl = "", peerUrl = "", spareUrl = ""] = ports.map((port) => `http://127.0.0.1:${port}`);
   let program: Program | undefined;
 
@@ -20,7 +19,7 @@ export async function etcdMember(name: string) {
     const own = [`--name=${name}`, `--data-dir=${data}`];
     const client = [`--listen-client-urls=${clientUrl}`, `--advertise-client-urls=${clientUrl},http://proxy:1`];
     const peer = [`--listen-peer-urls=${peerUrl}`, `--initial-advertise-peer-urls=${peerUrl}`];
-    return (program = new Program([...SYNOD, "etcd", ...own, ...client, ...peer, ...flags]));
+    return (program = new Program([...SYNOD, "etcd", ...own, ...client, ...peer, ...flags], env));
   }
 
   async function call(path: string, body: object = {}, headers: Record<string, string> = {}): Promise<Reply> {

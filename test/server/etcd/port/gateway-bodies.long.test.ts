@@ -3,7 +3,7 @@ import { SeparateMembers } from "../../../process/separate-members.ts";
 import { EtcdProcess, findEtcd } from "../etcd-process.ts";
 import { MALFORMED, WELL_FORMED } from "./gateway-bodies.ts";
 import { Gateway } from "../gateway.ts";
-import { startWithEtcdPort, untilHealthy } from "../synod-member.ts";
+import { untilHealthy } from "../until-healthy.ts";
 
 /** Sends all bodies. Returns those with an unexpected status, and the key `a` after each request. */
 async function send(url: string): Promise<{ unexpected: string[]; stored: unknown[] }> {
@@ -23,7 +23,7 @@ test.skipIf(findEtcd() === null)(
   "the gateway refuses the JSON that etcd refuses, and stores the same (needs etcd)",
   () =>
     SeparateMembers.use(async (members) => {
-      const [etcd, url] = await Promise.all([EtcdProcess.start(), startWithEtcdPort(members)]);
+      const [etcd, { etcd: url }] = await Promise.all([EtcdProcess.start(), members.addWithEtcd("a")]);
       onTestFinished(() => etcd.stop());
       await members.bootstrap();
       await untilHealthy(url);

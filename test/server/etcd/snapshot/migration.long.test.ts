@@ -17,7 +17,7 @@ import { EtcdStore } from "../etcd-store.ts";
 import { Gateway } from "../gateway.ts";
 import { connect, DENIED, FOREIGN, logIn, NO_USER, OWN, protect } from "../logins/users.ts";
 import { type Request, textOf } from "../requests.ts";
-import { startWithEtcdPort, untilHealthy } from "../synod-member.ts";
+import { untilHealthy } from "../until-healthy.ts";
 import { SeparateMembers } from "../../../process/separate-members.ts";
 import { etcdctl, startEtcd, startImport, startProxy, tool } from "./migration.ts";
 
@@ -63,7 +63,7 @@ async function expectEnd(program: Program, code: number, text: string): Promise<
 }
 
 async function startImported(members: SeparateMembers): Promise<string> {
-  const url = await startWithEtcdPort(members);
+  const { etcd: url } = await members.addWithEtcd("a");
   await untilHealthy(url);
   return url;
 }
