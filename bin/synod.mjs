@@ -14,7 +14,10 @@ const root = dirname(require.resolve("../package.json"));
 /** A clone builds its bundle again when a source has changed. A package and an image have no sources. */
 function refreshBundle() {
   const folder = join(root, "scripts", "bundle");
-  if (!existsSync(folder) || require(join(folder, "sources.cjs")).isFresh()) return;
+  if (!existsSync(folder)) return;
+  // Not in the temporary folder: other users of the machine could put code there.
+  require("module").enableCompileCache(join(root, "node_modules", ".cache", "synod"));
+  if (require(join(folder, "sources.cjs")).isFresh()) return;
   // The loaders and agents of this command are not meant for the bundler.
   const env = Object.assign({}, process.env, { NODE_OPTIONS: "--no-warnings" });
   const { status } = require("child_process").spawnSync(process.execPath, [join(folder, "main.mjs")], {

@@ -10,6 +10,15 @@ const SRC = join(ROOT, "src");
 /** What applications load. */
 const LIBRARIES = { index: "index.ts", embedded: "embedded/index.ts", testing: "testing/index.ts" };
 
+/** `ws` must find that the first two are missing. Fastify loads the others only for schemas and for `inject`. */
+const LEFT_OUT = [
+  "bufferutil",
+  "utf-8-validate",
+  "@fastify/ajv-compiler",
+  "@fastify/fast-json-stringify-compiler",
+  "light-my-request",
+];
+
 /** What runs as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own folder. */
 function findPrograms() {
   const others = readdirSync(SRC, { recursive: true }).filter((file) => file.endsWith("-main.ts"));
@@ -38,8 +47,7 @@ export async function bundle(dependencies) {
     cwd: SRC,
     input: { ...LIBRARIES, ...programs },
     platform: "node",
-    // `ws` tries to load the last two, and must find that they are missing.
-    external: [...dependencies, "bufferutil", "utf-8-validate"],
+    external: [...dependencies, ...LEFT_OUT],
     plugins: [traceSources(programs)],
     onLog: (level, log, report) => report(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
     write: false,
@@ -52,6 +60,8 @@ export async function bundle(dependencies) {
       sourcemap: true,
       sourcemapExcludeSources: true,
       comments: false,
+      // One character outside of ASCII makes Node.js decode the whole file, and keep it at twice its size.
+      minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
     },
   });
   const chunks = output.filter(({ type }) => type === "chunk").toSorted((a, b) => a.isEntry - b.isEntry);

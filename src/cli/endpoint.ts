@@ -5,7 +5,7 @@ import { SecurityFiles } from "../security/access/security-files.ts";
 import { keyPaths, readCallKeys, warningsAboutKeys } from "../security/cluster-key/key-folder.ts";
 import type { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { defaultCredentials, loadCredentials } from "../security/credentials/credentials.ts";
-import { defaultFetch } from "../security/credentials/fetch-with.ts";
+import { quickFetch, readBody } from "../security/credentials/fetch-with.ts";
 import { fetchStatus } from "../api/calls/member-client.ts";
 import { KEY_FOLDER } from "../local/dev-folder.ts";
 import { readJson } from "../local/write-json.ts";
@@ -141,7 +141,9 @@ async function participates(url: string): Promise<boolean> {
 async function isReady(url: string, signal: AbortSignal): Promise<boolean | null> {
   try {
     const either = AbortSignal.any([signal, AbortSignal.timeout(PROBE_MS)]);
-    return (await defaultFetch()(new URL("/readyz", url).href, { signal: either })).ok;
+    const response = await quickFetch(new URL("/readyz", url).href, { signal: either });
+    await readBody(response);
+    return response.status === 200;
   } catch {
     return null;
   }

@@ -1,7 +1,5 @@
 import { Command, Option } from "commander";
 import { EXIT_CODES_HELP } from "./failure.ts";
-import { exportKeys } from "./kv/export.ts";
-import { importKeys } from "./kv/import.ts";
 import { get, list } from "./kv/read.ts";
 import { txn } from "./kv/transaction.ts";
 import { del, put } from "./kv/write.ts";
@@ -50,11 +48,11 @@ export function kvCommand(): Command {
     revisionCommand("export")
       .description("print keys and values as of one moment, except for keys with a lease or a TTL")
       .argument("[prefix]", "export only keys with this prefix", "")
-      .action(exportKeys),
+      .action(async (text, flags) => (await import("./kv/export.ts")).exportKeys(text, flags)),
     guardedCommand("import")
       .description("write the keys of an export; other keys stay")
       .argument("[file]", "a file from `synod kv export`; - stands for standard input", "-")
-      .action(importKeys),
+      .action(async (text, flags) => (await import("./kv/import.ts")).importKeys(text, flags)),
   ];
   for (const command of commands) kv.addCommand(command);
   return kv;

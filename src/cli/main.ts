@@ -1,15 +1,24 @@
 // A member starts Node.js a second time, so this file imports only what it needs to decide that.
-import { sizeHeap } from "../server/process/size-heap.ts";
 import { hasReadableArguments } from "./process-input.ts";
 import { endOnSignalsAsProcess1, ignoreUserSignals } from "./run/signals.ts";
 
-ignoreUserSignals();
-if (process.argv.slice(2).join(" ") === "etcd --version") {
+async function main(): Promise<void> {
   // Programs ask this before they start each member, so it does not wait for the whole command line to load.
-  void import("./etcd/print-version.ts").then(({ printVersion }) => printVersion());
-} else {
+  if (process.argv.slice(2).join(" ") === "etcd --version")
+    return (await import("./etcd/print-version.ts")).printVersion();
   // A restart would hide that an argument is not UTF-8.
-  if (["node", "etcd"].includes(process.argv[2] ?? "") && hasReadableArguments(process.argv)) sizeHeap();
+  if (["node", "etcd"].includes(process.argv[2] ?? "") && hasReadableArguments(process.argv))
+    (await import("../server/process/size-heap.ts")).sizeHeap();
   endOnSignalsAsProcess1();
-  void import("./run-program.ts").then(({ runProgram }) => runProgram());
+  await (await import("./run-program.ts")).runProgram();
 }
+
+/** Node.js ends once nothing is left to wait for. That must not look like success while the command is unfinished. */
+function failUnfinished(): void {
+  process.stderr.write("SYNOD_ERR_INTERNAL: The command stopped before it was finished.\n");
+  process.exitCode = 1;
+}
+
+ignoreUserSignals();
+process.once("beforeExit", failUnfinished);
+void main().finally(() => process.off("beforeExit", failUnfinished));

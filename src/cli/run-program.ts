@@ -6,10 +6,12 @@ import { forgetEmptyVariables, requireReadableArguments } from "./process-input.
 import { avoidProxy } from "./proxy.ts";
 import { rootCommand } from "./root-command.ts";
 
-/** A member starts sooner and stays smaller without the code of the other commands. */
+/** These commands start sooner without the code of the others, and a member stays smaller. */
 async function loadProgram(name: string | undefined, signal: AbortSignal): Promise<Command> {
   if (name === "node") return rootCommand({ [name]: [(await import("./node-command.ts")).nodeCommand()] });
   if (name === "etcd") return rootCommand({ [name]: [(await import("./etcd/etcd-command.ts")).etcdCommand()] });
+  if (name === "kv") return rootCommand({ [name]: [(await import("./kv-command.ts")).kvCommand()] }, signal);
+  if (name === "--version" || name === "-V") return rootCommand({});
   return (await import("./program.ts")).buildProgram(signal);
 }
 

@@ -1,5 +1,8 @@
 import { spawn } from "node:child_process";
 import { closeSync, existsSync, openSync } from "node:fs";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 import { startApi } from "../server/http/fixture.ts";
@@ -17,6 +20,17 @@ describe("synod kv in scripts", () => {
       kv("http://127.0.0.1:1", ["get", "missing"]),
     ].map(async (command) => (await command).code);
     expect(await Promise.all(codes)).toEqual([20, 20, 21, 1]);
+  });
+
+  it("follows the redirect of a proxy", async () => {
+    const { url } = await startApi();
+    await using proxy = createServer((request, response) =>
+      response.writeHead(308, { location: url + request.url }).end(),
+    ).listen(0, "127.0.0.1");
+    await once(proxy, "listening");
+    const endpoint = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+    expect(await kv(endpoint, ["put", "greeting", "hello"])).toMatchObject({ code: 0 });
+    expect((await kv(endpoint, ["get", "greeting"])).output.toString()).toBe("hello");
   });
 
   it("stores standard input byte for byte, and gives the same bytes back", async () => {

@@ -1,6 +1,6 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { ERRORS, type ErrorCode } from "../../base/errors/table.ts";
-import { defaultFetch, type Fetch } from "../../security/credentials/fetch-with.ts";
+import { defaultFetch, type Fetch, readBody } from "../../security/credentials/fetch-with.ts";
 
 export type { Fetch };
 
@@ -16,7 +16,7 @@ export interface Call {
 }
 
 export interface Answer {
-  readonly headers: Headers;
+  readonly headers: Pick<Headers, "get">;
   readonly body: Buffer;
 }
 
@@ -66,7 +66,7 @@ export async function exchange(call: Call): Promise<RawAnswer> {
       signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
       ...(body === undefined ? {} : { body }),
     });
-    return { status: response.status, headers: response.headers, body: Buffer.from(await response.arrayBuffer()) };
+    return { status: response.status, headers: response.headers, body: await readBody(response) };
   } catch (error) {
     throw noAnswer(call, error);
   }

@@ -1,4 +1,5 @@
 import Fastify, { type FastifyInstance } from "fastify";
+import { NO_SCHEMAS } from "../../server/http/no-schemas.ts";
 import { HostNames } from "../../server/http/host-names.ts";
 import { refuseUnrouted, sendError, toSynodError } from "../../server/http/http-errors.ts";
 import { isCrossOrigin } from "../../server/http/request-fields.ts";
@@ -33,6 +34,7 @@ export interface LiveServer {
  */
 export async function serveLive(nodes: LiveNodes, options: LiveServerOptions): Promise<LiveServer> {
   const app = Fastify({
+    ...NO_SCHEMAS,
     forceCloseConnections: true,
     serverFactory: (handler) =>
       createCountedServer(

@@ -2,6 +2,7 @@ import { type Call, send } from "../../api/calls/http-call.ts";
 import type { Guard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
+import { quickFetch } from "../../security/credentials/fetch-with.ts";
 import { chooseEndpoint } from "../endpoint.ts";
 import type { EndpointFlags } from "../options.ts";
 
@@ -31,7 +32,7 @@ export async function call(
   const url = new URL(path, await chooseEndpoint(endpoint));
   for (const [name, value] of Object.entries(query)) if (value !== undefined) url.searchParams.set(name, String(value));
   const headers = idempotencyKey === undefined ? {} : { "idempotency-key": idempotencyKey };
-  return (await send({ ...request, url, headers, timeoutMs: CALL_MS })).body;
+  return (await send({ ...request, url, headers, timeoutMs: CALL_MS, fetch: quickFetch })).body;
 }
 
 export async function callForJson<Answer>(flags: WriteFlags, request: Request): Promise<Answer> {

@@ -2,7 +2,6 @@ import { leaseToText } from "../../api/lease-text.ts";
 import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
 import type { LeaseId } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { connect } from "../connect.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import { count } from "../table.ts";
 import { toMs } from "../values.ts";
@@ -33,6 +32,8 @@ export async function put(
 async function putWithTtl(key: string, value: Buffer, ttlMs: number, flags: KeyFlags): Promise<Written> {
   const { endpoint, prevRevision } = flags;
   const guard = guardOf(flags);
+  // Only this kind of write needs the client, which takes long to load.
+  const { connect } = await import("../connect.ts");
   await using client = connect(clientEndpoints(endpoint));
   const writer = guard === null ? client : client.fenced(guard);
   return await writer.bytes().put(key, value, prevRevision === undefined ? { ttlMs } : { ttlMs, prevRevision });

@@ -1,6 +1,6 @@
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { defaultFetch } from "../../security/credentials/fetch-with.ts";
+import { defaultFetch, readBody } from "../../security/credentials/fetch-with.ts";
 import { type Fetch, noAnswer, requireOk } from "../../api/calls/http-call.ts";
 
 export interface Download {
@@ -22,8 +22,8 @@ export async function* download(options: Download): AsyncGenerator<Uint8Array, v
   const late = setTimeout(() => abort.abort(new DOMException("", "TimeoutError")), timeoutMs);
   try {
     const response = await fetch(url.href, { signal: abort.signal });
-    const { ok, status, headers } = response;
-    if (!ok) requireOk(url, { status, headers, body: Buffer.from(await response.arrayBuffer()) });
+    const { status, headers } = response;
+    if (status < 200 || status > 299) requireOk(url, { status, headers, body: await readBody(response) });
     for await (const part of response.body ?? []) {
       late.refresh();
       yield part;

@@ -1,5 +1,5 @@
 import { on, once } from "node:events";
-import { isIP, type Socket } from "node:net";
+import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { PROOF_HEADER, PROOF_PATH, proveKeys, provenKey } from "../cluster-key/call-proof.ts";
 import { channelId } from "../cluster-key/channel-id.ts";
@@ -38,9 +38,10 @@ export async function dial(
   }
 }
 
-/** Connects to any https server that the CAs of this process vouch for. Rejects with Node's own errors. */
+/** Connects to any server. For https, the CAs of this process must vouch for it. Rejects with Node's own errors. */
 export async function dialWithoutCredentials(url: URL, signal: AbortSignal): Promise<Dialed> {
   const address = addressOf(url);
+  if (!isSecure(url)) return { socket: await opened(connect(address), "connect", signal), headers: {} };
   const servername = isIP(address.host) === 0 ? address.host : undefined;
   const socket = connectTls({ ...address, servername, allowPartialTrustChain: true });
   return { socket: await opened(socket, "secureConnect", signal), headers: {} };

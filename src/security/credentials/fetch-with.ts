@@ -3,12 +3,32 @@ import type { KeyRing } from "../cluster-key/key-ring.ts";
 import { type AnyCredentials, defaultCredentials } from "./credentials.ts";
 import { dial, type Dialed, dialWithoutCredentials } from "./dial.ts";
 
-export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
+export interface FetchOptions {
+  readonly method?: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array<ArrayBuffer>;
+  readonly signal?: AbortSignal;
+}
 
+/** As much of a `Response` as synod reads. Node.js takes longer to load that class than to start. */
+export interface Fetched {
+  readonly status: number;
+  readonly headers: Pick<Headers, "get">;
+  readonly body: AsyncIterable<Uint8Array> | Iterable<Uint8Array> | null;
+}
+
+/** The global `fetch` has this type too. */
+export type Fetch = (url: string, options: FetchOptions) => Promise<Fetched>;
+
+type FullFetch = (url: string, init?: RequestInit) => Promise<Response>;
+type Open = (url: URL, signal: AbortSignal) => Promise<Dialed>;
+
+/** These say that the request was not executed. */
+const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 307, 308]);
 const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
 
 /** A `fetch` with these keys, or else with the default credentials, if there are any. */
-export function defaultFetch(keys?: KeyRing | null): Fetch {
+export function defaultFetch(keys?: KeyRing | null): FullFetch {
   const credentials = defaultCredentials(keys);
   return credentials === undefined ? fetchWithoutCredentials : fetchWith(credentials);
 }
@@ -17,16 +37,13 @@ export function defaultFetch(keys?: KeyRing | null): Fetch {
  * The global `fetch`, with its proxies and redirects. But that one cannot trust an intermediate CA without its root. It
  * then fails in the handshake, so the request can go over a direct connection instead.
  */
-export async function fetchWithoutCredentials(target: string, init: RequestInit): Promise<Response> {
+export async function fetchWithoutCredentials(target: string, init?: RequestInit): Promise<Response> {
   try {
     return await fetch(target, init);
   } catch (error) {
     const lacksRoot = (error as { cause?: { code?: string } } | null)?.cause?.code === "UNABLE_TO_GET_ISSUER_CERT";
     if (!lacksRoot || new URL(target).protocol !== "https:") throw error;
-    const direct = fetchOver((url, signal) =>
-      dialWithoutCredentials(url, signal).catch((cause: unknown) => Promise.reject(failure(cause, signal))),
-    );
-    return direct(target, init);
+    return asResponse(openDirectly)(target, init);
   }
 }
 
@@ -34,41 +51,80 @@ export async function fetchWithoutCredentials(target: string, init: RequestInit)
  * A `fetch` that uses credentials, needed because the global one does not accept a CA. It opens a connection for each
  * request and follows no redirects. A body must be a string or bytes. For `handshakeMs`, see `dial`.
  */
-export function fetchWith(
-  credentials: AnyCredentials,
-  handshakeMs?: number,
-): (url: string, init?: RequestInit) => Promise<Response> {
-  return fetchOver((url, signal) => dial(url, credentials, signal, handshakeMs));
+export function fetchWith(credentials: AnyCredentials, handshakeMs?: number): FullFetch {
+  return asResponse((url, signal) => dial(url, credentials, signal, handshakeMs));
 }
 
-/** A `fetch` that sends each request over a new connection from `open`. */
-export function fetchOver(
-  open: (url: URL, signal: AbortSignal) => Promise<Dialed>,
-): (url: string, init?: RequestInit) => Promise<Response> {
-  return async (target, init = {}) => {
-    const url = new URL(target);
-    const signal = init.signal ?? new AbortController().signal;
-    const body = (init.body ?? undefined) as string | Uint8Array | undefined;
-    const given = Object.fromEntries(new Headers(init.headers));
-    const length = body === undefined ? {} : { "content-length": Buffer.byteLength(body) };
-    const { socket, headers } = await open(url, signal);
-    try {
-      const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        const options = {
-          method: init.method,
-          path: url.pathname + url.search,
-          headers: { host: url.host, ...length, ...headers, ...given },
-          createConnection: () => socket,
-          signal,
-        };
-        request(options, resolve).on("error", reject).end(body);
-      });
-      return toResponse(response, signal);
-    } catch (error) {
-      socket.destroy();
-      throw failure(error, signal);
-    }
+/** Like `fetchWith`, and the credentials are optional. It uses no proxy, and does not load the global `fetch`. */
+export function directFetch(credentials: AnyCredentials | undefined): Fetch {
+  return fetchOver(credentials === undefined ? openDirectly : (url, signal) => dial(url, credentials, signal));
+}
+
+/** Like `defaultFetch()` without proxies, for commands that must start fast. Only a redirect loads the global `fetch`. */
+export const quickFetch: Fetch = async (url, options) => {
+  const credentials = defaultCredentials();
+  const response = await directFetch(credentials)(url, options);
+  if (credentials !== undefined || !REDIRECTS.has(response.status)) return response;
+  await readBody(response);
+  return fetchWithoutCredentials(url, options);
+};
+
+export async function readBody({ body }: Fetched): Promise<Buffer> {
+  const parts: Uint8Array[] = [];
+  for await (const part of body ?? []) parts.push(part);
+  return Buffer.concat(parts);
+}
+
+/** Sends each request over a new connection from `open`. */
+export function fetchOver(open: Open): Fetch {
+  return async (url, options) => {
+    const { signal = new AbortController().signal } = options;
+    const response = await requestOver(open, new URL(url), options, signal);
+    const headers = { get: (name: string) => response.headers[name.toLowerCase()]?.toString() ?? null };
+    return { status: response.statusCode as number, headers, body: partsOf(response, signal) };
   };
+}
+
+async function* partsOf(response: IncomingMessage, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  try {
+    yield* response;
+  } catch (error) {
+    throw failure(error, signal);
+  }
+}
+
+function asResponse(open: Open): FullFetch {
+  return async (url, init = {}) => {
+    const signal = init.signal ?? new AbortController().signal;
+    const headers = Object.fromEntries(new Headers(init.headers));
+    const options = { ...init, body: init.body ?? undefined, headers } as FetchOptions;
+    return toResponse(await requestOver(open, new URL(url), options, signal), signal);
+  };
+}
+
+function openDirectly(url: URL, signal: AbortSignal): Promise<Dialed> {
+  return dialWithoutCredentials(url, signal).catch((cause: unknown) => Promise.reject(failure(cause, signal)));
+}
+
+async function requestOver(open: Open, url: URL, init: FetchOptions, signal: AbortSignal): Promise<IncomingMessage> {
+  const { method, body } = init;
+  const length = body === undefined ? {} : { "content-length": Buffer.byteLength(body) };
+  const { socket, headers } = await open(url, signal);
+  try {
+    return await new Promise<IncomingMessage>((resolve, reject) => {
+      const options = {
+        method,
+        path: url.pathname + url.search,
+        headers: { host: url.host, ...length, ...headers, ...init.headers },
+        createConnection: () => socket,
+        signal,
+      };
+      request(options, resolve).on("error", reject).end(body);
+    });
+  } catch (error) {
+    socket.destroy();
+    throw failure(error, signal);
+  }
 }
 
 function toResponse(response: IncomingMessage, signal: AbortSignal): Response {
@@ -80,12 +136,12 @@ function toResponse(response: IncomingMessage, signal: AbortSignal): Response {
 }
 
 function bodyOf(response: IncomingMessage, signal: AbortSignal): ReadableStream<Uint8Array> {
-  const parts = response[Symbol.asyncIterator]();
+  const parts = partsOf(response, signal);
   return new ReadableStream({
     pull: async (body) => {
-      const part = await parts.next().catch((error: unknown) => Promise.reject(failure(error, signal)));
+      const part = await parts.next();
       if (part.done === true) body.close();
-      else body.enqueue(part.value as Buffer);
+      else body.enqueue(part.value);
     },
     cancel: () => void response.destroy(),
   });

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { isMainThread } from "node:worker_threads";
 
 /**
@@ -16,11 +17,20 @@ export function connectionLimit(files: number): number {
 
 /** How many files this member may have open; infinite on systems without such a limit. */
 export function openFilesLimit(): number {
-  const { userLimits } = process.report.getReport() as {
-    readonly userLimits?: Record<string, { readonly soft: unknown }>;
-  };
-  const soft = Number(userLimits?.["open_files"]?.soft);
+  const soft = softLimit();
   if (Number.isNaN(soft)) return Infinity;
   // A member in a worker thread leaves half of them to its application.
   return isMainThread ? soft : Math.floor(soft / 2);
+}
+
+function softLimit(): number {
+  try {
+    return Number(/^Max open files +(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1]);
+  } catch {
+    // Node's report works on other systems too, but it takes a noticeable part of a member's start.
+    const { userLimits } = process.report.getReport() as {
+      readonly userLimits?: Record<string, { readonly soft: unknown }>;
+    };
+    return Number(userLimits?.["open_files"]?.soft);
+  }
 }

@@ -9,6 +9,7 @@ import fastify, {
   type FastifyReply,
   type FastifyRequest,
 } from "fastify";
+import { NO_SCHEMAS } from "./no-schemas.ts";
 import { PROOF_HEADER, PROOF_PATH } from "../../security/cluster-key/call-proof.ts";
 import { listenOptions } from "../../base/system/host-port.ts";
 import { listenOn } from "../../base/system/listen.ts";
@@ -277,7 +278,7 @@ class ApiServer implements Api {
   #createApp(): FastifyInstance {
     return fastify({
       logger: false,
-      schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
+      ...NO_SCHEMAS,
       exposeHeadRoutes: false,
       return503OnClosing: false,
       forceCloseConnections: false,
@@ -469,9 +470,4 @@ function serverOptions(headersTimeoutMs: number): ServerOptions {
     keepAliveTimeout: KEEP_ALIVE_TIMEOUT_MS,
     shouldUpgradeCallback: (request) => request.headers.upgrade?.toLowerCase() === "websocket",
   };
-}
-
-/** Replaces Fastify's schema compilers, whose 100 files would be loaded at each start. */
-function noSchemas(): never {
-  throw new Error("A route has a schema for Fastify. Routes check their input themselves.");
 }

@@ -4,10 +4,10 @@ import type { Fetch } from "../../security/credentials/fetch-with.ts";
 /** Several times the status of a member in the largest cluster. */
 const MAX_ANSWER_BYTES = 256 * 1024;
 
-/** Follows no redirect, and reads only small answers. Any program may listen at a peer's address. */
+/** Reads only small answers. Any program may listen at a peer's address. */
 export function boundedFetch(fetch: Fetch): Fetch {
   return async (url, init) => {
-    const response = await fetch(url, { ...init, redirect: "error" });
+    const response = await fetch(url, init);
     if (response.body === null) return response;
     const parts: Uint8Array[] = [];
     let bytes = 0;
@@ -17,6 +17,6 @@ export function boundedFetch(fetch: Fetch): Fetch {
         throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${new URL(url).host} does not answer like a synod member.`);
       parts.push(part);
     }
-    return new Response(Buffer.concat(parts), { status: response.status, headers: response.headers });
+    return { status: response.status, headers: response.headers, body: parts };
   };
 }

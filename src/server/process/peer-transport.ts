@@ -4,7 +4,7 @@ import type { Logger } from "pino";
 import { neverConnected } from "../../api/calls/http-call.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
-import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
+import { directFetch, type Fetch } from "../../security/credentials/fetch-with.ts";
 import type { BootstrapRecord, Storage } from "../../storage/interface.ts";
 import { boundedFetch } from "../peer-port/bounded-fetch.ts";
 import { peerFetch, unixFetch } from "../peer-port/peer-fetch.ts";
@@ -27,7 +27,7 @@ export function fetchForPeers({ keys, peerTls, unixPeers }: Settings, names: Nam
 
 /** HTTP calls to other members that resolve host names the same way as links do. */
 export function fetchByName(names: NameLookup, keys: KeyRing | null): Fetch {
-  const send = keys === null ? fetch : fetchWith({ keys });
+  const send = directFetch(keys === null ? undefined : { keys });
   return async (url, init) => {
     const target = new URL(url);
     const addresses = await names.find(target.hostname.replace(/^\[|\]$/g, ""));

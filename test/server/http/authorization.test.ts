@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Key } from "../../../src/security/cluster-key/key.ts";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
-import { type Fetch, fetchWith } from "../../../src/security/credentials/fetch-with.ts";
+import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
 import { key, keyText } from "../../security/cluster-key/keys.ts";
 import { jsonRoutes } from "../../../src/server/http/server.ts";
 import { FakeService, MEMBER_ID } from "./fake-service.ts";
@@ -35,7 +35,7 @@ function call(
   url: string,
   [method, path, body]: (typeof GUARDED)[number],
   headers: Record<string, string>,
-  send: Fetch = fetch,
+  send: ReturnType<typeof fetchWith> = fetch,
 ): Promise<Response> {
   const form: Record<string, string> = body === null ? {} : { "content-type": "application/json" };
   return send(url + path.replace(":id", "node-1"), {
@@ -58,7 +58,7 @@ describe("a cluster with a key", () => {
         body: { code: "SYNOD_ERR_UNAUTHORIZED", retryable: false },
       });
     }
-    const holderOf = (held: Key): Fetch => fetchWith({ keys: new KeyRing([held]) });
+    const holderOf = (held: Key): ReturnType<typeof fetchWith> => fetchWith({ keys: new KeyRing([held]) });
     await expect(call(url, guarded, {}, holderOf(key(3)))).rejects.toMatchObject({ code: "SYNOD_ERR_UNAUTHORIZED" });
     expect([service.membership.calls, service.cluster, service.resets]).toEqual([[], null, 0]);
     for (const accepted of [key(1), key(2)])
