@@ -7,7 +7,7 @@ import { pathWithTools } from "./scripts/tools/path.ts";
 /** `npm run test:all` reads the results from this file. */
 const report = process.env["SYNOD_TEST_REPORT"];
 
-/** Many tests run the command line from its sources. With this, Node.js strips their types only once. */
+/** Tests start many processes. With this, Node.js compiles their code only once. */
 process.env["NODE_COMPILE_CACHE"] ??= join(import.meta.dirname, "node_modules", ".cache", "synod");
 
 /** Tests that replace or count something global cannot share a worker. */

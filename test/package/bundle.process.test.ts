@@ -1,0 +1,72 @@
+import { cpSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { afterEach, describe, expect, it } from "vitest";
+import { Program, Scratch } from "../cli/dev/harness.ts";
+import { memberProgram } from "../process/separate-members.ts";
+import { ROOT } from "../support/paths.ts";
+
+const scratch = new Scratch();
+afterEach(() => scratch.clean());
+
+/** The real launcher and bundler, around a program that is small enough to build at once. */
+function smallClone() {
+  const root = scratch.folder();
+  const write = (file: string, text: string): void => {
+    mkdirSync(dirname(join(root, "src", file)), { recursive: true });
+    writeFileSync(join(root, "src", file), text);
+  };
+  for (const path of ["bin", "scripts/bundle", "package.json", "src/base/system/source-traces.ts"])
+    cpSync(join(ROOT, path), join(root, path), { recursive: true });
+  symlinkSync(join(ROOT, "node_modules"), join(root, "node_modules"));
+  for (const file of ["index.ts", "embedded/index.ts", "testing/index.ts"]) write(file, "export const a = 1;");
+  write("cli/main.ts", 'import { word } from "./word.ts";\nconsole.log(word);');
+  write("cli/word.ts", 'export const word = "old";');
+  const run = async (): Promise<readonly [number | string, string]> => {
+    const program = new Program([process.execPath, join(root, "bin/synod.mjs")]);
+    return [await program.ended, program.output];
+  };
+  return { write, run, builtAt: () => statSync(join(root, "dist/main.js")).mtimeMs };
+}
+
+describe("synod in a clone", () => {
+  it("builds again only after a change, also if several commands start at once", async () => {
+    const { write, run, builtAt } = smallClone();
+    expect(await run()).toEqual([0, "old\n"]);
+    const first = builtAt();
+    expect(await run()).toEqual([0, "old\n"]);
+    expect(builtAt()).toBe(first);
+    write("cli/word.ts", 'export const word = "new";');
+    expect(await Promise.all([run(), run()])).toEqual([
+      [0, "new\n"],
+      [0, "new\n"],
+    ]);
+  });
+
+  it("does not run the old bundle if the sources cannot be built", async () => {
+    const { write, run } = smallClone();
+    await run();
+    write("cli/word.ts", 'export { word } from "./missing.ts";');
+    expect(await run()).toEqual([1, expect.stringMatching(/missing\.ts.*^SYNOD_ERR_BUILD: /ms)]);
+  });
+});
+
+describe("the bundle", () => {
+  async function memberWith(hook: string): Promise<Program> {
+    const url = `data:text/javascript,${encodeURIComponent(`export const hook = ${hook}`)}`;
+    const member = memberProgram("a", scratch.folder(), [], { SYNOD_TEST_HOOK: url });
+    await member.ended;
+    return member;
+  }
+
+  it("names the file and the line of the source in a stack trace", async () => {
+    const { output } = await memberWith("() => { console.log(new Error().stack); process.exit(); }");
+    const [, file = "", line] = /runTestHook \((.*):(\d+)\)/.exec(output) ?? [];
+    expect(file, output).toBe(join(ROOT, "src/server/process/test-hook.ts"));
+    expect(readFileSync(file, "utf8").split("\n")[Number(line) - 1]).toContain("hook(INTERNALS");
+  });
+
+  it("does not report success if Node.js ends before the command has finished", async () => {
+    const { ended, output } = await memberWith("() => new Promise(() => {})");
+    expect([await ended, output]).toEqual([1, expect.stringMatching(/^SYNOD_ERR_INTERNAL: /)]);
+  });
+});
