@@ -7,10 +7,10 @@ import { DEFAULT_LIMITS } from "../../src/server/transport/limits.ts";
 import { MessageAssembler } from "../../src/server/transport/message-assembler.ts";
 import { SWAP_FILE } from "../../src/storage/folder/folder-layout.ts";
 import { entrySlot } from "../../src/storage/log/log-summary.ts";
-import { type DurableRecord, durableRecords, isBatchWrite, promises } from "./durable-records.ts";
+import { type DurableRecord, durableRecords, promises } from "./durable-records.ts";
 import { answeredRevisions, type Sent, sentStreams, webSocketMessages } from "./sent-stream.ts";
 import type { SystemCall } from "./strace.ts";
-import { TracedDisk } from "./traced-disk.ts";
+import { isBatchWrite, TracedDisk } from "./traced-disk.ts";
 
 /** The system calls of one process, from its start to its orderly end. */
 export interface Traced {
@@ -83,7 +83,7 @@ function* onFiles(calls: readonly SystemCall[], disk: TracedDisk): Iterable<Reli
     if (basename(to ?? target) === SWAP_FILE)
       for (const move of calls.filter((one) => one.to !== null && one.beganAt < beganAt))
         yield { kind: "swap", what: move.target, holds: disk.syncedAt(move) < beganAt };
-    yield { kind: "exit", what: `${name} ${target}`, holds: disk.syncedAt(call) <= endAt || disk.isDiscarded(call) };
+    yield { kind: "exit", what: `${name} ${target}`, holds: disk.syncedAt(call) <= endAt };
   }
 }
 

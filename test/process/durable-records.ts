@@ -6,7 +6,7 @@ import type { LogRecord } from "../../src/paxos/records.ts";
 import { readBatch } from "../../src/storage/log/batch-codec.ts";
 import { readRecord } from "../../src/storage/log/record-codec.ts";
 import { readSegmentHeader } from "../../src/storage/log/segment-header.ts";
-import type { TracedDisk } from "./traced-disk.ts";
+import { isBatchWrite, type TracedDisk } from "./traced-disk.ts";
 import type { SystemCall } from "./strace.ts";
 
 /** A log record of a member. */
@@ -31,11 +31,6 @@ export function durableRecords(
     const durableAt = Math.max(...needed.map((path) => disk.durableAt(path, write.returnedAt)));
     return recordsOf(write, memberId).map((record) => ({ record, write, durableAt }));
   });
-}
-
-/** Whether a call writes a batch to the log, not the zeros of a preallocated segment. */
-export function isBatchWrite({ name, target, bytes }: SystemCall): boolean {
-  return name.startsWith("pwrite") && /\/log\/\d{10}\.log$/.test(target) && bytes.some((byte) => byte !== 0);
 }
 
 function recordsOf({ target, bytes, offset }: SystemCall, memberId: MemberId): LogRecord[] {

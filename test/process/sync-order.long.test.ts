@@ -1,4 +1,4 @@
-import { dirname, join, relative } from "node:path";
+import { join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { MemberId } from "../../src/paxos/ids.ts";
 import { DiskThread } from "../../src/storage/disk/disk-thread.ts";
@@ -6,10 +6,9 @@ import { Program } from "../cli/dev/harness.ts";
 import { MAIN } from "../support/paths.ts";
 import { fileWith, type TestCluster, withCluster } from "./cluster.ts";
 import { reliances, sentToPeers, type Traced, type TracedMember } from "./durability-check.ts";
-import { isBatchWrite } from "./durable-records.ts";
 import { call, put } from "./http.ts";
 import { isComplete, parseTrace, straceWrapper, type SystemCall, whyNoStrace } from "./strace.ts";
-import { isSync } from "./traced-disk.ts";
+import { dirtiedBy, isBatchWrite, isSync, TracedDisk } from "./traced-disk.ts";
 
 // The simulator replaces the real disk. These tests check the real one, from the system calls of real processes.
 
@@ -84,12 +83,10 @@ class TracedRun {
     expect(new Set(unsynced.filter(({ holds }) => !holds).map(({ kind }) => kind))).toEqual(new Set(kinds));
     expect(unsynced.filter(({ kind, holds }) => holds && !/rename|deleted segment|exit/.test(kind))).toEqual([]);
     // It must also notice if the syncs of any one kind of file or folder are missing, unless nothing changed there.
-    const changed = new Set(
-      this.calls.flatMap((one) => (isSync(one) ? [] : [one.target, one.to ?? one.target]).map((path) => dirname(path))),
-    );
-    for (const { target, bytes } of this.calls) if (bytes.length > 0) changed.add(target);
+    const disk = new TracedDisk(folder, this.calls);
+    const changed = new Set(this.calls.filter((one) => disk.isChange(one)).flatMap(dirtiedBy));
     const kindOf = ({ target }: SystemCall): string => relative(folder, target).replaceAll(/\d+/g, "N");
-    const syncs = this.calls.filter((one) => isSync(one) && one.target.startsWith(folder) && changed.has(one.target));
+    const syncs = this.calls.filter((one) => isSync(one) && changed.has(one.target));
     for (const kind of new Set(syncs.map(kindOf))) {
       const traces = this.#without((one) => isSync(one) && kindOf(one) === kind);
       const holds = reliances(folder, traces, new Map()).every((reliance) => reliance.holds);

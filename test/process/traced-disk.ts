@@ -3,9 +3,34 @@ import type { SystemCall } from "./strace.ts";
 
 export const isSync = ({ name }: SystemCall): boolean => name.endsWith("sync");
 const changesContents = ({ name }: SystemCall): boolean => /write|truncate/.test(name);
+/** The files and folders that need a sync after a change. */
+export const dirtiedBy = (call: SystemCall): string[] =>
+  changesContents(call) ? [call.target] : [dirname(call.target), dirname(call.to ?? call.target)];
 const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`);
 /** The lock of a data folder holds no data. */
 const LOCK = /\/lock(-journal)?$/;
+
+/** Whether a call writes a batch to the log, not the zeros of a preallocated segment. */
+export function isBatchWrite({ name, target, bytes }: SystemCall): boolean {
+  return name.startsWith("pwrite") && /\/log\/\d{10}\.log$/.test(target) && bytes.some((byte) => byte !== 0);
+}
+
+/**
+ * All calls on files that were created and deleted again, and that never got a batch or a new name. An orderly exit
+ * abandons a segment or a snapshot in this way, and nothing depends on such a file.
+ */
+function onAbandonedFiles(ordered: readonly SystemCall[]): SystemCall[] {
+  const unused = new Map<string, SystemCall[]>();
+  return ordered.flatMap((call) => {
+    const { name, target, to } = call;
+    if (name.startsWith("open") && !unused.has(target)) unused.set(target, []);
+    const life = unused.get(target) ?? [];
+    const deletes = name.startsWith("unlink") && unused.has(target);
+    life.push(call);
+    if (deletes || to !== null || isBatchWrite(call)) unused.delete(target);
+    return deletes ? life : [];
+  });
+}
 
 /**
  * When the changes below a folder became durable, by the rules of POSIX alone. A change of contents needs a sync of the
@@ -18,11 +43,11 @@ export class TracedDisk {
   constructor(root: string, calls: readonly SystemCall[]) {
     const ordered = calls.toSorted((a, b) => a.beganAt - b.beganAt);
     const syncs = Map.groupBy(ordered.filter(isSync), ({ target }) => target);
+    const abandoned = new Set(onAbandonedFiles(ordered));
     for (const call of ordered) {
-      const { target, to, returnedAt } = call;
-      if (isSync(call) || !isWithin(target, root) || LOCK.test(target)) continue;
-      const dirty = changesContents(call) ? [target] : [dirname(target), dirname(to ?? target)];
-      const next = dirty.map((path) => syncs.get(path)?.find(({ beganAt }) => beganAt > returnedAt));
+      const { target, returnedAt } = call;
+      if (isSync(call) || !isWithin(target, root) || LOCK.test(target) || abandoned.has(call)) continue;
+      const next = dirtiedBy(call).map((path) => syncs.get(path)?.find(({ beganAt }) => beganAt > returnedAt));
       this.#changes.set(call, Math.max(...next.map((sync) => sync?.returnedAt ?? Infinity)));
     }
   }
@@ -46,13 +71,6 @@ export class TracedDisk {
   /** When a file, as it was at `moment`, became safe from a power loss: its contents, its name, and all folders above. */
   durableAt(path: string, moment: number): number {
     return this.#lastSync(moment, ({ target, to }) => isWithin(path, to ?? target));
-  }
-
-  /** Whether a change wrote to a file that was deleted later, so that nothing depends on it. */
-  isDiscarded(change: SystemCall): boolean {
-    const deletes = ({ name, target, beganAt }: SystemCall): boolean =>
-      name.startsWith("unlink") && target === change.target && beganAt > change.beganAt;
-    return changesContents(change) && [...this.#changes.keys()].some(deletes);
   }
 
   #lastSync(moment: number, matters: (change: SystemCall) => boolean): number {

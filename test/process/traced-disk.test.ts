@@ -1,0 +1,20 @@
+import { expect, it } from "vitest";
+import type { SystemCall } from "./strace.ts";
+import { TracedDisk } from "./traced-disk.ts";
+
+const SEGMENT = "/data/log/0000000001.log";
+
+/** Which calls count as changes when a segment is created, gets this byte, and is deleted. */
+function changesWith(byte: number): boolean[] {
+  const calls = ["openat", "pwrite64", "unlink"].map((name, at): SystemCall => {
+    const bytes = name === "pwrite64" ? Uint8Array.of(byte) : new Uint8Array(0);
+    return { name, target: SEGMENT, to: null, bytes, offset: 0, beganAt: at, returnedAt: at };
+  });
+  const disk = new TracedDisk("/data", calls);
+  return calls.map((call) => disk.isChange(call));
+}
+
+it("a deleted segment needs syncs only if it ever held a batch", () => {
+  expect(changesWith(0)).toEqual([false, false, false]);
+  expect(changesWith(1)).toEqual([true, true, true]);
+});
