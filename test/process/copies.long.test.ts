@@ -1,11 +1,10 @@
 import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, it } from "vitest";
-import type { Program } from "../cli/dev/harness.ts";
-import { type TestCluster, until, withCluster } from "./cluster.ts";
+import { expect, it, onTestFinished } from "vitest";
+import { until, withCluster } from "./cluster.ts";
 import { call, get, put } from "./http.ts";
 import { withSettings } from "./member-hook.ts";
-import { listeningUrl, memberProgram } from "./separate-members.ts";
+import { SeparateMembers } from "./separate-members.ts";
 
 interface Fenced {
   readonly fenced: string | null;
@@ -19,38 +18,28 @@ async function untilFenced(url: string): Promise<Fenced> {
   return statusOf(url);
 }
 
-/** Starts a process on a copy of the folder of a member, at another address. */
-async function startCopy(
-  cluster: TestCluster,
-  name: string,
-  folder: string,
-): Promise<{ readonly program: Program; readonly url: string }> {
-  const files = ["--peers-file", join(cluster.folder, "peers.json"), "--key-folder", join(cluster.folder, "key")];
-  const program = memberProgram(name, folder, files, withSettings({ storage: { segmentBytes: 128 * 1024 } }));
-  return { program, url: await listeningUrl(program) };
-}
-
 it("a process on a copy of a running member's folder is fenced, and stays fenced; the member keeps working", () =>
   withCluster({ nodes: 3, disk: "real", keyed: true }, async (cluster) => {
     const { name: leader, url } = await cluster.leader();
     const [copied = ""] = cluster.names.filter((name) => name !== leader);
     expect((await put(url, "k", "v")).status).toBe(200);
     await cluster.kill(copied);
-    const folder = join(cluster.folder, "copy");
-    await cp(cluster.dataFolder(copied), folder, { recursive: true });
+    const outside = await SeparateMembers.create();
+    onTestFinished(() => outside.remove());
+    await cp(cluster.dataFolder(copied), outside.dataFolder(copied), { recursive: true });
+    const flags = ["--peers-file", join(cluster.folder, "peers.json"), "--key-folder", join(cluster.folder, "key")];
     await cluster.start(copied);
     await cluster.untilServing(copied);
     await cluster.untilLinked(copied);
     for (let boot = 0; boot < 2; boot++) {
-      const copy = await startCopy(cluster, copied, folder);
+      const copy = await outside.add(copied, flags, withSettings({ storage: { segmentBytes: 128 * 1024 } }));
       const { fenced, role } = await untilFenced(copy.url);
       expect(role).toBe("fenced");
       expect(fenced).toMatch(/copied or restored volume/);
       expect((await call(`${copy.url}/metrics`)).body).toContain('synod_fenced{reason="copied"} 1');
-      await copy.program.says(/SYNOD_ERR_FENCED.*copied or restored volume/);
+      await expect.poll(() => outside.logOf(copied)).toMatch(/SYNOD_ERR_FENCED.*copied or restored volume/);
       expect(await put(copy.url, "k", "w")).toMatchObject({ status: 503, code: "SYNOD_ERR_FENCED" });
-      copy.program.child.kill("SIGKILL");
-      await copy.program.ended;
+      await copy.kill();
     }
     expect((await put(cluster.node(copied).url, "k", "x")).status).toBe(200);
     expect(await cluster.status(copied)).toMatchObject({ fenced: null });

@@ -35,13 +35,6 @@ export function memberProgram(
   return new Program([...SYNOD, "node", ...args, ...flags], env);
 }
 
-/** Resolves with the URL of a member once it listens. */
-export async function listeningUrl(member: Program): Promise<string> {
-  const line = /"synod":"listening".*"url":"([^"]+)"/;
-  await member.says(line);
-  return line.exec(member.output)?.[1] ?? "";
-}
-
 interface StartOptions {
   /** Default: a new free port for each start. */
   readonly ports?: readonly number[];
