@@ -15,7 +15,6 @@ export class PeerProxies {
   readonly #portOf: (name: string) => number | null;
   /** For each node, the addresses at which it reaches its peers. */
   readonly #addresses = new Map<string, Record<string, string>>();
-  #added: Promise<void> = Promise.resolve();
 
   constructor(folder: string, start: StartProxy, portOf: (name: string) => number | null) {
     this.#folder = folder;
@@ -25,14 +24,13 @@ export class PeerProxies {
 
   /** Links a node to all others, unless it is linked already. Resolves with its `--peers-file`. */
   async add(name: string): Promise<string> {
-    // Two nodes that were added at the same time would miss each other.
-    await (this.#added = this.#added.then(() => this.#link(name)));
+    if (!this.#addresses.has(name)) await this.#link(name);
     return this.#fileOf(name);
   }
 
   async #link(name: string): Promise<void> {
-    if (this.#addresses.has(name)) return;
     const own: Record<string, string> = {};
+    // The loop also reaches the nodes that are added while it waits, so nodes may start at the same time.
     for (const [other, theirs] of this.#addresses) {
       own[other] = await this.#proxy(name, other);
       theirs[name] = await this.#proxy(other, name);
