@@ -81,14 +81,14 @@ describe("a damaged log", () => {
     expect((await errorOf(disk))?.code).toBe("SYNOD_ERR_CORRUPT");
   });
 
-  it("is corrupt when the header sector of the newest segment is zero, although older segments are whole", async () => {
+  it.each([1, 2])("is corrupt when the first %i sectors of the newest segment are zero", async (sectors) => {
     const disk = await twoBatches(true);
     const boot = await Boot.start(disk);
     await boot.keep(accepted(3, 1, "three"));
     await boot.keep(accepted(4, 1, "four"));
     disk.losePower(0);
     const newest = disk.paths().findLast((path) => path.endsWith(".log") && disk.contents(path).some(Boolean)) ?? "";
-    disk.plant(newest, disk.contents(newest).fill(0, 0, SECTOR));
+    disk.plant(newest, disk.contents(newest).fill(0, 0, sectors * SECTOR));
     expect(await errorOf(disk)).toMatchObject({ code: "SYNOD_ERR_CORRUPT", details: { file: newest } });
   });
 
