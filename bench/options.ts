@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
+import { FLOODS } from "../test/stress/catalogue.ts";
 import { API_ROWS } from "./etcd-api/rows.ts";
 import { KUBERNETES_LOADS } from "./kubernetes/loads.ts";
-import { ATTACKS } from "./neighbour/attacks.ts";
 import { DISK_ROWS, NETWORK_ROWS } from "./slow/rows.ts";
 import { LARGE_STORE_TRIALS, LEADER_FAILURES, TRIALS, WORKLOADS } from "./workloads.ts";
 
@@ -67,7 +67,7 @@ interface Flags {
 
 const IDS = [...WORKLOADS, ...TRIALS, ...LARGE_STORE_TRIALS, ...LEADER_FAILURES].map(({ id }) => id);
 const API_IDS = API_ROWS.map(({ id }) => id);
-const ATTACK_IDS = Object.keys(ATTACKS);
+export const ATTACK_IDS = ["none", ...Object.keys(FLOODS)];
 const KUBERNETES_IDS = Object.keys(KUBERNETES_LOADS);
 const NETWORK_IDS = NETWORK_ROWS.map(({ id }) => id);
 const DISK_IDS = DISK_ROWS.map(({ id }) => id);

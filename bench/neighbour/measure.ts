@@ -2,13 +2,13 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { fillForCatalogue, FLOODS, WATCHED_KEY } from "../../test/stress/catalogue.ts";
 import { progress } from "../measure.ts";
-import type { BenchOptions } from "../options.ts";
+import { ATTACK_IDS, type BenchOptions } from "../options.ts";
 import { goalCell, section } from "../report/report.ts";
 import { base64 } from "../systems/etcd-http.ts";
 import { SynodSystem } from "../systems/synod.ts";
 import type { System } from "../systems/system.ts";
-import { ATTACKS, SMALL_KEYS } from "./attacks.ts";
 
 const WRITE_EVERY_MS = 50;
 const TTL_SECONDS = 5;
@@ -45,7 +45,8 @@ export async function measureNeighbours(
   seconds: number,
 ): Promise<string> {
   const table = [HEADINGS];
-  for (const [name, { port }] of Object.entries(ATTACKS).filter(([id]) => options.only.has(id))) {
+  for (const name of ATTACK_IDS.filter((id) => options.only.has(id))) {
+    const port = FLOODS[name]?.port ?? "etcd";
     for (const system of await startSystems()) {
       const urls = port === "etcd" ? system.etcdUrls() : system instanceof SynodSystem ? system.urls() : null;
       if (urls === null) continue;
@@ -65,7 +66,7 @@ export async function measureNeighbours(
 /** Both clients have the same address and no identity. The well-behaved one uses the leader's JSON gateway. */
 async function measure(system: System, attack: readonly string[], seconds: number): Promise<Outcome> {
   const url = system.etcdUrls()[system.members.indexOf(await system.leader())] as string;
-  await fill(url);
+  await fillForCatalogue(url);
   const attacker = fork(join(import.meta.dirname, "attacker.ts"), attack);
   const ended = once(attacker, "exit");
   const { ID, header } = await post(url, "lease/grant", { TTL: TTL_SECONDS });
@@ -97,21 +98,11 @@ async function writeSteadily(url: string, seconds: number): Promise<Pick<Outcome
   let failures = 0;
   for (const endMs = performance.now() + seconds * 1_000; performance.now() < endMs; await pause(WRITE_EVERY_MS)) {
     const startMs = performance.now();
-    const write = post(url, "kv/put", { key: base64("neighbour") }).catch(() => (failures += 1));
+    const write = post(url, "kv/put", { key: base64(WATCHED_KEY) }).catch(() => (failures += 1));
     writes.push(write.then(() => performance.now() - startMs));
   }
   const latenciesMs = (await Promise.all(writes)).sort((a, b) => a - b);
   return { latenciesMs, failures };
-}
-
-async function fill(url: string): Promise<void> {
-  await post(url, "kv/put", { key: base64("large"), value: base64("x".repeat(1_000 * 1024)) });
-  const put = (index: number): object => ({
-    key: base64(`m/${index}`),
-    value: base64(`${(index * 7_919) % SMALL_KEYS}`),
-  });
-  for (let first = 0; first < SMALL_KEYS; first += 100)
-    await post(url, "kv/txn", { success: Array.from({ length: 100 }, (_, at) => ({ request_put: put(first + at) })) });
 }
 
 async function post(url: string, path: string, body: object): Promise<Reply> {

@@ -1,8 +1,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { GrpcClient } from "../server/etcd/grpc-client.ts";
+import { fillForCatalogue } from "../stress/catalogue.ts";
 import { SeparateMembers } from "./separate-members.ts";
-
-const KEYS = 20_000;
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 const times = <T>(length: number, make: (index: number) => T): T[] => Array.from({ length }, (_, index) => make(index));
@@ -18,10 +17,7 @@ beforeAll(async () => {
   url = (await members.addWithEtcd("a")).etcd;
   await members.bootstrap();
   client = new GrpcClient(url);
-  for (let first = 0; first < KEYS; first += 100) {
-    const put = (index: number): object => ({ key: bytes(`m/${index}`), value: bytes(`${(index * 7_919) % KEYS}`) });
-    await client.call("KV/Txn", { success: times(100, (index) => ({ request_put: put(first + index) })) });
-  }
+  await fillForCatalogue(url);
 });
 
 afterAll(async () => {
@@ -44,7 +40,6 @@ test("one write reaches 10,000 watches with the same start, and they end with th
 });
 
 test("the gateway answers each of 20,000 requests in one body", async () => {
-  await client.call("Lease/LeaseGrant", { ID: 1, TTL: 3_600 });
   const response = await fetch(`${url}/v3/lease/keepalive`, { method: "POST", body: '{"ID":1}'.repeat(20_000) });
   expect((await response.text()).match(/"TTL"/g)).toHaveLength(20_000);
 });

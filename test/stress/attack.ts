@@ -1,6 +1,6 @@
 import { setMaxListeners } from "node:events";
 import type { SeededRandom } from "../../src/simulation/scenario/seeded-random.ts";
-import type { Door, Member } from "./door.ts";
+import type { Door, Member, Prepared } from "./door.ts";
 import { gateway, gatewayH2, grpc } from "./etcd-doors.ts";
 import type { Request } from "./grammar.ts";
 import { http, websocket } from "./own-doors.ts";
@@ -11,16 +11,20 @@ const DOORS: Readonly<Record<Request["door"], Door>> = { http, websocket, grpc, 
 const MAX_BYTES = 64 * 1024 * 1024;
 const MAX_COPIES = 50_000;
 
-/** Everything that is needed to send the same requests again. */
-export interface Attack {
-  readonly state: StateName;
-  readonly through: "leader" | "follower" | "all";
+/** How copies of a request are sent. */
+export interface Burst {
   readonly connections: number;
   /** Per connection, as far as the bounds above allow. */
   readonly copies: number;
   readonly reads: boolean;
   /** The attacker hangs up after this time, whatever is unanswered. */
   readonly hangUpMs: number;
+}
+
+/** Everything that is needed to send the same requests again. */
+export interface Attack extends Burst {
+  readonly state: StateName;
+  readonly through: "leader" | "follower" | "all";
   readonly request: Request;
 }
 
@@ -59,14 +63,18 @@ export function burstOf(state: StateName, request: Request, random: SeededRandom
 }
 
 /** `members` has the leader first. */
-export async function launch(attack: Attack, members: readonly Member[], revisions: Revisions): Promise<Effect> {
-  const { request, reads, through } = attack;
-  const prepared = DOORS[request.door](request, revisions);
+export function launch(attack: Attack, members: readonly Member[], revisions: Revisions): Promise<Effect> {
+  const { request, through } = attack;
   const targets = { leader: members.slice(0, 1), follower: members.slice(-1), all: members }[through];
+  return sendBurst(DOORS[request.door](request, revisions), attack, targets);
+}
+
+export async function sendBurst(prepared: Prepared, burst: Burst, targets: readonly Member[]): Promise<Effect> {
+  const { reads } = burst;
   const allowed = Math.min(MAX_COPIES, Math.ceil(MAX_BYTES / prepared.bytes));
-  const connections = Math.min(attack.connections, allowed);
-  const copies = Math.min(attack.copies, Math.floor(allowed / connections));
-  const signal = AbortSignal.timeout(attack.hangUpMs);
+  const connections = Math.min(burst.connections, allowed);
+  const copies = Math.min(burst.copies, Math.floor(allowed / connections));
+  const signal = AbortSignal.timeout(burst.hangUpMs);
   setMaxListeners(0, signal);
   const outcomes = new Map<string, number>();
   let receivedBytes = 0;

@@ -3,7 +3,7 @@ import type { Method } from "../../src/server/etcd/method.ts";
 import { METHODS } from "../../src/server/etcd/router.ts";
 import { encode } from "../../src/server/etcd/proto/schema.ts";
 import { frame } from "../server/etcd/grpc-client.ts";
-import type { Door, Visit } from "./door.ts";
+import type { Door, Prepared, Visit } from "./door.ts";
 import { etcdTls } from "./etcd-tls.ts";
 import { endOf, nest, prefixOf, type Request, valueOf } from "./grammar.ts";
 import { pipelined } from "./pipeline.ts";
@@ -22,13 +22,18 @@ export const gatewayH2: Door = (request, revisions) => {
 
 export const grpc: Door = (request, revisions) => {
   const { method, messages } = callOf(request, revisions);
-  const body = Buffer.concat(messages.map((message) => frame(encode(method.request, message))));
   const streams = method.gatewayPath === "kv/range" && request.details && request.sortBy === null;
-  const path = streams ? "/etcdserverpb.KV/RangeStream" : method.path;
-  return overH2({ ":path": path, "content-type": "application/grpc", te: "trailers" }, body);
+  return grpcCall(streams ? "KV/RangeStream" : method.path, messages);
 };
 
-function overH2(headers: Record<string, string>, body: Buffer): ReturnType<Door> {
+/** `name` is the end of the method's path, such as `KV/Range`. */
+export function grpcCall(name: string, messages: readonly object[]): Prepared {
+  const method = METHODS.find(({ path }) => path.endsWith(name)) as Method;
+  const body = Buffer.concat(messages.map((message) => frame(encode(method.request, message))));
+  return overH2({ ":path": method.path, "content-type": "application/grpc", te: "trailers" }, body);
+}
+
+function overH2(headers: Record<string, string>, body: Buffer): Prepared {
   const send = async (visit: Visit): Promise<void> => {
     const url = new URL(visit.member.etcd ?? "");
     const session = connect(url, { maxSessionMemory: 1_024, ...etcdTls(url) }).on("error", () => {});

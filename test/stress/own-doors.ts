@@ -14,7 +14,7 @@ import { ByteReader } from "../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { type Command, encodeCommand } from "../../src/state/commands.ts";
 import type { Query } from "../../src/state/queries.ts";
-import type { Door, Visit } from "./door.ts";
+import type { Door, Prepared, Visit } from "./door.ts";
 import { endOf, nest, prefixOf, type Request, valueOf } from "./grammar.ts";
 import { pipelined } from "./pipeline.ts";
 import { FIRST_LEASE, keyAt, middleOf, type Revisions } from "./states.ts";
@@ -51,14 +51,16 @@ export const http: Door = (request, revisions) => {
   }[kind]();
 };
 
-export const websocket: Door = (request, revisions) => {
-  const write = writerOf(request, revisions);
-  const perCopy = request.kind === "watch" ? request.watches : 1;
+export const websocket: Door = (request, revisions) =>
+  packed(request.kind === "watch" ? request.watches : 1, writerOf(request, revisions));
+
+/** So many requests of synod's own protocol, packed into as few messages as possible. */
+export function packed(perCopy: number, write: Write): Prepared {
   const sample = new ByteWriter();
   write(sample, 1);
   const send = (visit: Visit) => sendMessages(visit, visit.copies * perCopy, write);
   return { bytes: sample.length * perCopy, send };
-};
+}
 
 type Write = (writer: ByteWriter, id: number) => void;
 
