@@ -93,8 +93,8 @@ export class RawClient implements CoordinationClient {
 
   async untilChanged(range: RangeName, after: number, signal: AbortSignal): Promise<void> {
     const request = { ...rangeOf(range), from: { revision: after + 1, skip: 0 }, previous: false };
-    for await (const { changes } of new LiveChanges(this.calls.watchHost, request, () => true, signal).parts()) {
-      if (changes.length > 0) return;
+    for await (const parts of new LiveChanges(this.calls.watchHost, request, () => true, signal).parts()) {
+      if (parts.some(({ changes }) => changes.length > 0)) return;
     }
     signal.throwIfAborted();
   }

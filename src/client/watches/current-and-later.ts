@@ -12,7 +12,7 @@ import { LiveChanges, type Part } from "./live-changes.ts";
 /** The pause before all keys are read again. */
 const AGAIN_MS = 100;
 
-type Parts<V> = AsyncGenerator<Part<Change<V>>, void>;
+type Parts<V> = AsyncGenerator<readonly Part<Change<V>>[], void>;
 
 /**
  * Yields the keys that exist, and then their changes. If it misses changes, it reads all keys again, and yields a
@@ -23,9 +23,10 @@ export async function* currentAndLater<V>(scope: Scope<V>, request: WatchOptions
   const known = new Set<string>();
   while (!signal.aborted) {
     try {
-      for await (const part of readAndFollow(scope, request, new Set(known), signal)) {
-        for (const { type, key } of part.changes) known[type === "delete" ? "delete" : "add"](key);
-        yield part;
+      for await (const parts of readAndFollow(scope, request, new Set(known), signal)) {
+        for (const { type, key } of parts.flatMap(({ changes }) => changes))
+          known[type === "delete" ? "delete" : "add"](key);
+        yield parts;
       }
     } catch (error) {
       if (signal.aborted) return;
@@ -57,7 +58,7 @@ async function* readAndFollow<V>(
     });
     if (!page.more)
       for (const key of gone) changes.push({ type: "delete", key, value: null, revision, previous: null });
-    yield { revision, changes, isComplete: !page.more, isRead: true };
+    yield [{ revision, changes, isComplete: !page.more, isRead: true }];
   }
   const from = { revision: revision + 1, skip: 0 };
   const live = new LiveChanges(raw.calls.watchHost, { ...request, from }, (change) => changeOf(scope, change), signal);
@@ -70,8 +71,8 @@ async function* readAndFollow<V>(
     });
     isSameCluster.catch((error: unknown) => live.fail(error));
   };
-  for await (const part of live.parts()) {
+  for await (const parts of live.parts()) {
     await isSameCluster;
-    yield part;
+    yield parts;
   }
 }

@@ -2,9 +2,13 @@
  * Iterates over the items of all lists, one by one. An async generator would do the same, but takes several turns of
  * the microtask queue for each item. That would be most of the work of a busy watch.
  */
-export function eachOf<T>(lists: AsyncGenerator<readonly T[], void>, signal?: AbortSignal): AsyncIterator<T, void> {
-  let items: readonly T[] = [];
-  let at = 0;
+export function eachOf<T>(
+  lists: AsyncGenerator<Iterable<T>, void>,
+  signal?: AbortSignal,
+): AsyncIterableIterator<T, void> {
+  let items: Iterator<T> = [].values();
+  /** The first item of a list, from when the search finds it until it is taken. */
+  let first: IteratorResult<T> | null = null;
   /** The pending search for the next non-empty list, or null if no search is running. */
   let search: Promise<boolean> | null = null;
 
@@ -13,10 +17,9 @@ export function eachOf<T>(lists: AsyncGenerator<readonly T[], void>, signal?: Ab
       for (;;) {
         const { value, done } = await lists.next();
         if (done === true) return false;
-        if (value.length === 0) continue;
-        items = value;
-        at = 0;
-        return true;
+        items = value[Symbol.iterator]();
+        first = items.next();
+        if (first.done !== true) return true;
       }
     } finally {
       search = null;
@@ -24,20 +27,22 @@ export function eachOf<T>(lists: AsyncGenerator<readonly T[], void>, signal?: Ab
   }
 
   function takeItem(): Promise<IteratorResult<T, void>> {
-    if (signal?.aborted === true && at < items.length) return finish();
-    if (search === null && at < items.length) {
-      const value = items[at++] as T;
-      return Promise.resolve({ value, done: false });
+    if (search === null) {
+      const item = first ?? items.next();
+      first = null;
+      if (item.done !== true) return signal?.aborted === true ? finish() : Promise.resolve(item);
     }
     search ??= findItems();
     return search.then((found) => (found ? takeItem() : { value: undefined, done: true }));
   }
 
   async function finish(): Promise<IteratorResult<T, void>> {
-    items = [];
+    items = [].values();
+    first = null;
     await lists.return();
     return { value: undefined, done: true };
   }
 
-  return { next: takeItem, return: finish };
+  const iterator = { next: takeItem, return: finish, [Symbol.asyncIterator]: () => iterator };
+  return iterator;
 }

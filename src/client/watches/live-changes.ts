@@ -14,7 +14,7 @@ export interface Part<T> {
   readonly isRead?: true;
 }
 
-/** Receiving pauses when this much is buffered, until the loop has consumed half of it. */
+/** Receiving pauses when this much is buffered, until the loop has consumed at least half of it. */
 const MAX_WAITING_BYTES = 1024 * 1024;
 /** Roughly the memory for a change, without its key and values. */
 const CHANGE_BYTES = 256;
@@ -29,6 +29,7 @@ export class LiveChanges<T> {
   readonly #subscription: Subscription;
   readonly #stopListening: () => void;
   readonly #received: (Part<T> & { readonly bytes: number })[] = [];
+  /** Also counts the parts that the loop has taken and not finished. */
   #bytes = 0;
   #failure: unknown = null;
   #wake: () => void = () => {};
@@ -45,19 +46,22 @@ export class LiveChanges<T> {
     this.#stopListening = onAbort(signal, () => this.#close());
   }
 
-  /** Finishes when the signal is aborted. */
-  async *parts(): AsyncGenerator<Part<T>, void> {
+  /**
+   * Yields all parts that have arrived as one list, because each step of an async generator is costly. Finishes when
+   * the signal is aborted.
+   */
+  async *parts(): AsyncGenerator<readonly Part<T>[], void> {
     try {
       while (!this.#signal.aborted) {
-        const part = this.#received.shift();
-        if (part === undefined) {
+        if (this.#received.length === 0) {
           if (this.#failure !== null) throw this.#failure;
           await new Promise<void>((resolve) => (this.#wake = resolve));
           continue;
         }
-        this.#bytes -= part.bytes;
+        const bytes = this.#bytes;
+        yield this.#received.splice(0);
+        this.#bytes -= bytes;
         if (this.#bytes < MAX_WAITING_BYTES / 2) this.#subscription.start();
-        yield part;
       }
     } finally {
       this.#stopListening();

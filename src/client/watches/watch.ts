@@ -15,6 +15,9 @@ export interface WatchedRevision<Value = string> {
   readonly changes: readonly Change<Value>[];
 }
 
+/** What a loop gets of a part. */
+type ItemsOf<Value, T> = (part: Part<Change<Value>>) => readonly T[];
+
 /**
  * Yields each change to the watched keys exactly once, oldest first. Use it in one `for await` loop, which throws a
  * `SynodError` if the watch cannot continue. Leaving the loop ends the watch.
@@ -29,9 +32,9 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
    */
   readonly begun: Promise<void>;
   readonly #closed: EitherSignal;
-  readonly #source: AsyncGenerator<Part<Change<Value>>, void>;
+  readonly #source: AsyncGenerator<readonly Part<Change<Value>>[], void>;
   /** With `current`, the first page is read before the loop asks for it. */
-  readonly #first: Promise<IteratorResult<Part<Change<Value>>, void>> | undefined;
+  readonly #first: Promise<IteratorResult<readonly Part<Change<Value>>[], void>> | undefined;
   readonly #trace: (error: unknown) => unknown;
   #revision = 0;
   #hasLoop = false;
@@ -82,11 +85,7 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
   }
 
   [Symbol.asyncIterator](): AsyncIterator<Change<Value>, void> {
-    return eachOf(this.#changes(), this.#closed.signal);
-  }
-
-  async *#changes(): AsyncGenerator<readonly Change<Value>[], void> {
-    for await (const { changes } of this.#parts()) yield changes;
+    return this.#each(({ changes }) => changes);
   }
 
   /**
@@ -97,7 +96,7 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
   async *revisions(): AsyncGenerator<WatchedRevision<Value>, void> {
     let changes: Change<Value>[] = [];
     let revision = 0;
-    for await (const part of this.#parts()) {
+    for await (const part of this.#each((each) => [each])) {
       if (changes.length > 0 && revision < part.revision) {
         if (part.isRead) {
           // Reads that are interrupted again and again must not pile up.
@@ -116,19 +115,29 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
     }
   }
 
-  async *#parts(): AsyncGenerator<Part<Change<Value>>, void> {
+  #each<T>(itemsOf: ItemsOf<Value, T>): AsyncIterableIterator<T, void> {
+    return eachOf(this.#lists(itemsOf), this.#closed.signal);
+  }
+
+  async *#lists<T>(itemsOf: ItemsOf<Value, T>): AsyncGenerator<Iterable<T>, void> {
     if (this.#hasLoop) throw badRequest("A watch serves one loop. Begin another watch.");
     this.#hasLoop = true;
     try {
       let next = await (this.#first ?? this.#source.next());
-      for (; next.done !== true && !this.#closed.signal.aborted; next = await this.#source.next()) {
-        yield next.value;
-        if (next.value.isComplete) this.#revision = next.value.revision;
-      }
+      for (; next.done !== true && !this.#closed.signal.aborted; next = await this.#source.next())
+        yield this.#items(next.value, itemsOf);
     } catch (error) {
       throw this.#trace(error);
     } finally {
       this.close();
+    }
+  }
+
+  /** The loop has finished with a part when it asks for the item after it. */
+  *#items<T>(parts: readonly Part<Change<Value>>[], itemsOf: ItemsOf<Value, T>): Generator<T, void> {
+    for (const part of parts) {
+      yield* itemsOf(part);
+      if (part.isComplete) this.#revision = part.revision;
     }
   }
 }
