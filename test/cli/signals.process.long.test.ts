@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from "vitest";
 import { findOldNode, Program, Scratch } from "./dev/harness.ts";
-import { LAUNCHER, MAIN } from "../support/paths.ts";
+import { MAIN } from "../support/paths.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { startApi } from "../server/http/fixture.ts";
 
@@ -27,10 +27,10 @@ it.each([
   { what: "a member", command: [process.execPath, MAIN, ...MEMBER], ready: /listening/ },
   {
     what: "a member behind the launcher",
-    command: [findOldNode() ?? process.execPath, LAUNCHER, ...MEMBER],
+    command: [findOldNode() ?? process.execPath, MAIN, ...MEMBER],
     ready: /listening/,
   },
-  { what: "synod dev", command: [process.execPath, LAUNCHER, "dev", "--port=0", "--nodes=1"], ready: /Ctrl-C stops/ },
+  { what: "synod dev", command: [process.execPath, MAIN, "dev", "--port=0", "--nodes=1"], ready: /Ctrl-C stops/ },
 ])("$what ignores SIGUSR1 and SIGUSR2", async ({ command, ready }) => {
   const program = start(command);
   await program.says(ready);

@@ -4,5 +4,4 @@ export const ROOT = join(import.meta.dirname, "../..");
 /** Failed tests leave their histories and logs here. Git ignores it. */
 export const HISTORY_FOLDER = ".history";
 /** The `synod` command, as users start it. */
-export const LAUNCHER = join(ROOT, "bin/synod.mjs");
-export const MAIN = LAUNCHER;
+export const MAIN = join(ROOT, "bin/synod.mjs");

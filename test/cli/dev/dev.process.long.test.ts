@@ -6,7 +6,7 @@ import { NodeFileSystem } from "../../../src/storage/disk/file-system.ts";
 import { writeSealed } from "../../../src/storage/folder/sealed-document.ts";
 import { synod } from "../../process/separate-members.ts";
 import { type ClusterFile, clusterFile, findOldNode, isAlive, isListening, Program, Scratch } from "./harness.ts";
-import { LAUNCHER } from "../../support/paths.ts";
+import { MAIN } from "../../support/paths.ts";
 import { STEP_TIMEOUT_MS } from "../../process/cluster.ts";
 
 const scratch = new Scratch();
@@ -109,7 +109,7 @@ describe("synod dev with fake members", () => {
 const oldNode = findOldNode();
 
 function launch(node: string, args: readonly string[], cwd: string): Program {
-  return cleanedUp(new Program([node, LAUNCHER, ...args], {}, cwd));
+  return cleanedUp(new Program([node, MAIN, ...args], {}, cwd));
 }
 
 async function launchDev(node: string, cwd: string, nodes = "3"): Promise<Program> {

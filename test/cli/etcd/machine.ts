@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished } from "vitest";
 import { inNetwork } from "../../support/own-network.ts";
-import { LAUNCHER, ROOT } from "../../support/paths.ts";
+import { MAIN, ROOT } from "../../support/paths.ts";
 
 export const READY = "ready to serve client requests";
 
@@ -65,7 +65,7 @@ export class Machine {
     await this.#holder.prints("up");
     mkdirSync(join(this.folder, "bin"));
     symlinkSync(join(ROOT, "bin/etcd.mjs"), join(this.folder, "bin/etcd"));
-    symlinkSync(LAUNCHER, join(this.folder, "bin/synod"));
+    symlinkSync(MAIN, join(this.folder, "bin/synod"));
     this.write("hosts", hosts);
     await this.run("mount --bind hosts /etc/hosts");
   }

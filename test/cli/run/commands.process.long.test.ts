@@ -5,7 +5,7 @@ import { buildProgram } from "../../../src/cli/program.ts";
 import { findTerminal } from "../../../src/cli/run/terminal.ts";
 import { startApi } from "../../server/http/fixture.ts";
 import { findOldNode, Program } from "../dev/harness.ts";
-import { LAUNCHER } from "../../support/paths.ts";
+import { MAIN } from "../../support/paths.ts";
 
 const LOCK_VARIABLES = ["SYNOD_ENDPOINT", "SYNOD_FENCING_TOKEN", "SYNOD_LOCK_KEY"];
 
@@ -46,7 +46,7 @@ it("the table has every command of synod that runs another command", () => {
 describe.each(NODES)("started by %s", (node) => {
   it.each(RUNNERS)("synod $name passes on its environment unchanged", async ({ name, args, adds }) => {
     const { url } = await startApi();
-    const command = [node, LAUNCHER, name, "--endpoint", url, ...args, "--", "env", "-0"];
+    const command = [node, MAIN, name, "--endpoint", url, ...args, "--", "env", "-0"];
     const { stdout } = await promisify(execFile)("/bin/sh", [...WITH_LATIN_1, ...VARIABLES, ...command], {
       encoding: "latin1",
     });
@@ -67,7 +67,7 @@ describe.each(NODES)("started by %s", (node) => {
     // The `sleep` would die of these signals, so they must reach only the command itself.
     const script = `sleep 600 & trap 'echo one' USR1; trap 'echo two' USR2; trap 'exit 7' QUIT
       echo ready; while kill -0 $!; do wait; done`;
-    const command = [node, LAUNCHER, name, "--endpoint", url, ...args, "--", "sh", "-c", script];
+    const command = [node, MAIN, name, "--endpoint", url, ...args, "--", "sh", "-c", script];
     // On the terminal that runs this test, synod would take SIGQUIT for a key press.
     const program = new Program(command, {}, process.cwd(), { detached: true });
     onTestFinished(() => void program.child.kill());

@@ -3,7 +3,7 @@ import { delimiter, dirname, join } from "node:path";
 import { signalGroup } from "../../../src/cli/run/process-group.ts";
 import { Program } from "../../cli/dev/harness.ts";
 import { inNetwork } from "../../support/own-network.ts";
-import { LAUNCHER, ROOT } from "../../support/paths.ts";
+import { MAIN, ROOT } from "../../support/paths.ts";
 
 /**
  * Somebody with a clone, who runs `npm run dev-local` and types commands in other terminals. They have a network of
@@ -18,7 +18,7 @@ export class Reader {
     for (const name of ["package.json", "build.mjs"]) copyFileSync(join(ROOT, name), join(clone, name));
     // There is no tsconfig.build.json, so `npx synod` fails if it tries to build the project.
     for (const name of ["bin", "src", "examples", "node_modules"]) symlinkSync(join(ROOT, name), join(clone, name));
-    symlinkSync(LAUNCHER, join(clone, "synod"));
+    symlinkSync(MAIN, join(clone, "synod"));
     for (const name of ["backup.sh", "worker", "server"])
       writeFileSync(join(clone, name), "#!/bin/sh\n", { mode: 0o755 });
     writeFileSync(join(clone, "variables"), "");

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import type { Result } from "../../../src/cli/chaos/result.ts";
 import { Program } from "../../cli/dev/harness.ts";
-import { HISTORY_FOLDER, LAUNCHER } from "../../support/paths.ts";
+import { HISTORY_FOLDER, MAIN } from "../../support/paths.ts";
 import { timeLimit } from "../../support/time-limit.ts";
 import { kubectl } from "../support/kubectl.ts";
 import { LoadRun } from "../support/load-run.ts";
@@ -34,7 +34,7 @@ beforeAll(async () => {
 });
 
 function synod(...args: readonly string[]): Program {
-  const program = new Program([process.execPath, LAUNCHER, "--kubernetes", "synod", "-n", cluster.namespace, ...args]);
+  const program = new Program([process.execPath, MAIN, "--kubernetes", "synod", "-n", cluster.namespace, ...args]);
   onTestFinished(async () => void (program.child.kill(), await program.ended));
   return program;
 }

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
 import { heapFlags } from "../../../src/server/process/size-heap.ts";
 import { findOldNode, Program, Scratch } from "../../cli/dev/harness.ts";
-import { LAUNCHER, MAIN } from "../../support/paths.ts";
+import { MAIN } from "../../support/paths.ts";
 import { synod } from "../../process/separate-members.ts";
 
 const MEMBER = ["node", "--name", "a", "--data", "data", "--listen", "127.0.0.1:0"];
@@ -32,8 +32,8 @@ async function quotaBytes(program: Program): Promise<number> {
 
 describe("a member sizes its own heap", () => {
   it.each([
-    { how: "main.ts", entry: [process.execPath, MAIN] },
-    { how: "the launcher", entry: [findOldNode() ?? process.execPath, LAUNCHER] },
+    { how: "this Node.js", entry: [process.execPath, MAIN] },
+    { how: "an old Node.js", entry: [findOldNode() ?? process.execPath, MAIN] },
   ])("with 16 GiB it has a quota of more than 8 GiB, if $how starts it", async ({ entry }) => {
     const program = await start([...entry, ...MEMBER, "--memory-mib=16384"]);
     expect(await quotaBytes(program)).toBeGreaterThan(8 * GIB);
