@@ -80,10 +80,10 @@ export interface MemberParts {
   readonly limits?: Partial<Limits>;
   /** As in `CoreOptions`. */
   readonly thrifty?: boolean;
+  /** Ticks before `quietUntilMs` only move the clocks. The simulator's tests show that this changes nothing. */
+  readonly passesIdleTicks?: boolean;
   /** Default: the plan for a large machine. */
   readonly memory?: MemoryPlan;
-  /** Frees the memory of objects that are no longer in use. Default: leave that to the process. */
-  readonly collectGarbage?: () => void;
   /** How much history is kept. Default: 10 minutes. */
   readonly retention?: Retention;
   /** How many bytes the log grows between two snapshots. */

@@ -289,9 +289,8 @@ export class Member {
       this.#context.applier.giveUp();
       this.#components.endReads(new SynodError("SYNOD_ERR_STARTING"));
       try {
-        // Wait for a later turn, when nothing on the stack refers to the old state anymore.
+        // Wait for a later turn, when nothing on the stack keeps the old state from being collected.
         await new Promise<void>((resolve) => this.#context.clock.defer(resolve));
-        this.#context.parts.collectGarbage?.();
         const state = await restoreState(this.#context.parts.storage, limits);
         if (this.#context.stopped) return;
         this.#install(handle, state);
@@ -316,6 +315,8 @@ export class Member {
 
   #tick(): void {
     const nowMs = this.#context.clock.nowMs();
+    const mayPass = this.#context.parts.passesIdleTicks === true && !this.#sweeper.sweepsAt(nowMs);
+    if (mayPass && nowMs < this.quietUntilMs) return this.passTick(nowMs);
     this.#context.logClock.tick(nowMs);
     // Defer the tick until waiting messages are handled, so that a heartbeat that has already arrived beats the
     // election timer.

@@ -26,13 +26,17 @@ export class Sweeper {
     return isBusy ? this.#sweptAtMs + SWEEP_MS : this.#reportedAtMs + REPORT_MS;
   }
 
+  sweepsAt(nowMs: number): boolean {
+    return nowMs - this.#sweptAtMs >= SWEEP_MS;
+  }
+
   /** Stands in for a tick that was skipped before `dueMs`. */
   passTick(nowMs: number): void {
-    if (nowMs - this.#sweptAtMs >= SWEEP_MS) this.#sweptAtMs = nowMs;
+    if (this.sweepsAt(nowMs)) this.#sweptAtMs = nowMs;
   }
 
   tick(nowMs: number): void {
-    if (nowMs - this.#sweptAtMs < SWEEP_MS) return;
+    if (!this.sweepsAt(nowMs)) return;
     const { writes, reads, watches, membership, snapshots, corruption, history } = this.#components;
     this.#sweptAtMs = nowMs;
     writes.expire();

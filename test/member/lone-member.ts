@@ -45,12 +45,16 @@ export class LoneMember {
   brokeRules: (fault: string) => void = (fault) => expect.unreachable(fault);
   stats: StorageStats = STATS;
   nowMs = 0;
+  turns = 0;
   /** Runs the next turn. By default, all turns follow each other before anything else happens. */
   defer: (task: () => void) => void = queueMicrotask;
   readonly #timers: (() => void)[] = [];
   readonly #soon: (() => void)[] = [];
 
-  constructor(storage: Partial<Storage> = {}, options: Pick<MemberParts, "thrifty" | "limits"> = {}) {
+  constructor(
+    storage: Partial<Storage> = {},
+    options: Pick<MemberParts, "thrifty" | "limits" | "passesIdleTicks"> = {},
+  ) {
     this.member = new Member({
       ...options,
       storage: this.#storage(storage),
@@ -61,7 +65,7 @@ export class LoneMember {
         event: () => {},
         proposalsEnded: () => {},
         committed: () => {},
-        turnEnded: () => {},
+        turnEnded: () => void (this.turns += 1),
         dropped: () => {},
         brokeRules: (_peer, fault) => this.brokeRules(fault),
         warning: (_message, error) => void this.warnings.push(error),

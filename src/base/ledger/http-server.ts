@@ -1,6 +1,7 @@
 import { createServer, maxHeaderSize, type Server, type ServerOptions } from "node:http";
 import type { Socket } from "node:net";
 import { LIMITS } from "../errors/limits.ts";
+import { takeListener, takeParser } from "../system/node-internals.ts";
 import { CountedRequest, CountedResponse } from "./http-messages.ts";
 import type { Account, Ledger } from "./ledger.ts";
 
@@ -55,13 +56,6 @@ export function createCountedServer(
   });
 }
 
-/** Takes over the connections of `server`. Returns a function that hands a connection to its former listeners. */
-export function takeListener(server: Server): (socket: Socket) => void {
-  const listeners = server.listeners("connection");
-  server.removeAllListeners("connection");
-  return (socket) => listeners.forEach((listener) => listener.call(server, socket));
-}
-
 /** Returns a function that is true for its first `count` calls in each turn of the event loop. */
 function perTurn(count: number): () => boolean {
   let calls = 0;
@@ -97,8 +91,7 @@ class Feeder {
     this.#socket = socket;
     this.#account = account;
     this.#mayPipeline = mayPipeline;
-    this.#parse = socket.listeners("data").at(-1) as (bytes: Buffer) => void;
-    socket.off("data", this.#parse).on("data", this.#onData);
+    this.#parse = takeParser(socket, this.#onData);
   }
 
   parsed(request: CountedRequest): void {

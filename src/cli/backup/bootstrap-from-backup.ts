@@ -122,6 +122,7 @@ async function replaceSeed(options: FromBackup, url: string, seed: MemberInfo): 
   const data = seedFolder(options);
   if (!existsSync(data)) throw usedRecord(options.record);
   options.report?.(`copying the state from ${seed.address} to ${url}`);
+  // The seed loads a second copy of the state before it watches its own memory.
   collectGarbage();
   const security = keyFolder === undefined ? {} : { keyFolder, secure: true };
   const node = await startNode({ name: SEED, data, listen: seed.address, logLevel: "error", ...security });

@@ -1,4 +1,5 @@
-import { ChildProcess } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
+import { spawnInheriting } from "../../base/system/node-internals.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
@@ -19,23 +20,18 @@ export function addVariable(name: string, value: string): void {
 /**
  * Starts a command with the environment that synod was given, plus `additions`. `detached` and the errors are those of
  * `spawn`.
- *
- * `spawn` itself copies the environment as text, and so damages values that are not UTF-8. The method behind it lets
- * the command inherit the bytes.
  */
 export function spawnInGivenEnvironment(
   command: readonly string[],
   additions: Variables,
   detached: boolean,
 ): ChildProcess {
-  const child = new ChildProcess() as ChildProcess & { spawn(options: object): void };
   const own = assign({ ...differences, ...additions });
   try {
-    child.spawn({ file: command[0], args: command, detached, stdio: "inherit" });
+    return spawnInheriting(command, detached);
   } finally {
     assign(own);
   }
-  return child;
 }
 
 /** Returns the previous values. */

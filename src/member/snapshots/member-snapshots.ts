@@ -91,7 +91,6 @@ export class MemberSnapshots {
         needs: (slot) => this.needs(slot),
         write: (handle, chunks) => this.#storage.writeSnapshot(handle, chunks),
         install: (handle) => this.#deps.install(handle),
-        collectGarbage: () => this.#context.parts.collectGarbage?.(),
         failed: (error) => this.#context.parts.observer.warning("a snapshot could not be received", error),
       },
       from,

@@ -11,10 +11,6 @@ const RETRY_MS = 1_000;
 const MAX_RETRIES = bound("fetchRetries", 15, 2);
 /** How many retries may go unanswered before another peer's snapshot is preferred. */
 const PATIENT_RETRIES = bound("patientRetries", 5);
-/**
- * Received parts become garbage, and V8 would let up to 64 MiB of it pile up. That is too much on top of the old state.
- */
-const MAX_GARBAGE_BYTES = 16 * 1024 * 1024;
 /** The window is this share of the snapshot, so that it is small beside the state, but at least a few parts. */
 const WINDOW_SHARE = 1 / 16;
 const MIN_WINDOW_PARTS = 16;
@@ -32,8 +28,6 @@ export interface SnapshotFetchDeps {
   write(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** The snapshot is durable: replace the state with it. Resolves once that is done. */
   install(handle: SnapshotHandle): Promise<void>;
-  /** Frees the memory of objects that are no longer in use. */
-  collectGarbage(): void;
   failed(error: unknown): void;
 }
 
@@ -161,7 +155,6 @@ export class SnapshotFetch {
 
   async *#parts(): AsyncGenerator<Uint8Array> {
     this.#consumed = true;
-    let garbage = 0;
     while (this.#written < this.#size) {
       this.#fillWindow();
       while (this.#received.length === 0) {
@@ -172,10 +165,6 @@ export class SnapshotFetch {
       this.#written += part.length;
       this.#check.push(part);
       yield part;
-      garbage += part.length;
-      if (garbage < MAX_GARBAGE_BYTES) continue;
-      garbage = 0;
-      this.#deps.collectGarbage();
     }
     this.#check.finish((this.#handle as SnapshotHandle).checksum);
   }

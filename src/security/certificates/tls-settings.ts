@@ -11,6 +11,7 @@ import {
   type TLSSocket,
 } from "node:tls";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { withSecureContext } from "../../base/system/node-internals.ts";
 import { type CertifiedKey, isIntactBundle } from "./pem.ts";
 import { revokedSerials } from "./revocation-list.ts";
 import type { TlsPolicy } from "./tls-policy.ts";
@@ -83,8 +84,7 @@ export function createTlsServer(material: TlsMaterial, policy: TlsPolicy, option
   const context = { ...contextOptions(material, policy), honorCipherOrder: true, sessionIdContext: "synod" };
   const requestCert = material.ca !== undefined;
   const server = createServer({ ...context, requestCert, rejectUnauthorized: false, ...options });
-  // Node's server drops `allowPartialTrustChain`, and has no option that takes a finished context.
-  return Object.assign(server, { _sharedCreds: createSecureContext(context) });
+  return withSecureContext(server, createSecureContext(context));
 }
 
 /** Why the certificate of the other side is not accepted. Null if it is, or if there is no CA to check it with. */

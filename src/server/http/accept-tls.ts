@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { createServer, type Server as TlsServer, type TLSSocket } from "node:tls";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { refuseSocket } from "./http-errors.ts";
-import { takeListener } from "../../base/ledger/http-server.ts";
+import { socketBelow, takeListener } from "../../base/system/node-internals.ts";
 import type { CertifiedKey } from "../../security/certificates/pem.ts";
 
 /** The first byte of every TLS connection. HTTP begins with a letter. */
@@ -127,9 +127,4 @@ class Handshakes {
     this.#parts.events?.begins(socket);
     this.#server().emit("connection", socket);
   }
-}
-
-/** Node has no public way to this, and the clients of a Unix socket have no addresses that would tell them apart. */
-export function socketBelow(secure: TLSSocket): Socket {
-  return Reflect.get(secure, "_parent") as Socket;
 }

@@ -2,7 +2,11 @@ import { collectGarbage } from "./process-memory.ts";
 
 /** A burst of large requests makes several megabytes of garbage in this time. */
 const CHECK_MS = 50;
-/** Below this share of its limit, the process leaves its garbage to V8. It can grow by 80 MiB between two checks. */
+/** The process can grow by this much in `CHECK_MS`. With more room it checks less often, which saves CPU when idle. */
+const BURST_BYTES = 80 * 1024 * 1024;
+/** The checks are at most this far apart, so that the delay fits a timer on any machine. */
+const MAX_CHECK_MS = 1_000;
+/** Below this share of its limit, the process leaves its garbage to V8. */
 const PRESSURE = 0.7;
 /** Above it, the process may grow by this share of its limit between two collections. Each takes about 20 ms. */
 const GROWTH = 1 / 32;
@@ -19,12 +23,16 @@ export function collectUnderPressure(
 ): () => void {
   /** The least memory since the last collection. */
   let leastBytes = Infinity;
-  const timer = setInterval(() => {
+  let timer = setTimeout(check, CHECK_MS).unref();
+  function check(): void {
     const bytes = residentBytes();
     leastBytes = Math.min(leastBytes, bytes);
-    if (bytes < Math.max(processBytes * PRESSURE, leastBytes + processBytes * GROWTH)) return;
-    collect();
-    leastBytes = residentBytes();
-  }, CHECK_MS).unref();
-  return () => clearInterval(timer);
+    if (bytes >= Math.max(processBytes * PRESSURE, leastBytes + processBytes * GROWTH)) {
+      collect();
+      leastBytes = residentBytes();
+    }
+    const bursts = Math.max(1, Math.floor((processBytes * PRESSURE - bytes) / BURST_BYTES));
+    timer = setTimeout(check, Math.min(bursts * CHECK_MS, MAX_CHECK_MS)).unref();
+  }
+  return () => clearTimeout(timer);
 }

@@ -1,9 +1,8 @@
 import { totalmem } from "node:os";
-import { getHeapStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { getHeapStatistics } from "node:v8";
 import { isMainThread } from "node:worker_threads";
+import { forceCollection, trimMalloc } from "../../base/system/node-internals.ts";
 import { type MemoryPlan, planMemory } from "../../member/memory/memory-plan.ts";
-import { trimMalloc } from "./trim-malloc.ts";
 
 /** 16 TiB. A larger `--memory-mib` is probably a number of bytes. */
 export const MAX_MEMORY_MIB = 16 * 1024 * 1024;
@@ -26,22 +25,10 @@ export function allowedBytes(constrained: number, total: number): number {
   return constrained > 0 ? Math.min(constrained, total) : total;
 }
 
-let collect: NodeJS.GCFunction | null = null;
-
-/**
- * Collects garbage now, which blocks the process for about 50 ms. On its own, V8 would wait until the memory outside of
- * its heap has grown a lot, and so keep a discarded state until the next one is fully loaded.
- */
+/** Collects garbage now, and returns its memory to the system. That blocks the process for about 50 ms. */
 export function collectGarbage(): void {
-  // A member in a worker thread is a guest. The flag below and the memory of the process belong to its application.
+  // A member in a worker thread is a guest. V8's flags and the memory of the process belong to its application.
   if (!isMainThread) return;
-  if (collect === null) {
-    // Node.js exposes this function only behind a flag, which takes effect in new contexts.
-    setFlagsFromString("--expose-gc");
-    collect = runInNewContext("gc") as NodeJS.GCFunction;
-  }
-  collect();
-  // Another thread frees the buffers, and it may be slow. The next collection waits for that.
-  collect({ type: "minor" });
+  forceCollection();
   trimMalloc();
 }

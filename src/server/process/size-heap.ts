@@ -1,5 +1,6 @@
 import { flushCompileCache } from "node:module";
 import { parseArgs } from "node:util";
+import { heapFlag } from "../../base/system/node-internals.ts";
 import { planHeap } from "../../member/memory/memory-plan.ts";
 import { availableBytes, MAX_MEMORY_MIB } from "./process-memory.ts";
 
@@ -7,15 +8,6 @@ const MIB = 1024 * 1024;
 
 /** Names a descriptor that this process has inherited, as in `--etcd-key-file /dev/fd/3`. */
 const DESCRIPTOR = /\/(dev|proc\/self)\/fd\/\d/;
-
-/**
- * Makes glibc's malloc return large buffers to the system. By default it stops doing so once one was freed, and a burst
- * of large values then leaves 100 MiB of holes in its heap. Other systems ignore these variables. With lower numbers,
- * the batches of ordinary writes would cause page faults.
- */
-const FRUGAL_MALLOC = { MALLOC_MMAP_THRESHOLD_: String(768 * 1024), MALLOC_TRIM_THRESHOLD_: String(32 * MIB) };
-/** A member with this much memory can afford the holes, and so writes large values faster. */
-const AMPLE_BYTES = 2_048 * MIB;
 
 /**
  * Gives this process the heap that its memory plan needs, following `--memory-mib` in its arguments. V8 reads the sizes
@@ -35,16 +27,19 @@ export function sizeHeap(): void {
   flushCompileCache();
   // The flag for SIGUSR1 covers the time until the new program can ignore that signal.
   const command = [process.execPath, "--disable-sigusr1", ...flags, ...process.execArgv, ...args];
-  process.execve?.(process.execPath, command, { ...(processBytes < AMPLE_BYTES && FRUGAL_MALLOC), ...process.env });
+  process.execve?.(process.execPath, command, process.env);
 }
 
 /** The flags for Node.js that `given` lacks. A size that the user has set stays. */
 export function heapFlags(processBytes: number, given: string): string[] {
   const { youngBytes, firstOldBytes, oldBytes } = planHeap(processBytes);
-  const flag = (name: string, bytes: number): string => `--${name}-space-size=${Math.ceil(bytes / MIB)}`;
   return [
-    ...(/(semi.space|heap).size/.test(given) ? [] : [flag("min-semi", youngBytes), flag("max-semi", youngBytes)]),
-    ...(/(old.space|heap).size/.test(given) ? [] : [flag("initial-old", firstOldBytes), flag("max-old", oldBytes)]),
+    ...(/(semi.space|heap).size/.test(given)
+      ? []
+      : [heapFlag("min-semi", youngBytes), heapFlag("max-semi", youngBytes)]),
+    ...(/(old.space|heap).size/.test(given)
+      ? []
+      : [heapFlag("initial-old", firstOldBytes), heapFlag("max-old", oldBytes)]),
   ];
 }
 

@@ -27,7 +27,6 @@ import type { Retention } from "../../member/memory/memory-plan.ts";
 import { Member } from "../../member/member.ts";
 import { announceReady } from "./announce-ready.ts";
 import { collectUnderPressure } from "./collect-under-pressure.ts";
-import { collectGarbage } from "./process-memory.ts";
 import { fetchMembers } from "../membership/reset.ts";
 import { Roster } from "../membership/roster.ts";
 import type { MemberRules } from "../etcd/members/checks.ts";
@@ -489,8 +488,8 @@ class Node {
       timings: settings.timings,
       ...(options.limits === undefined ? {} : { limits: options.limits }),
       thrifty: true,
+      passesIdleTicks: true,
       memory: settings.memory,
-      collectGarbage,
       retention: options.retention ?? { ms: settings.keepHistoryMs },
       ...(options.snapshotBytes === undefined ? {} : { snapshotBytes: options.snapshotBytes }),
     });

@@ -10,7 +10,6 @@ import type { FileSystem } from "../../storage/interface.ts";
 import { restoreState } from "../../member/apply/restore-state.ts";
 import { Member } from "../../member/member.ts";
 import type { MemberObserver, PeerLinks } from "../../member/member-parts.ts";
-import { collectGarbage } from "../process/process-memory.ts";
 import { DeferredListener } from "../process/open-folder.ts";
 import { restoreBackup } from "./restore-backup.ts";
 import { openIdle } from "./sole-member.ts";
@@ -55,7 +54,6 @@ export type CheckedBackup = Omit<ReadBackup, "state">;
  */
 export async function verifyBackup(options: VerifyOptions): Promise<CheckedBackup> {
   const { expected, ...checked } = await restore(options);
-  collectGarbage();
   await withMember(options, async (member) => {
     const found = summarize(member.state);
     if (found !== expected) throw failed(`has ${found}, but should have ${expected}`);

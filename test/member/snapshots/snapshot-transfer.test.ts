@@ -89,7 +89,6 @@ class Transfer {
           await this.verified;
         },
         needs: () => this.needed,
-        collectGarbage: () => {},
         install: async (handle) => void this.installed.push(handle),
         failed: (error) => {
           throw error;

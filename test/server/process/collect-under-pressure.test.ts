@@ -26,6 +26,18 @@ describe("collections under pressure", () => {
     expect(run(liveMib, 300).peakMib).toBeLessThan(LIMIT_MIB);
   });
 
+  it("keep a small process within its limit if it grows by 80 MiB in 50 ms", () => {
+    for (const liveMib of [30, 110, 190, 270]) expect(run(liveMib, 1_600).peakMib).toBeLessThan(LIMIT_MIB * 0.7 + 80);
+  });
+
+  it("cost a process with much room only one check a second", () => {
+    const residentBytes = vi.fn(() => 100 * MIB);
+    const stop = collectUnderPressure(4_096 * MIB, residentBytes);
+    vi.advanceTimersByTime(10_000);
+    stop();
+    expect(residentBytes).toHaveBeenCalledTimes(10);
+  });
+
   it("do not happen while there is room", () => {
     expect(run(200, 10).collections).toBe(0);
   });

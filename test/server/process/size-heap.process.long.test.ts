@@ -51,18 +51,6 @@ describe("a member sizes its own heap", () => {
     expect(await program.ended).toBe(0);
   });
 
-  it.runIf(process.platform === "linux")(
-    "it makes malloc return large buffers, unless the user has set that",
-    async () => {
-      const program = await start([process.execPath, MAIN, ...MEMBER, "--memory-mib=512"], {
-        MALLOC_TRIM_THRESHOLD_: "7",
-      });
-      expect(readFileSync(`/proc/${program.child.pid}/environ`, "utf8").split("\0")).toEqual(
-        expect.arrayContaining(["MALLOC_MMAP_THRESHOLD_=786432", "MALLOC_TRIM_THRESHOLD_=7"]),
-      );
-    },
-  );
-
   it("a limit in NODE_OPTIONS wins, and the quota follows it", async () => {
     const env = { NODE_OPTIONS: "--max_old_space_size=300" };
     const program = await start([process.execPath, MAIN, ...MEMBER, "--memory-mib", "16384"], env);

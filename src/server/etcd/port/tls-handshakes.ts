@@ -8,7 +8,7 @@ import {
   refusalOf,
   type TlsMaterial,
 } from "../../../security/certificates/tls-settings.ts";
-import { socketBelow } from "../../http/accept-tls.ts";
+import { socketBelow } from "../../../base/system/node-internals.ts";
 
 /** A proxy offers both, and sends all of its clients over the one that we choose. gRPC needs h2. */
 const PROTOCOLS = ["h2", "http/1.1"];

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { expect, it } from "vitest";
 
 const { header } = process.report.getReport() as { header: { glibcVersionRuntime?: string } };
-const canTrim = header.glibcVersionRuntime !== undefined && Number.parseInt(process.versions.node) >= 26;
+const canTrim = header.glibcVersionRuntime !== undefined;
 
 /** Frees 120 of 128 MiB. The buffers that stay keep the allocator's heap from shrinking. */
 const PROGRAM = `
