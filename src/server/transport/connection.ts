@@ -46,6 +46,7 @@ export interface ConnectionOptions {
  * to.
  */
 export class Connection {
+  readonly createdAtMs: number;
   readonly dialledByUs: boolean;
   readonly #ws: WebSocket;
   readonly #socket: Socket;
@@ -71,6 +72,7 @@ export class Connection {
 
   constructor(options: ConnectionOptions) {
     const { ws, socket, limits } = options;
+    this.createdAtMs = options.clock.nowMs();
     this.dialledByUs = options.dialledByUs;
     this.#ws = ws;
     this.#socket = socket;

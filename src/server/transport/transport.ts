@@ -305,8 +305,8 @@ export class Transport {
       if (dialled === null && checked.code !== CLOSE.malformed) connection.sendHello(encodeHello(local, null));
       return this.#refuse(connection, dialled, checked);
     }
-    const known = this.#options.believesRecords === false ? 0 : (this.#peers.get(checked.memberId)?.records ?? 0);
-    const restored = checkRecords(checked, known);
+    const known = this.#peers.get(checked.memberId)?.fewestRecords(checked, connection) ?? 0;
+    const restored = this.#options.believesRecords === false ? null : checkRecords(checked, known);
     if (restored !== null) return this.#refuse(connection, dialled, restored);
     if (dialled !== null) {
       dialled.greeting = null;
@@ -379,7 +379,7 @@ export class Transport {
   /** A peer reported its number of durable records. It must never come back with fewer. */
   noteRecords(from: MemberId, records: number): void {
     const peer = this.#peers.get(from);
-    if (peer !== undefined) peer.records = Math.max(peer.records, records);
+    peer?.noteRecords(records, peer.link?.hello.boot ?? "", this.#clock.nowMs());
   }
 
   #refuse(connection: Connection, dialled: Peer | null, verdict: Rejection): void {
@@ -417,7 +417,7 @@ export class Transport {
 
   /** Makes `connection` the link of `peer`, and closes the previous one. */
   #linkUp(peer: Peer, connection: Connection, hello: Hello): void {
-    peer.records = Math.max(peer.records, hello.lastRecord);
+    peer.noteRecords(hello.lastRecord, hello.boot, this.#clock.nowMs());
     this.#replaceLink(peer);
     if (this.#state === "closed") return;
     peer.dialer?.stop();

@@ -92,6 +92,19 @@ it("refuses a peer that comes back with fewer records than it reported, in its h
   expect(a.log).toHaveLength(5);
 });
 
+it.each([
+  { from: "the same process", boot: "first", refusals: [] },
+  { from: "another process", boot: "second", refusals: [{ code: CLOSE.copied }] },
+])("judges a hello from $from that a report on an older link has overtaken", async ({ boot, refusals }) => {
+  const a = await member({ number: 1 });
+  await RawPeer.greet(a, { ...rawHello(2, "first"), lastRecord: 7 });
+  const late = await RawPeer.dial(a);
+  a.transport.noteRecords(idOf(2), 9);
+  late.ws.send(encodeHello({ ...rawHello(2, boot), lastRecord: 7 }, a.hello.memberId));
+  await Promise.race([late.received(1), late.closed]);
+  expect(a.refusals).toMatchObject(refusals);
+});
+
 it("tells a member that it was refused as a copy, whichever side dialled", async () => {
   for (const dials of ["copy", "peer"] as const) {
     const peer = await member({ number: 1 });
