@@ -12,7 +12,7 @@ const FIXED = {
   "They measure time or cost": `MAX_TICK_STEPS WINDOW MAX_LANE_WEIGHT PROGRESS_MS_PER_WATCHER BYTES_PER_WORK MS_PER_ENTRY
     BYTES_PER_KEY KEYS_PER_PART COMPARED_BYTES_PER_KEY CHANGES_PER_KEY COMPARISONS_PER_VALUE LOG_BYTES_PER_SCANNED_KEY`,
   "They size memory, which the simulator does not model": `MAX_OVERSHOOT MAX_STATE_BYTES MAX_LOG_BYTES MAX_WRITES_BYTES
-    MAX_CLIENTS_BYTES MAX_GARBAGE_BYTES MAX_SHARED_MESSAGE MAX_SHARED_BYTES MAX_UNUSED_PART MAX_PREFIXES`,
+    MAX_CLIENTS_BYTES MAX_SHARED_MESSAGE MAX_SHARED_BYTES MAX_UNUSED_PART MAX_PREFIXES`,
   "Another bound caps them": "WINDOW_SHARE",
   // A transfer keeps its place for 10 s after its end. With few places, peers would wait longer than a run allows.
   "All peers must fit at once": "MAX_TRANSFERS",
@@ -31,6 +31,6 @@ it("every constant of the simulated code that is named like a bound is one, or h
 
 it("a cluster stays safe and recovers with tiny bounds, which end with its run", async () => {
   const seen = new Set<number>();
-  await simulate({ seed: 20_392, drainPromises, log: () => seen.add(MAX_OPEN_ROUNDS.value) });
+  await simulate({ seed: 20_143, drainPromises, log: () => seen.add(MAX_OPEN_ROUNDS.value) });
   expect([Math.min(...seen), MAX_OPEN_ROUNDS.value]).toEqual([1, 64]);
 });
