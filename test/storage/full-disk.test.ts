@@ -68,7 +68,9 @@ describe("a full disk", () => {
     const boot = await Boot.start(disk);
     const reserve = `${FOLDER}/log/reserve`;
     await boot.keep(accepted(1, 1, "first"));
-    while (!disk.paths().includes(reserve) || disk.contents(reserve).length === 0) await undefined;
+    // The simulated disk needs no timers, so it has allocated the reserve by the next turn of the event loop.
+    await new Promise((resolve) => setImmediate(resolve));
+    expect(disk.paths()).toContain(reserve);
     disk.capacityBytes = 3 * 8192;
     let last = 1;
     while (disk.paths().includes(reserve)) await boot.keep(accepted(++last, 1, "more"));
