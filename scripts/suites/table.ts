@@ -26,7 +26,7 @@ const CONFORMANCE_SLICE = "^Test(Etcd3|Alarms|Utils|Client|Compares|KV|Txn|Lease
 /** The second tier, which `.ci/run` runs. It must fit into 25 minutes on two cores. */
 export const CI_SUITES: readonly Suite[] = [
   QUICK,
-  long("faults", "process/{faults,sync-order,membership,locks}"),
+  long("faults", "process/{faults,sync-order,missing-sync,membership}"),
   long("page", "page/{page,live}"),
   long("tools", "chart/{subchart,argo-cd,notes,kustomizations}", "monitoring/{rules,panels,chart}", "scripts/*"),
   long("compose", "docker/compose"),
