@@ -7,7 +7,7 @@ import { ROOT } from "./sources.cjs";
 
 const SRC = join(ROOT, "src");
 
-/** What applications load. */
+/** The modules that applications load. */
 const LIBRARIES = { index: "index.ts", embedded: "embedded/index.ts", testing: "testing/index.ts" };
 
 /** `ws` must find that the first two are missing. Fastify loads the others only for schemas and for `inject`. */
@@ -19,7 +19,7 @@ const LEFT_OUT = [
   "light-my-request",
 ];
 
-/** What runs as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own folder. */
+/** These run as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own folder. */
 function findPrograms() {
   const others = readdirSync(SRC, { recursive: true }).filter((file) => file.endsWith("-main.ts"));
   return { main: "cli/main.ts", ...Object.fromEntries(others.map((file) => [basename(file, ".ts"), file])) };

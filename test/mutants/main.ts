@@ -85,7 +85,7 @@ function cheapest(tests: readonly Reaching[]): Reaching[] {
     .filter(({ cpuMs }, index) => (spentMs += cpuMs) <= TESTS_CPU_MS || index === 0 || named.length > 0);
 }
 
-/** What kills the mutant: the name of a test, or the end of its process. Null if it survives. */
+/** The name of the test that kills the mutant, or how its process ended. Null if it survives. */
 async function killerOf(mutant: Mutant, tests: readonly Reaching[]): Promise<string | null> {
   const usualMs = tests.reduce((sum, { cpuMs }) => sum + cpuMs, 0);
   const budgetMs = Math.max(usualMs, TESTS_CPU_MS);

@@ -19,7 +19,7 @@ const shared = globalThis as { reached?: Set<number> };
 if (shared.reached === undefined) new Worker(WATCHDOG, { eval: true, execArgv: [] }).unref();
 const reached = (shared.reached ??= new Set());
 
-// What runs while a file loads counts for its first test.
+// Code that runs while a file loads counts for its first test.
 beforeEach(({ task }) => {
   const before = process.cpuUsage();
   return () => {

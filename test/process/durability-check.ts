@@ -31,7 +31,7 @@ export interface Reliance {
   readonly holds: boolean;
 }
 
-/** What a member has stored, and since when. */
+/** The data that a member has stored, and since when. */
 interface Stored {
   readonly records: readonly DurableRecord[];
   readonly snapshots: readonly { readonly slot: number; readonly durableAt: number }[];

@@ -15,7 +15,7 @@ export interface WatchedRevision<Value = string> {
   readonly changes: readonly Change<Value>[];
 }
 
-/** What a loop gets of a part. */
+/** The items that a loop gets of a part. */
 type ItemsOf<Value, T> = (part: Part<Change<Value>>) => readonly T[];
 
 /**
