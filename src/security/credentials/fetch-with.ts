@@ -119,7 +119,9 @@ async function requestOver(open: Open, url: URL, init: FetchOptions, signal: Abo
         createConnection: () => socket,
         signal,
       };
-      request(options, resolve).on("error", reject).end(body);
+      // After the answer 101, Node.js closes the request without a response, and no abort has an effect anymore.
+      const closed = (): void => reject(new Error("the connection was closed"));
+      request(options, resolve).on("error", reject).on("close", closed).end(body);
     });
   } catch (error) {
     socket.destroy();
