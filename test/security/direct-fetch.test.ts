@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { send } from "../../src/api/calls/http-call.ts";
 import { directFetch } from "../../src/security/credentials/fetch-with.ts";
 
@@ -22,4 +22,11 @@ async function writeTo(scheme: string, answer: string): Promise<unknown> {
 it("fails if the other side switches to another protocol", async () => {
   const answer = "HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n";
   await expect(writeTo("http", answer)).rejects.toMatchObject({ code: "SYNOD_ERR_OUTCOME_UNKNOWN" });
+});
+
+it("says that a write was not sent if no connection is made in time", async () => {
+  const timeout = AbortSignal.timeout.bind(AbortSignal);
+  const hurried = vi.spyOn(AbortSignal, "timeout").mockImplementation((ms) => timeout(ms === 10_000 ? 20 : ms));
+  onTestFinished(() => hurried.mockRestore());
+  await expect(writeTo("https", "")).rejects.toMatchObject({ code: "SYNOD_ERR_UNREACHABLE" });
 });

@@ -1,7 +1,7 @@
 import { type IncomingMessage, request } from "node:http";
 import type { KeyRing } from "../cluster-key/key-ring.ts";
 import { type AnyCredentials, defaultCredentials } from "./credentials.ts";
-import { dial, type Dialed, dialWithoutCredentials } from "./dial.ts";
+import { dial, type Dialed, dialError, dialWithoutCredentials } from "./dial.ts";
 
 export interface FetchOptions {
   readonly method?: string;
@@ -26,6 +26,8 @@ type Open = (url: URL, signal: AbortSignal) => Promise<Dialed>;
 /** These say that the request was not executed. */
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 307, 308]);
 const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
+/** The same limit as in the global `fetch`. A caller that waits longer learns that its request was never sent. */
+const CONNECT_MS = 10_000;
 
 /** A `fetch` with these keys, or else with the default credentials, if there are any. */
 export function defaultFetch(keys?: KeyRing | null): FullFetch {
@@ -103,7 +105,11 @@ function asResponse(open: Open): FullFetch {
 }
 
 function openDirectly(url: URL, signal: AbortSignal): Promise<Dialed> {
-  return dialWithoutCredentials(url, signal).catch((cause: unknown) => Promise.reject(failure(cause, signal)));
+  const late = AbortSignal.timeout(CONNECT_MS);
+  return dialWithoutCredentials(url, AbortSignal.any([signal, late])).catch((cause: unknown) => {
+    if (late.aborted) throw dialError(url, new Error(`no connection within ${CONNECT_MS} ms`), signal);
+    throw failure(cause, signal);
+  });
 }
 
 async function requestOver(open: Open, url: URL, init: FetchOptions, signal: AbortSignal): Promise<IncomingMessage> {
