@@ -26,6 +26,14 @@ const CONFORMANCE_SLICE = "^Test(Etcd3|Alarms|Utils|Client|Compares|KV|Txn|Lease
 /** The second tier, which `.ci/run` runs. It must fit into 25 minutes on two cores. */
 export const CI_SUITES: readonly Suite[] = [
   QUICK,
+  long(
+    "units",
+    "controller/{reconcile/*,plan/{lost-volumes,member-states}}",
+    "member/{memory/*,watches/*,health/member-health,slow-cluster}",
+    "simulation/{plants/patches,simulator/{founding,full-disk-and-partition}}",
+    "{base/input,client/coordination,server/recovery,state,state/owners}/*",
+    "{cli/keys,page/recording,server/peer-port/routes}",
+  ),
   long("faults", "process/{faults,sync-order,missing-sync,membership}"),
   long("page", "page/{page,live}"),
   long("tools", "chart/{subchart,argo-cd,notes,kustomizations}", "monitoring/{rules,panels,chart}", "scripts/*"),

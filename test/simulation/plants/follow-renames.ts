@@ -5,7 +5,7 @@ import type { Patch } from "./plant.ts";
 
 // `node test/simulation/plants/follow-renames.ts`: adapts the patches after files moved or identifiers were renamed in
 // `src`. Where a patch fits no place and the most similar code differs only in identifiers, it renames them in the
-// patch, too. `patches.test.ts` shows the rest.
+// patch, too. `patches.long.test.ts` shows the rest.
 
 const SOURCES = join(import.meta.dirname, "../../../src");
 /** The fraction of tokens that must match for renames to be followed. */

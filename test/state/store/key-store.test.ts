@@ -216,9 +216,8 @@ describe("memory", () => {
     expect(store.bytes.history).toBeGreaterThan(100 * 40);
     setFlagsFromString("--expose-gc");
     (runInNewContext("gc") as () => void)();
-    await new Promise((resolve) => void setImmediate(() => setImmediate(resolve)));
-    reclaimAll(store);
-    expect(store.bytes.history).toBe(0);
+    // V8 calls finalizers in a later task of its own choice.
+    await expect.poll(() => (reclaimAll(store), store.bytes.history)).toBe(0);
   });
 });
 
