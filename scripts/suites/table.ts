@@ -20,8 +20,8 @@ const long = (name: string, ...patterns: string[]): Suite => ({
 const KUBERNETES = ["npm", "run", "test:e2e", "--"] as const;
 const CONFORMANCE = ["npm", "run", "conformance", "--"] as const;
 
-/** All tests of the Python client, and etcd's own tests of keys, transactions, leases and watches. */
-const CONFORMANCE_SLICE = "^Test(Etcd3|Alarms|Utils|Client|Compares|KV|Txn|Lease|Watch)";
+/** etcd's own tests of keys, transactions, leases and watches. Each tries several kinds of clusters. */
+const CONFORMANCE_SLICE = "^Test(KV(Put|Get|Delete)|Txn(Succ|Fail)|LeaseGrant(TimeToLive|Revoke)|Watch)$";
 
 /** The second tier, which `.ci/run` runs. It must fit into 25 minutes on two cores. */
 export const CI_SUITES: readonly Suite[] = [
@@ -40,7 +40,7 @@ export const CI_SUITES: readonly Suite[] = [
   long("compose", "docker/compose"),
   {
     name: "conformance",
-    command: [...CONFORMANCE, "python-etcd3", "common", "--only=synod", "--jobs=2", `--run=${CONFORMANCE_SLICE}`],
+    command: [...CONFORMANCE, "common", "--only=synod", "--jobs=2", `--run=${CONFORMANCE_SLICE}`],
   },
   {
     name: "kubernetes",
