@@ -207,7 +207,7 @@ describe("starting a cluster, and starting it again", () => {
     const controller = ["deployment", "-l", "app.kubernetes.io/component=controller"];
     await cluster.kubectl("scale", ...controller, "--replicas=0");
     await cluster.view.until("the controller is gone", 60_000, () => release.controller.podNames.join(", ") || null);
-    await cluster.kubectl("delete", "statefulset,pvc", "-l", `synod.dev/cluster=${cluster.name}`);
+    await cluster.kubectl("delete", "statefulset,pvc", "--all");
     await cluster.view.until("the pods are gone", 60_000, () => (cluster.pods.length > 0 ? "they are not" : null));
     await cluster.kubectl("scale", ...controller, "--replicas=1");
     await cluster.view.until("the loss is reported", START_BOUND_MS, () =>
