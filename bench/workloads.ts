@@ -33,6 +33,17 @@ export interface LeaderFailure {
   readonly maxRatio: number;
 }
 
+const PUT_100: Workload = {
+  id: "put-100",
+  title: "put, 100 clients",
+  op: "put",
+  clients: 100,
+  connections: 10,
+  target: "leader",
+  ops: 40_000,
+  minRatio: 4,
+};
+
 /**
  * The connections and targets are those of etcd's published benchmarks. Keys have 8 bytes and values 256. Each client
  * has one outstanding request.
@@ -48,16 +59,7 @@ export const WORKLOADS: readonly Workload[] = [
     ops: 2_000,
     minRatio: 1.25,
   },
-  {
-    id: "put-100",
-    title: "put, 100 clients",
-    op: "put",
-    clients: 100,
-    connections: 10,
-    target: "leader",
-    ops: 40_000,
-    minRatio: 4,
-  },
+  PUT_100,
   {
     id: "put-1000",
     title: "put, 1,000 clients",
@@ -68,17 +70,7 @@ export const WORKLOADS: readonly Workload[] = [
     ops: 80_000,
     minRatio: 4,
   },
-  {
-    id: "put-100-secure",
-    title: "put, 100 clients, TLS and tokens",
-    op: "put",
-    clients: 100,
-    connections: 10,
-    target: "leader",
-    ops: 40_000,
-    minRatio: 4,
-    secure: true,
-  },
+  { ...PUT_100, id: "put-100-secure", title: "put, 100 clients, TLS and tokens", secure: true },
   {
     id: "read-1",
     title: "linearizable read, 1 client",
