@@ -35,8 +35,11 @@ export async function exposedFamilies(): Promise<MetricFamily[]> {
       storage: { size: "1Gi" },
       backup: { schedule: "0 * * * *", claimName: "b" },
     },
-    status: { lastBackupAt: "2026-01-01T00:00:00Z" },
-  };
+    status: {
+      lastBackupAt: "2026-01-01T00:00:00Z",
+      conditions: [{ type: "Degraded", status: "True", reason: "NoLeader", message: "", lastTransitionTime: "" }],
+    },
+  } as const;
   const sample = { clusters: [cluster], queueDepth: 0, working: 0, leaseHeld: true, eventStreams: 0 };
   const controller = new ControllerMetrics(() => sample);
   controller.actionEnded("apply", "done");

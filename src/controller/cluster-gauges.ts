@@ -4,16 +4,16 @@ import { DEFAULTS } from "./resource/spec.ts";
 
 export type CountedCluster = Pick<PaxosCluster, "metadata" | "spec" | "status">;
 
-/**
- * Registers the member and backup gauges of each cluster. They are read on each scrape, so deleted clusters disappear.
- */
+/** The label is not called "namespace", because that is the namespace of the controller's own pod. */
+const CLUSTER_LABELS = ["paxos_namespace", "paxos_cluster"];
+
+/** Registers the gauges of each cluster. They are read on each scrape, so deleted clusters disappear. */
 export function registerClusterGauges(registry: Registry, clusters: () => Iterable<CountedCluster>): void {
   const gauge = (name: string, help: string, read: (cluster: CountedCluster) => number | null): void => {
     new Gauge({
-      // The label is not called "namespace", because that is the namespace of the controller's own pod.
       name,
       help,
-      labelNames: ["paxos_namespace", "paxos_cluster"],
+      labelNames: CLUSTER_LABELS,
       registers: [registry],
       collect(): void {
         this.reset();
@@ -53,6 +53,22 @@ export function registerClusterGauges(registry: Registry, clusters: () => Iterab
     "When the last good backup of each PaxosCluster becomes too old. Only for those with a schedule.",
     backupDeadline,
   );
+  registerConditions(registry, clusters);
+}
+
+function registerConditions(registry: Registry, clusters: () => Iterable<CountedCluster>): void {
+  new Gauge({
+    name: "synod_controller_condition",
+    help: "1 for each condition of each PaxosCluster, with its current status (True, False or Unknown) and reason.",
+    labelNames: [...CLUSTER_LABELS, "type", "status", "reason"],
+    registers: [registry],
+    collect(): void {
+      this.reset();
+      for (const { metadata, status: { conditions = [] } = {} } of clusters())
+        for (const { type, status, reason } of conditions)
+          this.set({ paxos_namespace: metadata.namespace, paxos_cluster: metadata.name, type, status, reason }, 1);
+    },
+  });
 }
 
 /** In seconds since 1970. Before the first backup, the age counts from the last change of the BackedUp condition. */

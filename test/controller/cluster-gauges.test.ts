@@ -50,3 +50,21 @@ it("exports the desired and ready members of each cluster, and drops deleted clu
     'synod_controller_members_ready{paxos_namespace="apps",paxos_cluster="new"} 5',
   ]);
 });
+
+it("exports only the current status and reason of a condition", async () => {
+  const registry = new Registry();
+  const degraded = {
+    type: "Degraded",
+    status: "True",
+    reason: "NoLeader",
+    message: "",
+    lastTransitionTime: "",
+  } as const;
+  let current: CountedCluster = { ...cluster("one", 3), status: { conditions: [degraded] } };
+  registerClusterGauges(registry, () => [current]);
+  await registry.metrics();
+  current = { ...current, status: { conditions: [{ ...degraded, status: "False", reason: "AsExpected" }] } };
+  expect((await registry.metrics()).match(/^synod_controller_condition.*/gm)).toEqual([
+    'synod_controller_condition{paxos_namespace="apps",paxos_cluster="one",type="Degraded",status="False",reason="AsExpected"} 1',
+  ]);
+});
