@@ -17,5 +17,7 @@ rules:
       - leases
     verbs:
       - get
+      - list
+      - watch
       - create
       - patch

@@ -4,8 +4,8 @@ import { logLevelOption } from "./options.ts";
 import { parseAddress, parseKubernetesName } from "./values.ts";
 import type { StartOptions } from "../controller/start.ts";
 
-/** Longer than any step that may be in progress. */
-const STOP_MS = 20_000;
+/** Covers the step in progress, a renewal of the Lease and its release, at 5 s a request. The pod has 30 s. */
+const STOP_MS = 25_000;
 
 export function controllerCommand(): Command {
   return new Command("controller")

@@ -2,10 +2,10 @@ import type { KubeConfig } from "@kubernetes/client-node";
 import type { Logger } from "pino";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { type HealthServer, serveHealth } from "./health-server.ts";
-import { KubeClient } from "./kube/client.ts";
+import { KubeClient, type SentRequest } from "./kube/client.ts";
 import type { Clock } from "../base/time/clock.ts";
 import { EventRecorder } from "./kube/event-recorder.ts";
-import { LeaseElection, type LeaseTimes } from "./kube/lease-election.ts";
+import { LeaseElection } from "./kube/lease-election.ts";
 import { isOutcome } from "./kube/kube-error.ts";
 import { WorkQueue } from "./kube/work-queue.ts";
 import { EventStreams } from "./member-api/event-streams.ts";
@@ -29,7 +29,7 @@ export interface ControllerOptions {
   readonly config: KubeConfig;
   /** The namespace whose clusters are managed; absent for all namespaces. */
   readonly namespace?: string | undefined;
-  readonly lease: { readonly namespace: string; readonly name: string; readonly times?: LeaseTimes };
+  readonly lease: { readonly namespace: string; readonly name: string };
   /** Unique to this process. */
   readonly identity: string;
   readonly listen: { readonly host: string; readonly port: number };
@@ -72,7 +72,7 @@ export class Controller {
     this.#clock = clock;
     this.#log = log;
     this.#metrics = new ControllerMetrics(() => this.#sample());
-    const client = new KubeClient(config, ({ verb, kind }) => this.#metrics.requested(verb, kind));
+    const client = new KubeClient(config, (request) => this.#beforeRequest(request));
     this.#recorder = new EventRecorder({ client, clock, identity, onError: this.#failed("events") });
     this.#lease = new LeaseElection({
       client,
@@ -110,7 +110,7 @@ export class Controller {
       client,
       clock,
       namespace,
-      onCluster: (key) => this.#queue.add(key),
+      onCluster: (key) => this.#changed(key),
       onPod: (pod, change) => this.#followPod(pod, change),
       onError: this.#failed("watch"),
     });
@@ -118,7 +118,7 @@ export class Controller {
       clock,
       urlOf,
       keysOf: ({ key }) => fetchKeyRing(client, splitKey(key)),
-      onChange: ({ key }) => this.#queue.add(key),
+      onChange: ({ key }) => this.#changed(key),
       onLeader: (pod, info) => void this.#leaders.publish(pod, info),
       onElection: ({ key }, election) => this.#reportElection(key, election),
     });
@@ -129,7 +129,7 @@ export class Controller {
       mayWrite: (key) => this.#mayWrite(key),
       clusterOf: (key) => this.#informers.cluster(key),
       podsOf: (key) => this.#informers.pods(key),
-      onChange: (key) => this.#queue.add(key),
+      onChange: (key) => this.#changed(key),
       onError: this.#failed("leader"),
     });
   }
@@ -152,13 +152,12 @@ export class Controller {
     void this.#competeOnceSynced();
   }
 
-  /** Finishes the passes in progress, releases the Lease for another replica, and closes everything. */
+  /** Ends the passes in progress, releases the Lease for another replica, and closes everything. */
   async stop(): Promise<void> {
     this.#stopping = true;
     this.#streams.stop();
     await Promise.all([this.#informers.stop(), this.#queue.stop()]);
-    await this.#recorder.flush();
-    await this.#lease.stop();
+    await Promise.all([this.#recorder.flush(), this.#lease.stop()]);
     await this.#health?.close();
     this.#metrics.close();
   }
@@ -174,7 +173,7 @@ export class Controller {
   #begin(): void {
     this.#log.info("acquired the Lease, managing clusters from now on");
     this.#queue.start();
-    for (const { metadata } of this.#informers.clusters()) this.#queue.add(keyOf(metadata));
+    for (const { metadata } of this.#informers.clusters()) this.#changed(keyOf(metadata));
     for (const { pod, info } of this.#streams.latestLeaders()) void this.#leaders.publish(pod, info);
     for (const { pod, election } of this.#streams.latestElections()) this.#reportElection(pod.key, election);
   }
@@ -182,6 +181,17 @@ export class Controller {
   #end(): void {
     this.#log.warn("lost the Lease, no longer managing clusters");
     void this.#queue.stop();
+  }
+
+  #changed(key: string): void {
+    this.#reconciler.changed(key);
+    this.#queue.add(key);
+  }
+
+  /** A stop ends each pass at its next read. On a slow API server, a whole pass would outlast the pod's grace period. */
+  #beforeRequest({ verb, kind }: SentRequest): void {
+    if (this.#stopping && kind !== "Lease" && (verb === "get" || verb === "list")) this.#assertHeld();
+    this.#metrics.requested(verb, kind);
   }
 
   #assertHeld(): void {
@@ -194,7 +204,7 @@ export class Controller {
     const ended = (outcome: "done" | "failed"): void =>
       this.#metrics.passEnded((this.#clock.nowMs() - startedAt) / 1_000, outcome);
     try {
-      const againMs = await this.#reconciler.pass(key);
+      const againMs = await this.#reconciler.poll(key);
       ended("done");
       return againMs;
     } catch (error) {
@@ -204,7 +214,7 @@ export class Controller {
   }
 
   #passFailed(key: string, error: unknown): void {
-    const level = isOutcome(error, "conflict") ? "debug" : "warn";
+    const level = this.#stopping || isOutcome(error, "conflict") ? "debug" : "warn";
     this.#log[level]({ cluster: key, ...describe(error) }, "reconciling failed and will be retried");
   }
 

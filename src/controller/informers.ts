@@ -21,6 +21,7 @@ const TRIGGERING_KINDS: readonly Kind[] = [
   "PodDisruptionBudget",
   "NetworkPolicy",
   "ServiceAccount",
+  "CronJob",
 ];
 
 export interface InformersOptions {
@@ -42,7 +43,7 @@ export class Informers {
 
   constructor({ client, clock, namespace, onCluster, onPod, onError }: InformersOptions) {
     const shared = { client, clock, onError };
-    const labelSelector = applicationSelectorText();
+    const query = { labelSelector: applicationSelectorText() };
     this.#clusters = new Informer({
       ...shared,
       place: { kind: KIND, namespace },
@@ -52,7 +53,7 @@ export class Informers {
     this.#pods = new Informer({
       ...shared,
       place: { kind: "Pod", namespace },
-      labelSelector,
+      query,
       keep: watchedPod,
       onChange: (pod, change) => {
         if (pod === null) return;
@@ -65,7 +66,7 @@ export class Informers {
         new Informer({
           ...shared,
           place: { kind, namespace },
-          labelSelector,
+          query,
           keep: clusterKey,
           onChange: (key) => {
             if (key !== null) onCluster(key);

@@ -129,7 +129,7 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
       client,
       clock: systemClock,
       place: { kind: "ConfigMap", namespace: NAMESPACE },
-      labelSelector: "watched",
+      query: { labelSelector: "watched" },
       keep: ({ metadata }) => metadata?.name ?? "",
       onError: () => {},
       onChange: (name, change) => {

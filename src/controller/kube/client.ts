@@ -16,7 +16,7 @@ export const FIELD_MANAGER = MANAGER;
 /** The API group of SecurityContextConstraints, which only OpenShift has. */
 const OPENSHIFT_GROUP = "security.openshift.io";
 
-/** For one call to Kubernetes. It allows for a few slow commits in the API server's own store. */
+/** For one call to Kubernetes. It is twice the 5 s for a request that the controller is built to work with. */
 const REQUEST_MS = 10_000;
 const PAGE_OBJECTS = 500;
 const MAX_PAGES = 1_000;
@@ -73,7 +73,7 @@ interface Exchange {
 /** A request, for metrics and tests. */
 export interface SentRequest {
   readonly verb: "get" | "list" | "create" | "apply" | "patch" | "delete" | "watch";
-  readonly kind: Kind;
+  readonly kind: Kind | "Document";
 }
 
 /**
@@ -89,6 +89,7 @@ export class KubeClient {
   /** Reused, because the library would create a new connection pool for every request. */
   #dispatcher: ReturnType<RequestContext["getDispatcher"]>;
 
+  /** `onRequest` is called before each request. If it throws, the request is not sent. */
   constructor(config: KubeConfig, onRequest: (request: SentRequest) => void = () => {}) {
     this.#config = config;
     this.#onRequest = onRequest;
@@ -155,6 +156,7 @@ export class KubeClient {
 
   /** Reads JSON that is not a Kubernetes object. */
   async document<T>(path: string): Promise<T> {
+    this.#onRequest({ verb: "get", kind: "Document" });
     const what = `GET ${path}`;
     const signal = AbortSignal.timeout(REQUEST_MS);
     return readJson(what, await this.#exchange(what, { method: "GET", path, accept: "*/*", signal }), false);

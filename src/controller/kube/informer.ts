@@ -1,6 +1,6 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import { backOffMs } from "../../base/time/back-off.ts";
-import type { KubeClient, WatchEvent } from "./client.ts";
+import type { KubeClient, ListQuery, WatchEvent } from "./client.ts";
 import { type Clock, pause } from "../../base/time/clock.ts";
 import { isOutcome } from "./kube-error.ts";
 import type { Place } from "./resources.ts";
@@ -10,7 +10,7 @@ export interface InformerOptions<Kept> {
   readonly clock: Clock;
   /** The kind to watch, in one namespace or in all. */
   readonly place: Place;
-  readonly labelSelector?: string;
+  readonly query?: ListQuery;
   /** Extracts the part of an object to keep in memory. */
   readonly keep: (object: KubernetesObject) => Kept;
   /** Called when an object is created, changed or deleted. Exceptions only go to `onError`. */
@@ -23,7 +23,7 @@ export interface InformerOptions<Kept> {
 /** A new list repairs what a watch may have missed. It waits for nothing. */
 const RELIST_MS = 5 * 60_000;
 /** A watch ends after this time, so a dead connection is noticed. The next watch continues from there. */
-const WATCH_SECONDS = 60;
+const WATCH_SECONDS = 120;
 const BACK_OFF = { firstMs: 200, mostMs: 10_000 };
 /**
  * A watch that ends sooner than this counts as a failure. Otherwise a server that closes watches at once would be
@@ -105,8 +105,8 @@ export class Informer<Kept> {
   }
 
   async #list(): Promise<void> {
-    const { client, place, labelSelector } = this.#options;
-    const { items, resourceVersion } = await client.list(place, labelSelector === undefined ? {} : { labelSelector });
+    const { client, place, query } = this.#options;
+    const { items, resourceVersion } = await client.list(place, query);
     if (this.#stop.signal.aborted) return;
     const before = this.#entries;
     const present = new Set(items.map(keyOf));
@@ -116,7 +116,7 @@ export class Informer<Kept> {
   }
 
   async #watch(): Promise<void> {
-    const { client, clock, place, labelSelector } = this.#options;
+    const { client, clock, place, query } = this.#options;
     const { signal } = this.#stop;
     const startedAt = clock.nowMs();
     await client.watch(place, {
@@ -124,7 +124,7 @@ export class Informer<Kept> {
       seconds: WATCH_SECONDS,
       signal,
       onEvent: (event) => this.#take(event),
-      ...(labelSelector === undefined ? {} : { labelSelector }),
+      ...query,
     });
     if (signal.aborted || clock.nowMs() - startedAt >= SHORT_WATCH_MS) return;
     this.#failures += 1;

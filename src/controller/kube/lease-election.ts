@@ -1,28 +1,21 @@
 import { type KubernetesObject, V1MicroTime } from "@kubernetes/client-node";
 import type { KubeClient } from "./client.ts";
 import { type Clock, pause } from "../../base/time/clock.ts";
+import { Informer } from "./informer.ts";
 import { isOutcome } from "./kube-error.ts";
 import { apiVersionOf } from "./resources.ts";
 
-export interface LeaseTimes {
-  /**
-   * Other candidates may take the Lease once it has not been renewed for this many milliseconds. Must be a whole number
-   * of seconds.
-   */
-  readonly leaseMs: number;
-  /** The holder stops acting if it has failed to renew the Lease for this long. Must be shorter than `leaseMs`. */
-  readonly giveUpMs: number;
-  /** How often the holder renews the Lease. */
-  readonly renewMs: number;
-  /** How often the other candidates check the Lease. */
-  readonly pollMs: number;
-}
-
-/** After a holder dies, another candidate has the Lease within 4.5 s plus two requests. */
-export const LEASE_TIMES: LeaseTimes = { leaseMs: 4_000, giveUpMs: 3_000, renewMs: 1_000, pollMs: 500 };
+/** Other candidates may take the Lease once it has not changed for this long. Kubernetes' own controllers use 15 s too. */
+const LEASE_MS = 15_000;
+/** The holder may act for this long after it sent a renewal. That covers this request and the next one, at 5 s each. */
+const TERM_MS = 13_000;
+/** From the start of one renewal to the start of the next, so that a slow answer shortens the pause. */
+const RENEW_MS = 5_000;
+/** The same after a failure. */
+const RETRY_MS = 1_000;
 
 export interface LeaseElectionOptions {
-  readonly client: Pick<KubeClient, "get" | "create" | "patch">;
+  readonly client: Pick<KubeClient, "get" | "list" | "watch" | "create" | "patch">;
   readonly clock: Clock;
   readonly namespace: string;
   readonly name: string;
@@ -30,7 +23,6 @@ export interface LeaseElectionOptions {
   readonly identity: string;
   /** Written to the Lease by its holder, for others to read. */
   readonly annotations?: Readonly<Record<string, string>>;
-  readonly times?: LeaseTimes;
   readonly onHeld: () => void;
   /** Called when this process must stop acting, because another candidate may soon hold the Lease. */
   readonly onLost: () => void;
@@ -49,25 +41,43 @@ export interface Lease extends KubernetesObject {
 
 /**
  * Elects one of several processes with a Kubernetes Lease. It never compares the clocks of different machines: a Lease
- * has expired once this process has seen it unchanged for its full duration.
+ * has expired once this process has seen it unchanged for its full duration. Candidates watch the Lease, so they take a
+ * released one at once.
  *
  * A Lease has no fencing. A process that was frozen can wake up and still believe that it holds the Lease. So callers
  * check `held` before each write, and critical writes name the state that they were planned for.
  */
 export class LeaseElection {
   readonly #options: LeaseElectionOptions;
-  readonly #times: LeaseTimes;
-  readonly #stop = new AbortController();
+  readonly #informer: Informer<Lease>;
+  #stopped = false;
+  /** Ends the pause before the next check. */
+  #wake = new AbortController();
+  /** The Lease as this process last wrote it. With its version, a renewal takes only one request. */
+  #written: Lease | null = null;
   #running: Promise<void> | null = null;
   /** When this process's Lease term expires, on the monotonic clock; null if this process does not hold the Lease. */
   #heldUntil: number | null = null;
   #seenVersion = "";
-  #seenAt = 0;
+  /** When the seen version expires, on the monotonic clock. */
+  #expiresAt = 0;
   #watchdog: (() => void) | null = null;
 
   constructor(options: LeaseElectionOptions) {
     this.#options = options;
-    this.#times = options.times ?? LEASE_TIMES;
+    const { client, clock, namespace, name, onError } = options;
+    this.#informer = new Informer<Lease>({
+      client,
+      clock,
+      place: { kind: "Lease", namespace },
+      query: { fieldSelector: `metadata.name=${name}` },
+      keep: (lease) => lease,
+      onChange: (lease) => {
+        this.#see(lease);
+        if (holderOf(lease) === "") this.#wake.abort();
+      },
+      onError,
+    });
   }
 
   /** Whether this process holds the Lease and may act. */
@@ -76,6 +86,7 @@ export class LeaseElection {
   }
 
   start(): void {
+    this.#informer.start();
     this.#running ??= this.#run();
   }
 
@@ -84,75 +95,74 @@ export class LeaseElection {
    * stopped.
    */
   async stop(): Promise<void> {
-    this.#stop.abort();
-    await this.#running;
-    const held = this.held;
+    this.#stopped = true;
+    this.#wake.abort();
+    await Promise.all([this.#running, this.#informer.stop()]);
     this.#lose();
-    if (held) await this.#release();
+    await this.#release().catch((error: unknown) => this.#failed(error));
   }
 
   async #run(): Promise<void> {
-    const { clock, onError } = this.#options;
-    const { signal } = this.#stop;
-    while (!signal.aborted) {
-      await this.#check().catch((error: unknown) => {
-        if (!isOutcome(error, "conflict", "alreadyExists")) onError(error);
-      });
-      await pause(clock, this.#nextMs(), signal);
+    const { clock } = this.#options;
+    while (!this.#stopped) {
+      this.#wake = new AbortController();
+      let nextAt = clock.nowMs() + RETRY_MS;
+      try {
+        nextAt = await this.#check();
+      } catch (error) {
+        this.#failed(error);
+      }
+      await pause(clock, Math.min(Math.max(0, nextAt - clock.nowMs()), LEASE_MS), this.#wake.signal);
     }
   }
 
-  /** Candidates check again exactly when the Lease expires. */
-  #nextMs(): number {
-    const { clock } = this.#options;
-    if (this.held) return this.#times.renewMs;
-    const leftMs = this.#seenAt + this.#times.leaseMs - clock.nowMs();
-    return this.#seenVersion !== "" && leftMs > 0 ? Math.min(leftMs, this.#times.pollMs) : this.#times.pollMs;
+  #failed(error: unknown): void {
+    if (!isOutcome(error, "conflict", "alreadyExists")) this.#options.onError(error);
   }
 
-  async #check(): Promise<void> {
+  /** Renews or takes the Lease if it can. Resolves with the time of the next check. */
+  async #check(): Promise<number> {
     const { client, clock, namespace, name, identity } = this.#options;
-    const askedAt = clock.nowMs();
-    const lease = await client.get<Lease>({ kind: "Lease", namespace, name });
-    if (this.#stop.signal.aborted) return;
-    if (lease === null) return this.#take(askedAt, null);
-    const holder = lease.spec?.holderIdentity ?? "";
-    if (holder === identity) {
-      // The Lease may name this process even though it is not the holder: either its term has expired, or an earlier
-      // process had the same identity.
-      return this.held || this.#hasExpired(lease) ? this.#take(askedAt, lease) : undefined;
+    try {
+      if (this.#written !== null) return await this.#take(this.#written);
+    } catch (error) {
+      if (!isOutcome(error, "conflict", "notFound")) throw error;
     }
-    if (this.#heldUntil !== null) this.#lose();
-    if (holder === "" || this.#hasExpired(lease)) await this.#take(askedAt, lease);
+    const lease = await client.get<Lease>({ kind: "Lease", namespace, name });
+    if (lease === null) return this.#take(null);
+    // The answer to a renewal was lost, or somebody edited the Lease. If this process has not written it, an earlier
+    // process had the same identity.
+    if (holderOf(lease) === identity && this.#written !== null) return this.#take(lease);
+    this.#written = null;
+    this.#lose();
+    this.#see(lease);
+    return holderOf(lease) === "" || clock.nowMs() >= this.#expiresAt ? this.#take(lease) : this.#expiresAt;
   }
 
-  #hasExpired(lease: Lease): boolean {
-    const { clock } = this.#options;
-    const version = lease.metadata?.resourceVersion ?? "";
-    if (version !== this.#seenVersion) {
-      this.#seenVersion = version;
-      this.#seenAt = clock.nowMs();
-      return false;
-    }
-    const durationMs = Math.max(this.#times.leaseMs, (lease.spec?.leaseDurationSeconds ?? 0) * 1_000);
-    return clock.nowMs() - this.#seenAt >= durationMs;
+  #see({ metadata, spec }: Lease): void {
+    const version = metadata?.resourceVersion ?? "";
+    if (version === this.#seenVersion) return;
+    this.#seenVersion = version;
+    this.#expiresAt = this.#options.clock.nowMs() + Math.max(LEASE_MS, (spec?.leaseDurationSeconds ?? 0) * 1_000);
   }
 
   /**
-   * Takes or renews the Lease, unless somebody changed it since it was read. The term starts at `askedAt`, which was
-   * recorded before that read.
+   * Takes or renews the Lease, unless somebody has changed it, and resolves with the time of the next renewal. The term
+   * starts before the request, so it ends before anybody else sees the new version expire.
    */
-  async #take(askedAt: number, lease: Lease | null): Promise<void> {
+  async #take(lease: Lease | null): Promise<number> {
     const { client, clock, namespace, name, identity, annotations = {} } = this.#options;
+    const askedAt = clock.nowMs();
+    if (this.#stopped) return askedAt;
     const now = new V1MicroTime(clock.wallMs()).toISOString();
     const renewing = lease?.spec?.holderIdentity === identity;
     const spec = {
       holderIdentity: identity,
-      leaseDurationSeconds: Math.round(this.#times.leaseMs / 1_000),
+      leaseDurationSeconds: LEASE_MS / 1_000,
       renewTime: now,
       ...(renewing ? {} : { acquireTime: now, leaseTransitions: (lease?.spec?.leaseTransitions ?? -1) + 1 }),
     };
-    const written =
+    this.#written =
       lease === null
         ? await client.create<Lease>({
             apiVersion: apiVersionOf("Lease"),
@@ -164,14 +174,13 @@ export class LeaseElection {
             { kind: "Lease", namespace, name },
             { metadata: { resourceVersion: lease.metadata?.resourceVersion, annotations }, spec },
           );
-    this.#seenVersion = written.metadata?.resourceVersion ?? "";
-    this.#seenAt = clock.nowMs();
-    this.#hold(askedAt + this.#times.giveUpMs);
+    this.#hold(askedAt + TERM_MS);
+    return askedAt + RENEW_MS;
   }
 
   #hold(until: number): void {
     const { clock, onHeld } = this.#options;
-    if (clock.nowMs() >= until) return;
+    if (this.#stopped || clock.nowMs() >= until) return;
     const before = this.#heldUntil;
     this.#heldUntil = until;
     this.#watchdog?.();
@@ -188,17 +197,14 @@ export class LeaseElection {
   }
 
   async #release(): Promise<void> {
-    const { client, namespace, name, identity, onError } = this.#options;
-    try {
-      const lease = await client.get<Lease>({ kind: "Lease", namespace, name });
-      if (lease?.spec?.holderIdentity !== identity) return;
-      const { resourceVersion } = lease.metadata ?? {};
-      await client.patch(
-        { kind: "Lease", namespace, name },
-        { metadata: { resourceVersion }, spec: { holderIdentity: null } },
-      );
-    } catch (error) {
-      onError(error);
-    }
+    const { client, namespace, name } = this.#options;
+    if (this.#written === null) return;
+    const metadata = { resourceVersion: this.#written.metadata?.resourceVersion };
+    this.#written = null;
+    await client.patch({ kind: "Lease", namespace, name }, { metadata, spec: { holderIdentity: null } });
   }
+}
+
+function holderOf({ spec }: Lease): string {
+  return spec?.holderIdentity ?? "";
 }

@@ -26,8 +26,8 @@ export interface Drift {
   readonly contested: readonly (Difference & { readonly by: string })[];
 }
 
-/** `nowMs` is in milliseconds since 1970. */
-export function driftOf(desired: KubernetesObject, live: KubernetesObject, nowMs: number): Drift {
+/** `nowMs` is in milliseconds since 1970. A rival needs two requests of `requestMs` to react. */
+export function driftOf(desired: KubernetesObject, live: KubernetesObject, nowMs: number, requestMs = 0): Drift {
   const curable: Difference[] = [];
   const imposed: Difference[] = [];
   const contested: (Difference & { by: string })[] = [];
@@ -35,7 +35,7 @@ export function driftOf(desired: KubernetesObject, live: KubernetesObject, nowMs
   for (const difference of differences(desired, live)) {
     const owners = ownersOf(live, difference.steps);
     const ours = owners.some(({ manager, operation }) => manager === MANAGER && operation === "Apply");
-    const by = current && !ours ? rivalFor(live, owners, nowMs) : null;
+    const by = current && !ours ? rivalFor(live, owners, nowMs, requestMs) : null;
     const dropped = stampOf(live) === undefined && difference.path.startsWith("metadata.annotations");
     if (ours && (current || dropped)) imposed.push(difference);
     else if (by !== null) contested.push({ ...difference, by });
@@ -50,7 +50,12 @@ export function stampOf({ metadata }: KubernetesObject): string | undefined {
 }
 
 /** The manager that, within the last minute, reverted a field right after the controller set it. Null if none did. */
-function rivalFor(live: KubernetesObject, owners: ReturnType<typeof ownersOf>, nowMs: number): string | null {
+function rivalFor(
+  live: KubernetesObject,
+  owners: ReturnType<typeof ownersOf>,
+  nowMs: number,
+  requestMs: number,
+): string | null {
   const own = live.metadata?.managedFields?.find(
     ({ manager, operation, subresource }) => manager === MANAGER && operation === "Apply" && subresource === undefined,
   );
@@ -58,7 +63,7 @@ function rivalFor(live: KubernetesObject, owners: ReturnType<typeof ownersOf>, n
   if (setMs === null || nowMs - setMs >= TRUCE_MS) return null;
   const rival = owners.find((owner) => {
     const tookMs = timeOf(owner);
-    return tookMs !== null && tookMs >= setMs && tookMs - setMs <= REACTION_MS;
+    return tookMs !== null && tookMs >= setMs && tookMs - setMs <= REACTION_MS + 2 * requestMs;
   });
   return rival?.manager ?? null;
 }

@@ -98,7 +98,8 @@ interface Comparison {
 function compareWithLive(situation: Situation, desired: KubernetesObject): Comparison {
   const state = stateOf(situation, objectKey(desired));
   const live = state === "ours" ? (situation.observed.objects.get(objectKey(desired)) ?? null) : null;
-  return { desired, state, live, drift: live === null ? null : driftOf(desired, live, situation.observed.nowMs) };
+  const { nowMs, requestMs } = situation.observed;
+  return { desired, state, live, drift: live === null ? null : driftOf(desired, live, nowMs, requestMs) };
 }
 
 function applyIfChanged({ desired, state, live, drift }: Comparison): Action[] {

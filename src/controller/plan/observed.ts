@@ -170,6 +170,8 @@ export interface ExposedClaim {
 export interface Observed {
   readonly cluster: PaxosCluster;
   readonly nowMs: number;
+  /** How long the API server took to answer the first request of this pass. */
+  readonly requestMs?: number;
   /** The live objects that the controller manages, by "Kind/name". */
   readonly objects: ReadonlyMap<string, KubernetesObject>;
   readonly statefulSet: ObservedStatefulSet | null;

@@ -25,7 +25,7 @@ import { planOwners, planVolumes } from "./volumes.ts";
  * Time between passes while nothing is in progress. Kubernetes does not report members' state, so a fenced member is
  * found by polling.
  */
-const IDLE_MS = 10_000;
+export const IDLE_MS = 10_000;
 const PAUSED: Reason = {
   reason: "Paused",
   message: "spec.pause is true, so the controller only reports the status and the leader. Set it to false to resume.",

@@ -32,6 +32,7 @@ export async function observe(
     tokenIssuer,
     nodeReader,
     nowMs,
+    idle = false,
   }: {
     readonly client: Pick<KubeClient, "get" | "list" | "assignsUsers">;
     readonly urlOf: UrlOf;
@@ -39,6 +40,8 @@ export async function observe(
     readonly tokenIssuer: TokenIssuer;
     readonly nodeReader: NodeReader;
     readonly nowMs: number;
+    /** The check of an idle cluster accepts older answers. */
+    readonly idle?: boolean;
   },
   resource: PaxosCluster,
 ): Promise<Observation> {
@@ -50,12 +53,12 @@ export async function observe(
   const [stored, issuerKeys, { introductions, ...members }, reports, assignsUsers, backupRules, nodes] =
     await Promise.all([
       readCredentials(client, cluster, keySecret),
-      tokenIssuer.keys(),
+      tokenIssuer.keys(idle),
       observeMembers(calls, urlOf, objects),
       observeReports(client, cluster, objects, nowMs),
       client.assignsUsers(),
       observeBackupRules(client, cluster, objects),
-      nodeReader.read({ ...objects, cluster, nowMs }),
+      nodeReader.read(client, { ...objects, cluster, nowMs }, idle),
     ]);
   const access = desiredAccess(cluster, stored.key.files, issuerKeys);
   const credentials = await prepareCredentials(cluster, stored, access, nowMs);

@@ -6,21 +6,27 @@ import { isCrowded } from "../plan/spread.ts";
 
 /** All clusters share one list of the nodes, for this long per node. So a large list is read rarely. */
 const LIST_PER_NODE_MS = 500;
+/** Idle clusters keep the list this much longer. */
+const IDLE_LIST_MS = 45_000;
 
 /** Reads the nodes for `Observed.nodes`. */
 export class NodeReader {
-  readonly #client: Pick<KubeClient, "get" | "list">;
+  readonly #client: Pick<KubeClient, "list">;
   #listed: { readonly atMs: number; readonly nodes: readonly V1Node[] } | null = null;
 
-  constructor(client: Pick<KubeClient, "get" | "list">) {
+  constructor(client: Pick<KubeClient, "list">) {
     this.#client = client;
   }
 
-  async read(observed: Pick<Observed, "cluster" | "pods" | "claims" | "nowMs">): Promise<Observed["nodes"]> {
+  async read(
+    reader: Pick<KubeClient, "get">,
+    observed: Pick<Observed, "cluster" | "pods" | "claims" | "nowMs">,
+    idle: boolean,
+  ): Promise<Observed["nodes"]> {
     const names = new Set([...observed.pods, ...observed.claims].flatMap(({ node }) => node ?? []));
     try {
-      const own = await Promise.all([...names].map((name) => this.#client.get<V1Node>({ kind: "Node", name })));
-      const all = isCrowded({ ...observed, nodes: byName(own) }) ? await this.#list(observed.nowMs) : [];
+      const own = await Promise.all([...names].map((name) => reader.get<V1Node>({ kind: "Node", name })));
+      const all = isCrowded({ ...observed, nodes: byName(own) }) ? await this.#list(observed.nowMs, idle) : [];
       return byName([...own, ...all.filter(({ metadata }) => !names.has(metadata?.name ?? ""))]);
     } catch (error) {
       if (isOutcome(error, "forbidden")) return null;
@@ -28,8 +34,9 @@ export class NodeReader {
     }
   }
 
-  async #list(atMs: number): Promise<readonly V1Node[]> {
-    if (this.#listed === null || Math.abs(atMs - this.#listed.atMs) >= this.#listed.nodes.length * LIST_PER_NODE_MS)
+  async #list(atMs: number, idle: boolean): Promise<readonly V1Node[]> {
+    const maxAgeMs = (this.#listed?.nodes.length ?? 0) * LIST_PER_NODE_MS + (idle ? IDLE_LIST_MS : 0);
+    if (this.#listed === null || Math.abs(atMs - this.#listed.atMs) >= maxAgeMs)
       this.#listed = { atMs, nodes: (await this.#client.list({ kind: "Node" }, {}, trimmed)).items };
     return this.#listed.nodes;
   }

@@ -7,6 +7,8 @@ import type { EventRecorder, EventText, Regarding } from "../kube/event-recorder
 import { isOutcome, KubeError } from "../kube/kube-error.ts";
 import type { Action, Notice, Plan } from "../plan/actions.ts";
 import type { Observed } from "../plan/observed.ts";
+import { IDLE_MS } from "../plan/plan.ts";
+import { unreadyMs } from "../plan/situation.ts";
 import { withClusterDomain } from "../resource/names.ts";
 import { KIND, type PaxosCluster, type PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import { Actor } from "./act.ts";
@@ -14,9 +16,10 @@ import { describeAction } from "./describe-action.ts";
 import { introduce } from "./introductions.ts";
 import { KeyMemory } from "./key-memory.ts";
 import type { LeaderConfigMap } from "./leader-config-map.ts";
-import { observe } from "./observe-cluster.ts";
+import { type Observation, observe } from "./observe-cluster.ts";
 import type { UrlOf } from "./observe-members.ts";
 import { NodeReader } from "./observe-nodes.ts";
+import { type Reader, ReadMemory } from "./read-memory.ts";
 import { NoticeMemory } from "./notice-memory.ts";
 
 /** Identifies a cluster: "namespace/name". */
@@ -56,6 +59,7 @@ export class Reconciler {
   readonly #keyMemory = new KeyMemory();
   readonly #tokenIssuer: TokenIssuer;
   readonly #nodeReader: NodeReader;
+  readonly #reads: ReadMemory;
   readonly #notices = new NoticeMemory();
   /** The API server's message for the last action that it rejected permanently, and the spec's generation, by uid. */
   readonly #rejections = new Map<string, { readonly message: string; readonly generation: number | undefined }>();
@@ -67,6 +71,7 @@ export class Reconciler {
   constructor(options: ReconcilerOptions) {
     this.#options = options;
     this.#tokenIssuer = new TokenIssuer(options.client, options.clock);
+    this.#reads = new ReadMemory(options.client, options.clock);
     this.#nodeReader = new NodeReader(options.client);
   }
 
@@ -75,38 +80,58 @@ export class Reconciler {
     return this.#leftAlone.has(key);
   }
 
+  /** Makes the next `poll` of this cluster run a pass. */
+  changed(key: ClusterKey): void {
+    this.#reads.forget(key);
+  }
+
+  /** Like `pass`, but skips the pass if the cluster was idle and still is. */
+  async poll(key: ClusterKey): Promise<number | null> {
+    const reader = this.#reads.remembered(key);
+    // If the check fails, the pass reports why.
+    const idle = reader !== null && (await this.#isStillIdle(key, reader).catch(() => false));
+    return idle ? IDLE_MS : this.pass(key);
+  }
+
+  /** Asks the members, and plans with the remembered objects. These may be stale, so it never carries out the plan. */
+  async #isStillIdle(key: ClusterKey, reader: Reader): Promise<boolean> {
+    const cluster = await this.#readCluster(key, reader);
+    if (cluster === null) return false;
+    if (await this.#leaveAlone(key, cluster)) return true;
+    const { observed, credentials } = await this.#observe(cluster, reader, true);
+    const refuse = (): never => {
+      throw new KubeError("unavailable", "Only a pass may write.");
+    };
+    await shareConnect({ ...reader, apply: refuse }, cluster, credentials.connect, refuse);
+    return isIdle(observed, this.#options.plan({ ...observed, rejection: null }));
+  }
+
   /**
    * Runs one pass. Resolves with the milliseconds until the next one, or with null if the cluster does not exist.
    * Rejects with the first error; the pass can be repeated.
    */
   async pass(key: ClusterKey): Promise<number | null> {
+    try {
+      return await this.#pass(key, this.#reads.fresh(key));
+    } catch (error) {
+      this.#reads.forget(key);
+      throw error;
+    }
+  }
+
+  async #pass(key: ClusterKey, reader: Reader): Promise<number | null> {
     const { client, clock, plan, urlOf, assertHeld, resyncMs = RESYNC_MS } = this.#options;
-    assertHeld();
-    const found = await client.get<PaxosCluster>({ kind: KIND, ...splitKey(key) });
-    if (found === null || found.metadata.deletionTimestamp !== undefined) return this.#forget(key);
-    const cluster = withClusterDomain(found, this.#options.clusterDomain ?? null);
+    const askedAt = clock.nowMs();
+    const cluster = await this.#readCluster(key, reader);
+    const requestMs = clock.nowMs() - askedAt;
+    if (cluster === null) return this.#forget(key);
     this.#uids.set(key, cluster.metadata.uid);
     if (await this.#leaveAlone(key, cluster)) return resyncMs;
-    const {
-      observed: seen,
-      introductions,
-      ...secrets
-    } = await observe(
-      {
-        client,
-        urlOf,
-        keyMemory: this.#keyMemory,
-        tokenIssuer: this.#tokenIssuer,
-        nodeReader: this.#nodeReader,
-        nowMs: clock.wallMs(),
-      },
-      cluster,
-    );
-    // The pass does not wait for this, because a member behind a partition takes seconds to answer.
-    if (cluster.spec.pause !== true) void introduce(secrets.calls, introductions);
+    const { observed: seen, ...secrets } = await this.#observe(cluster, reader, false);
     const earlier = this.#rejections.get(cluster.metadata.uid);
-    const observed = { ...seen, rejection: earlier?.message ?? null };
+    const observed = { ...seen, requestMs, rejection: earlier?.message ?? null };
     const planned = plan(observed);
+    if (!isIdle(observed, planned)) this.#reads.forget(key);
     const notices = [...planned.notices];
     const failures = await runAll([
       // The leader comes first, because a ballot that the status already shows does not count as an election.
@@ -131,6 +156,33 @@ export class Reconciler {
       return NEW_REJECTION_MS;
     if (failures.length > 0) throw failures[0];
     return Math.min(planned.againMs ?? resyncMs, resyncMs);
+  }
+
+  /** Null if the cluster does not exist, or is being deleted. */
+  async #readCluster(key: ClusterKey, reader: Reader): Promise<PaxosCluster | null> {
+    this.#options.assertHeld();
+    const found = await reader.get<PaxosCluster>({ kind: KIND, ...splitKey(key) });
+    if (found === null || found.metadata.deletionTimestamp !== undefined) return null;
+    return withClusterDomain(found, this.#options.clusterDomain ?? null);
+  }
+
+  async #observe(cluster: PaxosCluster, reader: Reader, idle: boolean): Promise<Observation> {
+    const { client, clock, urlOf } = this.#options;
+    const observation = await observe(
+      {
+        client: { ...reader, assignsUsers: () => client.assignsUsers() },
+        urlOf,
+        keyMemory: this.#keyMemory,
+        tokenIssuer: this.#tokenIssuer,
+        nodeReader: this.#nodeReader,
+        nowMs: clock.wallMs(),
+        idle,
+      },
+      cluster,
+    );
+    // Nothing waits for this, because a member behind a partition takes seconds to answer.
+    if (cluster.spec.pause !== true) void introduce(observation.calls, observation.introductions);
+    return observation;
   }
 
   async #leaveAlone(key: ClusterKey, cluster: PaxosCluster): Promise<boolean> {
@@ -245,6 +297,7 @@ export class Reconciler {
   #forget(key: ClusterKey): null {
     const uid = this.#uids.get(key);
     this.#uids.delete(key);
+    this.#reads.forget(key);
     this.#leftAlone.delete(key);
     if (uid !== undefined) {
       this.#notices.forget(uid);
@@ -253,6 +306,10 @@ export class Reconciler {
     }
     return null;
   }
+}
+
+function isIdle(observed: Pick<Observed, "cluster" | "nowMs">, { actions, status, againMs }: Plan): boolean {
+  return actions.length === 0 && status === null && againMs === IDLE_MS && unreadyMs(observed) === 0;
 }
 
 function isRejection(error: unknown): error is KubeError {

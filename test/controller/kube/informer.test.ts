@@ -35,7 +35,7 @@ describe("an informer", () => {
       client: new KubeClient(server.config),
       clock,
       place: { kind: "Pod", namespace: "n" },
-      labelSelector: "app=x",
+      query: { labelSelector: "app=x" },
       relistMs: 60_000,
       keep: ({ metadata }) => metadata?.name ?? "",
       onChange: (name, change) => {

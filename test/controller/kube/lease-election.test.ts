@@ -1,166 +1,155 @@
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { KubeClient } from "../../../src/controller/kube/client.ts";
-import { LeaseElection } from "../../../src/controller/kube/lease-election.ts";
-import { FakeApiServer } from "../../support/fake-api-server.ts";
+import { once } from "node:events";
+import { describe, expect, it } from "vitest";
+import type { WatchRequest } from "../../../src/controller/kube/client.ts";
+import { KubeError } from "../../../src/controller/kube/kube-error.ts";
+import { type Lease, LeaseElection } from "../../../src/controller/kube/lease-election.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
-const LEASES = "/apis/coordination.k8s.io/v1/namespaces/n/leases";
+const STEP_MS = 50;
+
+/** One Lease on an API server whose delay is simulated. The controller's tests run the election over HTTP. */
+class World {
+  lease: Lease | null = null;
+  requests = 0;
+  readonly contenders: Contender[] = [];
+  readonly watches = new Set<WatchRequest>();
+
+  start(identity: string, requestMs = 0): Contender {
+    const contender = new Contender(this, identity, requestMs);
+    this.contenders.push(contender);
+    contender.election.start();
+    return contender;
+  }
+
+  write({ metadata, spec }: Lease): Lease {
+    const version = this.lease?.metadata?.resourceVersion;
+    if (metadata?.resourceVersion !== version) throw new KubeError(this.lease === null ? "notFound" : "conflict", "");
+    const resourceVersion = String(Number(version ?? 0) + 1);
+    this.lease = { metadata: { resourceVersion }, spec: { ...this.lease?.spec, ...spec } };
+    for (const { onEvent } of this.watches) onEvent({ type: "MODIFIED", object: this.lease });
+    return this.lease;
+  }
+
+  /** Lets time pass, and fails if two contenders ever hold the Lease together. */
+  async run(ms: number): Promise<void> {
+    await new Promise(setImmediate);
+    for (let at = 0; at < ms; at += STEP_MS) {
+      for (const { clock, frozen } of this.contenders) clock[frozen ? "freeze" : "advance"](STEP_MS);
+      await new Promise(setImmediate);
+      expect(this.contenders.filter(({ election }) => election.held).length).toBeLessThan(2);
+    }
+  }
+}
 
 class Contender {
   readonly clock = new ManualClock();
   readonly calls: string[] = [];
-  readonly errors: unknown[] = [];
   readonly election: LeaseElection;
+  requestMs: number;
+  frozen = false;
+  loses: "requests" | "answers" | null = null;
 
-  constructor(server: FakeApiServer, identity: string) {
+  constructor(world: World, identity: string, requestMs: number) {
+    this.requestMs = requestMs;
+    const ask = async <T>(serve: () => T): Promise<T> => {
+      world.requests += 1;
+      const answer = Promise.resolve().then(() => (this.loses === "requests" ? null : serve()));
+      await answer.catch(() => {});
+      if (this.requestMs > 0) await new Promise<void>((resolve) => this.clock.schedule(this.requestMs, resolve));
+      if (this.loses !== null) throw new KubeError("unavailable", "");
+      return answer as Promise<T>;
+    };
+    const client = {
+      get: () => ask(() => world.lease),
+      list: () => ask(() => ({ items: world.lease === null ? [] : [world.lease], resourceVersion: "1" })),
+      create: (lease: Lease) => ask(() => world.write(lease)),
+      patch: (_: unknown, lease: Lease) => ask(() => world.write(lease)),
+      watch: (_: unknown, watch: WatchRequest) => world.watches.add(watch) && once(watch.signal, "abort"),
+    };
     this.election = new LeaseElection({
-      client: new KubeClient(server.config),
+      client: client as never,
       clock: this.clock,
       namespace: "n",
       name: "synod",
       identity,
       onHeld: () => this.calls.push("held"),
       onLost: () => this.calls.push("lost"),
-      onError: (error) => this.errors.push(error),
+      onError: () => {},
     });
   }
 }
 
-describe("electing a controller with a Lease", () => {
-  let server: FakeApiServer;
-  let a: Contender;
-  let b: Contender;
+/** Both try at the same time, and `a` wins. */
+async function elected(requestMs = 0): Promise<{ world: World; a: Contender; b: Contender }> {
+  const world = new World();
+  const [a, b] = [world.start("a", requestMs), world.start("b", requestMs)];
+  await world.run(20_000);
+  expect([a.calls, b.calls]).toEqual([["held"], []]);
+  return { world, a, b };
+}
 
-  beforeEach(async () => {
-    server = await FakeApiServer.start();
-    [a, b] = [new Contender(server, "a"), new Contender(server, "b")];
-  });
-  afterEach(async () => {
-    server.fault = () => null;
-    await Promise.all([a.election.stop(), b.election.stop()]);
-    await server.close();
-  });
-
-  const spec = (): Record<string, unknown> => server.get(LEASES, "synod")?.["spec"] as Record<string, unknown>;
-  const holder = (): unknown => spec()["holderIdentity"];
-
-  /** One check by a contender, until it waits for the next one. */
-  async function turn({ clock }: Contender, afterMs: number): Promise<void> {
-    const before = server.requests.length;
-    clock.advance(afterMs);
-    await server.until(() => server.requests.length > before);
-    await waits(clock);
-  }
-
-  /**
-   * Waits until the pause before the next check has begun. A holder's watchdog is scheduled too, but later than that.
-   */
-  async function waits(clock: ManualClock): Promise<void> {
-    while (clock.nextMs === null || clock.nextMs > 1_000) await new Promise(setImmediate);
-  }
-
-  async function aHolds(): Promise<void> {
-    a.election.start();
-    await server.until(() => server.get(LEASES, "synod") !== undefined);
-    await waits(a.clock);
-    expect(a.calls).toEqual(["held"]);
-  }
-
-  it("gives the Lease to one candidate, with valid times", async () => {
-    await aHolds();
-    b.election.start();
-    await waits(b.clock);
-    expect(holder()).toBe("a");
-    expect([a.election.held, b.election.held]).toEqual([true, false]);
-    expect(spec()).toMatchObject({ leaseDurationSeconds: 4, leaseTransitions: 0 });
-    expect(spec()["renewTime"]).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/);
+describe.each([0, 550, 1_000, 1_600, 3_000, 5_000])("a Lease, if each request takes %i ms,", (requestMs) => {
+  it("stays with its holder, with few requests", async () => {
+    const { world, a, b } = await elected(requestMs);
+    world.requests = 0;
+    await world.run(60_000);
+    expect([a.calls, b.calls]).toEqual([["held"], []]);
+    expect(world.requests).toBeLessThan(20);
   });
 
-  it("keeps the holder while it renews", async () => {
-    await aHolds();
-    b.election.start();
-    await waits(b.clock);
-    for (let second = 0; second < 20; second++) {
-      await turn(a, 1_000);
-      await turn(b, 500);
-      await turn(b, 500);
-    }
-    expect(holder()).toBe("a");
-    expect(b.calls).toEqual([]);
+  it("passes on within four requests after a stop", async () => {
+    const { world, a, b } = await elected(requestMs);
+    void a.election.stop();
+    await world.run(4 * requestMs);
+    expect([a.calls, b.calls]).toEqual([["held", "lost"], ["held"]]);
   });
 
-  it("gives the Lease to another candidate within 5 s if the holder freezes, and the old holder notices when it wakes up", async () => {
-    await aHolds();
-    b.election.start();
-    await waits(b.clock);
-    const frozenAt = b.clock.nowMs();
-    while (holder() === "a") await turn(b, b.clock.nextMs ?? 0);
-    expect(b.clock.nowMs() - frozenAt).toBeLessThanOrEqual(4_500);
-    a.clock.freeze(b.clock.nowMs() - frozenAt);
-    expect(a.election.held).toBe(false);
-    await turn(a, 0);
-    expect(a.calls).toEqual(["held", "lost"]);
+  it("passes on within 15 s and three requests if the holder freezes, which notices when it wakes up", async () => {
+    const { world, a, b } = await elected(requestMs);
+    a.frozen = true;
+    await world.run(15_000 + 3 * requestMs);
     expect(b.calls).toEqual(["held"]);
-    expect(holder()).toBe("b");
-    expect(spec()["leaseTransitions"]).toBe(1);
+    a.frozen = false;
+    await world.run(20_000);
+    expect([a.calls, b.calls]).toEqual([["held", "lost"], ["held"]]);
+    expect(world.lease?.spec).toMatchObject({ holderIdentity: "b", leaseTransitions: 1 });
+  });
+});
+
+describe("the holder of a Lease", () => {
+  it("writes valid times", async () => {
+    expect((await elected()).world.lease?.spec).toMatchObject({
+      leaseDurationSeconds: 15,
+      leaseTransitions: 0,
+      renewTime: expect.stringMatching(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z$/),
+    });
   });
 
-  it("makes a holder that cannot renew stop before another candidate may take over", async () => {
-    await aHolds();
-    server.fault = () => ({ status: 503 });
-    let heldMs = 0;
-    while (a.election.held) {
-      a.clock.advance(100);
-      heldMs += 100;
-      await new Promise(setImmediate);
-    }
+  it("stops before another candidate may take over, if it cannot renew", async () => {
+    const { world, a, b } = await elected();
+    a.loses = "requests";
+    await world.run(13_000);
+    expect([a.calls, b.calls]).toEqual([["held", "lost"], []]);
+  });
+
+  it("counts its term from before the request, however late the answer arrives", async () => {
+    const { world, a } = await elected();
+    a.requestMs = 14_000;
+    await world.run(40_000);
     expect(a.calls).toEqual(["held", "lost"]);
-    expect(heldMs).toBe(3_000);
   });
 
-  it("counts the hold from before the renewal request, however late the response arrives", async () => {
-    await aHolds();
-    server.fault = ({ method }) => {
-      if (method === "PATCH") a.clock.freeze(3_500);
-      return null;
-    };
-    a.clock.advance(1_000);
-    // One timer is the watchdog of the first hold, the other is the pause after the renewal.
-    while (a.clock.pending < 2) await new Promise((resolve) => setImmediate(resolve));
-    expect(server.writes).toHaveLength(2);
-    expect(a.election.held).toBe(false);
-  });
-
-  it("ignores the times in the Lease, because clocks differ between machines", async () => {
-    await aHolds();
-    server.put(LEASES, {
-      ...server.get(LEASES, "synod"),
-      spec: { ...spec(), renewTime: "2001-01-01T00:00:00.000000Z" },
-    } as never);
-    b.election.start();
-    await waits(b.clock);
-    expect(holder()).toBe("a");
-    expect(b.election.held).toBe(false);
-  });
-
-  it("releases the Lease on stop, so that another candidate takes it at its next check", async () => {
-    await aHolds();
-    await a.election.stop();
-    expect(a.calls).toEqual(["held", "lost"]);
-    b.election.start();
-    await server.until(() => holder() === "b");
-    await waits(b.clock);
-    expect(b.calls).toEqual(["held"]);
-  });
-
-  it("gives the Lease to only one of two candidates that try at the same time", async () => {
-    await aHolds();
-    await a.election.stop();
-    const c = new Contender(server, "c");
-    b.election.start();
-    c.election.start();
-    await Promise.all([waits(b.clock), waits(c.clock)]);
-    expect([b.election.held, c.election.held].filter((held) => held)).toHaveLength(1);
-    await c.election.stop();
+  it.each<[string, (world: World, holder: Contender) => unknown]>([
+    ["the API server suddenly slows down", (_, holder) => (holder.requestMs = 5_000)],
+    ["the answer to a renewal is lost", (_, holder) => (holder.loses = "answers")],
+    ["somebody deletes it", (world) => (world.lease = null)],
+    ["its time is wrong", (world) => world.write({ ...world.lease, spec: { renewTime: "2001-01-01T00:00:00Z" } })],
+  ])("keeps it if %s", async (_, disturb) => {
+    const { world, a, b } = await elected();
+    disturb(world, a);
+    await world.run(6_000);
+    a.loses = null;
+    await world.run(30_000);
+    expect([a.calls, b.calls]).toEqual([["held"], []]);
   });
 });

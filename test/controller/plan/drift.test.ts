@@ -101,6 +101,12 @@ describe("a field that somebody else changed", () => {
     expect(planned(changed("StatefulSet/demo", one, [ours(rest), rival(1)]))).toEqual(["apply StatefulSet/demo"]);
   });
 
+  it("counts as changed back if a slow API server has delayed them", () => {
+    const late = changed("StatefulSet/demo", one, [ours(rest, 15), rival(4)]);
+    expect(condition(late, "Degraded")).toBe("False AsExpected");
+    expect(condition({ ...late, requestMs: 5_000 }, "Degraded")).toBe("True FieldContested");
+  });
+
   it("is set again once a minute if they change it back each time, and the condition names them", () => {
     const fought = changed("StatefulSet/demo", one, [ours(rest, 5), rival(4)]);
     expect(planned(fought)).toEqual([]);

@@ -42,7 +42,7 @@ metadata:
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    verbs: [get, create, patch]
+    verbs: [get, list, watch, create, patch]
   {{- if and .Values.cluster.enabled (include "synod.hasHooks" .) }}
   # The job that waits for the cluster has the same ServiceAccount. It makes the changes that Helm 3 has missed.
   - apiGroups: [synod.dev]
