@@ -50,6 +50,8 @@ rbac:
   # Let the controller read nodes, and publish the cluster's CA in the namespaces of cluster.security.access. Set it to
   # false if you may not create a ClusterRole. controller.clusterWide always has these rights.
   clusterRole: true
+  # Let the built-in roles admin and edit manage PaxosClusters, and let view read them. It needs rbac.clusterRole.
+  aggregate: true
 
 serviceAccount:
   # Create a ServiceAccount for the controller. If false, set `name` to an existing one.
@@ -59,11 +61,15 @@ serviceAccount:
   annotations: {}
 
 controller:
-  # Number of controller pods. With two or more, one is active and the others are on standby.
-  replicas: 1
+  # Number of controller pods. With two or more, one is active and the others are on standby. Null: 1 at first, and
+  # upgrades keep what `kubectl scale` has set.
+  replicas: null
   # Manage the PaxosClusters of all namespaces, with a ClusterRole. If false, only those of the release namespace, with
   # a Role. A namespace must not be managed by two releases.
   clusterWide: false
+  # Privileges that every PaxosCluster of this controller may use. The condition Degraded names those that a cluster
+  # lacks: [extraVolumes.hostPath, podSecurityContext.runAsUser]
+  allow: []
   # One of fatal, error, warn, info, debug, trace, silent.
   logLevel: info
   resources:
@@ -149,6 +155,9 @@ cluster:
     size: null
     # Null: the default StorageClass. "": volumes without a class. It cannot be changed later.
     storageClassName: null
+    # Labels and annotations of the volume claims.
+    labels: {}
+    annotations: {}
     # Retain or Delete the volume of a member that leaves when the cluster shrinks. Null: Retain.
     whenScaled: null
     # Retain or Delete all volumes when the PaxosCluster is deleted. Null: Retain.
@@ -179,7 +188,7 @@ cluster:
   restartedAt: null
   # Clients that may connect to the members. By default, the pods of the namespaces in security.access:
   # {enabled: true, clients: [NetworkPolicyPeer, …], monitoring: [NetworkPolicyPeer, …]}
-  # By default, monitoring is every pod with the label app.kubernetes.io/name=prometheus, in any namespace.
+  # By default, monitoring is every pod with the label app.kubernetes.io/name=prometheus in metrics.namespaces.
   networkPolicy: {}
   # By default, clients need TLS and a token, and the ServiceAccounts of this namespace may read and write all keys.
   # Other rights: {access: [{serviceAccount: worker, namespace: shop, prefix: locks/, may: write}]}
@@ -192,7 +201,7 @@ cluster:
   # Or clients log in as root: {rootPasswordSecret: {name: etcd-root, key: password}}. Add tls: false for a plain port.
   etcd: {}
   # Save backups on a schedule to a PersistentVolumeClaim that you have created, and keep the newest:
-  # {schedule: "0 * * * *", claimName: backups, keep: 24}
+  # {schedule: "0 * * * *", timeZone: Europe/Berlin, claimName: backups, keep: 24}
   # For a bucket, replace claimName here and in restoreFrom: {s3: {bucket: backups, region: eu-west-1, credentialsSecret: s3}}
   backup: {}
   # Start a new cluster from the newest backup on that volume: {claimName: backups}. Another one: {path: other/NAME.backup}
@@ -214,6 +223,8 @@ cluster:
   topologySpreadConstraints: []
 
 metrics:
+  # The members' NetworkPolicy admits the Prometheus of these namespaces, of the release's, and of the cluster's own.
+  namespaces: [monitoring]
   # Add prometheus.io/scrape, /port and /path annotations to the pods, unless a monitor is enabled.
   scrapeAnnotations: true
   # For the Prometheus operator: enable PodMonitors or ServiceMonitors, not both.

@@ -11,7 +11,6 @@ metadata:
     app.kubernetes.io/part-of: synod
     app.kubernetes.io/version: 0.1.0
 spec:
-  replicas: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: synod
@@ -59,6 +58,7 @@ spec:
             - controller
             - --all-namespaces
             - --lease-namespace=$(POD_NAMESPACE)
+            - --metrics-namespace=monitoring
             - --listen=[::]:7480
             - --log-level=info
           ports:

@@ -4,6 +4,8 @@ kind: Kustomization
 namespace: synod-system
 resources:
   - clusterrole-synod-system-synod-controller.yaml
+  - clusterrole-synod-system-synod-edit.yaml
+  - clusterrole-synod-system-synod-view.yaml
   - clusterrolebinding-synod-system-synod-controller.yaml
   - customresourcedefinition-paxosclusters.synod.dev.yaml
   - deployment-synod-controller.yaml

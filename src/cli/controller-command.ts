@@ -24,6 +24,12 @@ export function controllerCommand(): Command {
       "synod-controller",
     )
     .option("--lease-namespace <name>", "namespace of the Lease (default: the controller's own)", parseKubernetesName)
+    .option("--allow <privilege...>", "let every PaxosCluster use these privileges, such as extraVolumes.hostPath")
+    .option(
+      "--metrics-namespace <name...>",
+      "let the Prometheus of these namespaces connect to the members",
+      (name, earlier: readonly string[] = []) => [...earlier, parseKubernetesName(name)],
+    )
     .option("--identity <name>", "unique name of this process in the Lease (default: host name and a random suffix)")
     .addOption(logLevelOption())
     .action(run);

@@ -24,12 +24,15 @@ import { keyOf, Reconciler, regardingOf, splitKey } from "./reconcile/reconciler
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "./resource/names.ts";
 import { Informers } from "./informers.ts";
 import { systemClock } from "../base/system/system-clock.ts";
+import type { Installation } from "./resource/installation.ts";
 
 export interface ControllerOptions {
   readonly config: KubeConfig;
   /** The namespace whose clusters are managed; absent for all namespaces. */
   readonly namespace?: string | undefined;
   readonly lease: { readonly namespace: string; readonly name: string };
+  /** By default, the controller runs in the namespace of its Lease, and grants nothing. */
+  readonly installation?: Omit<Installation, "leaseNamespace">;
   /** Unique to this process. */
   readonly identity: string;
   readonly listen: { readonly host: string; readonly port: number };
@@ -86,6 +89,7 @@ export class Controller {
     });
     const assertHeld = (): void => this.#assertHeld();
     const leaderConfigMap = new LeaderConfigMap(client, assertHeld, () => this.#metrics.leaderChanged());
+    const { installation = { namespace: lease.namespace, allow: [], metricsNamespaces: [] } } = options;
     const others = new OtherControllers({ client, clock, own: lease });
     this.#reconciler = new Reconciler({
       client,
@@ -96,6 +100,7 @@ export class Controller {
       leaderConfigMap,
       assertHeld,
       ...(namespace === undefined ? { managedElsewhere: (of) => others.managing(of) } : {}),
+      installation: { ...installation, leaseNamespace: lease.namespace },
       onAction: (action, outcome) => this.#metrics.actionEnded(action, outcome),
       clusterDomain: options.clusterDomain ?? null,
       ...(resyncMs === undefined ? {} : { resyncMs }),

@@ -14,6 +14,8 @@ export interface StartOptions {
   readonly listen: string;
   readonly leaseName: string;
   readonly leaseNamespace?: string;
+  readonly allow?: readonly string[];
+  readonly metricsNamespace?: readonly string[];
   readonly identity?: string;
   readonly logLevel: string;
 }
@@ -32,6 +34,7 @@ export async function startController(options: StartOptions): Promise<Controller
     plan,
     namespace: options.allNamespaces === true ? undefined : (options.namespace ?? own),
     lease: { namespace: options.leaseNamespace ?? own, name: options.leaseName },
+    installation: { namespace: own, allow: options.allow ?? [], metricsNamespaces: options.metricsNamespace ?? [] },
     listen: parseListen(options.listen),
     clusterDomain: clusterDomainIn(readSearchDomains()),
     log: pino({ name: "synod", level: options.logLevel, base: { controller: identity } }),

@@ -311,7 +311,10 @@ export const CASES: readonly Case[] = [
   },
   {
     name: "members that are evicted last",
-    values: { cluster: { priorityClassName: "system-cluster-critical" } },
+    values: {
+      cluster: { priorityClassName: "system-cluster-critical" },
+      controller: { allow: ["priorityClassName.system"] },
+    },
     gives: { cluster: { priorityClassName: "system-cluster-critical" } },
   },
   {

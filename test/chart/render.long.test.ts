@@ -276,7 +276,13 @@ describe.skipIf(!HAS_HELM)("RBAC (needs helm)", () => {
     const needed = rows.map(([, group = "core", resource, verbs]) => `${group} ${resource}: ${verbs}`).sort();
     expect(flat(rulesOf(only(render(), "Role", "synod-controller")))).toEqual(needed);
     const wide = flat(
-      rulesOf(only(render({ hooks: false, values: { controller: { clusterWide: true } } }), "ClusterRole")),
+      rulesOf(
+        only(
+          render({ hooks: false, values: { controller: { clusterWide: true } } }),
+          "ClusterRole",
+          "demo-synod-controller",
+        ),
+      ),
     );
     expect(wide).toEqual([...needed, "coordination.k8s.io leases: list", "core nodes: get, list"].sort());
   });

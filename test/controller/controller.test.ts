@@ -111,6 +111,16 @@ describe("the controller", () => {
     expect(events().filter((event) => event["reportingInstance"] === "wide")).toHaveLength(1);
   });
 
+  it("for all namespaces leaves a cluster to an older one, which has named itself in the status", async () => {
+    await fixture.settle();
+    await start("older", { namespace: undefined, leaseNamespace: "a" });
+    await fixture.server.until(() => fixture.cluster.status?.controllerNamespace === "a");
+    await start("newer", { namespace: undefined, leaseNamespace: "b" });
+    const event = () => [...fixture.server.objects.values()].find(({ reason }) => reason === "ManagedElsewhere");
+    await fixture.server.until(() => event() !== undefined);
+    expect(event()).toMatchObject({ reportingInstance: "newer" });
+  });
+
   it("serves health, metrics, and readiness once the initial lists are complete", async () => {
     fixture.server.fault = ({ path }) => (path.endsWith("/pods") ? { status: 503 } : null);
     const controller = await start("a");

@@ -101,6 +101,8 @@ describe.skipIf(others.length > 0)(
           .sort(),
       ).toEqual([
         "clusterrole.rbac.authorization.k8s.io",
+        "clusterrole.rbac.authorization.k8s.io",
+        "clusterrole.rbac.authorization.k8s.io",
         "clusterrolebinding.rbac.authorization.k8s.io",
         "deployment.apps",
         "networkpolicy.networking.k8s.io",

@@ -144,6 +144,28 @@ spec:
                       description: The storage class of the volumes. By default, the cluster's default class. An empty text selects volumes without a class. Cannot be changed later.
                       type: string
                       maxLength: 253
+                    labels:
+                      description: Labels for the volume claims. A change reaches existing claims too.
+                      type: object
+                      maxProperties: 32
+                      x-kubernetes-validations:
+                        - rule: self.all(key, !key.startsWith('synod.dev/') && !(key in ['app.kubernetes.io/name', 'app.kubernetes.io/instance', 'app.kubernetes.io/component', 'app.kubernetes.io/managed-by']))
+                          message: 'storage.labels must not contain synod.dev/… or app.kubernetes.io/{name,instance,component,managed-by}: Services and the controller use these labels to find the members'
+                        - rule: self.all(key, key.indexOf('/') <= 253 && key.matches('^([a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$'))
+                          message: a label key must have at most 63 letters, digits, dashes, underscores and dots, optionally after a domain and a slash
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        pattern: ^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$
+                    annotations:
+                      description: Annotations for the volume claims. A change reaches existing claims too.
+                      type: object
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(key, !key.matches('^(synod[.]dev|(pv|volume|volume[.]beta)[.]kubernetes[.]io)/'))
+                          message: storage.annotations must not contain synod.dev/…, or the annotations with which Kubernetes binds volumes
+                      additionalProperties:
+                        type: string
                     whenScaled:
                       description: Whether to keep or delete a volume after its member was removed by scaling down. If the cluster scales up again, a new member uses the kept volume.
                       type: string
@@ -159,7 +181,7 @@ spec:
                         - Delete
                       default: Retain
                 resources:
-                  description: CPU and memory for each member. All data is kept in memory, so provide twice the size of the data plus 150Mi. The member with the least memory decides how much the cluster can hold.
+                  description: CPU and memory for each member. All data is kept in memory, so provide twice the size of the data plus 150Mi. The member with the least memory decides how much the cluster can hold. Without a request or a limit for them, a member requests 100m of CPU and 256Mi of memory.
                   type: object
                   properties:
                     limits:
@@ -1017,7 +1039,7 @@ spec:
                             description: Whether the member may start without it.
                             type: boolean
                 extraVolumes:
-                  description: Additional volumes for the members' pods, as in a pod. The condition Degraded reports it if Kubernetes refuses one.
+                  description: Additional volumes for the members' pods, as in a pod. The condition Degraded reports it if Kubernetes refuses one. Types that reach outside the namespace, such as hostPath, need the chart's controller.allow.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1075,7 +1097,7 @@ spec:
                         description: None, HostToContainer or Bidirectional.
                         type: string
                 podSecurityContext:
-                  description: Fields that replace those of the default security context of the members' pods.
+                  description: Fields that replace those of the default security context of the members' pods. Privileges need the chart's controller.allow.
                   type: object
                   properties:
                     runAsUser:
@@ -1169,7 +1191,7 @@ spec:
                             description: Its value.
                             type: string
                 securityContext:
-                  description: Fields that replace those of the default security context of the members' container.
+                  description: Fields that replace those of the default security context of the members' container. Privileges need the chart's controller.allow.
                   type: object
                   properties:
                     runAsUser:
@@ -1443,7 +1465,7 @@ spec:
                                 items:
                                   type: string
                     monitoring:
-                      description: Pods that may read metrics, as NetworkPolicy peers. By default, pods of any namespace with the label app.kubernetes.io/name=prometheus. Metrics use the same port as clients, so these pods can connect as clients, too. An empty list allows none.
+                      description: Pods that may read metrics, as NetworkPolicy peers. By default, pods with the label app.kubernetes.io/name=prometheus in this namespace, in the controller's, and in the chart's metrics.namespaces. Metrics use the same port as clients, so these pods can connect as clients, too. An empty list allows none.
                       x-kubernetes-list-type: atomic
                       type: array
                       maxItems: 64
@@ -1718,6 +1740,11 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 128
+                    timeZone:
+                      description: The time zone of the schedule, such as Europe/Berlin. By default, that of the control plane, usually UTC.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
                     claimName:
                       description: A PersistentVolumeClaim in this namespace for the backups. Create it first. It is never deleted. Clusters can share it.
                       type: string
@@ -1809,6 +1836,9 @@ spec:
                   description: The generation of the spec that this status describes.
                   type: integer
                   format: int64
+                controllerNamespace:
+                  description: The namespace with the Lease of the controller that wrote this status.
+                  type: string
                 replicas:
                   description: The number of pods.
                   type: integer

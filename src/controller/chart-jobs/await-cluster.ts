@@ -24,7 +24,8 @@ function obstacleOf({ metadata, spec, status }: PaxosCluster): string | null {
   const [ready, progressing, degraded] = ["Ready", "Progressing", "Degraded"].map((wanted) =>
     status?.conditions?.find((one) => one.type === wanted && one.observedGeneration === metadata.generation),
   );
-  if (ready === undefined || progressing === undefined) return "The controller has not seen this spec yet.";
+  if (ready === undefined || progressing === undefined)
+    return "The controller has not seen this spec yet. Check that its Deployment has a running pod.";
   const upToDate = progressing.reason === "UpToDate";
   if (upToDate && ready.status === "True") return null;
   if (degraded?.status === "True") return degraded.message;

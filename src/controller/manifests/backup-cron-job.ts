@@ -18,7 +18,7 @@ const SCRATCH_MOUNT = { name: "scratch", mountPath: "/tmp" };
 export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1CronJob | null {
   const { metadata, spec } = cluster;
   if (spec.backup === undefined) return null;
-  const { schedule, keep = DEFAULTS.keep } = spec.backup;
+  const { schedule, timeZone, keep = DEFAULTS.keep } = spec.backup;
   const names = namesOf(metadata.name);
   const folder = locationIn(spec.backup, cluster);
   return {
@@ -27,6 +27,7 @@ export function backupCronJob(cluster: PaxosCluster, assignsUsers = false): V1Cr
     metadata: ownedMetadata(cluster, names.backupCronJob),
     spec: {
       schedule,
+      ...(timeZone === undefined ? {} : { timeZone }),
       // Leave the field alone otherwise, so that a person can suspend the backups too.
       ...(spec.replicas === 0 ? { suspend: true } : {}),
       concurrencyPolicy: "Forbid",

@@ -4,7 +4,7 @@ import type { BackupPlace, PaxosCluster } from "../resource/paxos-cluster.ts";
 import { accessTo } from "./backup-place.ts";
 import { backupLabels } from "./labels.ts";
 import { OUTSIDE_MESHES } from "./outside-meshes.ts";
-import { containerSecurity, imageOf, podSecurity, whereImageRuns } from "./pod-parts.ts";
+import { containerSecurity, imageOf, podSecurity, whereImageRuns, resourcesOf } from "./pod-parts.ts";
 
 export interface BackupPod {
   readonly command: "rotate" | "restore";
@@ -42,7 +42,7 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateS
           args: ["backup", command, ...args],
           env: [...env, ...place.env],
           // Like a member, this container holds the whole state in memory.
-          ...(spec.resources === undefined ? {} : { resources: spec.resources }),
+          resources: resourcesOf(cluster),
           terminationMessagePolicy: "FallbackToLogsOnError",
           securityContext: containerSecurity(cluster),
           volumeMounts: [...mounts, ...place.mounts],

@@ -26,7 +26,7 @@ export function desiredObjects(
     membersService(cluster),
     clientService(cluster),
     leaderService(cluster),
-    networkPolicy(cluster),
+    networkPolicy(cluster, given.installation),
     backupNetworkPolicy(cluster),
     podDisruptionBudget(cluster, replicas),
     backupCronJob(cluster, given.assignsUsers),

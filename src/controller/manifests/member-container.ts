@@ -1,7 +1,7 @@
 import type { V1Container, V1Probe } from "@kubernetes/client-node";
 import { DATA_CLAIM, ETCD_PORT, ETCD_PORT_NAME, MEMBER_PORT, MEMBER_PORT_NAME, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { containerSecurity, imageOf, KEY_MOUNT, ROOT_PASSWORD_FILE } from "./pod-parts.ts";
+import { containerSecurity, imageOf, KEY_MOUNT, ROOT_PASSWORD_FILE, resourcesOf } from "./pod-parts.ts";
 
 export const CONTAINER = "synod";
 export const DATA_MOUNT = { name: DATA_CLAIM, mountPath: "/var/lib/synod" } as const;
@@ -40,7 +40,7 @@ export function memberContainer(cluster: PaxosCluster): V1Container {
       { name: MEMBER_PORT_NAME, containerPort: MEMBER_PORT, protocol: "TCP" },
       ...(spec.etcd === undefined ? [] : [{ name: ETCD_PORT_NAME, containerPort: ETCD_PORT, protocol: "TCP" }]),
     ],
-    ...(spec.resources === undefined ? {} : { resources: spec.resources }),
+    resources: resourcesOf(cluster),
     ...probes(),
     // Makes the pod's status show why a member crashed.
     terminationMessagePolicy: "FallbackToLogsOnError",

@@ -10,12 +10,10 @@ import { ETCD_PORT, MEMBER_PORT, NAME_LABEL, namesOf } from "../resource/names.t
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { backupLabels, controllerLabels, memberLabels, testLabels } from "./labels.ts";
 import { ownedMetadata } from "./owner.ts";
+import type { Installation } from "../resource/installation.ts";
 
 /** The label that both the Prometheus operator and Prometheus' own chart put on Prometheus pods. */
-const PROMETHEUS: V1NetworkPolicyPeer = {
-  namespaceSelector: {},
-  podSelector: { matchLabels: { [NAME_LABEL]: "prometheus" } },
-};
+const PROMETHEUS = { [NAME_LABEL]: "prometheus" };
 
 /** Some distributions run their DNS pods on 5353. A policy applies to the pod's port, not the Service's. */
 const DNS_PORTS = [53, 5353];
@@ -35,9 +33,11 @@ export interface NetworkPolicyObject extends KubernetesObject {
  * DNS, not even to the API server. Null if the spec disables the policy. Probes come from the node, so policies do not
  * block them.
  */
-export function networkPolicy(cluster: PaxosCluster): NetworkPolicyObject | null {
+export function networkPolicy(cluster: PaxosCluster, installation?: Installation): NetworkPolicyObject | null {
   const { metadata, spec } = cluster;
   if (spec.networkPolicy?.enabled === false) return null;
+  const { namespace = metadata.namespace, metricsNamespaces = [] } = installation ?? {};
+  const prometheus = podsIn([metadata.namespace, namespace, ...metricsNamespaces], PROMETHEUS);
   const peers: V1NetworkPolicyPeer = { podSelector: { matchLabels: memberLabels(metadata.name) } };
   return {
     apiVersion: "networking.k8s.io/v1",
@@ -48,8 +48,8 @@ export function networkPolicy(cluster: PaxosCluster): NetworkPolicyObject | null
       policyTypes: ["Ingress", "Egress"],
       ingress: [
         toMembers([peers]),
-        toMembers([controller(), chartTest(), ...backups(cluster)]),
-        ...clientsAndMonitoring(cluster),
+        toMembers([...podsIn([namespace], controllerLabels()), chartTest(), ...backups(cluster)]),
+        ...clientsAndMonitoring(cluster, prometheus),
       ],
       egress: egressToMembers(cluster),
     },
@@ -89,9 +89,9 @@ function egressToMembers({ metadata }: PaxosCluster): V1NetworkPolicyEgressRule[
 }
 
 /** An empty list creates no rule, because a rule without peers would allow everybody. */
-function clientsAndMonitoring(cluster: PaxosCluster): IngressRule[] {
+function clientsAndMonitoring(cluster: PaxosCluster, prometheus: readonly V1NetworkPolicyPeer[]): IngressRule[] {
   const { networkPolicy, security, etcd, service } = cluster.spec;
-  const { clients, monitoring = [PROMETHEUS] } = networkPolicy ?? {};
+  const { clients, monitoring = prometheus } = networkPolicy ?? {};
   // Outside clients arrive with their own address, a node's or the load balancer's. No peer matches all of these.
   if (clients === undefined && (service?.type ?? "ClusterIP") !== "ClusterIP")
     return [toMembers([]), ...(etcd === undefined ? [] : [toMembers([], ETCD_PORT)])];
@@ -107,15 +107,17 @@ function clientsAndMonitoring(cluster: PaxosCluster): IngressRule[] {
 /** The namespaces named in the access rules, plus `more`. A policy cannot select pods by their ServiceAccount. */
 function clientNamespaces(cluster: PaxosCluster, more: readonly string[]): V1NetworkPolicyPeer[] {
   return [...new Set([...more, ...clientNamespacesOf(cluster)])].map((namespace) =>
-    namespace === cluster.metadata.namespace
-      ? { podSelector: {} }
-      : { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } } },
+    namespace === cluster.metadata.namespace ? { podSelector: {} } : allOf(namespace),
   );
 }
 
-/** The controller may run in any namespace. Members still check its requests against the cluster's key. */
-function controller(): V1NetworkPolicyPeer {
-  return { namespaceSelector: {}, podSelector: { matchLabels: controllerLabels() } };
+/** Anybody can give a pod these labels, so a peer always names its namespace. */
+function podsIn(namespaces: readonly string[], matchLabels: Record<string, string>): V1NetworkPolicyPeer[] {
+  return [...new Set(namespaces)].map((namespace) => ({ ...allOf(namespace), podSelector: { matchLabels } }));
+}
+
+function allOf(namespace: string): V1NetworkPolicyPeer {
+  return { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } } };
 }
 
 /** The `helm test` pod, in the cluster's namespace. It must be able to connect regardless of the allowed clients. */

@@ -2,6 +2,7 @@ import type {
   V1Container,
   V1PodSecurityContext,
   V1PodSpec,
+  V1ResourceRequirements,
   V1SecurityContext,
   V1Volume,
   V1VolumeMount,
@@ -54,6 +55,15 @@ export function containerSecurity({ spec }: PaxosCluster): V1SecurityContext {
     capabilities: { drop: ["ALL"] },
     ...spec.securityContext,
   };
+}
+
+/** On a busy node, a pod without requests gets so little CPU that it fails its probes. It is also evicted first. */
+const REQUESTS = { cpu: "100m", memory: "256Mi" };
+
+/** A resource with a limit needs no default, because Kubernetes then requests the limit. */
+export function resourcesOf({ spec: { resources } }: PaxosCluster): V1ResourceRequirements {
+  const defaults = Object.entries(REQUESTS).filter(([name]) => resources?.limits?.[name] === undefined);
+  return { ...resources, requests: { ...Object.fromEntries(defaults), ...resources?.requests } };
 }
 
 export function imageOf({ spec }: PaxosCluster): Pick<V1Container, "image" | "imagePullPolicy"> {

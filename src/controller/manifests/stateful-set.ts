@@ -7,18 +7,21 @@ import { OUTSIDE_MESHES } from "./outside-meshes.ts";
 import { ownedMetadata } from "./owner.ts";
 import { placement } from "./placement.ts";
 import { keyVolume, podSecurity } from "./pod-parts.ts";
+import type { Installation } from "../resource/installation.ts";
+import { claimMetadata } from "./claim-metadata.ts";
 
 /** Holds `spec.restartedAt`. A new value changes the pod template and therefore triggers a rolling restart. */
 const RESTARTED_ANNOTATION = "synod.dev/restarted-at";
 /** Time for a member to hand over leadership and sync its data before it exits. */
 const GRACE_SECONDS = 30;
 
-/** Inputs other than the spec that the StatefulSet depends on. */
+/** Inputs other than the spec that the objects depend on. */
 export interface Given {
   /** Overrides the volume claim templates. */
   readonly claims?: V1PersistentVolumeClaim[] | undefined;
   /** The platform chooses the user and the group of the pods. */
   readonly assignsUsers?: boolean;
+  readonly installation?: Installation | undefined;
 }
 
 /**
@@ -94,16 +97,15 @@ function podSpec(cluster: PaxosCluster, assignsUsers: boolean): V1PodSpec {
   };
 }
 
-/**
- * The claim template is immutable unless the StatefulSet is recreated, so its labels must be the ones that never
- * change.
- */
-export function dataClaim({ metadata, spec }: PaxosCluster): V1PersistentVolumeClaim {
+/** The claim template is immutable, so the controller recreates the StatefulSet when it changes. */
+export function dataClaim(cluster: PaxosCluster): V1PersistentVolumeClaim {
+  const { metadata, spec } = cluster;
+  const given = claimMetadata(cluster);
   const { size, storageClassName } = spec.storage;
   return {
     apiVersion: "v1",
     kind: "PersistentVolumeClaim",
-    metadata: { name: DATA_CLAIM, labels: memberLabels(metadata.name) },
+    metadata: { name: DATA_CLAIM, ...given, labels: { ...given.labels, ...memberLabels(metadata.name) } },
     spec: {
       accessModes: ["ReadWriteOnce"],
       ...(storageClassName === undefined ? {} : { storageClassName }),

@@ -89,6 +89,8 @@ export type Action =
   | { readonly type: "deleteClaim"; readonly name: string; readonly uid: string }
   /** Deletes the claim of a member whose node is gone. Refused if a fresh read shows the node, or a scheduled pod. */
   | { readonly type: "abandonClaim"; readonly ordinal: number; readonly uid: string; readonly node: string }
+  /** Gives a claim the labels and annotations of `spec.storage`. */
+  | { readonly type: "labelClaim"; readonly name: string }
   /** Writes the node of the claim's pod into an annotation of the claim. */
   | { readonly type: "recordNode"; readonly name: string; readonly node: string }
   /** Makes Kubernetes retry the creation of missing pods; `at` is the current time (RFC 3339). */

@@ -13,6 +13,7 @@ import { statefulSetReplicas } from "./replicas.ts";
 import type { Situation } from "./situation.ts";
 import type { Reason } from "./step.ts";
 import { isGrowing } from "./volumes.ts";
+import { recordIn } from "../manifests/claim-metadata.ts";
 
 export interface ObjectsPlan {
   readonly actions: readonly Action[];
@@ -37,12 +38,12 @@ const IMMUTABLE = ["serviceName", "podManagementPolicy", "selector", "volumeClai
 /** Plans the changes that make the live Kubernetes objects match the desired ones. */
 export function planObjects(situation: Situation): ObjectsPlan {
   const {
-    observed: { cluster, assignsUsers },
+    observed: { cluster, assignsUsers, installation },
     name,
   } = situation;
   const claims = currentClaims(situation);
   const restore = planRestore(situation);
-  const all = desiredObjects(cluster, statefulSetReplicas(situation), { claims, assignsUsers });
+  const all = desiredObjects(cluster, statefulSetReplicas(situation), { claims, assignsUsers, installation });
   const desired = restore === null ? all : [...all.filter(({ kind }) => kind !== "StatefulSet"), restore.job];
   const comparisons = desired.map((object) => compareWithLive(situation, object));
   // The leader ConfigMap is not applied here, but its name can be taken too.
@@ -108,7 +109,13 @@ function applyIfChanged({ desired, state, live, drift }: Comparison): Action[] {
   if (desired.kind === "Job" && live !== null) return stampOf(live) === stampOf(desired) ? [] : deletionOf(live);
   if (drift?.curable.length === 0) return [];
   if (desired.kind === "StatefulSet" && drift?.curable.some(isImmutable) === true) return recreate(live);
+  // Drift does not show a field that is no longer desired.
+  if (live !== null && claimRecordOf(live) !== claimRecordOf(desired)) return recreate(live);
   return [{ type: "apply", object: desired }];
+}
+
+function claimRecordOf({ spec }: V1StatefulSet): string | undefined {
+  return recordIn(spec?.volumeClaimTemplates?.[0]?.metadata);
 }
 
 function isImmutable({ steps: [first, second] }: Difference): boolean {

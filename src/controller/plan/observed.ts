@@ -2,6 +2,7 @@ import type { KubernetesObject, V1Taint } from "@kubernetes/client-node";
 import type { AccessRuleSpec, PaxosCluster } from "../resource/paxos-cluster.ts";
 import type { Health } from "../../api/types.ts";
 import type { SecurityStatus } from "../../security/access/status.ts";
+import type { Installation } from "../resource/installation.ts";
 
 /** A pod of the cluster's StatefulSet, as read from the API server. */
 export interface ObservedPod {
@@ -58,6 +59,8 @@ export interface ObservedClaim {
   readonly askedFor: { readonly size: string; readonly atMs: number } | null;
   /** Whether Kubernetes deletes the claim together with the PaxosCluster. */
   readonly owned: boolean;
+  /** The record of the labels and annotations that the claim has from the spec, if it has any. */
+  readonly givenMetadata?: string | undefined;
 }
 
 export interface ObservedNode {
@@ -169,6 +172,8 @@ export interface ExposedClaim {
 /** The complete input of a plan. */
 export interface Observed {
   readonly cluster: PaxosCluster;
+  /** Without it, the cluster has no privileges, and trusts no other namespace. */
+  readonly installation?: Installation | undefined;
   readonly nowMs: number;
   /** How long the API server took to answer the first request of this pass. */
   readonly requestMs?: number;

@@ -20,6 +20,7 @@ import { planStatus } from "./status.ts";
 import { AWAIT_MS, type Reason, type Step, wait } from "./step.ts";
 import { awaitStop } from "./stop.ts";
 import { planOwners, planVolumes } from "./volumes.ts";
+import { refusalsOf } from "./refusals.ts";
 
 /**
  * Time between passes while nothing is in progress. Kubernetes does not report members' state, so a fenced member is
@@ -72,7 +73,7 @@ export function plan(observed: Observed): Plan {
   if (cluster.metadata.deletionTimestamp !== undefined) return NOTHING;
   const situation = situationOf(observed);
   if (cluster.spec.pause === true) return reportOnly(situation, PAUSED);
-  if (observed.unusable.length > 0) return reportOnly(situation, BLOCKED);
+  if (observed.unusable.length > 0 || refusalsOf(observed).length > 0) return reportOnly(situation, BLOCKED);
   return startOver(situation) ?? planAll(situation);
 }
 

@@ -20,6 +20,7 @@ import {
 } from "./situation.ts";
 import type { Reason } from "./step.ts";
 import { heldBackVolumes, isGrowing } from "./volumes.ts";
+import { refusalsOf } from "./refusals.ts";
 
 /** How long a running pod may be unready before it is reported. */
 const SLOW_MS = 120_000;
@@ -46,6 +47,7 @@ export function problemsOf(situation: Situation): readonly Reason[] {
   return [
     doomedVolumes(situation),
     ...unusableObjects(situation),
+    ...refusalsOf(situation.observed),
     lostCluster(situation),
     ...foreignVolumes(situation),
     ...nodeProblems(situation),

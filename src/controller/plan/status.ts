@@ -19,7 +19,7 @@ export function planStatus(situation: Situation, findings: Findings): PaxosClust
 
 function statusOf(situation: Situation, findings: Findings): PaxosClusterStatus {
   const {
-    observed: { cluster, secret },
+    observed: { cluster, secret, installation },
     clusterId,
     configuration,
     desired,
@@ -38,6 +38,7 @@ function statusOf(situation: Situation, findings: Findings): PaxosClusterStatus 
         : cluster.status?.keyRotatedAt;
   return {
     observedGeneration: cluster.metadata.generation,
+    ...(installation === undefined ? {} : { controllerNamespace: installation.leaseNamespace }),
     readyReplicas: ready,
     replicas: pods.size,
     selector: selectorText(name),

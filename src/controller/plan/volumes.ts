@@ -4,6 +4,7 @@ import type { ObservedClaim } from "./observed.ts";
 import { configuredAt, type Situation } from "./situation.ts";
 import type { Reason } from "./step.ts";
 import { rfc3339 } from "./time.ts";
+import { claimMetadata, recordIn } from "../manifests/claim-metadata.ts";
 
 /** How often to repeat a resize request that somebody keeps reverting. */
 const ASK_AGAIN_MS = 3_600_000;
@@ -22,6 +23,7 @@ export function planVolumes(situation: Situation): readonly Action[] {
   return [
     ...planOwners(situation),
     ...recordNodes(situation),
+    ...labelClaims(situation),
     ...unused(situation),
     ...tooSmall(situation)
       .filter((claim) => mayAsk(situation, claim))
@@ -35,6 +37,14 @@ export function planOwners({ observed: { cluster, claims } }: Situation): readon
   return claims
     .filter((claim) => !claim.terminating && claim.owned !== owned)
     .map(({ name }) => ({ type: "ownClaim", name, owned }));
+}
+
+/** Kubernetes copies the claim template only to new claims. */
+function labelClaims({ observed: { cluster, claims } }: Situation): readonly Action[] {
+  const record = recordIn(claimMetadata(cluster));
+  return claims
+    .filter(({ terminating, givenMetadata }) => !terminating && givenMetadata !== record)
+    .map(({ name }) => ({ type: "labelClaim", name }));
 }
 
 function recordNodes({ observed: { claims }, pods }: Situation): readonly Action[] {

@@ -28,6 +28,7 @@ import { announcement, drawKey, makeSecret, readKeys, secretPatch } from "./key-
 import type { KeyMemory } from "./key-memory.ts";
 import { observePod } from "./observe-objects.ts";
 import type { UrlOf } from "./observe-members.ts";
+import { claimMetadataPatch } from "../manifests/claim-metadata.ts";
 
 type Of<Type extends Action["type"]> = Extract<Action, { readonly type: Type }>;
 
@@ -97,6 +98,10 @@ export class Actor {
         );
       case "abandonClaim":
         return this.#abandonClaim(action);
+      case "labelClaim":
+        return this.#patchClaim(action.name, ({ metadata }) => ({
+          metadata: claimMetadataPatch(this.#observed.cluster, metadata),
+        }));
       case "recordNode":
         return this.#patchClaim(action.name, () => ({ metadata: { annotations: { [NODE_ANNOTATION]: action.node } } }));
       case "touchStatefulSet":

@@ -94,6 +94,8 @@ function describeClaimAction(
   podName: (ordinal: number) => string,
 ): Description {
   switch (action.type) {
+    case "labelClaim":
+      return event("LabeledVolume", `Updated the labels and annotations of the claim ${action.name}`);
     case "deleteClaim":
       return event("DeletedVolume", `Deleted the claim ${action.name}, because its member has left the cluster`);
     case "abandonClaim":

@@ -1,5 +1,6 @@
 import type {
   KubernetesObject,
+  V1ContainerStateTerminated,
   V1ContainerStatus,
   V1ConfigMap,
   V1PersistentVolumeClaim,
@@ -29,6 +30,8 @@ import {
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 import { readBootstrap } from "./bootstrap-config-map.ts";
 import { observeSecret, readAnnouncement, readKeys } from "./key-secret.ts";
+import { recordIn } from "../manifests/claim-metadata.ts";
+import { ERRORS } from "../../base/errors/table.ts";
 
 /** Part of the scheduler's message about a pod whose volume was not bound when it last tried. */
 const UNBOUND_VOLUME = "unbound immediate PersistentVolumeClaims";
@@ -175,19 +178,22 @@ function whyNotRunning(status: V1Pod["status"]): string | null {
   return state?.waiting?.reason ?? state?.terminated?.reason ?? unscheduled(status)?.reason ?? null;
 }
 
-/** A crashed member's last log lines say more than the kubelet, which only reports the back-off. */
+/** A crashed member's last error says more than the kubelet, which only reports the back-off. */
 function explain(status: V1Pod["status"]): string | null {
   const container = memberStatus(status);
   const crashed = container?.state?.terminated ?? container?.lastState?.terminated;
-  if (crashed !== undefined) return lastWords(crashed.message ?? "") ?? `exit code ${crashed.exitCode}`;
+  if (crashed !== undefined) return lastError(crashed.message ?? "") ?? describeExit(crashed);
   return container?.state?.waiting?.message ?? unscheduled(status)?.message ?? null;
 }
 
-/** The error that a member exited with, or else its last log line. */
-function lastWords(log: string): string | null {
-  const lines = log.trim().split("\n");
-  const line = lines.findLast((each) => each.startsWith("SYNOD_ERR_")) ?? lines.at(-1) ?? "";
-  return line === "" ? null : line.slice(0, MAX_CHARS);
+/** More people may read a condition than a log. So only synod's own errors are quoted, which contain no secrets. */
+function lastError(log: string): string | undefined {
+  const isError = (line: string): boolean => Object.hasOwn(ERRORS, line.split(":", 1)[0] ?? "");
+  return log.split("\n").findLast(isError)?.slice(0, MAX_CHARS);
+}
+
+function describeExit({ exitCode, reason = "Error" }: V1ContainerStateTerminated): string {
+  return `The member ended with exit code ${exitCode} (${reason}). "kubectl describe pod" shows its last lines.`;
 }
 
 function unscheduled(status: V1Pod["status"]): V1PodCondition | undefined {
@@ -211,6 +217,7 @@ function observeClaim(
       schedulingRetriedMs: Date.parse(metadata.annotations?.[SCHEDULING_RETRY_ANNOTATION] ?? "") || null,
       size: spec?.resources?.requests?.["storage"] ?? "0",
       askedFor: readRequest(metadata.annotations?.[REQUESTED_SIZE_ANNOTATION]),
+      givenMetadata: recordIn(metadata),
       owned: metadata.ownerReferences?.some((owner) => owner.uid === uid) === true,
     },
   ];

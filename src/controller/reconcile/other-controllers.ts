@@ -2,6 +2,7 @@ import type { Clock } from "../../base/time/clock.ts";
 import type { KubeClient } from "../kube/client.ts";
 import type { Lease } from "../kube/lease-election.ts";
 import { ALL_NAMESPACES, MANAGES_ANNOTATION } from "../resource/names.ts";
+import type { PaxosCluster } from "../resource/paxos-cluster.ts";
 
 /** How long to cache the list of Leases. */
 const READ_MS = 5_000;
@@ -22,6 +23,9 @@ export interface OtherControllersOptions {
  * Finds the controllers that take precedence over a cluster-wide one. Two controllers of different versions would undo
  * each other's changes forever. The one that manages only the cluster's namespace wins. Among cluster-wide controllers,
  * the oldest wins.
+ *
+ * Anybody can write a Lease in a namespace of their own. So a Lease counts only in the cluster's namespace, or in the
+ * one that the cluster's status names. A real controller can write that status, and a stranger cannot.
  */
 export class OtherControllers {
   readonly #options: OtherControllersOptions;
@@ -32,15 +36,17 @@ export class OtherControllers {
     this.#options = options;
   }
 
-  /** The namespace of another controller that manages the clusters of `namespace`; null if there is none. */
-  async managing(namespace: string): Promise<string | null> {
+  /** The namespace of another controller that manages the cluster; null if there is none. */
+  async managing({ metadata: { namespace }, status }: PaxosCluster): Promise<string | null> {
     const { clock, own } = this.#options;
     if (clock.nowMs() - this.#readAtMs >= READ_MS) {
       this.#leases = await this.#read();
       this.#readAtMs = clock.nowMs();
     }
     const isOwn = ({ metadata }: Lease): boolean => metadata?.namespace === own.namespace;
-    const present = this.#leases.filter((lease) => isOwn(lease) || this.#isRenewed(lease));
+    const isTrusted = ({ metadata }: Lease): boolean =>
+      [namespace, status?.controllerNamespace].includes(metadata?.namespace);
+    const present = this.#leases.filter((lease) => isOwn(lease) || (isTrusted(lease) && this.#isRenewed(lease)));
     const local = present.find((lease) => !isOwn(lease) && managedBy(lease) === namespace);
     const [oldest] = present.filter((lease) => isOwn(lease) || managedBy(lease) === ALL_NAMESPACES).toSorted(byAge);
     const first = local ?? oldest;
@@ -53,7 +59,7 @@ export class OtherControllers {
   }
 
   #isRenewed({ spec }: Lease): boolean {
-    return this.#options.clock.wallMs() - Date.parse(spec?.renewTime ?? "") < GONE_MS;
+    return Math.abs(this.#options.clock.wallMs() - Date.parse(spec?.renewTime ?? "")) < GONE_MS;
   }
 }
 

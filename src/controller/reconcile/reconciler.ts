@@ -21,6 +21,7 @@ import type { UrlOf } from "./observe-members.ts";
 import { NodeReader } from "./observe-nodes.ts";
 import { type Reader, ReadMemory } from "./read-memory.ts";
 import { NoticeMemory } from "./notice-memory.ts";
+import type { Installation } from "../resource/installation.ts";
 
 /** Identifies a cluster: "namespace/name". */
 export type ClusterKey = string;
@@ -34,8 +35,9 @@ export interface ReconcilerOptions {
   readonly leaderConfigMap: LeaderConfigMap;
   /** Throws `SYNOD_ERR_STOPPING` if this process no longer holds the Lease. */
   readonly assertHeld: () => void;
-  /** The namespace of another controller that manages the clusters of a namespace; null if there is none. */
-  readonly managedElsewhere?: (namespace: string) => Promise<string | null>;
+  /** The namespace of another controller that manages the cluster; null if there is none. */
+  readonly managedElsewhere?: (cluster: PaxosCluster) => Promise<string | null>;
+  readonly installation?: Installation;
   readonly onAction?: (action: Action["type"], outcome: "done" | "failed") => void;
   readonly resyncMs?: number;
   /** The DNS domain of the Kubernetes cluster; absent or null if this machine does not know it. */
@@ -102,7 +104,7 @@ export class Reconciler {
     const refuse = (): never => {
       throw new KubeError("unavailable", "Only a pass may write.");
     };
-    await shareConnect({ ...reader, apply: refuse }, cluster, credentials.connect, refuse);
+    await shareConnect({ ...reader, apply: refuse }, observed, credentials.connect, refuse);
     return isIdle(observed, this.#options.plan({ ...observed, rejection: null }));
   }
 
@@ -146,7 +148,7 @@ export class Reconciler {
             observed,
           ),
         ),
-      async () => void notices.push(...(await shareConnect(client, cluster, secrets.credentials.connect, assertHeld))),
+      async () => void notices.push(...(await shareConnect(client, observed, secrets.credentials.connect, assertHeld))),
     ]);
     this.#report(cluster, notices);
     const rejected = this.#rejections.get(cluster.metadata.uid);
@@ -167,7 +169,7 @@ export class Reconciler {
   }
 
   async #observe(cluster: PaxosCluster, reader: Reader, idle: boolean): Promise<Observation> {
-    const { client, clock, urlOf } = this.#options;
+    const { client, clock, urlOf, installation } = this.#options;
     const observation = await observe(
       {
         client: { ...reader, assignsUsers: () => client.assignsUsers() },
@@ -182,12 +184,12 @@ export class Reconciler {
     );
     // Nothing waits for this, because a member behind a partition takes seconds to answer.
     if (cluster.spec.pause !== true) void introduce(observation.calls, observation.introductions);
-    return observation;
+    return { ...observation, observed: { ...observation.observed, installation } };
   }
 
   async #leaveAlone(key: ClusterKey, cluster: PaxosCluster): Promise<boolean> {
     const { managedElsewhere } = this.#options;
-    const manager = (await managedElsewhere?.(cluster.metadata.namespace)) ?? null;
+    const manager = (await managedElsewhere?.(cluster)) ?? null;
     if (manager === null) {
       this.#leftAlone.delete(key);
       return false;

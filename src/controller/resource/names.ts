@@ -46,6 +46,9 @@ export const REQUESTED_SIZE_ANNOTATION = "synod.dev/size-requested";
 /** On a claim: the node on which its pod last ran. A pod that waits for a node no longer shows that. */
 export const NODE_ANNOTATION = "synod.dev/node";
 
+/** On a claim: the labels and annotations that it has from `spec.storage`, as JSON. */
+export const GIVEN_METADATA_ANNOTATION = "synod.dev/given-metadata";
+
 export const ZONE_LABEL = "topology.kubernetes.io/zone";
 
 export interface ClusterNames {

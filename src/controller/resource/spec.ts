@@ -56,6 +56,17 @@ const storage = object(
       a class. Cannot be changed later.`,
       { maxLength: 253 },
     ),
+    labels: labels("storage.labels", "Labels for the volume claims. A change reaches existing claims too."),
+    annotations: map("Annotations for the volume claims. A change reaches existing claims too.", string(), {
+      maxProperties: 64,
+      rules: [
+        {
+          rule: "self.all(key, !key.matches('^(synod[.]dev|(pv|volume|volume[.]beta)[.]kubernetes[.]io)/'))",
+          message: `storage.annotations must not contain synod.dev/…, or the annotations with which Kubernetes binds
+            volumes`,
+        },
+      ],
+    }),
     whenScaled: oneOf(
       `Whether to keep or delete a volume after its member was removed by scaling down. If the cluster scales up again,
       a new member uses the kept volume.`,
@@ -134,9 +145,9 @@ const networkPolicy = object(
       { maxItems: 64 },
     ),
     monitoring: list(
-      `Pods that may read metrics, as NetworkPolicy peers. By default, pods of any namespace with the label
-      app.kubernetes.io/name=prometheus. Metrics use the same port as clients, so these pods can connect as clients,
-      too. An empty list allows none.`,
+      `Pods that may read metrics, as NetworkPolicy peers. By default, pods with the label
+      app.kubernetes.io/name=prometheus in this namespace, in the controller's, and in the chart's metrics.namespaces.
+      Metrics use the same port as clients, so these pods can connect as clients, too. An empty list allows none.`,
       kubernetes<k8s.V1NetworkPolicyPeer>("NetworkPolicyPeer"),
       { maxItems: 64 },
     ),
@@ -303,6 +314,10 @@ const backup = object(
         maxLength: 128,
       }),
     ),
+    timeZone: string(
+      "The time zone of the schedule, such as Europe/Berlin. By default, that of the control plane, usually UTC.",
+      { minLength: 1, maxLength: 64 },
+    ),
     claimName: string(
       `A PersistentVolumeClaim in this namespace for the backups. Create it first. It is never deleted. Clusters can
       share it.`,
@@ -374,7 +389,8 @@ export const spec = object(
     resources: kubernetes<k8s.V1ResourceRequirements>(
       "ResourceRequirements",
       `CPU and memory for each member. All data is kept in memory, so provide twice the size of the data plus 150Mi.
-      The member with the least memory decides how much the cluster can hold.`,
+      The member with the least memory decides how much the cluster can hold. Without a request or a limit for them, a
+      member requests 100m of CPU and 256Mi of memory.`,
     ),
     pause: boolean(
       `Whether to pause the controller for this cluster. While true, the controller does not scale, update, replace or
@@ -441,7 +457,7 @@ export const spec = object(
     ),
     extraVolumes: list(
       `Additional volumes for the members' pods, as in a pod. The condition Degraded reports it if Kubernetes refuses
-      one.`,
+      one. Types that reach outside the namespace, such as hostPath, need the chart's controller.allow.`,
       kubernetes<k8s.V1Volume>("Volume"),
       {
         maxItems: 32,
@@ -472,11 +488,13 @@ export const spec = object(
     ),
     podSecurityContext: kubernetes<k8s.V1PodSecurityContext>(
       "PodSecurityContext",
-      "Fields that replace those of the default security context of the members' pods.",
+      `Fields that replace those of the default security context of the members' pods. Privileges need the chart's
+      controller.allow.`,
     ),
     securityContext: kubernetes<k8s.V1SecurityContext>(
       "SecurityContext",
-      "Fields that replace those of the default security context of the members' container.",
+      `Fields that replace those of the default security context of the members' container. Privileges need the
+      chart's controller.allow.`,
     ),
     clusterDomain: string("The DNS domain of the Kubernetes cluster. By default, the controller detects it.", {
       minLength: 1,

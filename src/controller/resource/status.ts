@@ -42,6 +42,7 @@ export const status = object(
   "The state of the cluster, as last seen by the controller.",
   {
     observedGeneration: int64("The generation of the spec that this status describes."),
+    controllerNamespace: string("The namespace with the Lease of the controller that wrote this status."),
     replicas: int32("The number of pods."),
     readyReplicas: int32("The number of ready voters, which have caught up and are connected to a quorum."),
     ready: string("Ready and desired members, such as 2/3."),

@@ -362,3 +362,21 @@ describe("the selector", () => {
     ).toBe(selectorText("demo"));
   });
 });
+
+describe("members and scheduled backups", () => {
+  const backup = { schedule: "0 3 * * *", timeZone: "Asia/Tokyo", claimName: "backups" };
+
+  it.each([
+    [{}, { cpu: "100m", memory: "256Mi" }],
+    [{ resources: { limits: { memory: "200Mi" } } }, { cpu: "100m" }],
+    [{ resources: { requests: { cpu: "0" } } }, { cpu: "0", memory: "256Mi" }],
+  ])("with %j request %j", (spec, requests) => {
+    const cluster = resource({ ...spec, backup });
+    for (const owner of [statefulSet(cluster, 3), backupCronJob(cluster)?.spec?.jobTemplate])
+      expect(owner?.spec?.template.spec?.containers[0]?.resources?.requests).toEqual(requests);
+  });
+
+  it("follow the time zone of the schedule", () => {
+    expect(backupCronJob(resource({ backup }))?.spec?.timeZone).toBe("Asia/Tokyo");
+  });
+});

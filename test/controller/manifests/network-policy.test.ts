@@ -7,7 +7,7 @@ import {
   type NetworkPolicyObject,
 } from "../../../src/controller/manifests/network-policy.ts";
 import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
-import { resource } from "../plan/resource.ts";
+import { installation, resource } from "../plan/resource.ts";
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -20,7 +20,7 @@ const NAMESPACES: Readonly<Record<string, Labels>> = {
   prod: { env: "prod" },
   other: { "kubernetes.io/metadata.name": "other" },
   monitoring: { "kubernetes.io/metadata.name": "monitoring" },
-  synod: {},
+  synod: { "kubernetes.io/metadata.name": "synod" },
   "kube-system": {},
 };
 const MEMBER: Place = { namespace: "prod", labels: memberLabels("demo") };
@@ -29,6 +29,8 @@ const PLACES: Readonly<Record<string, Place>> = {
   "a member of another cluster in another namespace": { namespace: "other", labels: memberLabels("demo") },
   "a client of the namespace": { namespace: "prod", labels: { app: "shop" } },
   "a stranger": { namespace: "other", labels: { app: "shop" } },
+  "a stranger with the controller's labels": { namespace: "other", labels: controllerLabels() },
+  "a stranger with the label of Prometheus": { namespace: "other", labels: { "app.kubernetes.io/name": "prometheus" } },
   "the controller": { namespace: "synod", labels: controllerLabels() },
   "the chart's test": { namespace: "prod", labels: testLabels() },
   "a job that saves a backup": { namespace: "prod", labels: backupLabels("demo") },
@@ -66,7 +68,10 @@ function isAllowed(rules: readonly Rule[], place: Place, protocol: string, port:
 const BACKUP = { schedule: "0 * * * *", claimName: "backups" };
 
 function policy(networkPolicySpec: PaxosClusterSpec["networkPolicy"] = {}): NetworkPolicyObject["spec"] {
-  const made = networkPolicy(resource({ networkPolicy: networkPolicySpec, backup: BACKUP }));
+  const made = networkPolicy(
+    resource({ networkPolicy: networkPolicySpec, backup: BACKUP }),
+    installation({ metricsNamespaces: ["monitoring"] }),
+  );
   if (made === null) throw new Error("There is a policy.");
   return made.spec;
 }
@@ -98,6 +103,8 @@ describe("the network policy", () => {
     ["a client of the namespace", 7_400, true],
     ["the controller", 7_400, true],
     ["a stranger", 7_400, false],
+    ["a stranger with the controller's labels", 7_400, false],
+    ["a stranger with the label of Prometheus", 7_400, false],
     ["Prometheus", 7_400, true],
     ["another agent for metrics", 7_400, false],
     ["a test in another namespace", 7_400, false],
@@ -147,7 +154,11 @@ describe("the network policy", () => {
     ["Require", 2_379, [true, true, false]],
   ] as const)("follows the access rules, with %s on port %i", (clients, port, expected) => {
     const security = { clients, access: [{ namespace: "other", may: "read" }] } as const;
-    const { ingress = [] } = networkPolicy(resource({ security, etcd: { clients: ["app"] } }))?.spec ?? {};
+    const { ingress = [] } =
+      networkPolicy(
+        resource({ security, etcd: { clients: ["app"] } }),
+        installation({ metricsNamespaces: ["monitoring"] }),
+      )?.spec ?? {};
     const rules = ingress.map(({ from, ports }) => ({ peers: from, ports }));
     const callers = ["a stranger", "a client of the namespace", "Prometheus"];
     expect(callers.map((who) => isAllowed(rules, place(who), "TCP", port))).toEqual(expected);

@@ -236,6 +236,8 @@ function short(action: Action): string {
       return `${action.type} ${action.name}`;
     case "abandonClaim":
       return `abandonClaim ${action.ordinal}`;
+    case "labelClaim":
+      return `labelClaim ${action.name}`;
     case "recordNode":
       return `recordNode ${action.name} ${action.node}`;
     case "touchStatefulSet":

@@ -1,5 +1,6 @@
 import type { KubernetesObject } from "@kubernetes/client-node";
 import type { PaxosCluster, PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
+import type { Installation } from "../../../src/controller/resource/installation.ts";
 
 /** A resource as the API server returns it, with the schema's defaults. */
 export function resource(
@@ -12,6 +13,11 @@ export function resource(
     metadata: { name: "demo", namespace: "prod", uid: "cluster-uid", generation: 1, ...metadata },
     spec: { replicas: 3, image: "synod:1", storage: { size: "1Gi" }, ...spec },
   };
+}
+
+/** A controller in the namespace synod. */
+export function installation(grants: Partial<Installation> = {}): Installation {
+  return { namespace: "synod", leaseNamespace: "synod", allow: [], metricsNamespaces: [], ...grants };
 }
 
 /** An object as the API server returns it after an apply, with the fields that it and other controllers add. */

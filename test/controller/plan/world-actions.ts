@@ -47,6 +47,7 @@ export function perform(world: World, action: Action): void {
       return deleteClaim(world, action);
     case "abandonClaim":
       return abandonClaim(world, action);
+    case "labelClaim":
     case "recordNode":
     case "touchStatefulSet":
     case "touchClaim":

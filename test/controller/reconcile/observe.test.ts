@@ -56,9 +56,17 @@ describe("the observation of a cluster", () => {
     expect(asked?.query.get("fieldSelector")).toBe("regarding.kind=StatefulSet,regarding.name=x");
   });
 
-  it("quotes the last error of a member that crashed", async () => {
+  it.each([
+    [
+      'starting\nSYNOD_ERR_DISK: no access to "/data"\nIt is safe to try again.\n',
+      'SYNOD_ERR_DISK: no access to "/data"',
+    ],
+    [
+      "password=hunter2\nSYNOD_ERR_hunter2",
+      'The member ended with exit code 1 (Error). "kubectl describe pod" shows its last lines.',
+    ],
+  ])("quotes only synod's own errors from the log of a member that crashed: %j", async (message, explanation) => {
     await fixture.settle();
-    const message = 'starting\nSYNOD_ERR_DISK: no access to "/data"\nIt is safe to try again.\n';
     const containerStatuses = [
       {
         name: "synod",
@@ -69,7 +77,7 @@ describe("the observation of a cluster", () => {
     fixture.server.put(`${CORE}/pods`, { ...pod("x-1"), status: { containerStatuses } } as KubernetesObject);
     expect((await observe()).pods[1]).toMatchObject({
       waiting: "CrashLoopBackOff",
-      explanation: 'SYNOD_ERR_DISK: no access to "/data"',
+      explanation,
     });
   });
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { OtherControllers } from "../../../src/controller/reconcile/other-controllers.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
+import { resource } from "../plan/resource.ts";
 
 interface Present {
   /** The namespace of its Lease. */
@@ -10,8 +11,9 @@ interface Present {
   readonly silentMs?: number;
 }
 
-describe("a controller for all namespaces, asked who manages the clusters of the namespace shop", () => {
+describe("a controller for all namespaces, asked who manages a cluster in shop whose status names tools", () => {
   const clock = new ManualClock();
+  const shop = { ...resource({}, { namespace: "shop" }), status: { controllerNamespace: "tools" } };
   const own: Present = { in: "operators", manages: "*", year: 2025 };
   const lease = ({ in: namespace, manages = namespace, year = 2020, silentMs = 0 }: Present): object => ({
     metadata: {
@@ -36,23 +38,26 @@ describe("a controller for all namespaces, asked who manages the clusters of the
     ["not a newer controller for all namespaces", [{ in: "tools", manages: "*", year: 2026 }], null],
     [
       "the controller of that namespace, before an older one for all",
-      [{ in: "a", manages: "*" }, { in: "shop" }],
+      [{ in: "tools", manages: "*" }, { in: "shop" }],
       "shop",
     ],
+    ["not a stranger who claims the namespace", [{ in: "evil", manages: "shop" }], null],
+    ["not a stranger who claims all namespaces", [{ in: "evil", manages: "*", year: 2000 }], null],
+    ["not one that was renewed in the future", [{ in: "shop", silentMs: -3_600_000 }], null],
     ["one that restarts", [{ in: "shop", silentMs: 59_000 }], "shop"],
     ["not one that is gone", [{ in: "shop", silentMs: 60_000 }], null],
   ])("%s", async (_, others, manager) => {
-    expect(await controllersAmong(() => [own, ...others]).managing("shop")).toBe(manager);
+    expect(await controllersAmong(() => [own, ...others]).managing(shop)).toBe(manager);
   });
 
   it("notices within 5 s that another controller was installed, and does not ask for each cluster", async () => {
     let reads = 0;
     const present = [own];
     const controllers = controllersAmong(() => (reads++, present));
-    for (let cluster = 0; cluster < 10; cluster++) expect(await controllers.managing("shop")).toBeNull();
+    for (let cluster = 0; cluster < 10; cluster++) expect(await controllers.managing(shop)).toBeNull();
     expect(reads).toBe(1);
     present.push({ in: "shop" });
     clock.advance(5_000);
-    expect(await controllers.managing("shop")).toBe("shop");
+    expect(await controllers.managing(shop)).toBe("shop");
   });
 });

@@ -4,7 +4,9 @@ kind: Deployment
 metadata:
   {{- include "synod.metadata" (dict "root" . "name" (include "synod.controllerName" .) "component" "controller" "annotations" $values.annotations) | nindent 2 }}
 spec:
+  {{- if not (kindIs "invalid" $values.replicas) }}
   replicas: {{ $values.replicas }}
+  {{- end }}
   selector:
     matchLabels:
       {{- include "synod.controllerSelector" . | nindent 6 }}
@@ -34,6 +36,12 @@ spec:
             - --namespace=$(POD_NAMESPACE)
             {{- end }}
             - --lease-namespace=$(POD_NAMESPACE)
+            {{- range $values.allow }}
+            - --allow={{ . }}
+            {{- end }}
+            {{- range .Values.metrics.namespaces }}
+            - --metrics-namespace={{ . }}
+            {{- end }}
             - --listen=[::]:7480
             - --log-level={{ $values.logLevel }}
           ports:

@@ -1,0 +1,24 @@
+# Generated from the chart by `npm run k8s`. Do not edit.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: synod-system-synod-edit
+  labels:
+    app.kubernetes.io/component: controller
+    app.kubernetes.io/instance: synod
+    app.kubernetes.io/name: synod
+    app.kubernetes.io/part-of: synod
+    app.kubernetes.io/version: 0.1.0
+    rbac.authorization.k8s.io/aggregate-to-edit: 'true'
+rules:
+  - apiGroups:
+      - synod.dev
+    resources:
+      - paxosclusters
+      - paxosclusters/scale
+    verbs:
+      - create
+      - update
+      - patch
+      - delete
+      - deletecollection

@@ -1,0 +1,23 @@
+# Generated from the chart by `npm run k8s`. Do not edit.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: synod-system-synod-view
+  labels:
+    app.kubernetes.io/component: controller
+    app.kubernetes.io/instance: synod
+    app.kubernetes.io/name: synod
+    app.kubernetes.io/part-of: synod
+    app.kubernetes.io/version: 0.1.0
+    rbac.authorization.k8s.io/aggregate-to-view: 'true'
+rules:
+  - apiGroups:
+      - synod.dev
+    resources:
+      - paxosclusters
+      - paxosclusters/scale
+      - paxosclusters/status
+    verbs:
+      - get
+      - list
+      - watch
