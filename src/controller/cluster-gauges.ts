@@ -41,14 +41,6 @@ export function registerClusterGauges(registry: Registry, clusters: () => Iterab
     ({ spec, status }) => (spec.backup === undefined ? null : (Date.parse(status?.lastBackupAt ?? "") || 0) / 1_000),
   );
   gauge(
-    "synod_controller_backup_failed",
-    "1 if the last scheduled backup of a PaxosCluster failed. Only for those with a schedule.",
-    ({ spec, status }) => {
-      const condition = status?.conditions?.find(({ type }) => type === "BackedUp");
-      return spec.backup === undefined ? null : Number(condition?.status === "False");
-    },
-  );
-  gauge(
     "synod_controller_backup_deadline_timestamp_seconds",
     "When the last good backup of each PaxosCluster becomes too old. Only for those with a schedule.",
     backupDeadline,

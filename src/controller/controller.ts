@@ -102,6 +102,10 @@ export class Controller {
       ...(namespace === undefined ? { managedElsewhere: (of) => others.managing(of) } : {}),
       installation: { ...installation, leaseNamespace: lease.namespace },
       onAction: (action, outcome) => this.#metrics.actionEnded(action, outcome),
+      onCondition: (cluster, { type, status, reason, message }) => {
+        const bad = type === "Degraded" ? status === "True" : type !== "Progressing" && status === "False";
+        log[bad ? "warn" : "info"]({ cluster, condition: type, status, reason }, message);
+      },
       clusterDomain: options.clusterDomain ?? null,
       ...(resyncMs === undefined ? {} : { resyncMs }),
     });

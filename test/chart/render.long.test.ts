@@ -284,7 +284,15 @@ describe.skipIf(!HAS_HELM)("RBAC (needs helm)", () => {
         ),
       ),
     );
-    expect(wide).toEqual([...needed, "coordination.k8s.io leases: list", "core nodes: get, list"].sort());
+    expect(wide).toEqual(
+      [
+        ...needed,
+        "coordination.k8s.io leases: list",
+        "core nodes: get, list",
+        "scheduling.k8s.io priorityclasses: get",
+        "storage.k8s.io storageclasses: get",
+      ].sort(),
+    );
   });
 
   it("has no permissions outside its namespace without rbac.clusterRole", () => {

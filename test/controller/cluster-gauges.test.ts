@@ -27,7 +27,6 @@ it("exports the backups of clusters that have a schedule", async () => {
   const lines = (await registry.metrics()).split("\n").filter((line) => /^synod_.*backup/.test(line));
   expect(lines).toEqual([
     'synod_controller_last_backup_timestamp_seconds{paxos_namespace="apps",paxos_cluster="one"} 1767225600',
-    'synod_controller_backup_failed{paxos_namespace="apps",paxos_cluster="one"} 1',
     'synod_controller_backup_deadline_timestamp_seconds{paxos_namespace="apps",paxos_cluster="one"} 1767315600',
   ]);
 });

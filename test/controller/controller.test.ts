@@ -11,9 +11,11 @@ const LEASE = "/apis/coordination.k8s.io/v1/namespaces/n/leases";
 describe("the controller", () => {
   let fixture: Fixture;
   let controllers: Controller[];
+  let logged: { readonly condition?: string }[];
   beforeEach(async () => {
     fixture = await Fixture.start(3);
     controllers = [];
+    logged = [];
   });
   afterEach(async () => {
     await Promise.all(controllers.map((controller) => controller.stop()));
@@ -31,7 +33,7 @@ describe("the controller", () => {
       lease: { namespace: leaseNamespace, name: "synod" },
       identity,
       listen: { host: "127.0.0.1", port: 0 },
-      log: pino({ level: "silent" }),
+      log: pino({}, { write: (line) => logged.push(JSON.parse(line)) }),
       plan,
       urlOf: fixture.urlOf,
       clock: systemClock,
@@ -142,6 +144,17 @@ describe("the controller", () => {
     ]) {
       expect(metrics).toContain(`synod_controller_${name}`);
     }
+  });
+
+  it("logs each condition that changes", async () => {
+    await fixture.settle();
+    const spec = { ...fixture.cluster.spec, imagePullSecrets: [{ name: "absent" }] };
+    fixture.server.put(CLUSTERS, { ...fixture.cluster, spec } as never);
+    await start("a");
+    await fixture.server.until(() => logged.some(({ condition }) => condition === "Degraded"));
+    expect(logged.filter(({ condition }) => condition === "Degraded" || condition === "Quorate")).toMatchObject([
+      { level: 40, cluster: "n/x", msg: "The Secret absent in spec.imagePullSecrets does not exist." },
+    ]);
   });
 
   it("releases its Lease when it stops, and sends no more requests", async () => {

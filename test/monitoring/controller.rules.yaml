@@ -137,12 +137,16 @@ tests:
     interval: 30s
     input_series:
       - {
-          series: 'synod_controller_backup_failed{namespace="s", pod="a", paxos_namespace="n", paxos_cluster="c"}',
-          values: "0x10 1x30 0x10",
+          series:
+            'synod_controller_condition{type="BackedUp", status="False", reason="BackupFailed", namespace="s", pod="a",
+            paxos_namespace="n", paxos_cluster="c"}',
+          values: "_x11 1x30 stale",
         }
       - {
-          series: 'synod_controller_backup_failed{namespace="s", pod="a", paxos_namespace="n", paxos_cluster="d"}',
-          values: "0x50",
+          series:
+            'synod_controller_condition{type="BackedUp", status="True", reason="BackupSaved", namespace="s", pod="a",
+            paxos_namespace="n", paxos_cluster="d"}',
+          values: "1x50",
         }
     alert_rule_test:
       - { eval_time: 9m, alertname: SynodBackupFailed }
@@ -200,3 +204,56 @@ tests:
         }
     alert_rule_test:
       - { eval_time: 20m, alertname: SynodBackupTooOld }
+
+  - name: a bad condition causes an alert, even if its reason changes
+    interval: 1m
+    input_series:
+      - series:
+          'synod_controller_condition{paxos_namespace="n", paxos_cluster="c", type="Degraded", status="True",
+          reason="PodFailing"}'
+        values: 1x9 stale
+      - series:
+          'synod_controller_condition{paxos_namespace="n", paxos_cluster="c", type="Degraded", status="True",
+          reason="ObjectMissing"}'
+        values: _x10 1x10
+      - series:
+          'synod_controller_condition{paxos_namespace="n", paxos_cluster="c", type="Progressing", status="True",
+          reason="Restoring"}'
+        values: 1x20
+      - series:
+          'synod_controller_condition{paxos_namespace="n", paxos_cluster="c", type="Secure", status="False",
+          reason="FileRejected"}'
+        values: 1x20
+      - series:
+          'synod_controller_condition{paxos_namespace="n", paxos_cluster="c", type="Spread", status="False",
+          reason="ZoneHoldsQuorum"}'
+        values: 1x20
+      - series:
+          'synod_controller_condition{paxos_namespace="n", paxos_cluster="d", type="Degraded", status="False",
+          reason="AsExpected"}'
+        values: 1x20
+      - series:
+          'synod_controller_condition{paxos_namespace="n", paxos_cluster="d", type="Secure", status="False",
+          reason="EtcdWithoutTls"}'
+        values: 1x20
+    alert_rule_test:
+      - { eval_time: 14m, alertname: SynodConditionUnhealthy }
+      - eval_time: 16m
+        alertname: SynodConditionUnhealthy
+        exp_alerts:
+          - exp_labels: { severity: warning, paxos_namespace: n, paxos_cluster: c, type: Degraded, status: "True" }
+            exp_annotations:
+              summary: Cluster n/c has Degraded=True
+              description: This has lasted for 15 minutes. The condition's message in "kubectl describe synod" says why.
+          - exp_labels: { severity: warning, paxos_namespace: n, paxos_cluster: c, type: Progressing, status: "True" }
+            exp_annotations:
+              summary: Cluster n/c has Progressing=True
+              description: This has lasted for 15 minutes. The condition's message in "kubectl describe synod" says why.
+          - exp_labels: { severity: warning, paxos_namespace: n, paxos_cluster: c, type: Secure, status: "False" }
+            exp_annotations:
+              summary: Cluster n/c has Secure=False
+              description: This has lasted for 15 minutes. The condition's message in "kubectl describe synod" says why.
+          - exp_labels: { severity: warning, paxos_namespace: n, paxos_cluster: c, type: Spread, status: "False" }
+            exp_annotations:
+              summary: Cluster n/c has Spread=False
+              description: This has lasted for 15 minutes. The condition's message in "kubectl describe synod" says why.

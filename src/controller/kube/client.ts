@@ -52,6 +52,8 @@ export interface ApplyOptions {
   /** Take over fields that other managers own. The controller does this to undo manual edits. */
   readonly force?: boolean;
   readonly subresource?: "status";
+  /** The server checks the request, and changes nothing. */
+  readonly dryRun?: boolean;
 }
 
 /** The request fails with `conflict` unless the object has this uid and this version. */
@@ -186,11 +188,12 @@ export class KubeClient {
   /** Server-side apply: creates the object if needed, and sets the given fields. */
   apply<T extends KubernetesObject>(
     object: T,
-    { fieldManager = FIELD_MANAGER, force = true, subresource }: ApplyOptions = {},
+    { fieldManager = FIELD_MANAGER, force = true, subresource, dryRun = false }: ApplyOptions = {},
   ): Promise<T> {
     const place = { ...placeOf(object), ...(subresource === undefined ? {} : { subresource }) };
     this.#onRequest({ verb: "apply", kind: place.kind });
-    return this.#call("PATCH", place, { fieldManager, force: String(force) }, object, "application/apply-patch+yaml");
+    const query = { fieldManager, force: String(force), ...(dryRun ? { dryRun: "All" } : {}) };
+    return this.#call("PATCH", place, query, object, "application/apply-patch+yaml");
   }
 
   /**

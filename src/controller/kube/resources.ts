@@ -17,6 +17,8 @@ const RESOURCES = {
   Event: { apiVersion: "events.k8s.io/v1", plural: "events" },
   CronJob: { apiVersion: "batch/v1", plural: "cronjobs" },
   Job: { apiVersion: "batch/v1", plural: "jobs" },
+  StorageClass: { apiVersion: "storage.k8s.io/v1", plural: "storageclasses" },
+  PriorityClass: { apiVersion: "scheduling.k8s.io/v1", plural: "priorityclasses" },
   Lease: { apiVersion: "coordination.k8s.io/v1", plural: "leases" },
 } as const;
 

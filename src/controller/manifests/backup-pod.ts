@@ -22,6 +22,7 @@ export interface BackupPod {
 export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateSpec {
   const { metadata, spec } = cluster;
   const { command, args, env = [], volumes, mounts, assignsUsers } = pod;
+  const { nodeAffinity } = spec.affinity ?? {};
   const place = accessTo(pod.place);
   return {
     metadata: {
@@ -50,6 +51,8 @@ export function backupPod(cluster: PaxosCluster, pod: BackupPod): V1PodTemplateS
       ],
       volumes: [...volumes, ...place.volumes],
       ...whereImageRuns(cluster),
+      // This pod decides where the first member's volume is created, so that member must be able to run there.
+      ...(command === "restore" && nodeAffinity !== undefined ? { affinity: { nodeAffinity } } : {}),
     },
   };
 }

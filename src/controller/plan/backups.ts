@@ -2,9 +2,13 @@ import type { V1CronJob } from "@kubernetes/client-node";
 import { backupLabels, textOf } from "../manifests/labels.ts";
 import { namesOf } from "../resource/names.ts";
 import type { Condition } from "../resource/paxos-cluster.ts";
+import { DEFAULTS } from "../resource/spec.ts";
 import type { Situation } from "./situation.ts";
 import type { Verdict } from "./step.ts";
 import { parseRfc3339 } from "./time.ts";
+
+/** The reasons of BackedUp while no backup fails, but none is saved either. */
+export const STALLED_BACKUPS = ["Suspended", "Overdue"];
 
 /** When the last scheduled backup succeeded, in Kubernetes' timestamp format; undefined if there was none. */
 export function lastBackupAt(situation: Situation): string | undefined {
@@ -16,11 +20,33 @@ export function lastBackupAt(situation: Situation): string | undefined {
 
 /** Whether the last scheduled backup succeeded. Null if the spec has no schedule. */
 export function backedUp(situation: Situation, previous: Condition | undefined): Verdict | null {
+  const { cluster, missing = [] } = situation.observed;
+  if (cluster.spec.backup === undefined) return null;
+  const lacking = missing.find(({ field }) => field?.startsWith("backup."));
+  if (lacking !== undefined)
+    return { status: "False", reason: "ObjectMissing", message: `No backup can be saved. ${lacking.message}` };
+  const last = lastOutcome(situation, previous);
+  return last.status === "False" || situation.desired === 0 ? last : (stalled(situation) ?? last);
+}
+
+/** The status is not False, because a change of it would restart the time until the alert about old backups. */
+function stalled(situation: Situation): Verdict | null {
+  const { cluster, nowMs } = situation.observed;
+  const { metadata, spec } = cronJobOf(situation) ?? {};
+  if (spec?.suspend === true)
+    return { status: "Unknown", reason: "Suspended", message: `The CronJob ${metadata?.name} is suspended.` };
+  const since = lastBackupAt(situation) ?? textOrNothing(metadata?.creationTimestamp);
+  const hours = cluster.spec.backup?.maxAgeHours ?? DEFAULTS.maxAgeHours;
+  if (since === undefined || nowMs - timeOf(since) <= hours * 3_600_000) return null;
+  const message = `No backup was saved since ${since}. Check spec.backup.schedule and spec.backup.maxAgeHours.`;
+  return { status: "Unknown", reason: "Overdue", message };
+}
+
+function lastOutcome(situation: Situation, previous: Condition | undefined): Verdict {
   const {
     observed: { cluster },
     name,
   } = situation;
-  if (cluster.spec.backup === undefined) return null;
   const cronJob = cronJobOf(situation);
   const due = textOrNothing(cronJob?.status?.lastScheduleTime);
   const saved = lastBackupAt(situation);
@@ -33,7 +59,9 @@ export function backedUp(situation: Situation, previous: Condition | undefined):
       message: "The first backup is not due yet. See spec.backup.schedule.",
     };
   if ((cronJob?.status?.active ?? []).length > 0)
-    return previous ?? { status: "Unknown", reason: "Running", message: "The first backup is being saved." };
+    return previous?.reason === "BackupSaved" || previous?.reason === "BackupFailed"
+      ? previous
+      : { status: "Unknown", reason: "Running", message: "A backup has begun." };
   const last = saved === undefined ? "There is no backup yet." : `The last backup is from ${saved}.`;
   const logs = `kubectl logs -n ${cluster.metadata.namespace} -l ${textOf(backupLabels(name))}`;
   return {

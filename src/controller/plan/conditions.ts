@@ -1,7 +1,7 @@
 import { majorityOf } from "../../paxos/configuration.ts";
 import { podName } from "../resource/names.ts";
 import type { Condition, ConditionType } from "../resource/paxos-cluster.ts";
-import { backedUp } from "./backups.ts";
+import { backedUp, STALLED_BACKUPS } from "./backups.ts";
 import { hasLiveQuorum, isLive, votersOf } from "./configured-members.ts";
 import { strandedMembers } from "./nodes.ts";
 import type { ObservedMember } from "./observed.ts";
@@ -10,6 +10,7 @@ import { configuredAt, ordinalsBelow, type Situation } from "./situation.ts";
 import { spreadOf } from "./spread.ts";
 import { type Reason, STOPPED, type Verdict } from "./step.ts";
 import { rfc3339 } from "./time.ts";
+import { remarksOn } from "./unmet-fields.ts";
 
 /** The results of a plan that the conditions report. */
 export interface Findings {
@@ -29,15 +30,19 @@ export function conditionsOf(situation: Situation, findings: Findings): readonly
   const previousOf = (type: ConditionType): Condition | undefined =>
     status?.conditions?.find((condition) => condition.type === type);
   const quorate = quorateOf(situation);
-  const verdicts: Readonly<Record<ConditionType, Verdict | null>> = {
-    // A stopped cluster has no Ready, because Helm 4 and Flux wait until it is true.
-    Ready: situation.desired === 0 ? null : withCause(readyOf(situation, quorate), findings),
-    Quorate: quorate,
-    Progressing: progressingOf(findings),
-    Degraded: degradedOf(findings),
+  // A stopped cluster has no Ready, because Helm 4 and Flux wait until it is true.
+  const ready = situation.desired === 0 ? null : withCause(readyOf(situation, quorate), findings);
+  const aspects = {
     Secure: secureOf(situation),
     Spread: spreadOf(situation.observed),
     BackedUp: backedUp(situation, previousOf("BackedUp")),
+  };
+  const verdicts: Readonly<Record<ConditionType, Verdict | null>> = {
+    Ready: ready,
+    Quorate: quorate,
+    Progressing: progressingOf(findings),
+    Degraded: degradedOf(situation, findings, { Ready: ready, ...aspects }),
+    ...aspects,
   };
   return (Object.keys(verdicts) as ConditionType[]).flatMap((type) => {
     const previous = previousOf(type);
@@ -155,8 +160,14 @@ function progressingOf({ halted, progress }: Findings): Verdict {
     : { status: "True", ...progress };
 }
 
-function degradedOf({ problems }: Findings): Verdict {
+/** It says "No problems found" only if no other condition and no field of the spec gives cause for doubt. */
+function degradedOf({ observed }: Situation, { problems }: Findings, others: Record<string, Verdict | null>): Verdict {
   const [first] = problems;
-  if (first === undefined) return { status: "False", reason: "AsExpected", message: "No problems found." };
-  return { status: "True", reason: first.reason, message: problems.map(({ message }) => message).join(" ") };
+  if (first !== undefined)
+    return { status: "True", reason: first.reason, message: problems.map(({ message }) => message).join(" ") };
+  const pointers = Object.entries(others)
+    .filter(([, verdict]) => verdict?.status === "False" || STALLED_BACKUPS.includes(verdict?.reason ?? ""))
+    .map(([type]) => `See the condition ${type}.`);
+  const message = [...remarksOn(observed), ...pointers].join(" ") || "No problems found.";
+  return { status: "False", reason: "AsExpected", message };
 }

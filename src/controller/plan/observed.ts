@@ -52,6 +52,8 @@ export interface ObservedClaim {
   readonly schedulingRetriedMs: number | null;
   /** The requested size. */
   readonly size: string;
+  /** The size that the volume has, once it is bound. */
+  readonly capacity?: string | undefined;
   /**
    * The size that the controller last requested, and when. Null if it never requested one. Somebody may have changed
    * the size since.
@@ -163,6 +165,13 @@ export interface ObservedCredentials {
   readonly problems: readonly { readonly reason: string; readonly message: string }[];
 }
 
+/** An object that a field of the spec names, and a sentence that says what is wrong with it. */
+export interface MissingObject {
+  /** Null if the sentence says that some objects were not checked. */
+  readonly field: string | null;
+  readonly message: string;
+}
+
 /** A volume claim that Argo CD could delete by mistake. */
 export interface ExposedClaim {
   readonly name: string;
@@ -199,6 +208,9 @@ export interface Observed {
    * null, which must not be mistaken for a missing object.
    */
   readonly unusable: readonly string[];
+  readonly missing?: readonly MissingObject[];
+  /** The DNS domain of the Kubernetes cluster, if the controller knows it. */
+  readonly detectedDomain?: string | null;
   readonly exposed: readonly ExposedClaim[];
   /** What Kubernetes last reported about objects that have not started for a while, by "Kind/name". */
   readonly reports: ReadonlyMap<string, string>;

@@ -1,6 +1,7 @@
 import { podName } from "../resource/names.ts";
 import type { Action, Notice, Plan } from "./actions.ts";
 import { changeAddress } from "./addresses.ts";
+import { adoptedCluster } from "./adoption.ts";
 import { confirmBootstrap, planBootstrap, restoreBootstrap } from "./bootstrap.ts";
 import { replaceOutdatedPod, restartFenced } from "./broken-pods.ts";
 import { doomedPods } from "./doomed-volumes.ts";
@@ -82,7 +83,7 @@ function reportOnly(situation: Situation, halted: Reason): Plan {
   return {
     // Keep protection and ownership up to date, so that pausing cannot cause data to be deleted later.
     actions: [...planProtection(situation), ...planOwners(situation), ...planLeaderLabel(situation)],
-    notices: warnings(problems),
+    notices: [...adoptedCluster(situation), ...warnings(problems)],
     status: planStatus(situation, { halted, progress: null, problems }),
     againMs: IDLE_MS,
   };
@@ -130,7 +131,7 @@ function planAll(situation: Situation): Plan {
     upkeepReason(situation, objects, actions);
   return {
     actions,
-    notices: warnings([...problems, ...situation.observed.credentials.problems]),
+    notices: [...adoptedCluster(situation), ...warnings([...problems, ...situation.observed.credentials.problems])],
     status: planStatus(situation, { halted: null, progress, problems }),
     againMs: soonest(steps, actions, objects),
   };

@@ -19,6 +19,7 @@ import {
   unreadyMs,
 } from "./situation.ts";
 import type { Reason } from "./step.ts";
+import { unmetFields } from "./unmet-fields.ts";
 import { heldBackVolumes, isGrowing } from "./volumes.ts";
 import { refusalsOf } from "./refusals.ts";
 
@@ -57,6 +58,7 @@ export function problemsOf(situation: Situation): readonly Reason[] {
     ...failingPods(situation),
     rejectedObject(situation),
     invalidRules(situation),
+    ...unmetFields(situation.observed),
     heldBackVolumes(situation),
     throttledMembers(situation),
   ].filter((problem) => problem !== null);

@@ -12,6 +12,7 @@ import type { KeyMemory } from "./key-memory.ts";
 import { observeMembers, type UrlOf } from "./observe-members.ts";
 import type { NodeReader } from "./observe-nodes.ts";
 import { observeObjects } from "./observe-objects.ts";
+import { observeReferences } from "./observe-references.ts";
 import { observeReports } from "./observe-reports.ts";
 import { observeBackupRules } from "./observe-restore.ts";
 
@@ -50,7 +51,7 @@ export async function observe(
   const { uid } = cluster.metadata;
   if (keys !== null) keyMemory.remember(uid, keys);
   const calls = new MemberCalls(keys ?? keyMemory.of(uid));
-  const [stored, issuerKeys, { introductions, ...members }, reports, assignsUsers, backupRules, nodes] =
+  const [stored, issuerKeys, { introductions, ...members }, reports, assignsUsers, backupRules, nodes, missing] =
     await Promise.all([
       readCredentials(client, cluster, keySecret),
       tokenIssuer.keys(idle),
@@ -59,6 +60,7 @@ export async function observe(
       client.assignsUsers(),
       observeBackupRules(client, cluster, objects),
       nodeReader.read(client, { ...objects, cluster, nowMs }, idle),
+      observeReferences(client, cluster, objects),
     ]);
   const access = desiredAccess(cluster, stored.key.files, issuerKeys);
   const credentials = await prepareCredentials(cluster, stored, access, nowMs);
@@ -70,6 +72,7 @@ export async function observe(
       ...objects,
       ...members,
       nodes,
+      missing,
       reports,
       assignsUsers,
       backupRules,

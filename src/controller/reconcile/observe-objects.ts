@@ -216,6 +216,7 @@ function observeClaim(
       bound: status?.phase === "Bound",
       schedulingRetriedMs: Date.parse(metadata.annotations?.[SCHEDULING_RETRY_ANNOTATION] ?? "") || null,
       size: spec?.resources?.requests?.["storage"] ?? "0",
+      capacity: status?.capacity?.["storage"],
       askedFor: readRequest(metadata.annotations?.[REQUESTED_SIZE_ANNOTATION]),
       givenMetadata: recordIn(metadata),
       owned: metadata.ownerReferences?.some((owner) => owner.uid === uid) === true,

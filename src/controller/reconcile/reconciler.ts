@@ -7,10 +7,11 @@ import type { EventRecorder, EventText, Regarding } from "../kube/event-recorder
 import { isOutcome, KubeError } from "../kube/kube-error.ts";
 import type { Action, Notice, Plan } from "../plan/actions.ts";
 import type { Observed } from "../plan/observed.ts";
+import { adoptedVolumes, type ClaimContents, claimContents } from "../plan/adoption.ts";
 import { IDLE_MS } from "../plan/plan.ts";
 import { unreadyMs } from "../plan/situation.ts";
 import { withClusterDomain } from "../resource/names.ts";
-import { KIND, type PaxosCluster, type PaxosClusterStatus } from "../resource/paxos-cluster.ts";
+import { type Condition, KIND, type PaxosCluster, type PaxosClusterStatus } from "../resource/paxos-cluster.ts";
 import { Actor } from "./act.ts";
 import { describeAction } from "./describe-action.ts";
 import { introduce } from "./introductions.ts";
@@ -39,6 +40,8 @@ export interface ReconcilerOptions {
   readonly managedElsewhere?: (cluster: PaxosCluster) => Promise<string | null>;
   readonly installation?: Installation;
   readonly onAction?: (action: Action["type"], outcome: "done" | "failed") => void;
+  /** Called when a condition has got another status or reason, or Degraded another message. */
+  readonly onCondition?: (key: ClusterKey, condition: Condition) => void;
   readonly resyncMs?: number;
   /** The DNS domain of the Kubernetes cluster; absent or null if this machine does not know it. */
   readonly clusterDomain?: string | null;
@@ -62,6 +65,7 @@ export class Reconciler {
   readonly #tokenIssuer: TokenIssuer;
   readonly #nodeReader: NodeReader;
   readonly #reads: ReadMemory;
+  readonly #claims = new Map<ClusterKey, ClaimContents>();
   readonly #notices = new NoticeMemory();
   /** The API server's message for the last action that it rejected permanently, and the spec's generation, by uid. */
   readonly #rejections = new Map<string, { readonly message: string; readonly generation: number | undefined }>();
@@ -101,10 +105,12 @@ export class Reconciler {
     if (cluster === null) return false;
     if (await this.#leaveAlone(key, cluster)) return true;
     const { observed, credentials } = await this.#observe(cluster, reader, true);
-    const refuse = (): never => {
+    // While a namespace refuses its ConfigMap, or does not exist, a pass would not help.
+    const tryOut: KubeClient["apply"] = async (object) => {
+      await this.#options.client.apply(object, { dryRun: true });
       throw new KubeError("unavailable", "Only a pass may write.");
     };
-    await shareConnect({ ...reader, apply: refuse }, observed, credentials.connect, refuse);
+    await shareConnect({ ...reader, apply: tryOut }, observed, credentials.connect, this.#options.assertHeld);
     return isIdle(observed, this.#options.plan({ ...observed, rejection: null }));
   }
 
@@ -134,7 +140,7 @@ export class Reconciler {
     const observed = { ...seen, requestMs, rejection: earlier?.message ?? null };
     const planned = plan(observed);
     if (!isIdle(observed, planned)) this.#reads.forget(key);
-    const notices = [...planned.notices];
+    const notices = [...planned.notices, ...this.#noteClaims(key, observed)];
     const failures = await runAll([
       // The leader comes first, because a ballot that the status already shows does not count as an election.
       () => this.#publishLeader(observed),
@@ -184,7 +190,8 @@ export class Reconciler {
     );
     // Nothing waits for this, because a member behind a partition takes seconds to answer.
     if (cluster.spec.pause !== true) void introduce(observation.calls, observation.introductions);
-    return { ...observation, observed: { ...observation.observed, installation } };
+    const detectedDomain = this.#options.clusterDomain ?? null;
+    return { ...observation, observed: { ...observation.observed, installation, detectedDomain } };
   }
 
   async #leaveAlone(key: ClusterKey, cluster: PaxosCluster): Promise<boolean> {
@@ -205,6 +212,12 @@ export class Reconciler {
       },
     ]);
     return true;
+  }
+
+  #noteClaims(key: ClusterKey, observed: Observed): readonly Notice[] {
+    const [before, now] = [this.#claims.get(key) ?? new Map(), claimContents(observed)];
+    this.#claims.set(key, new Map([...before, ...now]));
+    return adoptedVolumes(before, now);
   }
 
   /** Reports each notice once, and again only if it clears and then recurs. */
@@ -262,7 +275,7 @@ export class Reconciler {
 
   /** Server-side apply removes the fields that the new status no longer has. */
   async #writeStatus(
-    { apiVersion, kind, metadata: { namespace, name, uid } }: PaxosCluster,
+    { apiVersion, kind, metadata: { namespace, name, uid }, status: before }: PaxosCluster,
     status: PaxosClusterStatus | null,
   ): Promise<void> {
     if (status === null) return;
@@ -271,6 +284,9 @@ export class Reconciler {
     await this.#options.client.apply({ apiVersion, kind, metadata: { namespace, name, uid }, status } as PaxosCluster, {
       subresource: "status",
     });
+    const known = new Set(before?.conditions?.map(gistOf));
+    for (const condition of status.conditions ?? [])
+      if (!known.has(gistOf(condition))) this.#options.onCondition?.(keyOf({ namespace, name }), condition);
   }
 
   /**
@@ -299,6 +315,7 @@ export class Reconciler {
   #forget(key: ClusterKey): null {
     const uid = this.#uids.get(key);
     this.#uids.delete(key);
+    this.#claims.delete(key);
     this.#reads.forget(key);
     this.#leftAlone.delete(key);
     if (uid !== undefined) {
@@ -312,6 +329,11 @@ export class Reconciler {
 
 function isIdle(observed: Pick<Observed, "cluster" | "nowMs">, { actions, status, againMs }: Plan): boolean {
   return actions.length === 0 && status === null && againMs === IDLE_MS && unreadyMs(observed) === 0;
+}
+
+/** The reason of Degraded names only the first of its problems. */
+function gistOf({ type, status, reason, message }: Condition): string {
+  return [type, status, type === "Degraded" ? message : reason].join();
 }
 
 function isRejection(error: unknown): error is KubeError {

@@ -17,7 +17,7 @@ function scheduled(
   const observed = observe({ spec: { backup: BACKUP }, ...(before === undefined ? {} : { status: before }) });
   const cronJob = observed.objects.get("CronJob/demo-backup") as V1CronJob;
   const objects = new Map(observed.objects).set("CronJob/demo-backup", { ...cronJob, status } as never);
-  return { ...observed, objects };
+  return { ...observed, objects, nowMs: Date.parse(ELEVEN) };
 }
 
 describe("the condition BackedUp", () => {
@@ -35,6 +35,18 @@ describe("the condition BackedUp", () => {
     const next = { lastScheduleTime: ELEVEN, active: ONE_ACTIVE };
     expect(backedUp(next, failed)).toBe("False BackupFailed");
     expect(backedUp(next)).toBe("Unknown Running");
+  });
+
+  it("stops saying that the first backup is not due once it has begun", () => {
+    const waiting = plan(scheduled({})).status ?? undefined;
+    expect(backedUp({ lastScheduleTime: TEN, active: ONE_ACTIVE }, waiting)).toBe("Unknown Running");
+  });
+
+  it("does not stay true while no more backups are scheduled", () => {
+    const saved = scheduled({ lastScheduleTime: TEN, lastSuccessfulTime: TEN });
+    expect(condition({ ...saved, nowMs: saved.nowMs + 25 * 3_600_000 }, "BackedUp")).toBe("Unknown Overdue");
+    Object.assign((saved.objects.get("CronJob/demo-backup") as V1CronJob).spec ?? {}, { suspend: true });
+    expect(condition(saved, "BackedUp")).toBe("Unknown Suspended");
   });
 
   it("names the last good backup, and keeps its time if the CronJob was created again", () => {

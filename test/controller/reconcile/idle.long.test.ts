@@ -38,6 +38,17 @@ describe("an idle cluster", () => {
     expect(fixture.server.get(`${CORE}/secrets`, "x-key")).toBeDefined();
   });
 
+  it("only tries out the ConfigMap for a namespace that does not exist", async () => {
+    const spec = { ...fixture.cluster.spec, security: { access: [{ namespace: "later", may: "read" }] } };
+    fixture.server.put(CLUSTERS, { ...fixture.cluster, spec } as never);
+    fixture.server.fault = ({ path }) => (path.includes("/later/") ? { status: 404 } : null);
+    reconciler.changed("n/x");
+    await idle(30);
+    fixture.server.requests.length = 0;
+    await idle(10);
+    expect(fixture.server.writes.map(({ query }) => query.get("dryRun"))).toEqual(["All"]);
+  });
+
   it("is never changed because of a remembered object", async () => {
     fixture.server.put(CLUSTERS, { ...fixture.cluster, spec: { ...fixture.cluster.spec, pause: true } } as never);
     fixture.server.remove(`${CORE}/secrets`, "x-key");

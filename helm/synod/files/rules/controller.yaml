@@ -41,6 +41,20 @@ groups:
           summary: "Cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} has fewer ready members than requested"
           description: >-
             For 15 minutes, fewer members have been ready than spec.replicas requests; now {{ $value }}.
+      - alert: SynodConditionUnhealthy
+        # Ready, Quorate and BackedUp have alerts of their own. The spec itself asks for the two excepted reasons.
+        # The alert has no label for the reason, because each new reason would restart its timer.
+        expr: |
+          max by (paxos_namespace, paxos_cluster, type, status) (
+            synod_controller_condition{type=~"Degraded|Progressing", status="True"}
+            or synod_controller_condition{type=~"Secure|Spread", status="False", reason!~"PlainClientsAccepted|EtcdWithoutTls"}
+          )
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} has {{ $labels.type }}={{ $labels.status }}"
+          description: This has lasted for 15 minutes. The condition's message in "kubectl describe synod" says why.
       - alert: SynodBackupTooOld
         expr: |
           max by (paxos_namespace, paxos_cluster) (synod_controller_backup_deadline_timestamp_seconds) < time()
@@ -52,7 +66,7 @@ groups:
           summary: "The last good backup of cluster {{ $labels.paxos_namespace }}/{{ $labels.paxos_cluster }} is too old"
           description: No backup has succeeded within spec.backup.maxAgeHours.
       - alert: SynodBackupFailed
-        expr: max by (paxos_namespace, paxos_cluster) (synod_controller_backup_failed) == 1
+        expr: max by (paxos_namespace, paxos_cluster) (synod_controller_condition{type="BackedUp", reason="BackupFailed"})
         for: 5m
         labels:
           severity: warning

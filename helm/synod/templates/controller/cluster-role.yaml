@@ -10,6 +10,12 @@ rules:
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, list]
+  - apiGroups: [storage.k8s.io]
+    resources: [storageclasses]
+    verbs: [get]
+  - apiGroups: [scheduling.k8s.io]
+    resources: [priorityclasses]
+    verbs: [get]
   {{- if .Values.cluster.enabled }}
   # The name limits `create` too, because the controller uses server-side apply.
   - apiGroups: [""]

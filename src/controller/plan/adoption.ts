@@ -1,0 +1,54 @@
+import type { V1Job } from "@kubernetes/client-node";
+import { belonging, controllerOf } from "../manifests/owner.ts";
+import { namesOf } from "../resource/names.ts";
+import type { Notice } from "./actions.ts";
+import type { Observed } from "./observed.ts";
+import type { Situation } from "./situation.ts";
+
+const KEPT_FOLDERS =
+  "Some provisioners keep the folder of a deleted claim, and give it to the next claim of that name.";
+
+/** Says that a new PaxosCluster continues an older cluster, in the pass that first puts its id into the status. */
+export function adoptedCluster({ observed, clusterId, name }: Situation): readonly Notice[] {
+  const { cluster, bootstrap, objects } = observed;
+  if (clusterId === null || cluster.status?.clusterId !== undefined) return [];
+  const names = namesOf(name);
+  const set = objects.get(`StatefulSet/${names.statefulSet}`);
+  // With a name conflict, no member of this PaxosCluster runs.
+  if (set !== undefined && belonging(cluster, set) === "other") return [];
+  const own = (key: string): V1Job | undefined =>
+    controllerOf(objects.get(key) ?? {})?.uid === cluster.metadata.uid ? objects.get(key) : undefined;
+  const restored = (own(`Job/${names.restoreJob}`)?.status?.succeeded ?? 0) > 0;
+  // A PaxosCluster writes its own bootstrap record only after it has created its StatefulSet.
+  const bootstrapped = bootstrap !== null && own(`StatefulSet/${names.statefulSet}`) !== undefined;
+  if (restored || bootstrapped) return [];
+  const message = [
+    `The volumes hold the data of the earlier cluster ${clusterId}. This PaxosCluster continues it, with its keys.`,
+    ...(cluster.spec.restoreFrom === undefined ? [] : ["So spec.restoreFrom has no effect."]),
+    ...(bootstrap === null ? [KEPT_FOLDERS] : []),
+  ].join(" ");
+  const surprising = bootstrap === null || cluster.spec.restoreFrom !== undefined;
+  return [{ type: surprising ? "Warning" : "Normal", reason: "AdoptedData", message }];
+}
+
+/** The member that each claim held when that member last answered, by the claim's name. */
+export type ClaimContents = ReadonlyMap<string, { readonly uid: string; readonly memberId: string }>;
+
+export function claimContents({ claims, members }: Pick<Observed, "claims" | "members">): ClaimContents {
+  return new Map(
+    claims.flatMap(({ name, uid, ordinal }) =>
+      members.filter((member) => member.ordinal === ordinal).map(({ id }) => [name, { uid, memberId: id }] as const),
+    ),
+  );
+}
+
+/** Names the claims that were deleted and created again, but hold the same member as before. */
+export function adoptedVolumes(before: ClaimContents, now: ClaimContents): readonly Notice[] {
+  return [...now]
+    .filter(([name, { uid, memberId }]) => before.get(name)?.memberId === memberId && before.get(name)?.uid !== uid)
+    .map(([name, { memberId }]) => ({
+      type: "Warning",
+      reason: "AdoptedData",
+      message: `The claim ${name} is new, but its volume holds the old data of the member ${memberId}. ${KEPT_FOLDERS}`,
+    }));
+}

@@ -1,0 +1,70 @@
+import type { V1ConfigMap } from "@kubernetes/client-node";
+import { isOutcome } from "../kube/kube-error.ts";
+import type { Place } from "../kube/resources.ts";
+import type { MissingObject, Observed } from "../plan/observed.ts";
+import { clientNamespacesOf } from "../resource/access.ts";
+import { sharedConnectName } from "../resource/names.ts";
+import type { PaxosCluster } from "../resource/paxos-cluster.ts";
+import { type Reference, referencesOf } from "../resource/references.ts";
+import type { Reader } from "./read-memory.ts";
+
+/** No object can have another name. In a URL, a name such as ".." would even mean another path. */
+const OBJECT_NAME = /^[a-z0-9][-a-z0-9.]{0,252}$/;
+const MAX_SHOWN_CHARS = 253;
+/** An object can have 1 MiB, and all clusters share the controller's memory. */
+const MAX_CHECKED = 32;
+const UNCHECKED = { field: null, message: `The controller checks only ${MAX_CHECKED} of the names in the spec.` };
+
+/** The objects that the spec names and the cluster lacks. Those that the controller may not read are left out. */
+export async function observeReferences(
+  reader: Reader,
+  cluster: PaxosCluster,
+  observed: Pick<Observed, "statefulSet" | "claims">,
+): Promise<readonly MissingObject[]> {
+  const { name: own, namespace } = cluster.metadata;
+  const check = async (field: string, what: string, place: Place, keys: readonly string[] = []) => {
+    const fault = await faultOf(reader, place, keys);
+    return fault === null ? [] : [{ field, message: `The ${what} in spec.${field} ${fault}.` }];
+  };
+  const needed = referencesOf(cluster.spec, namespace).filter((reference) => isNeeded(reference, cluster, observed));
+  const named = needed.slice(0, MAX_CHECKED).map(({ field, kind, name, keys }) => {
+    const place = { kind, name, namespace: kind.endsWith("Class") ? undefined : namespace };
+    return check(field, `${kind} ${name.slice(0, MAX_SHOWN_CHARS)}`, place, keys);
+  });
+  // The controller may not read namespaces. A missing one has no ConfigMap for its clients.
+  const connect = { kind: "ConfigMap", name: sharedConnectName(own, namespace) } as const;
+  const shared = clientNamespacesOf(cluster)
+    .filter((other) => other !== namespace)
+    .map((other) =>
+      check("security.access", `ConfigMap ${connect.name} for the namespace ${other}`, {
+        ...connect,
+        namespace: other,
+      }),
+    );
+  const missing = (await Promise.all([...named, ...shared])).flat();
+  return needed.length > MAX_CHECKED ? [...missing, UNCHECKED] : missing;
+}
+
+function isNeeded(
+  { field, kind }: Reference,
+  { status }: PaxosCluster,
+  { statefulSet, claims }: Pick<Observed, "statefulSet" | "claims">,
+): boolean {
+  // Volumes that somebody made by hand can name a class that does not exist.
+  if (kind === "StorageClass") return claims.some(({ bound }) => !bound);
+  return !field.startsWith("restoreFrom") || (statefulSet === null && status?.clusterId === undefined);
+}
+
+/** The end of a sentence about the object, or null if nothing is known to be wrong with it. */
+async function faultOf(reader: Reader, place: Place, keys: readonly string[]): Promise<string | null> {
+  try {
+    const live = OBJECT_NAME.test(place.name ?? "") ? await reader.get<V1ConfigMap>(place) : null;
+    if (live === null) return "does not exist";
+    if (live.metadata?.deletionTimestamp !== undefined) return "is being deleted";
+    const lacking = keys.filter((key) => !Object.hasOwn({ ...live.data, ...live.binaryData }, key));
+    return lacking.length === 0 ? null : `has no key ${lacking.join(" or ").slice(0, MAX_SHOWN_CHARS)}`;
+  } catch (error) {
+    if (isOutcome(error, "forbidden")) return null;
+    throw error;
+  }
+}
