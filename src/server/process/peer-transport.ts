@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { isIPv6 } from "node:net";
 import type { Logger } from "pino";
 import { neverConnected } from "../../api/calls/http-call.ts";
+import type { MemberId } from "../../paxos/ids.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { directFetch, type Fetch } from "../../security/credentials/fetch-with.ts";
@@ -70,6 +71,7 @@ export function createTransport(parts: {
   const verifiesPeers = keys !== null || tls?.verifiesPeers === true;
   const boot = randomBytes(8).toString("hex");
   const isDue = repeatFilter(() => systemClock.nowMs());
+  const nameOf = (peer: MemberId | null): string | null => member.peers.find(({ id }) => id === peer)?.name ?? peer;
   return new Transport({
     hello: () => ({
       cluster: bootstrap.cluster,
@@ -99,16 +101,20 @@ export function createTransport(parts: {
         member.linkUp(peer, Math.min(hello.version, codec.newest));
       },
       onLinkDown: (peer, reason) => {
-        log.info({ peer, reason }, "link down");
+        log.info({ peer: nameOf(peer), reason }, "link down");
         addresses.forget(peer);
         member.linkDown(peer);
+      },
+      onUnreachable: ({ peer, name, address, connects }, cause) => {
+        // After each link, a failure is news again.
+        if (isDue([peer, connects, cause].join())) log.warn({ peer: name, address, cause }, "cannot reach a peer");
       },
       onRefused: (refusal) => {
         // Anybody can cause these refusals, so they go to the audit log, which limits its lines.
         if (refusal.by === "us" && refusal.dialled === null && refusal.hello === null)
           return gate.refusedLink(refusal.address, refusal.message);
         if (isDue([refusal.by, refusal.code, refusal.dialled, refusal.hello?.memberId].join()))
-          log.warn({ refusal }, "link refused");
+          log.warn({ peer: refusal.hello?.memberName ?? nameOf(refusal.dialled), refusal }, "link refused");
         if (verifiesPeers && refusal.by === "peer" && refusal.code === CLOSE.copied)
           member.fence({ kind: "copied", reason: refusal.message });
       },

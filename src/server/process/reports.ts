@@ -9,9 +9,12 @@ import { separateResults } from "../../member/writes/joined-renewals.ts";
 /** Reports the member's events to the log, the metrics and the event stream. */
 export function memberObserver(service: MemberService, log: Logger): Omit<MemberObserver, "fenced"> {
   const metrics = service.memberMetrics;
+  let lastType = "";
   return {
     event: (event) => {
-      log.info({ event }, event.type);
+      // Without a majority, a member starts several pre-votes a second. They would bury the lines that say why.
+      log[event.type === "preVoteStarted" && lastType === event.type ? "debug" : "info"]({ event }, event.type);
+      lastType = event.type;
       service.observe(event);
     },
     proposalsEnded: (outcome, commands) => metrics.proposalsEnded(outcome, commands),

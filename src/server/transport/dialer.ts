@@ -10,6 +10,8 @@ import { backOffMs } from "../../base/time/back-off.ts";
 const NOT_TLS: ReadonlySet<string | undefined> = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "EPROTO"]);
 
 const MAX_TIMEOUT_DOUBLINGS = 2;
+/** Members never start at the same moment, so the first few failures are no news. */
+const QUIET_FAILURES = 5;
 
 export interface DialerOptions {
   /** Whether the connection must use TLS. */
@@ -23,6 +25,8 @@ export interface DialerOptions {
   connect(url: URL): WebSocket;
   /** The other side does not speak our TLS, or its certificate has this `problem`. The dialer tries again later. */
   refusedTls?(problem?: string): void;
+  /** Dials keep failing, or one has timed out. Called for each further failure. */
+  unreachable?(cause: string): void;
   /** The WebSocket is open. The dialer does nothing until it is told to dial again. */
   opened(ws: WebSocket, socket: Socket): void;
 }
@@ -67,12 +71,18 @@ export class Dialer {
     const { clock, limits } = this.#options;
     this.#cancelTimer = clock.schedule(limits.dialTimeoutMs * 2 ** this.#timeouts, () => {
       this.#timeouts = Math.min(this.#timeouts + 1, MAX_TIMEOUT_DOUBLINGS);
-      this.dialLater();
+      this.failed("the peer or the name server does not answer");
     });
     this.#resolve().then(
       (address) => this.#connect(attempt, address),
-      () => this.#failed(attempt),
+      (error: unknown) => this.#failed(attempt, causeOf(error)),
     );
+  }
+
+  /** The dial or its handshake has failed. Dials again later. */
+  failed(cause: string): void {
+    this.dialLater();
+    if (this.#failures > QUIET_FAILURES || this.#timeouts > 0) this.#options.unreachable?.(cause);
   }
 
   /** Dials after a delay that doubles with every call. */
@@ -107,7 +117,7 @@ export class Dialer {
     if (attempt !== this.#attempt) return;
     this.#address = address ?? this.#address;
     const url = address === null ? null : peerUrl(address, this.#options.encrypts);
-    if (url === null) return this.#failed(attempt);
+    if (url === null) return this.#failed(attempt, "the peer has no valid address");
     const ws = this.#options.connect(url);
     this.#connecting = ws;
     let socket: Socket | null = null;
@@ -116,8 +126,11 @@ export class Dialer {
       if (attempt !== this.#attempt) return;
       if (error instanceof SynodError) this.#options.refusedTls?.(error.message);
       else if (NOT_TLS.has(error.code)) this.#options.refusedTls?.();
+      else this.failed(causeOf(error));
     });
-    ws.once("close", () => this.#failed(attempt));
+    ws.once("close", () => {
+      if (attempt === this.#attempt) this.dialLater();
+    });
     ws.once("open", () => this.#opened(attempt, ws, socket));
   }
 
@@ -129,7 +142,13 @@ export class Dialer {
     this.#options.opened(ws, socket);
   }
 
-  #failed(attempt: number): void {
-    if (attempt === this.#attempt) this.dialLater();
+  #failed(attempt: number, cause: string): void {
+    if (attempt === this.#attempt) this.failed(cause);
   }
+}
+
+/** A name with several addresses fails with one error for each, in an order that rotates. */
+function causeOf(error: unknown): string {
+  if (error instanceof AggregateError) return error.errors.map(causeOf).sort().join(", ");
+  return error instanceof Error ? error.message : String(error);
 }

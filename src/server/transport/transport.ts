@@ -42,6 +42,8 @@ export interface TransportListener {
   /** The link is down. Messages in transit, in either direction, are lost. */
   onLinkDown(peer: MemberId, reason: string): void;
   onRefused?(refusal: Refusal): void;
+  /** Dials of a peer keep failing, although neither side refuses the link. Called again and again. */
+  onUnreachable?(link: LinkStatus, cause: string): void;
 }
 
 export interface TransportOptions {
@@ -253,6 +255,7 @@ export class Transport {
         const refusal = { code: CLOSE.unproven, message, hello: null };
         this.#listener.onRefused?.({ ...refusal, dialled: peer.memberId, by: "us" });
       },
+      unreachable: (cause) => this.#listener.onUnreachable?.(peer.status(), cause),
       opened: (ws, socket) => {
         peer.greeting = this.#connection(ws, socket, peer);
         peer.greeting.begin();
@@ -386,8 +389,11 @@ export class Transport {
     const address = connection.remoteAddress;
     this.#connections.delete(connection);
     connection.close(verdict.code, verdict.message);
-    this.#dialFailed(dialled);
-    if (dialled !== null) dialled.refused = verdict.message;
+    if (dialled !== null) {
+      dialled.greeting = null;
+      dialled.refused = verdict.message;
+      dialled.dialer?.dialLater();
+    }
     this.#listener.onRefused?.({ ...verdict, dialled: dialled?.memberId ?? null, by: "us", address });
   }
 
@@ -466,9 +472,10 @@ export class Transport {
         this.#listener.onRefused?.({ code, message: reason, hello: null, dialled: null, by: "peer" });
       return;
     }
-    this.#dialFailed(peer);
-    const refused = code >= CLOSE.malformed && code !== CLOSE.duplicate && code !== CLOSE.handshakeTimeout;
-    if (!refused) return;
+    peer.greeting = null;
+    if (code < CLOSE.malformed || code === CLOSE.handshakeTimeout) return peer.dialer?.failed(reason);
+    peer.dialer?.dialLater();
+    if (code === CLOSE.duplicate) return;
     peer.refused = reason;
     this.#listener.onRefused?.({ code, message: reason, hello: null, dialled: peer.memberId, by: "peer" });
   }
@@ -480,12 +487,6 @@ export class Transport {
     peer.dialer?.dialLater();
     this.#linkDown(peer, reason);
     this.#endChallenge(peer, "replaced");
-  }
-
-  #dialFailed(peer: Peer | null): void {
-    if (peer === null) return;
-    peer.greeting = null;
-    peer.dialer?.dialLater();
   }
 
   #drop(connection: Connection | null, reason: string): void {

@@ -53,6 +53,7 @@ export class Member {
   readonly log: string[] = [];
   readonly hellos: Hello[] = [];
   readonly refusals: Refusal[] = [];
+  readonly unreachable: string[] = [];
   readonly addresses = new Map<MemberId, string>();
   #waiters: { condition: () => boolean; resolve: () => void }[] = [];
 
@@ -92,6 +93,10 @@ export class Member {
           this.#write(`up ${numberOf(peer)}`);
         },
         onLinkDown: (peer) => this.#write(`down ${numberOf(peer)}`),
+        onUnreachable: ({ name }, cause) => {
+          this.unreachable.push(`${name}: ${cause}`);
+          this.changed();
+        },
         onRefused: (refusal) => {
           this.refusals.push(refusal);
           this.changed();
