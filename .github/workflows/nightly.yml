@@ -58,7 +58,7 @@ jobs:
       - run: bash "$RUNNER_TEMP/readme.sh"
       - run: helm test synod
 
-  # It uses the runner's Docker and Chrome.
+  # It runs `npm run demo`, with the runner's Docker and Chrome.
   grafana:
     runs-on: ubuntu-24.04
     timeout-minutes: 45

@@ -249,3 +249,25 @@ dashboards:
   label: grafana_dashboard
   labelValue: "1"
   annotations: {}
+
+# A small Prometheus with the alerts, a Grafana without a login, and a writer that makes the panels move. It is for
+# trying synod: it sees only this namespace, and keeps about six hours of metrics until its pod is deleted.
+demo:
+  # Switching this on or off restarts no member.
+  enabled: false
+  prometheus:
+    # Unless it names a registry, it comes from global.imageRegistry or docker.io.
+    image: prom/prometheus:v3.13.5
+    resources:
+      requests: { cpu: 50m, memory: 128Mi }
+      limits: { memory: 384Mi }
+  grafana:
+    # Unless it names a registry, it comes from global.imageRegistry or docker.io.
+    image: grafana/grafana:12.4.12
+    resources:
+      requests: { cpu: 50m, memory: 192Mi }
+      limits: { memory: 512Mi }
+  writer:
+    resources:
+      requests: { cpu: 20m, memory: 64Mi }
+      limits: { memory: 192Mi }

@@ -1,6 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
-import { Command } from "commander";
+import { Command, Option } from "commander";
+import { systemClock } from "../base/system/system-clock.ts";
+import { checkWrites } from "./check-writes.ts";
+import { onStopSignal } from "./run/signals.ts";
 import { connect } from "./connect.ts";
 import { MemberClient } from "../api/calls/member-client.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
@@ -16,13 +19,30 @@ const POLL_MS = 250;
 
 interface CheckFlags extends EndpointFlags {
   readonly wait: number;
+  readonly follow?: true;
 }
 
 export function checkCommand(): Command {
   return withEndpoint(new Command("check"))
     .description("write, read and delete a test key, and check the health of all members")
     .option("--wait <seconds>", "how long to wait for the cluster to serve and be healthy", parseSeconds, 30)
-    .action(check);
+    .addOption(
+      new Option("--follow", "instead, keep writing one key, and report pauses and lost writes").conflicts("wait"),
+    )
+    .action((flags: CheckFlags) => (flags.follow ? follow(flags) : check(flags)));
+}
+
+async function follow({ endpoint }: CheckFlags): Promise<void> {
+  const client = connect([await chooseEndpoint(endpoint)]);
+  const stop = new AbortController();
+  const forget = onStopSignal(() => stop.abort());
+  const print = (line: string): void => void process.stdout.write(`${new Date().toISOString()} ${line}\n`);
+  try {
+    await checkWrites({ client, clock: systemClock, signal: stop.signal, print });
+  } finally {
+    forget();
+    await client.close();
+  }
 }
 
 async function check({ endpoint, wait }: CheckFlags): Promise<void> {
@@ -54,7 +74,7 @@ async function checkKey(url: string, waitMs: number): Promise<void> {
     const record = await timed("read", key, () => client.get(key));
     if (record?.modRevision !== revision || record.value !== key) {
       throw new SynodError(
-        "SYNOD_ERR_INTERNAL",
+        "SYNOD_ERR_WRITE_LOST",
         `Stale read: ${key} was written at revision ${revision}, but a later read did not return that write.`,
       );
     }

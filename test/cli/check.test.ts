@@ -38,10 +38,17 @@ describe("synod check", () => {
     expect(code).toBe(1);
   });
 
+  it("ends --follow when an acknowledged write is gone", async () => {
+    const { url } = await startApi({}, new Forgetful());
+    const { code, output } = await check(url, "--follow");
+    expect(output).toMatch(/^SYNOD_ERR_WRITE_LOST: .*went back from 1 to 0/);
+    expect(code).toBe(1);
+  });
+
   it("reports a stale read", async () => {
     const { url } = await startApi({}, new Forgetful());
     const { code, output } = await check(url);
-    expect(output).toMatch(/SYNOD_ERR_INTERNAL: Stale read/);
+    expect(output).toMatch(/SYNOD_ERR_WRITE_LOST: Stale read/);
     expect(code).toBe(1);
   });
 });

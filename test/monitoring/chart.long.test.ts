@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { loadYaml } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
 import { ROOT } from "../../scripts/programs.ts";
-import { readmeCommands } from "../../scripts/readme.ts";
+import { BLOCKS } from "../docs/snippets/blocks.ts";
 import { CHART, HAS_HELM, type Manifest, render } from "../chart/helm.ts";
 import { readAlerts, RULE_FILES } from "./rules.ts";
 
@@ -32,11 +32,13 @@ describe.skipIf(!HAS_HELM)("the chart (skipped without helm)", () => {
     );
   });
 
-  it("labels its monitors and rules for the kube-prometheus-stack that the README and the quick start install", () => {
-    const commands = readmeCommands("With a dashboard");
+  it("labels its monitors and rules for the kube-prometheus-stack that the guide installs", () => {
+    const commands =
+      BLOCKS.find(({ code }) => code.startsWith("helm install monitoring"))
+        ?.code.trim()
+        .split(/(?<!\\)\n/) ?? [];
     expect(commands).toHaveLength(4);
     expect(commands[1], "it must keep values such as image.registry").toContain("--reset-then-reuse-values");
-    expect(readFileSync(join(ROOT, "docs/tutorials/kubernetes.md"), "utf8")).toContain(commands.join("\n"));
     const [, release, file = ""] = /^helm install (\S+) .* -f (\S+)/s.exec(commands.join(" ")) ?? [];
     const found = render({ values: loadYaml(readFileSync(join(ROOT, file), "utf8")) }).filter(
       ({ metadata }) => metadata.labels?.["release"] === release,

@@ -56,13 +56,12 @@ const START_MS = 30_000;
 /** A real Prometheus with the chart's alerts. They fire at once instead of after minutes. */
 export class Prometheus {
   readonly #url: string;
-  readonly #child: ChildProcess;
-  readonly #folder: string;
+  readonly stop: () => Promise<void>;
 
-  private constructor(url: string, child: ChildProcess, folder: string) {
+  /** For one that runs already. */
+  constructor(url: string, stop = async (): Promise<void> => {}) {
     this.#url = url;
-    this.#child = child;
-    this.#folder = folder;
+    this.stop = stop;
   }
 
   /**
@@ -98,7 +97,12 @@ export class Prometheus {
     );
     try {
       const address = await untilReady(child);
-      return new Prometheus(`http://${address}`, child, folder);
+      return new Prometheus(`http://${address}`, async () => {
+        const ended = once(child, "exit");
+        child.kill("SIGKILL");
+        await ended;
+        await rm(folder, { recursive: true, force: true });
+      });
     } catch (error) {
       child.kill("SIGKILL");
       await rm(folder, { recursive: true, force: true });
@@ -136,13 +140,6 @@ export class Prometheus {
     const { status, body } = await call(`${this.#url}${path}`);
     if (status !== 200) throw new Error(`Prometheus answered ${status} to ${path}: ${body}`);
     return JSON.parse(body) as Answer;
-  }
-
-  async stop(): Promise<void> {
-    const ended = once(this.#child, "exit");
-    this.#child.kill("SIGKILL");
-    await ended;
-    await rm(this.#folder, { recursive: true, force: true });
   }
 }
 

@@ -1,18 +1,20 @@
 import { type Dashboard, fill, type Look, type NamedExpression, queriesOf, readDashboard } from "./dashboards.ts";
 import { type FiringAlert, type Point, type Prometheus, RATE_INTERVAL, type Sample } from "./prometheus.ts";
 
-/** Shorter than a scrape, so that a chart has points between the scrapes of two members. */
-const STEP_MS = 200;
+/** The step is shorter than a scrape, so that a chart has points between the scrapes of two members. */
+const STEPS = { stepMs: 200, rateInterval: RATE_INTERVAL };
 
 /** A dashboard with the data that Grafana would show. Its time range begins when it is opened. */
 export class Shown {
   readonly #prometheus: Prometheus;
   readonly #dashboard: Dashboard;
   readonly #choice: Readonly<Record<string, string>>;
+  readonly #steps: typeof STEPS;
   readonly #fromMs = Date.now();
 
   /** `choice` has the values of the variables at the top of the dashboard. */
-  constructor(prometheus: Prometheus, name: string, choice: Readonly<Record<string, string>>) {
+  constructor(prometheus: Prometheus, name: string, choice: Readonly<Record<string, string>>, steps = STEPS) {
+    this.#steps = steps;
     this.#prometheus = prometheus;
     this.#dashboard = readDashboard(`synod-${name}.json`);
     this.#choice = choice;
@@ -46,7 +48,7 @@ export class Shown {
   }
 
   #range(query: NamedExpression): Promise<Point[]> {
-    return this.#prometheus.range(this.#fill(query), this.#fromMs, STEP_MS);
+    return this.#prometheus.range(this.#fill(query), this.#fromMs, this.#steps.stepMs);
   }
 
   #query(title: string): NamedExpression {
@@ -64,9 +66,9 @@ export class Shown {
   #fill({ expr }: NamedExpression, toMs = Date.now()): string {
     return fill(expr, {
       ...this.#choice,
-      __rate_interval: RATE_INTERVAL,
-      __interval: `${STEP_MS}ms`,
-      __interval_ms: String(STEP_MS),
+      __rate_interval: this.#steps.rateInterval,
+      __interval: `${this.#steps.stepMs}ms`,
+      __interval_ms: String(this.#steps.stepMs),
       __range: `${Math.max(1, toMs - this.#fromMs)}ms`,
     });
   }

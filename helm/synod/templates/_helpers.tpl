@@ -39,13 +39,16 @@
 {{ get (.Values.global | default dict) "imageRegistry" | default .Values.image.registry | default "" }}
 {{- end }}
 
-{{/* A repository that names a registry itself keeps it. As in Docker, a registry has a dot or a port, or is localhost.
-A tag of digits arrives as a number, and toJson prints it without an exponent. */}}
+{{/* `image` in `registry`. An image that names a registry itself keeps it. As in Docker, a registry has a dot or a port, or is localhost. */}}
+{{- define "synod.inRegistry" -}}
+{{ if and .registry (not (regexMatch "^(localhost|[^/]*[.:][^/]*)/" .image)) }}{{ trimSuffix "/" .registry }}/{{ end }}{{ .image }}
+{{- end }}
+
+{{/* A tag of digits arrives as a number, and toJson prints it without an exponent. */}}
 {{- define "synod.image" -}}
-{{- $registry := include "synod.imageRegistry" . -}}
 {{- with .Values.image -}}
-{{- if and $registry (not (regexMatch "^(localhost|[^/]*[.:][^/]*)/" .repository)) }}{{ trimSuffix "/" $registry }}/{{ end -}}
-{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ default $.Chart.AppVersion .tag | toJson | trimAll `"` }}{{ end }}
+{{ include "synod.inRegistry" (dict "registry" (include "synod.imageRegistry" $) "image" .repository) }}
+{{- if .digest }}@{{ .digest }}{{ else }}:{{ default $.Chart.AppVersion .tag | toJson | trimAll `"` }}{{ end }}
 {{- end }}
 {{- end }}
 
@@ -162,11 +165,13 @@ securityContext:
 {{ include "synod.list" (dict "root" $root "name" "volumeMounts" "own" .volumeMounts "extra" .section.extraVolumeMounts) }}
 {{- end }}
 
-{{/* What all pods of the chart share. `volumes` are the pod's own. */}}
+{{/* What all pods of the chart share. `volumes` are the pod's own. `user` is its default user id, except on OpenShift, which chooses one. */}}
 {{- define "synod.pod" -}}
 {{- $root := .root -}}
+{{- $context := dict -}}
+{{- if and .user (not ($root.Capabilities.APIVersions.Has "security.openshift.io/v1")) }}{{ $context = dict "runAsUser" .user }}{{ end -}}
 enableServiceLinks: false
-{{- with $root.Values.podSecurityContext }}
+{{- with mergeOverwrite $context ($root.Values.podSecurityContext | default dict) }}
 securityContext:
   {{- toYaml . | nindent 2 }}
 {{- end }}
@@ -197,12 +202,24 @@ imagePullSecrets:
 {{ if .Capabilities.APIVersions.Has "apps/v1/Deployment" }}true{{ end }}
 {{- end }}
 
-{{/* The volume of a client's pod: the cluster's CA, and a token for this cluster only. */}}
-{{- define "synod.credentialsVolume" -}}
+{{/*
+What a pod of the chart needs to use the cluster. It gets the CA, and a token for this cluster only. Other rules than the default may give that token no
+rights, so it then gets the cluster key.
+*/}}
+{{- define "synod.client" -}}
 {{- $cluster := include "synod.clusterName" . -}}
-- name: synod
-  projected:
-    sources:
-      - configMap: {name: {{ $cluster }}-connect}
-      - serviceAccountToken: {audience: synod.dev/{{ .Release.Namespace }}/{{ $cluster }}, path: token}
+endpoint: https://{{ $cluster }}.{{ .Release.Namespace }}.svc:7400
+volumeMounts: [{name: synod, mountPath: /var/run/synod, readOnly: true}]
+{{- if or (hasKey (.Values.cluster.security | default dict) "access") .Values.cluster.restoreFrom }}
+env: [{name: SYNOD_KEY_FOLDER, value: /var/run/synod}]
+volumes: [{name: synod, secret: {secretName: {{ $cluster }}-key}}]
+{{- else }}
+env: [{name: SYNOD_CREDENTIALS, value: /var/run/synod}]
+volumes:
+  - name: synod
+    projected:
+      sources:
+        - configMap: {name: {{ $cluster }}-connect}
+        - serviceAccountToken: {audience: synod.dev/{{ .Release.Namespace }}/{{ $cluster }}, path: token}
+{{- end }}
 {{- end }}

@@ -6,6 +6,7 @@ const APPLICATION = "synod";
 const MEMBER = "member";
 const CONTROLLER = "controller";
 const TEST = "test";
+const DEMO = "demo";
 const BACKUP = "backup";
 
 type Labels = Record<string, string>;
@@ -23,6 +24,11 @@ export function controllerLabels(): Labels {
 /** The labels of the pod that `helm test` starts, regardless of the release. */
 export function testLabels(): Labels {
   return { [NAME_LABEL]: APPLICATION, [COMPONENT_LABEL]: TEST };
+}
+
+/** The labels of the pods of the chart's demo, regardless of the release. */
+export function demoLabels(): Labels {
+  return { [NAME_LABEL]: APPLICATION, [COMPONENT_LABEL]: DEMO };
 }
 
 /** The labels of the pods that save backups of a cluster. */

@@ -8,7 +8,7 @@ import type {
 import { clientNamespacesOf } from "../resource/access.ts";
 import { ETCD_PORT, MEMBER_PORT, NAME_LABEL, namesOf } from "../resource/names.ts";
 import type { PaxosCluster } from "../resource/paxos-cluster.ts";
-import { backupLabels, controllerLabels, memberLabels, testLabels } from "./labels.ts";
+import { backupLabels, controllerLabels, demoLabels, memberLabels, testLabels } from "./labels.ts";
 import { ownedMetadata } from "./owner.ts";
 import type { Installation } from "../resource/installation.ts";
 
@@ -48,7 +48,7 @@ export function networkPolicy(cluster: PaxosCluster, installation?: Installation
       policyTypes: ["Ingress", "Egress"],
       ingress: [
         toMembers([peers]),
-        toMembers([...podsIn([namespace], controllerLabels()), chartTest(), ...backups(cluster)]),
+        toMembers([...podsIn([namespace], controllerLabels()), ...chartPods(), ...backups(cluster)]),
         ...clientsAndMonitoring(cluster, prometheus),
       ],
       egress: egressToMembers(cluster),
@@ -120,9 +120,9 @@ function allOf(namespace: string): V1NetworkPolicyPeer {
   return { namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } } };
 }
 
-/** The `helm test` pod, in the cluster's namespace. It must be able to connect regardless of the allowed clients. */
-function chartTest(): V1NetworkPolicyPeer {
-  return { podSelector: { matchLabels: testLabels() } };
+/** The chart's test and demo, in the cluster's namespace. They must connect regardless of the allowed clients. */
+function chartPods(): V1NetworkPolicyPeer[] {
+  return [testLabels(), demoLabels()].map((matchLabels) => ({ podSelector: { matchLabels } }));
 }
 
 /**

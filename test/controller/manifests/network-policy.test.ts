@@ -1,6 +1,12 @@
 import type { V1NetworkPolicyPeer } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
-import { backupLabels, controllerLabels, memberLabels, testLabels } from "../../../src/controller/manifests/labels.ts";
+import {
+  backupLabels,
+  controllerLabels,
+  demoLabels,
+  memberLabels,
+  testLabels,
+} from "../../../src/controller/manifests/labels.ts";
 import {
   backupNetworkPolicy,
   networkPolicy,
@@ -32,6 +38,7 @@ const PLACES: Readonly<Record<string, Place>> = {
   "a stranger with the controller's labels": { namespace: "other", labels: controllerLabels() },
   "a stranger with the label of Prometheus": { namespace: "other", labels: { "app.kubernetes.io/name": "prometheus" } },
   "the controller": { namespace: "synod", labels: controllerLabels() },
+  "the chart's demo": { namespace: "prod", labels: demoLabels() },
   "the chart's test": { namespace: "prod", labels: testLabels() },
   "a job that saves a backup": { namespace: "prod", labels: backupLabels("demo") },
   "a test in another namespace": { namespace: "other", labels: testLabels() },
@@ -137,6 +144,7 @@ describe("the network policy", () => {
         (who) => reaches(spec, who),
       ),
     ).toEqual([false, true, true, true, false]);
+    expect(reaches(spec, "the chart's demo")).toBe(true);
     expect(reaches(spec, "the chart's test")).toBe(true);
     expect(reaches(spec, "a job that saves a backup")).toBe(true);
     expect(reaches({ monitoring: [] }, "Prometheus")).toBe(false);

@@ -1,6 +1,6 @@
-import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { cp, writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { inTemporaryFolder } from "../../../scripts/programs.ts";
 import { testCluster } from "../cluster/chosen.ts";
 import { REPOSITORY } from "./repository.ts";
 
@@ -20,15 +20,20 @@ export function buildImage(): Promise<void> {
 }
 
 /** Adds one small layer to the image under test. */
-export async function buildNextImage(): Promise<void> {
+export function buildNextImage(): Promise<void> {
   const target = "/opt/synod/next-release";
-  const steps = [`FROM ${SECOND_IMAGE}`, `COPY --chown=65532 *.ts ${target}/`, `ENV SYNOD_TEST_HOOK=${target}/hook.ts`];
-  const folder = await mkdtemp(join(tmpdir(), "synod-e2e-image-"));
-  try {
-    await cp(join(REPOSITORY, "test/support/next-release"), folder, { recursive: true });
+  return buildSmallImage(NEXT_IMAGE, join(REPOSITORY, "test/support/next-release"), [
+    `FROM ${SECOND_IMAGE}`,
+    `COPY --chown=65532 next-release/*.ts ${target}/`,
+    `ENV SYNOD_TEST_HOOK=${target}/hook.ts`,
+  ]);
+}
+
+/** Builds the steps of a Dockerfile. They can copy the file or folder `source` by its base name. */
+export function buildSmallImage(image: string, source: string, steps: readonly string[]): Promise<void> {
+  return inTemporaryFolder(async (folder) => {
+    await cp(source, join(folder, basename(source)), { recursive: true, dereference: true });
     await writeFile(join(folder, "Dockerfile"), steps.join("\n"));
-    await testCluster.buildImage(NEXT_IMAGE, folder);
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+    await testCluster.buildImage(image, folder);
+  });
 }

@@ -1,0 +1,145 @@
+// `npm run demo`: the README's commands for Kubernetes, on a cluster of its own. This file is plain JavaScript without
+// dependencies, so it runs before `npm install`, and on Node.js 20.
+import { spawn, spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { once } from "node:events";
+import { rmSync } from "node:fs";
+import { createServer } from "node:net";
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+
+const USAGE = `npm run demo                    starts synod, Prometheus and Grafana on kind, or else on minikube
+npm run demo minikube           uses minikube, although kind is installed
+npm run demo -- --set KEY=VALUE passes options to Helm
+npm run demo remove             deletes the demo's cluster and images`;
+
+/** The name of the cluster, of its context and of the image. */
+const NAME = "synod-demo";
+/** With a file of its own, no command can reach another cluster, and the user's context stays as it is. */
+const KUBECONFIG = join(homedir(), ".kube", NAME);
+
+const PAGES = {
+  docker: "https://docs.docker.com/get-started/get-docker/",
+  helm: "https://helm.sh/docs/intro/install/",
+  kubectl: "https://kubernetes.io/docs/tasks/tools/",
+};
+
+const PLATFORMS = {
+  kind: {
+    async start() {
+      const exists = (await read("kind get clusters")).split("\n").includes(NAME);
+      await run(`kind ${exists ? "export kubeconfig" : "create cluster"} --name ${NAME}`);
+    },
+    load: (image) => run(`kind load docker-image ${image} --name ${NAME}`),
+    remove: () => run(`kind delete cluster --name ${NAME}`),
+  },
+  minikube: {
+    start: () => run(`minikube start --profile ${NAME}`),
+    load: (image) => run(`minikube image load ${image} --profile ${NAME}`),
+    remove: () => run(`minikube delete --profile ${NAME}`),
+  },
+};
+
+const isInstalled = (program) => spawnSync("sh", ["-c", `command -v ${program}`]).status === 0;
+const quote = (word) => (/^[\w./:=,@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
+/** Prints a command and starts it. It ends with this process. */
+function start(command, stdout) {
+  console.log(`$ ${command}`);
+  const child = spawn("sh", ["-c", `exec ${command}`], { stdio: ["ignore", stdout, "inherit"] });
+  const kill = () => child.kill();
+  process.on("exit", kill);
+  child.on("exit", () => process.off("exit", kill));
+  return child;
+}
+
+async function run(command, stdout = "inherit") {
+  const child = start(command, stdout);
+  const [chunks = [], [code]] = await Promise.all([child.stdout?.toArray(), once(child, "close")]);
+  if (code !== 0) throw new Error(`This command failed: ${command}\nMend the cause that it printed, and try again.`);
+  return chunks.join("").trim();
+}
+
+const read = (command) => run(command, "pipe");
+
+/** The tag follows the content, so a repeated run replaces the pods only if the code has changed. */
+async function buildImage() {
+  await run(`docker build -t ${NAME} .`);
+  const layers = await read(`docker image inspect --format '{{.RootFS.Layers}}' ${NAME}`);
+  const tag = `build-${createHash("sha256").update(layers).digest("hex").slice(0, 12)}`;
+  await run(`docker tag ${NAME} ${NAME}:${tag}`);
+  return tag;
+}
+
+function isFree(port) {
+  return new Promise((resolve) => {
+    const server = createServer().on("error", () => resolve(false));
+    server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
+  });
+}
+
+/** Resolves with the local URL of a Service. If the port is taken here, kubectl chooses another one. */
+async function forward(service, port) {
+  const child = start(`kubectl port-forward service/${service} ${(await isFree(port)) ? "" : ":"}${port}`, "pipe");
+  child.on("close", () => fail(`The port-forward to ${service} has ended. \`npm run demo\` opens it again.`));
+  const [line] = await once(createInterface(child.stdout), "line");
+  return `http://${/^Forwarding from (\S+)/.exec(line)?.[1]}`;
+}
+
+async function install(platform, helmOptions) {
+  const tag = await buildImage();
+  await platform.start();
+  await platform.load(`${NAME}:${tag}`);
+  const values = `demo.enabled=true,image.repository=${NAME},image.tag=${tag}`;
+  // The first run downloads the images of Prometheus and Grafana.
+  const helm = `helm upgrade --install synod ./helm/synod --set ${values} --wait --timeout 10m --hide-notes`;
+  await run([helm, ...helmOptions.map(quote)].join(" "));
+  const grafana = await forward("synod-demo-grafana", 3000);
+  const prometheus = await forward("synod-demo-prometheus", 9090);
+  const kubectl = `kubectl --kubeconfig ${quote(KUBECONFIG)}`;
+  console.log(`
+Dashboard: ${grafana}
+Alerts:    ${prometheus}/alerts
+
+In a second terminal, delete the leader. The writer then logs its pause, and whether anything was lost:
+  ${kubectl} delete pod -l synod.dev/role=leader
+  ${kubectl} logs deployment/synod-demo-writer --tail 5 --follow
+
+Ctrl-C ends the port-forwards, and leaves the cluster running. \`npm run demo remove\` deletes it.`);
+}
+
+async function remove(platforms) {
+  for (const platform of platforms) await platform.remove();
+  rmSync(KUBECONFIG, { force: true });
+  const images = await read(`docker image ls --format '{{.Repository}}:{{.Tag}}' '${NAME}:*'`);
+  if (images !== "") await run(`docker image rm ${images.split("\n").map(quote).join(" ")}`);
+}
+
+async function main(args) {
+  if (args.includes("--help") || args.includes("-h")) return console.log(USAGE);
+  const word = args[0]?.startsWith("-") ? undefined : args.shift();
+  const known = word === undefined || word === "remove" || Object.hasOwn(PLATFORMS, word);
+  if (!known || (args.length > 0 && (word === "remove" || !args[0].startsWith("-")))) throw new Error(USAGE);
+
+  const wanted = Object.hasOwn(PLATFORMS, word) ? [word] : Object.keys(PLATFORMS);
+  const platforms = wanted.filter(isInstalled).map((name) => PLATFORMS[name]);
+  const missing = (word === "remove" ? ["docker"] : Object.keys(PAGES)).filter((tool) => !isInstalled(tool));
+  if (platforms.length === 0) missing.push(wanted.join(" or "));
+  const advice = missing.map((tool) => `The demo needs ${tool}. Install it from ${PAGES[tool] ?? PAGES.kubectl}`);
+  if (advice.length > 0) throw new Error(advice.join("\n"));
+
+  // These would lead Helm to another cluster, whatever the kubeconfig says.
+  for (const name of Object.keys(process.env)) if (/^HELM_(KUBE|NAMESPACE)/.test(name)) delete process.env[name];
+  process.env.KUBECONFIG = KUBECONFIG;
+  console.log(`$ export KUBECONFIG=${quote(KUBECONFIG)}`);
+  return word === "remove" ? remove(platforms) : install(platforms[0], args);
+}
+
+function fail(message) {
+  console.error(message);
+  process.exit(1);
+}
+
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => process.exit(130));
+await main(process.argv.slice(2)).catch((error) => fail(error.message));

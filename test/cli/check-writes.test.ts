@@ -1,0 +1,55 @@
+import { expect, it } from "vitest";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
+import { checkWrites } from "../../src/cli/check-writes.ts";
+
+/** Returns what the writer prints. Each step is one call: how long it takes, and the error that ends it. */
+async function linesFor(...steps: readonly (readonly [ms: number, error?: SynodError])[]): Promise<string[]> {
+  const lines: string[] = [];
+  const stop = new AbortController();
+  let [nowMs, calls, value] = [0, 0, "0"];
+  const schedule = (delayMs: number, callback: () => void): (() => void) => {
+    nowMs += delayMs;
+    queueMicrotask(callback);
+    return () => {};
+  };
+  await checkWrites({
+    clock: { nowMs: () => nowMs, wallMs: () => nowMs, random: () => 0, schedule },
+    signal: stop.signal,
+    print: (line) => lines.push(line),
+    client: {
+      async update(_key, change) {
+        const [ms = 0, error] = steps[calls++] ?? [];
+        if (calls === steps.length) stop.abort();
+        nowMs += ms;
+        if (error !== undefined) throw error;
+        value = await change(value);
+        return { value, revision: calls };
+      },
+    },
+  });
+  return lines;
+}
+
+it("reports the longest pause of each period", async () => {
+  expect(await linesFor([3], [4_000], [900], [3_000], [2_000])).toEqual([
+    "writes: 3, longest pause: 4000 ms, nothing lost",
+    "writes: 2, longest pause: 3000 ms, nothing lost",
+  ]);
+});
+
+it.each(["SYNOD_ERR_NO_SPACE", "SYNOD_ERR_OUTCOME_UNKNOWN"] as const)(
+  "counts an outage with %s as one pause, and logs it once in each period",
+  async (code) => {
+    const failures = Array.from({ length: 120 }, () => [0, new SynodError(code, "Why.")] as const);
+    expect(await linesFor(...failures, [1])).toEqual([
+      `no write for 5 s. ${code}: Why.`,
+      `no write for 10 s. ${code}: Why.`,
+      "writes: 1, longest pause: 12001 ms, nothing lost",
+    ]);
+  },
+);
+
+it("gives up on an error that a retry cannot mend", async () => {
+  const error = new SynodError("SYNOD_ERR_FORBIDDEN");
+  await expect(linesFor([1, error], [1])).rejects.toBe(error);
+});

@@ -1,0 +1,77 @@
+import { readFileSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, expect, it } from "vitest";
+import { findOldNode, Program, Scratch } from "../cli/dev/harness.ts";
+import { ROOT } from "../support/paths.ts";
+import { writeStandIns } from "../support/stand-ins.ts";
+
+/* These tests are about the script's choices. test/e2e/demo.e2e.test.ts runs it with Helm, kubectl and a cluster. */
+
+const scratch = new Scratch();
+afterEach(() => scratch.clean());
+
+const NODE = findOldNode() ?? process.execPath;
+const TOOLS = { docker: "echo layers", helm: "", kubectl: "echo Forwarding from 127.0.0.1:1; exec /bin/sleep 600" };
+
+/** Runs the demo on a machine that has only these tools, and stops it once it is up. */
+async function demo(tools: Record<string, string>, ...args: string[]) {
+  const HOME = scratch.folder();
+  const record = 'echo "$KUBECONFIG$HELM_KUBECONTEXT" >> "$HOME/targets"';
+  const scripts = Object.entries(tools).map(([name, script]) => [name, `${record}\n${script}`]);
+  const PATH = writeStandIns(HOME, Object.fromEntries(scripts));
+  symlinkSync("/bin/sh", join(PATH, "sh"));
+  const env = { HOME, PATH, KUBECONFIG: "production", HELM_KUBECONTEXT: "production" };
+  const program = new Program([NODE, "scripts/demo.mjs", ...args], env, ROOT);
+  await program.says(/Ctrl-C/).catch(() => {});
+  program.child.kill("SIGTERM");
+  // This also waits for the port-forwards, which share the script's output.
+  const code = await program.ended;
+  const targets = (): string[] => readFileSync(join(HOME, "targets"), "utf8").replaceAll(HOME, "~").trim().split("\n");
+  return { code, output: program.output, targets };
+}
+
+it.each([
+  [{ kind: "" }, [], "kind create cluster --name synod-demo"],
+  [{ kind: "echo synod-demo-2", minikube: "" }, [], "kind create cluster --name synod-demo"],
+  [{ kind: "echo synod-demo" }, [], "kind export kubeconfig --name synod-demo"],
+  [{ minikube: "" }, [], "minikube start --profile synod-demo"],
+  [{ kind: "", minikube: "" }, ["minikube"], "minikube start --profile synod-demo"],
+])("with %j and %j, runs %s, and leaves the user's cluster alone", async (platforms, args, command) => {
+  const { output, targets } = await demo({ ...TOOLS, ...platforms }, ...args);
+  expect(output).toContain(`\n$ ${command}\n`);
+  expect(output).toMatch(/load \S* ?synod-demo:(\S+) .*image\.tag=\1 .*kubectl --kubeconfig \S+ delete pod/s);
+  expect(targets()).toEqual(output.match(/^\$ (?!export)/gm)?.map(() => "~/.kube/synod-demo"));
+});
+
+it("gives the image another tag only if its content has changed", async () => {
+  const tagOf = async (layers: string) =>
+    /image\.tag=\S+/.exec((await demo({ ...TOOLS, kind: "", docker: `echo ${layers}` })).output)?.[0];
+  const [first, same, other] = await Promise.all(["a", "a", "b"].map(tagOf));
+  expect([same === first, other === first]).toEqual([true, false]);
+});
+
+it("names all missing tools before it runs anything", async () => {
+  const { code, output } = await demo({ docker: "", kubectl: "" });
+  expect(output).toMatch(/^The demo needs helm\. .*\nThe demo needs kind or minikube\. .*\n$/);
+  expect(code).toBe(1);
+});
+
+it.each([
+  ["docker", "This command failed: docker build"],
+  ["helm", "This command failed: helm upgrade"],
+  ["kubectl", "The port-forward to synod-demo-grafana has ended"],
+])("stops when %s fails", async (tool, message) => {
+  const result = await demo({ ...TOOLS, kind: "", [tool]: "exit 1" });
+  expect(result).toMatchObject({ code: 1, output: expect.stringContaining(message) });
+});
+
+it.each(["remvoe", "kind remove", "remove --all"])("refuses the arguments %s", async (args) => {
+  const result = await demo({ ...TOOLS, kind: "" }, ...args.split(" "));
+  expect(result).toMatchObject({ code: 1, output: expect.stringMatching(/^npm run demo/) });
+});
+
+it("removes its cluster from both platforms, and its images", async () => {
+  const { code, output } = await demo({ docker: "echo synod-demo:a", kind: "", minikube: "" }, "remove");
+  expect(output).toMatch(/delete cluster --name synod-demo\n.*delete --profile synod-demo\n.*image rm synod-demo:a/s);
+  expect(code).toBe(0);
+});

@@ -1,0 +1,11 @@
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+
+/** Writes shell scripts that stand in for programs. Returns their folder, for PATH. */
+export function writeStandIns(home: string, scripts: Readonly<Record<string, string>>): string {
+  const folder = join(home, "bin");
+  mkdirSync(folder, { recursive: true });
+  for (const [name, script] of Object.entries(scripts))
+    writeFileSync(join(folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  return folder;
+}
