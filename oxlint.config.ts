@@ -31,9 +31,9 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   api: `${BASICS} base/input base/scheduler paxos state storage security/access`,
   "api/calls": `base/errors paxos storage ${KEYS} api`,
   member: `${BASICS} base/time paxos state storage api`,
-  "server/metrics": "base/codec paxos state",
+  "server/metrics": "base/codec base/errors paxos state",
   "server/transport": `${BASICS} ${TIME} base/ledger paxos security/cluster-key`,
-  "server/grpc": `${TIME} ${FAIRNESS}`,
+  "server/grpc": `base/errors ${TIME} ${FAIRNESS}`,
   "server/gate": `${BASICS} base/scheduler paxos state storage ${RULES} security/cluster-key api`,
   "server/http": `${BASICS} ${FAIRNESS} base/input base/system paxos state storage security/certificates
     security/cluster-key api server/gate`,
@@ -42,7 +42,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "server/etcd/snapshot": `${BASICS} state`,
   "server/etcd": `${BASICS} ${FAIRNESS} base/input base/system state security/certificates api server/grpc
     paxos server/metrics server/http server/membership server/etcd/snapshot`,
-  "server/health": "base/ledger paxos state storage api api/calls member server/metrics server/transport",
+  "server/health": "base/errors base/ledger paxos state storage api api/calls member server/metrics server/transport",
   "server/peer-port": "base/errors security/certificates security/credentials",
   "server/service": `base/errors ${FAIRNESS} paxos state storage storage/backup security/access security/cluster-key
     api api/calls member server/metrics server/transport server/http server/health server/membership`,

@@ -1,3 +1,4 @@
+import { atLimit } from "../base/errors/limit-reached.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import {
   type Check,
@@ -36,7 +37,8 @@ export const bytesOf: Check<Uint8Array> = (value, path) => {
 /** Throws `SYNOD_ERR_KEY_LENGTH` if the key is empty or too long. */
 export function keyOf(key: unknown, path = "key"): Uint8Array {
   const bytes = bytesOf(key, path);
-  if (bytes.length < 1 || bytes.length > MAX_KEY_BYTES) throw new SynodError("SYNOD_ERR_KEY_LENGTH");
+  if (bytes.length < 1 || bytes.length > MAX_KEY_BYTES)
+    throw atLimit("keyBytes", new SynodError("SYNOD_ERR_KEY_LENGTH"));
   return bytes;
 }
 
@@ -50,7 +52,7 @@ export function keyCheck(bytes: Check<Uint8Array>): Check<Uint8Array> {
 /** Throws `SYNOD_ERR_VALUE_TOO_LARGE` if the value is too large. */
 export function valueOf(value: unknown): Uint8Array {
   const bytes = bytesOf(value, "value");
-  if (bytes.length > MAX_VALUE_BYTES) throw new SynodError("SYNOD_ERR_VALUE_TOO_LARGE");
+  if (bytes.length > MAX_VALUE_BYTES) throw atLimit("valueBytes", new SynodError("SYNOD_ERR_VALUE_TOO_LARGE"));
   return bytes;
 }
 

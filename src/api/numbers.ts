@@ -1,3 +1,4 @@
+import { atLimit } from "../base/errors/limit-reached.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { described, integer, matching } from "../base/input/checks.ts";
 import { MAX_TTL_MS, MIN_TTL_MS } from "../state/commands.ts";
@@ -14,6 +15,6 @@ export const leaseId = matching<LeaseId>(
 /** Throws `SYNOD_ERR_TTL` for a number that cannot be a TTL. The cluster checks the lower bound. */
 export const ttl = described({ type: "integer", minimum: MIN_TTL_MS, maximum: MAX_TTL_MS }, (value, path) => {
   if (typeof value === "number" && !(Number.isInteger(value) && value >= 0 && value <= MAX_TTL_MS))
-    throw new SynodError("SYNOD_ERR_TTL");
+    throw atLimit("ttlMs", new SynodError("SYNOD_ERR_TTL"));
   return integer(value, path);
 });

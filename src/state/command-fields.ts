@@ -1,3 +1,4 @@
+import { atLimit } from "../base/errors/limit-reached.ts";
 import { DecodeError } from "../base/codec/byte-reader.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
 import { type CommandCode, COMMANDS, RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "./command-table.ts";
@@ -172,8 +173,8 @@ export class CommandFields {
   violation(size: number): ErrorCode | null {
     if (this.code === COMMANDS.put.code || this.code === COMMANDS.delete.code) {
       const keyBytes = this.keyEnd - this.keyStart;
-      if (keyBytes < 1 || keyBytes > MAX_KEY_BYTES) return "SYNOD_ERR_KEY_LENGTH";
-      if (size - this.keyEnd > MAX_VALUE_BYTES) return "SYNOD_ERR_VALUE_TOO_LARGE";
+      if (keyBytes < 1 || keyBytes > MAX_KEY_BYTES) return atLimit("keyBytes", "SYNOD_ERR_KEY_LENGTH");
+      if (size - this.keyEnd > MAX_VALUE_BYTES) return atLimit("valueBytes", "SYNOD_ERR_VALUE_TOO_LARGE");
     }
     if (this.retry !== RETRY_KEY) return null;
     const idempotencyBytes = this.idempotencyEnd - this.idempotencyStart;

@@ -1,3 +1,4 @@
+import { atLimit } from "../base/errors/limit-reached.ts";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { pooledCopy } from "../base/codec/pooled-copy.ts";
@@ -295,5 +296,5 @@ function checkFields(fields: CommandFields, bytes: Uint8Array): void {
   if (fields.code !== COMMANDS.grantLease.code) return;
   if (fields.lease === NO_LEASE)
     throw new SynodError("SYNOD_ERR_BAD_REQUEST", "A lease cannot have the id 0. Leave the id out to get a free one.");
-  if (fields.ttlMs < MIN_TTL_MS || fields.ttlMs > MAX_TTL_MS) throw new SynodError("SYNOD_ERR_TTL");
+  if (fields.ttlMs < MIN_TTL_MS || fields.ttlMs > MAX_TTL_MS) throw atLimit("ttlMs", new SynodError("SYNOD_ERR_TTL"));
 }

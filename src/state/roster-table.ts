@@ -1,3 +1,4 @@
+import { atLimit } from "../base/errors/limit-reached.ts";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { LIMITS } from "../base/errors/limits.ts";
@@ -71,7 +72,8 @@ export function writeRoster(writer: ByteWriter, { version, entries }: RosterCont
 
 /** Decodes the roster in a `swapRoster` command. Throws `DecodeError`. */
 export function rosterOf(command: Uint8Array): RosterContents {
-  if (command.length > LIMITS.rosterBytes.value) throw new DecodeError("the roster is too large");
+  if (command.length > LIMITS.rosterBytes.value)
+    throw atLimit("rosterBytes", new DecodeError("the roster is too large"));
   const reader = new ByteReader(command.subarray(1));
   const version = reader.u53();
   const entries: RosterEntry[] = [];

@@ -1,3 +1,4 @@
+import { atLimit } from "../base/errors/limit-reached.ts";
 import { assert } from "../base/codec/assert.ts";
 import { DecodeError } from "../base/codec/byte-reader.ts";
 import { STATE_VERSIONS } from "../base/codec/formats.ts";
@@ -35,7 +36,7 @@ import {
 import { answerQuery } from "./answer-query.ts";
 import { finish, type Steps } from "./steps.ts";
 import { KeyStore } from "./store/key-store.ts";
-import { costOf, isOverBudget } from "./transactions/cost.ts";
+import { costOf, exceededLimit } from "./transactions/cost.ts";
 import { revisionError, runTransaction } from "./transactions/run.ts";
 import { weightOfCommand } from "./command-weight.ts";
 import { CALLER_CODE, callerOf, commandStart, withoutCaller } from "./users/caller.ts";
@@ -418,13 +419,15 @@ export class StateMachine {
     const { alarms } = this.#tables;
     if (earlier !== null || !this.#hasCaller || alarms.size === 0) return earlier;
     if (alarms.has("CORRUPT")) return this.#record(refused("SYNOD_ERR_CORRUPT"));
-    return growsState(command) ? this.#record(refused("SYNOD_ERR_NO_SPACE")) : null;
+    return growsState(command) ? this.#record(atLimit("etcdQuota", refused("SYNOD_ERR_NO_SPACE"))) : null;
   }
 
   #setAlarm(command: Uint8Array): Result {
     const { alarm, raised } = alarmChangeOf(command);
     const outcome = this.#tables.alarms.set(alarm, raised);
-    return outcome === "full" ? refused("SYNOD_ERR_BUSY") : { type: "alarmSet", changed: outcome === "changed" };
+    return outcome === "full"
+      ? atLimit("alarms", refused("SYNOD_ERR_BUSY"))
+      : { type: "alarmSet", changed: outcome === "changed" };
   }
 
   #record(result: Result): Result {
@@ -452,7 +455,7 @@ export class StateMachine {
     const { keyStart, keyEnd } = this.#fields;
     const put = { key: command.subarray(keyStart, keyEnd), valueBytes: command.length - keyEnd };
     const exceeds = yield* this.#keys.prefixSizes.exceeds(this.#owner.quotas, [put]);
-    return exceeds ? refused("SYNOD_ERR_QUOTA") : this.#write(command);
+    return exceeds ? atLimit("ruleBytes", refused("SYNOD_ERR_QUOTA")) : this.#write(command);
   }
 
   #put(key: Uint8Array, value: Uint8Array): Result {
@@ -470,7 +473,8 @@ export class StateMachine {
       throw error;
     }
     const cost = costOf(this.#store, transaction, "exact");
-    if (isOverBudget(cost)) return refused("SYNOD_ERR_TOO_EXPENSIVE");
+    const exceeded = exceededLimit(cost);
+    if (exceeded !== null) return atLimit(exceeded, refused("SYNOD_ERR_TOO_EXPENSIVE"));
     this.#workSinceSnapshot += cost.copiedBytes + cost.scannedKeys * LOG_BYTES_PER_SCANNED_KEY;
     if (cost.copiedBytes > 0) yield;
     const outcome = yield* runTransaction(this.#keys, transaction, this.#owner);
@@ -513,10 +517,11 @@ export class StateMachine {
   #grantNewLease(): Result {
     const { lease: id, ttlMs, nonce } = this.#fields;
     const { leases } = this.#tables;
-    if (leases.size >= this.limits.maxLeases) return refused("SYNOD_ERR_TOO_MANY_LEASES");
+    if (leases.size >= this.limits.maxLeases) return atLimit("leases", refused("SYNOD_ERR_TOO_MANY_LEASES"));
     if (leases.has(id)) return refused("SYNOD_ERR_LEASE_EXISTS");
     const { name, maxLeases } = this.#owner;
-    if (maxLeases !== null && leases.heldBy(name) >= maxLeases) return refused("SYNOD_ERR_QUOTA");
+    if (maxLeases !== null && leases.heldBy(name) >= maxLeases)
+      return atLimit("ruleLeases", refused("SYNOD_ERR_QUOTA"));
     const lease = leases.grant(id, ttlMs, nonce, this.#logTimeMs, name);
     return { type: "leaseGranted", ...leaseStatus(lease, this.#logTimeMs) };
   }

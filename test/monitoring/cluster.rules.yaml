@@ -469,10 +469,9 @@ tests:
                 { severity: warning, namespace: n, app_kubernetes_io_instance: c, pod: c-0, limit: connections },
               exp_annotations:
                 {
-                  summary: "Clients of c-0 in n use up its connections",
+                  summary: "Clients of c-0 in n keep reaching the limit connections",
                   description:
-                    "The member refuses requests or closes connections, because clients use all connections that they
-                    may have.",
+                    "The member refuses requests, closes connections or evicts entries. Its log describes the limit.",
                 },
             },
           ]

@@ -1,3 +1,4 @@
+import { atLimit } from "../errors/limit-reached.ts";
 import { LIMITS } from "../errors/limits.ts";
 import { badRequest } from "./checks.ts";
 
@@ -182,7 +183,7 @@ class JsonParser {
 
   #countPart(): void {
     const { maxParts = MAX_JSON_PARTS } = this.#rules;
-    if (++this.#parts > maxParts) throw badRequest(`The JSON has more than ${maxParts} parts.`);
+    if (++this.#parts > maxParts) throw atLimit("jsonParts", badRequest(`The JSON has more than ${maxParts} parts.`));
   }
 
   #malformed(): Error {

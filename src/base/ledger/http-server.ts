@@ -1,5 +1,6 @@
 import { createServer, maxHeaderSize, type Server, type ServerOptions } from "node:http";
 import type { Socket } from "node:net";
+import { atLimit, limitReached } from "../errors/limit-reached.ts";
 import { LIMITS } from "../errors/limits.ts";
 import { takeListener, takeParser } from "../system/node-internals.ts";
 import { CountedRequest, CountedResponse } from "./http-messages.ts";
@@ -142,7 +143,8 @@ class Feeder {
     for (let at = chunk.indexOf(VERSION, start); at !== -1; at = chunk.indexOf(VERSION, at + 1)) {
       if (++requests > MAX_PIPELINED) break;
     }
-    if (requests > MAX_PIPELINED || this.#openResponses >= MAX_PIPELINED) this.#socket.destroy();
+    if (requests > MAX_PIPELINED || this.#openResponses >= MAX_PIPELINED)
+      atLimit("pipelinedRequests", this.#socket.destroy());
     else if (this.#mayPipeline() && this.#account.admits(REQUEST_BYTES)) return true;
     this.#waits = true;
     this.#socket.pause();
@@ -175,6 +177,7 @@ class Feeder {
     if (request.complete) [this.#request, this.#headerBytes] = [null, 0];
     // Only an upgrade has no response. None of ours has a body.
     const isUpgraded = isNew && request.account === null;
+    if (request.hasTooManyChunks) limitReached("smallChunks");
     if (request.hasTooManyChunks || (isUpgraded && !request.complete)) this.#socket.destroy();
     if (isUpgraded) this.#socket.off("data", this.#onData);
     return isUpgraded;

@@ -1,3 +1,4 @@
+import { atLimit } from "../errors/limit-reached.ts";
 import { LIMITS } from "../errors/limits.ts";
 import { SynodError } from "../errors/synod-error.ts";
 import type { Lane } from "./lane.ts";
@@ -83,7 +84,7 @@ export class Job {
       if (this.#leave !== null) return true;
       steps = null;
       const withdraw = READ_SEATS.request(this.lane, seated);
-      if (withdraw === null) return finish(CROWDED);
+      if (withdraw === null) return finish(atLimit("waitingReads", CROWDED));
       this.#stopWaiting = () => {
         if (withdraw()) this.lane.defer(() => finish(GONE));
       };

@@ -1,3 +1,4 @@
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { bound } from "../../base/codec/bound.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { ReadOutcome } from "../../paxos/interface.ts";
@@ -53,14 +54,14 @@ export class ReadRouter {
   }
 
   submit(answer: ReadAnswer): void {
-    if (this.#held >= this.#limits.maxReads) return answer(new SynodError("SYNOD_ERR_BUSY"));
+    if (this.#held >= this.#limits.maxReads) return answer(atLimit("pendingReads", new SynodError("SYNOD_ERR_BUSY")));
     this.#held += 1;
     this.#waiting.push({ answer, acceptedAtMs: this.#context.clock.nowMs() });
   }
 
   /** Holds a read until `slot` is applied, without asking the leader. */
   submitAt(slot: number, answer: ReadAnswer): void {
-    if (this.#held >= this.#limits.maxReads) return answer(new SynodError("SYNOD_ERR_BUSY"));
+    if (this.#held >= this.#limits.maxReads) return answer(atLimit("pendingReads", new SynodError("SYNOD_ERR_BUSY")));
     this.#held += 1;
     const read = { answer, acceptedAtMs: this.#context.clock.nowMs() };
     const waiting = this.#confirmed.find((confirmed) => confirmed.slot === slot);

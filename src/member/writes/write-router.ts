@@ -1,3 +1,4 @@
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { bound } from "../../base/codec/bound.ts";
 import { STATE_VERSIONS } from "../../base/codec/formats.ts";
@@ -156,7 +157,7 @@ export class WriteRouter {
     // A flood of other writes must not cost anybody a lease.
     const goesFirst = (isFull || this.#exceedsWindow) && traitsOf(command) === COMMANDS.renewLease;
     if (isFull && !(goesFirst && this.#held < maxWrites + RENEWAL_RESERVE.value))
-      return done(new SynodError("SYNOD_ERR_BUSY"));
+      return done(atLimit("pendingWrites", new SynodError("SYNOD_ERR_BUSY")));
     this.#disordered ||= goesFirst;
     this.#held += 1;
     this.#heldBytes += command.length;
@@ -289,7 +290,7 @@ export class WriteRouter {
     const rest = this.#waiting.slice(taken.length + passed.length);
     const surplus = passed.splice(this.#countWithinShare(passed));
     this.#waiting = passed.length === 0 ? rest : passed.concat(rest);
-    for (const write of surplus) this.#answer(write, new SynodError("SYNOD_ERR_BUSY"));
+    for (const write of surplus) this.#answer(write, atLimit("pacedWrites", new SynodError("SYNOD_ERR_BUSY")));
     return taken;
   }
 
@@ -442,7 +443,7 @@ export class WriteRouter {
       case "superseded":
         return this.#requeue(proposalId);
       case "busy":
-        return this.#fail(proposalId, "SYNOD_ERR_BUSY");
+        return this.#fail(proposalId, atLimit("pendingWrites", "SYNOD_ERR_BUSY"));
       case "diskFull":
         return this.#fail(proposalId, "SYNOD_ERR_NO_SPACE");
       case "unknown":
@@ -518,7 +519,7 @@ export class WriteRouter {
     const expired = this.#waiting.filter(isExpired);
     this.#waiting = this.#waiting.filter((write) => !isExpired(write));
     for (const write of expired)
-      this.#answer(write, new SynodError(hasLeader ? "SYNOD_ERR_BUSY" : "SYNOD_ERR_NO_LEADER"));
+      this.#answer(write, new SynodError(hasLeader ? atLimit("writeWaitMs", "SYNOD_ERR_BUSY") : "SYNOD_ERR_NO_LEADER"));
   }
 
   /** Answers the expired writes of a batch in progress. The other writes keep waiting for its result. */

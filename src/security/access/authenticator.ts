@@ -1,4 +1,5 @@
 import type { JSONWebKeySet, JWTPayload, JWTVerifyGetKey } from "jose";
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type AccessFile, sha256 } from "./access-file.ts";
@@ -34,7 +35,7 @@ export class Authenticator {
 
   /** Throws or rejects with `SYNOD_ERR_UNAUTHENTICATED`, or `SYNOD_ERR_BUSY` if too many checks are in progress. */
   authenticate(token: string, address: string): Principal | Promise<Principal> {
-    if (token.length > MAX_TOKEN_CHARS) throw refused("it is too long");
+    if (token.length > MAX_TOKEN_CHARS) throw atLimit("tokenBytes", refused("it is too long"));
     const hash = sha256(token);
     const name = this.#staticNames.get(hash);
     if (name !== undefined) return { kind: "token", name, sha256: hash };
@@ -64,7 +65,10 @@ export class Authenticator {
   #check(token: string, hash: string, address: string): Promise<Principal> {
     const own = [...this.#checks.values()].filter((check) => check.address === address);
     if (this.#checks.size >= MAX_CHECKS || own.length >= MAX_CHECKS_PER_ADDRESS)
-      throw new SynodError("SYNOD_ERR_BUSY", "This member is checking too many tokens. Try again.");
+      throw atLimit(
+        this.#checks.size >= MAX_CHECKS ? "tokenChecks" : "addressTokenChecks",
+        new SynodError("SYNOD_ERR_BUSY", "This member is checking too many tokens. Try again."),
+      );
     const result = this.#verify(token)
       .then((account) => this.#remember(hash, account))
       .finally(() => this.#checks.delete(hash));

@@ -1,8 +1,9 @@
 import Long from "long";
+import { LIMITS } from "../../base/errors/limits.ts";
 import { type Alarm, ALARM_KINDS } from "../../state/alarms.ts";
 import { Code } from "../grpc/call.ts";
 import type { CallContext } from "./call-context.ts";
-import { EtcdError } from "./errors.ts";
+import { EtcdError, hasCode } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
 import { unary } from "./method.ts";
 import { AlarmAction, AlarmType } from "./proto/maintenance.ts";
@@ -47,7 +48,10 @@ async function perform({ action, memberID, alarm: type }: AlarmRequest, context:
   if (kind === undefined) return [];
   const alarm = { kind, member: memberID.toSigned().toBigInt() };
   const raised = action === AlarmAction.activate;
-  const { changed } = await context.write({ type: "setAlarm", alarm, raised });
+  const { changed } = await context.write({ type: "setAlarm", alarm, raised }).catch((error: unknown) => {
+    const isFull = raised && hasCode(error, "SYNOD_ERR_BUSY") && member.host.alarms().length >= LIMITS.alarms.value;
+    throw isFull ? new EtcdError(Code.resourceExhausted, "Too many alarms are raised. Disarm some first.") : error;
+  });
   // The client's next look at this member's health must show the change.
   await member.catchUp().catch(() => {});
   return raised || changed ? [alarm] : [];

@@ -63,10 +63,8 @@ const TEXTS: Partial<Record<ErrorCode, Text>> = {
   SYNOD_ERR_COMPACTED: "mvcc: required revision has been compacted",
   SYNOD_ERR_FUTURE_REVISION: "mvcc: required revision is a future revision",
   SYNOD_ERR_NO_SPACE: "mvcc: database space exceeded",
-  SYNOD_ERR_QUOTA: "mvcc: database space exceeded",
   SYNOD_ERR_CORRUPT: "corrupt cluster",
   SYNOD_ERR_BUSY: "too many requests",
-  SYNOD_ERR_TOO_MANY_LEASES: "too many requests",
   SYNOD_ERR_NO_SUCH_LEASE: "requested lease not found",
   SYNOD_ERR_LEASE_EXISTS: "lease already exists",
   SYNOD_ERR_NO_SUCH_MEMBER: "member not found",
@@ -80,6 +78,9 @@ const TEXTS: Partial<Record<ErrorCode, Text>> = {
   SYNOD_ERR_TIMEOUT: "request timed out",
 };
 
+/** etcd has no such limits, so each of its texts would name a wrong cause. */
+const OWN_LIMITS: readonly ErrorCode[] = ["SYNOD_ERR_TOO_MANY_LEASES", "SYNOD_ERR_QUOTA"];
+
 /** Translates an error for etcd's clients. Returns null for an unexpected one, which is a bug in synod. */
 export function toEtcdError(error: unknown): EtcdError | null {
   if (error instanceof EtcdError) return error;
@@ -87,6 +88,7 @@ export function toEtcdError(error: unknown): EtcdError | null {
   const { status, outcomeUnknown } = error.kind;
   const text = TEXTS[error.code];
   if (text !== undefined) return etcdError(text);
+  if (OWN_LIMITS.includes(error.code)) return new EtcdError(Code.resourceExhausted, `${error.code}: ${error.message}`);
   if (outcomeUnknown) return etcdError("request timed out");
   if (status === 401 || status === 403) return etcdError("permission denied");
   return new EtcdError(status >= 500 ? Code.unavailable : Code.invalidArgument, `${error.code}: ${error.message}`);

@@ -1,4 +1,5 @@
 import type Long from "long";
+import { limitReached } from "../../base/errors/limit-reached.ts";
 import type { Backup } from "../../api/service.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { hashKeys } from "./snapshot/hash.ts";
@@ -67,6 +68,7 @@ class Export {
     const backup = await context.service.backup("keyspace", "local");
     if (context.member.exports < MAX_EXPORTS && !context.signal.aborted) return new Export(context, backup);
     backup.release();
+    if (!context.signal.aborted) limitReached("exports");
     throw etcdError("too many requests");
   }
 

@@ -1,4 +1,5 @@
 import type { Type } from "protobufjs";
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { type Call, type CallListener, Code } from "../grpc/call.ts";
 import { EtcdError, etcdError, toEtcdError } from "./errors.ts";
 import type { EtcdMember } from "./etcd-member.ts";
@@ -137,7 +138,7 @@ class Decoder<Request> implements CallListener {
 
   #decode(bytes: Buffer): Request {
     const { limits } = this.#context.member.host;
-    if (bytes.length > limits.bytes) throw etcdError("request is too large");
+    if (bytes.length > limits.bytes) throw atLimit("etcdRequestBytes", etcdError("request is too large"));
     try {
       checkProtobufFields(this.#type, bytes, limits.fields);
       return this.#type.decode(bytes) as Request;

@@ -1,3 +1,4 @@
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import type { Alarm } from "../../state/alarms.ts";
 import { COMMANDS } from "../../state/command-table.ts";
 import { encodeCommand } from "../../state/commands.ts";
@@ -22,7 +23,7 @@ export async function refuseOverQuota(member: EtcdMember): Promise<never> {
     // If this fails, the next write over the quota tries again.
     await new Promise((resolve) => host.service.write(command, resolve));
   }
-  throw etcdError("mvcc: database space exceeded");
+  throw atLimit("etcdQuota", etcdError("mvcc: database space exceeded"));
 }
 
 export function noSpaceAlarm({ id }: EtcdMember): Alarm {

@@ -1,4 +1,5 @@
 import protobuf, { type Type } from "protobufjs";
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { etcdError } from "./errors.ts";
 
@@ -32,5 +33,8 @@ export function checkJsonFields(type: Type, text: string, maxFields = LIMITS.etc
 }
 
 function tooManyFields({ name }: Type): Error {
-  return etcdError(name === "TxnRequest" ? "too many operations in txn request" : "request is too large");
+  return atLimit(
+    "etcdFields",
+    etcdError(name === "TxnRequest" ? "too many operations in txn request" : "request is too large"),
+  );
 }

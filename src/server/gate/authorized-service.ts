@@ -1,3 +1,4 @@
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { type Caller, revokedError } from "./access-control.ts";
 import type {
   Backup,
@@ -119,7 +120,7 @@ export class AuthorizedService implements Service {
     const { client, rights, watches, counters, revocations } = this.#caller;
     counters.watches += 1;
     if (rights.maxWatches !== null && watches.count(client) >= rights.maxWatches)
-      throw new SynodError("SYNOD_ERR_QUOTA");
+      throw atLimit("ruleWatches", new SynodError("SYNOD_ERR_QUOTA"));
     const watch = this.#service.watch(request, {
       take: (batch) => this.#caller.revocations === revocations && reader.take(batch),
       ended: (error) => {

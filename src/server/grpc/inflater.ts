@@ -1,4 +1,5 @@
 import { gunzip } from "node:zlib";
+import { limitReached } from "../../base/errors/limit-reached.ts";
 import { Code } from "./call.ts";
 import type { Account } from "../../base/ledger/ledger.ts";
 
@@ -58,6 +59,7 @@ export class Inflater {
   #explain(error: NodeJS.ErrnoException): Refusal {
     if (error.code !== "ERR_BUFFER_TOO_LARGE")
       return { code: Code.internal, message: `The request is not valid gzip: ${error.message}.` };
+    limitReached("etcdRequestBytes");
     const message = `grpc: received message after decompression larger than max ${this.#maxBytes}`;
     return { code: Code.resourceExhausted, message };
   }

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { laneOf, SMALL_REQUEST_BYTES } from "../../base/scheduler/lane.ts";
 import { scheduler } from "../../base/scheduler/scheduler.ts";
 import { type Call, type CallHandler, type CallListener, type CallMeter, Code } from "./call.ts";
@@ -243,7 +244,10 @@ export class ServerCall implements Call, StreamListener {
       this.end(Code.unimplemented, "The only supported compression is gzip.");
     // This is grpc-go's error text, which some programs match on.
     else if (length > max)
-      this.end(Code.resourceExhausted, `grpc: received message larger than max (${length} vs. ${max})`);
+      this.end(
+        Code.resourceExhausted,
+        atLimit("etcdRequestBytes", `grpc: received message larger than max (${length} vs. ${max})`),
+      );
     else this.#expected = PREFIX_BYTES + length;
   }
 

@@ -1,16 +1,20 @@
 import type { Logger } from "pino";
-import type { ClientLimit, MemberMetrics } from "../metrics/metrics.ts";
+import { type LimitName, OTHER_LIMITS } from "../../base/errors/limit-reached.ts";
+import { LIMITS } from "../../base/errors/limits.ts";
+import type { MemberMetrics } from "../metrics/metrics.ts";
 
 /** During a flood, log at most one line per interval. */
 const QUIET_MS = 10_000;
 
-const MESSAGES: Readonly<Record<ClientLimit, string>> = {
-  connections:
-    "clients have reached this member's connection limit; silent and idle ones are closed, and new requests refused",
-  memory:
-    "clients have reached their memory limit with connections, watches, unfinished requests or unread responses; the client that holds the most is refused or closed",
-  files:
-    "too many open files; the log waits until one is closed. Raise the limit of open files, or close client connections",
+/** The lines have no numbers, because options can raise some of the limits. */
+const MESSAGES: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    Object.entries(LIMITS).map(([name, { what }]) => [
+      name,
+      `clients have reached the limit "${what}" of docs/reference/limits.md`,
+    ]),
+  ),
+  ...OTHER_LIMITS,
 };
 
 /** Counts how often a limit is reached, and logs it: the first time, and then at most every ten seconds. */
@@ -18,7 +22,7 @@ export class LimitReports {
   readonly #log: Logger;
   readonly #nowMs: () => number;
   #metrics: MemberMetrics | null = null;
-  readonly #loggedAtMs = new Map<ClientLimit, number>();
+  readonly #loggedAtMs = new Map<LimitName, number>();
 
   constructor(log: Logger, nowMs: () => number) {
     this.#log = log;
@@ -30,7 +34,7 @@ export class LimitReports {
     this.#metrics = metrics;
   }
 
-  report(limit: ClientLimit): void {
+  report(limit: LimitName): void {
     this.#metrics?.limitReached(limit);
     const nowMs = this.#nowMs();
     if (nowMs - (this.#loggedAtMs.get(limit) ?? -Infinity) < QUIET_MS) return;

@@ -1,4 +1,5 @@
 import type { Readable } from "node:stream";
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { MAX_VALUE_BYTES } from "../../state/limits.ts";
 
@@ -23,10 +24,11 @@ export function readValueBody(payload: Readable, done: (error: Error | null, bod
     length += chunk.length;
     if (length <= MAX_VALUE_BYTES) chunks.push(chunk);
     else chunks = [];
-    if (length > MAX_VALUE_BYTES + MAX_DISCARDED_BYTES) finish(new SynodError("SYNOD_ERR_VALUE_TOO_LARGE"));
+    if (length > MAX_VALUE_BYTES + MAX_DISCARDED_BYTES)
+      finish(atLimit("valueBytes", new SynodError("SYNOD_ERR_VALUE_TOO_LARGE")));
   };
   const onEnd = (): void => {
-    if (length > MAX_VALUE_BYTES) return finish(new SynodError("SYNOD_ERR_VALUE_TOO_LARGE"));
+    if (length > MAX_VALUE_BYTES) return finish(atLimit("valueBytes", new SynodError("SYNOD_ERR_VALUE_TOO_LARGE")));
     finish(null, chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, length));
   };
   const onError = (): void =>

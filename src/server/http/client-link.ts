@@ -1,4 +1,5 @@
 import type { WebSocket } from "ws";
+import { atLimit, limitReached } from "../../base/errors/limit-reached.ts";
 import { ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { CONNECTION_ID, MAX_OUTSTANDING, readRequest, type Request } from "../../api/protocol.ts";
@@ -110,7 +111,11 @@ export class ClientLink {
     socket.on("message", (data: Buffer, isBinary) => this.#receive(data, isBinary));
     socket.on("pong", () => (this.#answered = true));
     // Each "error" is followed by "close", which cleans up.
-    socket.on("error", () => socket.terminate());
+    socket.on("error", ({ code }: NodeJS.ErrnoException) => {
+      if (code === "WS_ERR_UNSUPPORTED_MESSAGE_LENGTH") limitReached("messageBytes");
+      if (code === "WS_ERR_TOO_MANY_BUFFERED_PARTS") limitReached("messageFragments");
+      socket.terminate();
+    });
   }
 
   get outstanding(): number {
@@ -204,7 +209,7 @@ export class ClientLink {
     }
     if (this.#outstanding >= MAX_OUTSTANDING) {
       const why = `This connection already has ${MAX_OUTSTANDING} outstanding requests. This one was not executed.`;
-      this.#replyError(request.id, new SynodError("SYNOD_ERR_BUSY", why));
+      this.#replyError(request.id, atLimit("linkRequests", new SynodError("SYNOD_ERR_BUSY", why)));
       return false;
     }
     try {
@@ -290,7 +295,9 @@ export class ClientLink {
   #readEnded(id: number, message: Buffer, outcome: QueryResult | SynodError): void {
     if (!this.#end(message)) return;
     if (outcome instanceof SynodError) return this.#replyError(id, outcome);
-    if (this.#unsentBytes() > MAX_UNSENT_BYTES || !this.#account.admits(answerBytes(outcome))) {
+    const isBehind = this.#unsentBytes() > MAX_UNSENT_BYTES;
+    if (isBehind) limitReached("linkUnsentBytes");
+    if (isBehind || !this.#account.admits(answerBytes(outcome))) {
       return this.#replyError(
         id,
         new SynodError("SYNOD_ERR_BUSY", "The client does not read its replies fast enough."),

@@ -1,3 +1,4 @@
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { EventStream } from "./event-stream.ts";
@@ -30,7 +31,10 @@ export class EventRoutes {
       responds: { 200: { description: "An endless stream of events.", content: { "text/event-stream": {} } } },
       handler: ({ "Last-Event-ID": afterId }, request, reply) => {
         if (this.#streams.size >= MAX_STREAMS) {
-          throw new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_STREAMS} event streams.`);
+          throw atLimit(
+            "eventStreams",
+            new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_STREAMS} event streams.`),
+          );
         }
         reply.hijack();
         const onEnd = (stream: EventStream): void => void this.#streams.delete(stream);

@@ -1,5 +1,6 @@
 import type { Duplex } from "node:stream";
 import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
 /** Responds with the error's status and JSON body. */
@@ -28,7 +29,8 @@ export function toSynodError(error: unknown): SynodError | null {
   if (statusCode === undefined || statusCode >= 500) return null;
   if (code === "FST_ERR_BAD_URL")
     return new SynodError("SYNOD_ERR_BAD_REQUEST", "The path is not valid: it must be percent-encoded UTF-8.");
-  if (statusCode === 413) return new SynodError("SYNOD_ERR_BAD_REQUEST", "The body is too large.");
+  if (statusCode === 413)
+    return atLimit("transactionBodyBytes", new SynodError("SYNOD_ERR_BAD_REQUEST", "The body is too large."));
   return new SynodError("SYNOD_ERR_BAD_REQUEST", message);
 }
 

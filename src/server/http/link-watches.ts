@@ -1,3 +1,4 @@
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { MAX_WATCHES } from "../../api/protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
@@ -51,7 +52,10 @@ export class LinkWatches {
   open(id: number, options: WatchOptions): void {
     if (this.#open.has(id)) throw badRequest("Another watch on this connection has the same id.");
     if (this.#open.size >= MAX_WATCHES)
-      throw new SynodError("SYNOD_ERR_BUSY", `This connection already has ${MAX_WATCHES} watches.`);
+      throw atLimit(
+        "linkWatches",
+        new SynodError("SYNOD_ERR_BUSY", `This connection already has ${MAX_WATCHES} watches.`),
+      );
     // The reader must not keep `options`, whose keys are views into the message.
     const { previous } = options;
     const watch = chargedWatch(this.#account, this.#service, options, {

@@ -9,6 +9,7 @@ import fastify, {
   type FastifyReply,
   type FastifyRequest,
 } from "fastify";
+import { atLimit, limitReached } from "../../base/errors/limit-reached.ts";
 import { NO_SCHEMAS } from "./no-schemas.ts";
 import { PROOF_HEADER, PROOF_PATH } from "../../security/cluster-key/call-proof.ts";
 import { listenOptions } from "../../base/system/host-port.ts";
@@ -343,7 +344,8 @@ class ApiServer implements Api {
   ): SynodError | null {
     const { onlyRoutes, requiredTls } = this.#options;
     if (onlyRoutes?.has(id) === false) return new SynodError("SYNOD_ERR_FORBIDDEN", PEERS_ONLY);
-    if (rawHeaders.length > 2 * MAX_HEADERS) return badRequest(`A request can have at most ${MAX_HEADERS} headers.`);
+    if (rawHeaders.length > 2 * MAX_HEADERS)
+      return atLimit("headers", badRequest(`A request can have at most ${MAX_HEADERS} headers.`));
     const lacksCertificate =
       socket instanceof TLSSocket && this.#gate.certificate === null && requiredTls === undefined;
     if (lacksCertificate && url !== PROOF_PATH && !this.#gate.hasKey(socket)) return badRequest(NO_HTTPS);
@@ -445,6 +447,7 @@ class ApiServer implements Api {
    * for the response to that request.
    */
   #refuseConnection(error: NodeJS.ErrnoException, socket: Socket): void {
+    if (error.code === "HPE_HEADER_OVERFLOW") limitReached("headBytes");
     if (error.code === "ECONNRESET" || !socket.writable || !this.#connections.isSilent(socket))
       return void socket.destroy();
     refuseSocket(socket, badRequest(`The request is not valid HTTP: ${error.message}.`));

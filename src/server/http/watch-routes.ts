@@ -1,4 +1,5 @@
 import type { FastifyRequest } from "fastify";
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, badRequest, integerFrom } from "../../base/input/checks.ts";
@@ -46,7 +47,10 @@ export class WatchRoutes {
       handler: (input, request, reply) => {
         const options = optionsOf(request, input);
         if (this.#streams.size >= MAX_STREAMS)
-          throw new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_STREAMS} watches over HTTP.`);
+          throw atLimit(
+            "httpWatches",
+            new SynodError("SYNOD_ERR_BUSY", `This member already serves ${MAX_STREAMS} watches over HTTP.`),
+          );
         const stream = new WatchStream(reply.raw, request.account, request.caller.service, options, () =>
           this.#streams.delete(stream),
         );

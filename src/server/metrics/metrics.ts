@@ -1,5 +1,6 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { collectDefaultMetrics, Registry } from "prom-client";
+import type { LimitName } from "../../base/errors/limit-reached.ts";
 import type { PaxosEvent, ProposalFailure } from "../../paxos/interface.ts";
 import type { MessageType } from "../../paxos/messages.ts";
 import { COMMANDS } from "../../state/command-table.ts";
@@ -33,9 +34,8 @@ const OUTCOMES: readonly ProposalOutcome[] = [
   "unknown",
 ];
 
-/** Resources that clients can use up. `files`: the process or the machine has too many open files. */
-export type ClientLimit = "connections" | "memory" | "files";
-const CLIENT_LIMITS: readonly ClientLimit[] = ["connections", "memory", "files"];
+/** These series exist from the start. Each other limit gets one when it is first reached. */
+const CLIENT_LIMITS: readonly LimitName[] = ["connections", "memory", "files"];
 
 const ELECTION_MESSAGES: readonly MessageType[] = ["prepare", "promise", "reject"];
 
@@ -153,7 +153,7 @@ export class MemberMetrics {
     this.#limits = new Tally(
       this.#registry,
       "synod_limits_reached_total",
-      "Times that clients were refused or closed, or the member had to wait, because of a limit.",
+      "Times that clients were refused, closed or evicted, or the member had to wait, because of a limit.",
       ["limit"],
     );
     for (const limit of CLIENT_LIMITS) this.#limits.series(limit);
@@ -233,7 +233,7 @@ export class MemberMetrics {
     this.#watchesEnded.series(code).add(1);
   }
 
-  limitReached(limit: ClientLimit): void {
+  limitReached(limit: LimitName): void {
     this.#limits.series(limit).add();
   }
 

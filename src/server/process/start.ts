@@ -1,5 +1,6 @@
 import { hostname } from "node:os";
 import { pino, type Logger } from "pino";
+import { onLimitReached } from "../../base/errors/limit-reached.ts";
 import { Gate } from "../gate/gate.ts";
 import type { Key } from "../../security/cluster-key/key.ts";
 import { readKeyFolder } from "../../security/cluster-key/key-folder.ts";
@@ -215,6 +216,7 @@ class Node {
   #transport: Transport | null = null;
   #joiner: Joiner | null;
   #etcd: EtcdEndpoint | null = null;
+  #stopLimits: () => void = () => {};
   #stopKeys: () => void = () => {};
   #stopAccess: () => void = () => {};
   #stopSampling: () => void = () => {};
@@ -273,6 +275,7 @@ class Node {
       throw error;
     }
     this.#log.info({ url, memberId: folder.identity.id, cluster: folder.bootstrap?.cluster ?? null }, "listening");
+    this.#stopLimits = onLimitReached((limit) => this.#parts.limits.report(limit));
     this.#stopKeys = options.asEtcd === true ? this.#followPeerPort() : this.#followKeys();
     this.#stopAccess = followAccess(this.#access, this.#log, this.#service);
     this.#stopCollecting = collectUnderPressure(settings.memory.processBytes);
@@ -349,6 +352,7 @@ class Node {
     answered.resolve();
     await closed;
     await folder.close();
+    this.#stopLimits();
     this.#service.memberMetrics.close();
     this.#log.info("stopped");
     if (!(await output.flush(LOG_FLUSH_MS)))

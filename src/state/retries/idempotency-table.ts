@@ -1,3 +1,4 @@
+import { limitReached } from "../../base/errors/limit-reached.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
@@ -94,6 +95,7 @@ export class IdempotencyTable implements ExpiringTable {
       if (this.#partsOf.of(name) * this.#byOwner.size <= this.#limits.maxIdempotencyKeys) return;
       const loser = firstOf(this.#entriesOf(name).byAge);
       if (loser === undefined || loser.ordinal === ordinal) return;
+      limitReached("idempotencyKeys");
       this.#remove(loser);
     }
   }

@@ -1,3 +1,4 @@
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { assert } from "../../base/codec/assert.ts";
 import type { CommandFields } from "../command-fields.ts";
 import { RETRY_KEY, RETRY_NONE, RETRY_SESSION } from "../command-table.ts";
@@ -62,7 +63,9 @@ export class Retries {
     const recorded = session.result(sequence);
     if (recorded !== undefined) return answerRepetition(recorded, body);
     this.#session = session;
-    return this.#sessions.isBeyondWindow(session, sequence) ? refused("SYNOD_ERR_BUSY") : null;
+    return this.#sessions.isBeyondWindow(session, sequence)
+      ? atLimit("sessionWindow", refused("SYNOD_ERR_BUSY"))
+      : null;
   }
 
   /** Records the result of the write that `answer` last let through. */

@@ -1,3 +1,4 @@
+import { atLimit, limitReached } from "../../base/errors/limit-reached.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
@@ -58,7 +59,8 @@ export class SessionTable implements ExpiringTable {
 
   /** Opens a session and returns its id. Ids are never reused. */
   open(logTimeMs: number, owner: string): number {
-    if (this.#byId.size >= this.#limits.maxSessions) this.#end(this.#oldestOf(this.#sessionsOf.largest));
+    if (this.#byId.size >= this.#limits.maxSessions)
+      this.#end(atLimit("sessions", this.#oldestOf(this.#sessionsOf.largest)));
     const session = new Session(this.#nextSession, this.#epoch);
     session.owner = owner;
     this.#sessionsOf.add(owner, 1);
@@ -111,6 +113,7 @@ export class SessionTable implements ExpiringTable {
       const loser = this.#oldestOf(this.#partsOf.largest);
       // The window bounds what one session holds beyond the limit.
       if (loser === session) return;
+      limitReached("sessionResults");
       this.#end(loser);
     }
   }

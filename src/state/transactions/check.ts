@@ -1,3 +1,4 @@
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { byteStringOf, bytesOf, type ByteString } from "../key.ts";
@@ -34,9 +35,15 @@ export function checkTransaction(transaction: Transaction, limits = TRANSACTION_
 /** Throws `SYNOD_ERR_TRANSACTION` if all branches together cannot have this many steps or conditions. */
 export function checkTotals(steps: number, conditions: number, limits = TRANSACTION_LIMITS): void {
   if (steps > limits.totalSteps)
-    throw invalid(`It has more than ${limits.totalSteps} steps in all branches together. Split it.`);
+    throw atLimit(
+      "totalSteps",
+      invalid(`It has more than ${limits.totalSteps} steps in all branches together. Split it.`),
+    );
   if (conditions > limits.totalConditions)
-    throw invalid(`It has more than ${limits.totalConditions} conditions in all branches together. Split it.`);
+    throw atLimit(
+      "totalConditions",
+      invalid(`It has more than ${limits.totalConditions} conditions in all branches together. Split it.`),
+    );
 }
 
 /** Most branches have a single write, which cannot conflict with another. */
@@ -48,7 +55,10 @@ function canConflict(branch: readonly Operation[]): boolean {
 function checkSizes({ compares, success, failure }: Transaction, used: number, limit: number): void {
   const largest = Math.max(compares.length, success.length, failure.length);
   if (used + largest > limit) {
-    throw invalid(`It has more than ${limit} conditions or steps, counting those of enclosing transactions. Split it.`);
+    throw atLimit(
+      "branchSteps",
+      invalid(`It has more than ${limit} conditions or steps, counting those of enclosing transactions. Split it.`),
+    );
   }
   for (const { start, end } of compares) checkRange({ start, end });
   for (const operation of [...success, ...failure]) checkOperation(operation, used + largest, limit);
@@ -74,7 +84,8 @@ function checkOperation(operation: Operation, used: number, limit: number): void
   switch (operation.type) {
     case "put":
       checkKey(operation.key);
-      if ((operation.value?.length ?? 0) > MAX_VALUE_BYTES) throw new SynodError("SYNOD_ERR_VALUE_TOO_LARGE");
+      if ((operation.value?.length ?? 0) > MAX_VALUE_BYTES)
+        throw atLimit("valueBytes", new SynodError("SYNOD_ERR_VALUE_TOO_LARGE"));
       return;
     case "delete":
     case "range":
@@ -92,7 +103,7 @@ export function checkRange(range: KeyRange): void {
 }
 
 function checkKey(key: Uint8Array): void {
-  if (key.length < 1 || key.length > MAX_KEY_BYTES) throw new SynodError("SYNOD_ERR_KEY_LENGTH");
+  if (key.length < 1 || key.length > MAX_KEY_BYTES) throw atLimit("keyBytes", new SynodError("SYNOD_ERR_KEY_LENGTH"));
 }
 
 /**

@@ -79,8 +79,9 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
   return ofTransaction(transaction);
 }
 
-export function isOverBudget({ scannedKeys, copiedBytes }: Cost): boolean {
-  return scannedKeys > LIMITS.scannedKeys.value || copiedBytes > LIMITS.copiedBytes.value;
+export function exceededLimit(cost: Cost): "scannedKeys" | "copiedBytes" | null {
+  if (cost.scannedKeys > LIMITS.scannedKeys.value) return "scannedKeys";
+  return cost.copiedBytes > LIMITS.copiedBytes.value ? "copiedBytes" : null;
 }
 
 /** A scan compares each key with the bounds of its range. */

@@ -1,3 +1,4 @@
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import type { ErrorCode } from "../../base/errors/table.ts";
@@ -34,9 +35,10 @@ export function* runTransaction(
   const branch = yield* choose(keys, transaction);
   const error = findError(keys, branch, owner);
   if (error !== null) return error;
-  if (previousBytes(keys, branch) > LIMITS.previousBytes.value) return "SYNOD_ERR_ANSWER_TOO_LARGE";
+  if (previousBytes(keys, branch) > LIMITS.previousBytes.value)
+    return atLimit("previousBytes", "SYNOD_ERR_ANSWER_TOO_LARGE");
   if (owner.quotas.length > 0 && (yield* keys.prefixSizes.exceeds(owner.quotas, changesOf(branch))))
-    return "SYNOD_ERR_QUOTA";
+    return atLimit("ruleBytes", "SYNOD_ERR_QUOTA");
   const run = new TransactionRun(keys);
   const results = yield* run.branch(branch);
   return { revision: keys.store.commit(), succeeded: branch.succeeded, results };

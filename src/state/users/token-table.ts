@@ -1,3 +1,4 @@
+import { limitReached } from "../../base/errors/limit-reached.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
@@ -49,6 +50,7 @@ export class TokenTable implements StateTable {
   }
 
   #evictOldest(): void {
+    limitReached("logInTokens");
     const oldest = this.#byAge.minKey() as number;
     this.#byHash.delete((this.#byAge.get(oldest) as Token).hash);
     this.#byAge.delete(oldest);

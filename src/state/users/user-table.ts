@@ -1,3 +1,4 @@
+import { atLimit } from "../../base/errors/limit-reached.ts";
 import { bound } from "../../base/codec/bound.ts";
 import type { ByteReader } from "../../base/codec/byte-reader.ts";
 import { ByteWriter } from "../../base/codec/byte-writer.ts";
@@ -160,7 +161,8 @@ export class UserTable implements StateTable {
   put(entry: User | Role): boolean {
     const bytes = weigh(entry);
     const total = this.#bytes + bytes - weigh("roles" in entry ? this.user(entry.name) : this.role(entry.name));
-    if (bytes > MAX_ENTRY_BYTES || total > MAX_TABLE_BYTES) return false;
+    if (bytes > MAX_ENTRY_BYTES) return atLimit("userBytes", false);
+    if (total > MAX_TABLE_BYTES) return atLimit("usersBytes", false);
     this.#bytes = total;
     if ("roles" in entry) this.#users.set(entry.name, entry);
     else this.#roles.set(entry.name, entry);

@@ -150,10 +150,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Clients of {{ $labels.pod }} in {{ $labels.namespace }} use up its {{ $labels.limit }}"
+          summary: "Clients of {{ $labels.pod }} in {{ $labels.namespace }} keep reaching the limit {{ $labels.limit }}"
           description: >-
-            The member refuses requests or closes connections, because clients use all {{ $labels.limit }} that they may
-            have.
+            The member refuses requests, closes connections or evicts entries. Its log describes the limit.
       - alert: SynodLeaderFlapping
         expr: |
           sum by (namespace, app_kubernetes_io_instance) (

@@ -1,4 +1,5 @@
 import type Long from "long";
+import { atLimit } from "../../../base/errors/limit-reached.ts";
 import { Code } from "../../grpc/call.ts";
 import type { KeyRange } from "../../../state/key-range.ts";
 import type { RangeOrder, RangeQuery, RevisionFilter } from "../../../state/records.ts";
@@ -69,7 +70,7 @@ export function toTransaction(
   depth = 1,
 ): Transaction {
   const left = allowed - Math.max(compare.length, success.length, failure.length);
-  if (left < 0 || depth > MAX_DEPTH) throw etcdError("too many operations in txn request");
+  if (left < 0 || depth > MAX_DEPTH) throw atLimit("branchSteps", etcdError("too many operations in txn request"));
   const convert = (request: Proto.RequestOp): Operation => toOperation(request, left, depth);
   return { compares: compare.map(toCompare), success: success.map(convert), failure: failure.map(convert) };
 }

@@ -1,3 +1,4 @@
+import { atLimit } from "../../../base/errors/limit-reached.ts";
 import { LIMITS } from "../../../base/errors/limits.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { majorityOf, MAX_MEMBERS } from "../../../paxos/configuration.ts";
@@ -12,7 +13,7 @@ export interface MemberRules {
 
 /** Returns the URLs in etcd's order, with their addresses. */
 export function readPeerUrls(given: readonly string[]): { peerUrls: string[]; addresses: [string, ...string[]] } {
-  if (given.length > LIMITS.peerUrls.value) throw etcdError("given member URLs are invalid");
+  if (given.length > LIMITS.peerUrls.value) throw atLimit("peerUrls", etcdError("given member URLs are invalid"));
   const peerUrls = given.map((url) => url.trim()).sort();
   const [first, ...others] = peerUrls.flatMap((url) => addressOf(url) ?? []);
   if (first === undefined || 1 + others.length < peerUrls.length) throw etcdError("given member URLs are invalid");

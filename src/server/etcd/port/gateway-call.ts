@@ -1,5 +1,6 @@
 import { STATUS_CODES } from "node:http";
 import type { Socket } from "node:net";
+import { atLimit } from "../../../base/errors/limit-reached.ts";
 import { parseInTurns } from "../../http/parse-in-turns.ts";
 import type { HttpRequest, HttpResponse } from "../../grpc/http-messages.ts";
 import { type Call, type CallHandler, type CallListener, type CallMeter, Code } from "../../grpc/call.ts";
@@ -130,7 +131,8 @@ export class GatewayCall implements Call {
     if (this.#over) return;
     this.#splitter.push(text);
     this.#deliverAll();
-    if (this.#splitter.length > JSON_GROWTH * this.#limits.messageBytes) this.#fail(etcdError("request is too large"));
+    if (this.#splitter.length > JSON_GROWTH * this.#limits.messageBytes)
+      this.#fail(atLimit("etcdRequestBytes", etcdError("request is too large")));
   }
 
   /** Delivers requests, and then the end of the body, until the call is paused. */

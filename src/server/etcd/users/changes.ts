@@ -1,3 +1,4 @@
+import { atLimit } from "../../../base/errors/limit-reached.ts";
 import { Code } from "../../grpc/call.ts";
 import { byteStringOf } from "../../../state/key.ts";
 import { MAX_NAME_BYTES } from "../../../state/users/caller.ts";
@@ -29,7 +30,10 @@ export async function applyChange(context: CallContext, change: UserChange): Pro
 
 export function checkName(name: string): void {
   if (Buffer.byteLength(name) > MAX_NAME_BYTES)
-    throw new EtcdError(Code.invalidArgument, `A user or role name can have at most ${MAX_NAME_BYTES} bytes.`);
+    throw atLimit(
+      "userNameBytes",
+      new EtcdError(Code.invalidArgument, `A user or role name can have at most ${MAX_NAME_BYTES} bytes.`),
+    );
 }
 
 export async function addUser({ name, password, options }: UserAddRequest, context: CallContext): Promise<UserChange> {

@@ -1,5 +1,6 @@
 import type { KeyObject } from "node:crypto";
 import { type JWTPayload, jwtVerify, SignJWT } from "jose";
+import { limitReached } from "../../../base/errors/limit-reached.ts";
 import { LIMITS } from "../../../base/errors/limits.ts";
 import { MAX_NAME_BYTES, type UserCaller } from "../../../state/users/caller.ts";
 import { MAX_TOKENS } from "../../../state/users/token-table.ts";
@@ -21,7 +22,7 @@ type Login = UserCaller & { readonly expiresAtMs: number };
 /** JWTs with etcd's claims, so that each of the two accepts the other's tokens. */
 export class SignedTokens implements Tokens {
   readonly #settings: JwtSettings;
-  readonly #turns = new Turns(LIMITS.tokenChecks.value);
+  readonly #turns = new Turns(LIMITS.tokenChecks.value, "tokenChecks");
   /** By the token's hash, oldest first. */
   readonly #verified = new Map<string, Login>();
 
@@ -47,7 +48,7 @@ export class SignedTokens implements Tokens {
   }
 
   async verify(token: string, asker: Asker): Promise<void> {
-    if (token.length > LIMITS.tokenBytes.value) return;
+    if (token.length > LIMITS.tokenBytes.value) return limitReached("tokenBytes");
     const { algorithm, verifyingKey } = this.#settings;
     await this.#turns.run(asker, async () => {
       const hash = hashToken(token);

@@ -1,3 +1,4 @@
+import { atLimit, type LimitName } from "../../../base/errors/limit-reached.ts";
 import type { Job } from "../../../base/scheduler/job.ts";
 import { type Leave, Seats } from "../../../base/scheduler/seats.ts";
 import { etcdError } from "../errors.ts";
@@ -11,8 +12,10 @@ export interface Asker {
 /** Runs work for the thread pool one at a time, so that strangers cannot fill the pool. Connections take turns. */
 export class Turns {
   readonly #seats: Seats;
+  readonly #limit: LimitName;
 
-  constructor(maxWaiting: number) {
+  constructor(maxWaiting: number, limit: LimitName) {
+    this.#limit = limit;
     this.#seats = new Seats(1, maxWaiting);
   }
 
@@ -21,7 +24,7 @@ export class Turns {
     signal.throwIfAborted();
     const seat = Promise.withResolvers<Leave>();
     const withdraw = this.#seats.request(job.lane, seat.resolve);
-    if (withdraw === null) throw etcdError("too many requests");
+    if (withdraw === null) throw atLimit(this.#limit, etcdError("too many requests"));
     const cancel = (): void => {
       if (withdraw()) seat.reject(signal.reason);
     };

@@ -4,7 +4,7 @@ import { Lane } from "../../../../src/base/scheduler/lane.ts";
 import { Turns } from "../../../../src/server/etcd/users/turns.ts";
 
 test("a cancelled login gives up its place at once, but running work keeps its seat", async () => {
-  const turns = new Turns(1);
+  const turns = new Turns(1, "waitingPasswords");
   const job = new Job(new Lane("a"));
   const call = new AbortController();
   const slow = Promise.withResolvers<void>();

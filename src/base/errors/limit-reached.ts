@@ -1,0 +1,39 @@
+import type { LIMITS } from "./limits.ts";
+
+/** The limits that are not in `LIMITS`, because they depend on the machine or on settings. Each has its log line. */
+export const OTHER_LIMITS = {
+  connections:
+    "clients have reached this member's connection limit; silent and idle ones are closed, and new requests refused",
+  memory:
+    "clients have reached their memory limit with connections, watches, unfinished requests or unread responses; the client that holds the most is refused or closed",
+  files:
+    "too many open files; the log waits until one is closed. Raise the limit of open files, or close client connections",
+  pendingReads: "too many linearizable reads wait on this member; further ones are refused",
+  ruleBytes: "a client has reached the maxBytes of its access rule; writes that add more are refused",
+  ruleLeases: "a client has reached the maxLeases of its access rule; further leases are refused",
+  ruleWatches: "a client has reached the maxWatches of its access rule; further watches are refused",
+  etcdQuota:
+    "the keys have reached --quota-backend-bytes, or the alarm NOSPACE is raised; writes that add more are refused",
+};
+
+export type LimitName = keyof typeof LIMITS | keyof typeof OTHER_LIMITS;
+
+// A thread runs one member. So the code that enforces a limit needs no path to that member's log and metrics.
+const listeners = new Set<(limit: LimitName) => void>();
+
+/** Returns the function that ends the subscription. */
+export function onLimitReached(listener: (limit: LimitName) => void): () => void {
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
+}
+
+/** Reports that a limit has refused, closed or evicted something. */
+export function limitReached(limit: LimitName): void {
+  for (const listener of listeners) listener(limit);
+}
+
+/** The same within an expression. It returns `outcome`, such as the error for the client. */
+export function atLimit<const T>(limit: LimitName, outcome: T): T {
+  limitReached(limit);
+  return outcome;
+}

@@ -1,0 +1,21 @@
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { OTHER_LIMITS } from "../../src/base/errors/limit-reached.ts";
+import { LIMITS } from "../../src/base/errors/limits.ts";
+
+const UNREPORTED = {
+  "only pages or queues": ["answerBytes", "listedWatches", "listedLeases", "runningReads"],
+  "ends what nobody uses": ["idempotencyWindowMs", "sessionIdleMs"],
+  "bounds an option": ["highestRequestBytes", "highestTxnOps", "bcryptCost"],
+  "is the syntax of a parameter": ["idempotencyKeyBytes", "rangeLimit"],
+};
+
+it("every limit is reported somewhere in the source, or has a reason why not", () => {
+  const source = globSync(join(import.meta.dirname, "../../src/{api,base,member,security,server,state}/**/*.ts"))
+    .map((file) => readFileSync(file, "utf8"))
+    .join("");
+  const reports = source.match(/(atLimit|limitReached|limits\.report|exceededLimit|Turns|toBytes)\(\s*.*/g)?.join();
+  const silent = Object.keys({ ...LIMITS, ...OTHER_LIMITS }).filter((name) => !reports?.includes(`"${name}"`));
+  expect(silent.sort()).toEqual(Object.values(UNREPORTED).flat().sort());
+});
