@@ -8,14 +8,14 @@ describe.skipIf(!HAS_HELM)("the chart as an Application of Argo CD (needs helm)"
     expect(synced.map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(["CustomResourceDefinition", "PaxosCluster"]),
     );
-    expect(hooks["Job/synod-await-cluster"]).toEqual(["PostSync"]);
+    expect(hooks["Pod/synod-await-cluster"]).toEqual(["PostSync"]);
   });
 
   it("has everything that its first job needs before the first sync", () => {
     const objects = render();
     const { hooks } = asArgoCd(objects);
-    const job = byKind(objects, "Job").find(({ metadata }) => hooks[`Job/${metadata.name}`]?.includes("PreSync"));
-    const { serviceAccountName, volumes } = job?.["spec"].template.spec ?? {};
+    const job = byKind(objects, "Pod").find(({ metadata }) => hooks[`Pod/${metadata.name}`]?.includes("PreSync"));
+    const { serviceAccountName, volumes } = job?.["spec"] ?? {};
     expect(hooks).toMatchObject({
       [`ServiceAccount/${serviceAccountName}`]: ["PreSync"],
       [`ConfigMap/${volumes[0].configMap.name}`]: ["PreSync"],

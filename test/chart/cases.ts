@@ -15,10 +15,7 @@ export function partOf(part: string, objects: readonly Manifest[]): readonly obj
   if (part === "controller") return byKind(objects, "Deployment").map(({ spec }) => spec.template as object);
   if (part !== "jobs") return byKind(objects, part).filter(({ metadata }) => !metadata.annotations?.["helm.sh/hook"]);
   // The job that tries the image uses nothing that the release may create.
-  const jobs = byKind(objects, "Job").filter(
-    ({ spec }) => spec.template.spec.containers[0].args[0] === "await-cluster",
-  );
-  return [...jobs.map(({ spec }) => spec.template as object), ...byKind(objects, "Pod")];
+  return byKind(objects, "Pod").filter(({ spec }) => ["await-cluster", "check"].includes(spec.containers[0].args[0]));
 }
 
 const image = (name: string): object => ({ spec: { containers: [{ image: name }] } });

@@ -46,6 +46,7 @@ export interface Rendering {
   readonly release?: string;
   readonly namespace?: string;
   readonly hooks?: boolean;
+  readonly upgrade?: boolean;
   readonly chart?: string;
   /** Whether to render as `helm install` does. If false, as `helm template` does for kubectl. */
   readonly installed?: boolean;
@@ -60,6 +61,7 @@ export function template({
   release = "synod",
   namespace = "demo",
   hooks = true,
+  upgrade = false,
   chart = CHART,
   installed = true,
 }: Rendering): Answer {
@@ -67,6 +69,7 @@ export function template({
     ...["template", release, chart, "--namespace", namespace, "--kube-version", KUBE_VERSION, "--values", "-"],
     "--include-crds",
     ...(installed ? ["--api-versions", "apps/v1/Deployment"] : []),
+    ...(upgrade ? ["--is-upgrade", "--api-versions", "synod.dev/v1alpha1"] : []),
     ...(hooks ? [] : ["--no-hooks"]),
   ];
   const key = JSON.stringify([args, values]);
@@ -84,6 +87,11 @@ export function render(rendering: Rendering = {}): Manifest[] {
 
 export function byKind(objects: readonly Manifest[], kind: string): Manifest[] {
   return objects.filter((object) => object.kind === kind);
+}
+
+/** The pods that Helm runs before and after an installation. */
+export function jobsOf(objects: readonly Manifest[]): Manifest[] {
+  return byKind(objects, "Pod").filter(({ metadata }) => metadata.labels?.["app.kubernetes.io/component"] === "jobs");
 }
 
 /** The only object of a kind, or of a kind and name. Throws if there is none or more than one. */

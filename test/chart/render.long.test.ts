@@ -1,7 +1,19 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { byKind, CHART, clusterOf, HAS_HELM, type Manifest, only, render, ROOT, run, template } from "./helm.ts";
+import {
+  byKind,
+  CHART,
+  clusterOf,
+  HAS_HELM,
+  jobsOf,
+  type Manifest,
+  only,
+  render,
+  ROOT,
+  run,
+  template,
+} from "./helm.ts";
 
 /** Values of the cluster that become fields of its spec unchanged. */
 const COPIED = {
@@ -156,7 +168,7 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
     [{ cluster: { waitSeconds: 0 } }, ["upgrade-crd"]],
     [{ cluster: { enabled: false }, crds: { upgrade: false } }, ["--version"]],
   ])("with %j, has the jobs %j", (values, commands) => {
-    const jobs = podsOf(byKind(render({ values }), "Job"));
+    const jobs = podsOf(jobsOf(render({ values })));
     expect(jobs.map(({ spec }) => spec.containers[0]?.args[0])).toEqual(commands);
   });
 
@@ -185,7 +197,7 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
       900,
     ],
   ])("tries the image first, in a job whose name says what to do if it fails: %j", (image, name, seconds) => {
-    const [job] = byKind(render({ values: { image } }), "Job").filter(
+    const [job] = jobsOf(render({ values: { image } })).filter(
       ({ metadata }) => metadata.annotations?.["helm.sh/hook"] === "pre-install,pre-upgrade",
     );
     expect([job?.metadata.name.replace(/-\w+$/, ""), job?.["spec"].activeDeadlineSeconds]).toEqual([name, seconds]);
@@ -193,7 +205,7 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
 
   it("tries an image that needs a Secret after the Secrets of the release, and before it waits for the cluster", () => {
     const values = { imagePullSecrets: [{ name: "registry" }], image: { registry: "a.example" } };
-    const hooks = byKind(render({ values }), "Job").map(({ metadata: { name, annotations } }) => [
+    const hooks = jobsOf(render({ values })).map(({ metadata: { name, annotations } }) => [
       name,
       annotations?.["helm.sh/hook"],
       Number(annotations?.["helm.sh/hook-weight"] ?? 0),
@@ -211,8 +223,7 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
       extraVolumes: [{ name: "ca", emptyDir: {} }],
       extraVolumeMounts: [{ name: "ca", mountPath: "/ca" }],
     };
-    const { volumes, containers } = only(render({ values: { jobs } }), "Job", "synod-await-cluster")["spec"].template
-      .spec;
+    const { volumes, containers } = only(render({ values: { jobs } }), "Pod", "synod-await-cluster")["spec"];
     expect(volumes).toMatchObject([{ name: "ca" }]);
     expect(containers).toMatchObject([
       {
@@ -223,11 +234,21 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
     ]);
   });
 
+  it("waits for an upgrade in a Job, with the pod that waits for an installation", () => {
+    const { activeDeadlineSeconds, ...spec } = only(render(), "Pod", "synod-await-cluster")["spec"];
+    expect(only(render({ upgrade: true }), "Job")["spec"]).toMatchObject({ activeDeadlineSeconds, template: { spec } });
+  });
+
+  it("sets the number of controllers only if it is given, so that kubectl can scale them", () => {
+    expect(only(render(), "Deployment")["spec"]).not.toHaveProperty("replicas");
+    expect(only(render({ values: { controller: { replicas: 0 } } }), "Deployment")["spec"].replicas).toBe(0);
+  });
+
   it("has no hooks for kubectl, which would mistake them for ordinary objects", () => {
     const values = { cluster: { deleteOnUninstall: true, logLevel: "debug" } };
     const objects = render({ values, installed: false });
     expect(objects.filter(({ metadata }) => metadata.annotations?.["helm.sh/hook"] !== undefined)).toEqual([]);
-    expect(byKind(objects, "Job")).toEqual([]);
+    expect(jobsOf(objects)).toEqual([]);
     expect(clusterOf(objects)["spec"]).toEqual(clusterOf(render({ values }))["spec"]);
   });
 

@@ -65,7 +65,7 @@ describe("the job that waits for a cluster", () => {
 describe.skipIf(!HAS_HELM)("the changes that Helm 3 misses (needs helm)", () => {
   const annotations = (cluster: object) => clusterOf(render({ values: { cluster } })).metadata.annotations ?? {};
   const spec = (cluster: object): string =>
-    only(render({ values: { cluster } }), "Job", "synod-await-cluster")["spec"].template.spec.containers[0].args.at(-1);
+    only(render({ values: { cluster } }), "Pod", "synod-await-cluster")["spec"].containers[0].args.at(-1);
 
   it("are none after an ordinary upgrade", () => {
     expect(missedChanges(annotations({}), spec({}))).toBeNull();

@@ -114,7 +114,7 @@ describe("a real API server", () => {
 
     it("by the labels of the controller, the jobs, the test and the members", () => {
       const objects = render({ namespace: NAMESPACE });
-      const { apiVersion, kind, spec } = only(objects, "Pod");
+      const { apiVersion, kind, spec } = only(objects, "Pod", "synod-test");
       const create = (labels: object = {}): Answer => {
         const pod = { apiVersion, kind, metadata: { name: "tried", namespace: NAMESPACE, labels }, spec };
         return kubectl(["create", "--dry-run=server", "-f", "-"], pod);

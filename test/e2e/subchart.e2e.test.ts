@@ -45,6 +45,13 @@ describe.each(HELMS)("%s, with synod as a dependency of an application", (progra
     expect(await call(["uninstall", "second"])).toContain('release "second" uninstalled');
   });
 
+  test("names a quota that refuses its first job", async () => {
+    await kubectl("create", "quota", "full", "--hard=pods=0");
+    await kubectl("wait", "quota/full", "--for=jsonpath={.status.used.pods}");
+    await expect(deploy({})).rejects.toThrow("exceeded quota: full");
+    await kubectl("delete", "quota", "full");
+  });
+
   test("installs at the next attempt, and returns when the cluster serves the application", async () => {
     await deploy({}, "--wait");
     expect((await resource()).status?.ready).toBe("3/3");

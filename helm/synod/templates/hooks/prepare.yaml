@@ -71,16 +71,10 @@ spec:
 {{- $local := regexMatch "^(localhost/)?[^/]+$" $image }}
 {{- $short := regexReplaceAll "@sha256:([0-9a-f]{12}).*" $image "-$1" | lower | replace "localhost/" "" }}
 {{- $label := regexReplaceAll "[^a-z0-9]+" $short "-" | trunc -30 | trimAll "-" }}
-{{- $advice := printf ($local | ternary "load-image-%s-into-the-nodes" "pull-image-%s") $label }}
+{{- /* Without the image, nothing of synod runs that could say so, and Helm may report only the name. So the name says what to do. Its end tells releases apart. */}}
+{{- $name := printf "%s-%s" (printf ($local | ternary "load-image-%s-into-the-nodes" "pull-image-%s") $label) (include "synod.fullname" . | sha256sum | trunc 5) }}
+{{- $_ := set $job "metadata" (include "synod.hookMetadata" (dict "root" . "name" $name "events" $events "weight" -101)) }}
+{{- /* An image without a registry cannot be pulled, so there is no need to wait long. */}}
 ---
-# Without the image, nothing of synod runs that could say so, and Helm reports only the name of the job. So the name says
-# what to do. Its end tells releases apart.
-apiVersion: batch/v1
-kind: Job
-metadata:
-  {{- $name := printf "%s-%s" $advice (include "synod.fullname" . | sha256sum | trunc 5) }}
-  {{- include "synod.hookMetadata" (dict "root" . "name" $name "events" $events "weight" -101) | nindent 2 }}
-spec:
-  {{- /* An image without a registry cannot be pulled, so there is no need to wait long. */}}
-  {{- include "synod.job" (set $job "seconds" (.Values.image.timeoutSeconds | default (ternary 60 240 $local))) | nindent 2 }}
+{{ include "synod.job" (set $job "seconds" (.Values.image.timeoutSeconds | default (ternary 60 240 $local))) }}
 {{- end }}
