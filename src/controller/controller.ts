@@ -46,8 +46,8 @@ export interface ControllerOptions {
   readonly resyncMs?: number;
 }
 
-/** How many clusters are reconciled at the same time. */
-const CONCURRENCY = 4;
+/** How many clusters are reconciled at the same time. The slow members of one namespace cannot hold up the others. */
+const WORKERS = { concurrency: 12, perNamespace: 4 };
 
 /**
  * One controller process. All replicas watch the API server and follow the members, but only the holder of the Lease
@@ -111,7 +111,7 @@ export class Controller {
     });
     this.#queue = new WorkQueue({
       clock,
-      concurrency: CONCURRENCY,
+      ...WORKERS,
       work: (key) => this.#pass(key),
       onError: (key, error) => this.#passFailed(key, error),
     });

@@ -126,6 +126,21 @@ describe.skipIf(others.length > 0)(
       expect(await may("patch", "leases.coordination.k8s.io", namespace)).toBe("patch leases.coordination.k8s.io: yes");
     });
 
+    test.each([
+      ["admin", "create", "yes"],
+      ["admin", "list", "yes"],
+      ["admin", "patch --subresource=status", "no"],
+      ["edit", "patch --subresource=scale", "yes"],
+      ["view", "list", "yes"],
+      ["view", "patch", "no"],
+    ])("lets the role %s %s: %s", async (role, request, answer) => {
+      const { place } = here();
+      const user = `${role}-${request.replaceAll(/\W/g, "")}`;
+      await place.kubectl("create", "rolebinding", user, `--clusterrole=${role}`, `--user=${user}`);
+      const asked = place.kubectl("auth", "can-i", ...request.split(" "), "paxosclusters", `--as=${user}`);
+      expect((await asked.catch((error: CommandError) => error.stdout)).trim()).toBe(answer);
+    });
+
     test("leaves a cluster to the controller of its namespace, says so, and takes over when that one is gone", async () => {
       const place = await Place.make("wide-own");
       try {

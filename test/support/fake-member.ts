@@ -88,7 +88,12 @@ export class FakeMember {
     const id = ++this.#eventId;
     const news = type === "leaderChanged" ? this.#leaderNews() : {};
     const data = JSON.stringify({ id, type, member: this.name, timeMs: 0, ...news });
-    for (const stream of this.#streams) stream.write(`id: ${id}\nevent: ${type}\ndata: ${data}\n\n`);
+    this.send(`id: ${id}\nevent: ${type}\ndata: ${data}\n\n`);
+  }
+
+  /** Writes any text to every open stream. */
+  send(text: string): void {
+    for (const stream of this.#streams) stream.write(text);
   }
 
   endStreams(): void {

@@ -1,4 +1,4 @@
-import { request } from "node:http";
+import { type IncomingMessage, request } from "node:http";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { defaultCredentials } from "../../security/credentials/credentials.ts";
@@ -11,8 +11,10 @@ export interface StreamEvent {
   readonly data: string;
 }
 
-/** Limit on the length of a line. synod's events are far shorter. */
-const MAX_PENDING_CHARS = 1024 * 1024;
+/** Limit on the length of an event. synod's events are far shorter. */
+const MAX_PENDING_CHARS = 128 * 1024;
+/** A reader with a limited rate pauses after this many bytes. */
+const BURST_BYTES = 64 * 1024;
 /** For opening the connection: three round trips and no sync. */
 const DIAL_MS = 10_000;
 
@@ -23,13 +25,13 @@ export class EventStreamParser {
   #pending = "";
   #id = "";
   #type = "";
-  #data: string[] = [];
+  #data = "";
 
   constructor(onEvent: (event: StreamEvent) => void) {
     this.#onEvent = onEvent;
   }
 
-  /** Throws `SYNOD_ERR_BAD_REQUEST` if a line is too long. */
+  /** Throws `SYNOD_ERR_BAD_REQUEST` if an event is too long. */
   push(bytes: Uint8Array): void {
     this.#pending += this.#decoder.decode(bytes, { stream: true });
     for (;;) {
@@ -39,8 +41,8 @@ export class EventStreamParser {
       this.#pending = this.#pending.slice(end.index + end[0].length);
       this.#takeLine(line);
     }
-    if (this.#pending.length > MAX_PENDING_CHARS) {
-      throw new SynodError("SYNOD_ERR_BAD_REQUEST", "The event stream contains a line that is too long.");
+    if (this.#pending.length + this.#data.length > MAX_PENDING_CHARS) {
+      throw new SynodError("SYNOD_ERR_BAD_REQUEST", "The event stream contains an event that is too long.");
     }
   }
 
@@ -50,17 +52,17 @@ export class EventStreamParser {
     if (colon === 0) return;
     const field = colon < 0 ? line : line.slice(0, colon);
     const value = colon < 0 ? "" : line.slice(colon + 1).replace(/^ /, "");
-    if (field === "data") this.#data.push(value);
+    if (field === "data") this.#data += `${value}\n`;
     else if (field === "event") this.#type = value;
     else if (field === "id" && !value.includes("\0")) this.#id = value;
   }
 
   #dispatch(): void {
     if (this.#data.length > 0) {
-      this.#onEvent({ id: this.#id, type: this.#type === "" ? "message" : this.#type, data: this.#data.join("\n") });
+      this.#onEvent({ id: this.#id, type: this.#type === "" ? "message" : this.#type, data: this.#data.slice(0, -1) });
     }
     this.#type = "";
-    this.#data = [];
+    this.#data = "";
   }
 }
 
@@ -75,6 +77,8 @@ export interface FollowOptions {
   readonly signal: AbortSignal;
   /** Close the connection after this long without any data, heartbeats included. Default: never. */
   readonly idleMs?: number;
+  /** Read no faster than this. Default: no limit. */
+  readonly bytesPerMs?: number;
 }
 
 /** Follows an event stream. Resolves when the connection ends for any reason, including `signal`. Never rejects. */
@@ -90,7 +94,7 @@ export async function followStream(options: FollowOptions): Promise<void> {
 }
 
 function follow(
-  { url, lastEventId, onOpen, onEvent, signal, idleMs }: FollowOptions,
+  { url, lastEventId, onOpen, onEvent, signal, idleMs, bytesPerMs }: FollowOptions,
   dialed: Dialed | null,
 ): Promise<void> {
   const connection = dialed === null ? { agent: false } : { protocol: "http:", createConnection: () => dialed.socket };
@@ -111,6 +115,7 @@ function follow(
           response.destroy();
         }
       });
+      if (bytesPerMs !== undefined) throttle(response, bytesPerMs);
       response.on("error", () => {});
     });
     if (idleMs !== undefined) sent.setTimeout(idleMs, () => sent.destroy());
@@ -118,5 +123,16 @@ function follow(
       .on("error", () => {})
       .on("close", ended)
       .end();
+  });
+}
+
+function throttle(response: IncomingMessage, bytesPerMs: number): void {
+  let bytes = 0;
+  response.on("data", ({ length }: Buffer) => {
+    bytes += length;
+    if (bytes < BURST_BYTES) return;
+    response.pause();
+    setTimeout(() => response.resume(), bytes / bytesPerMs);
+    bytes = 0;
   });
 }

@@ -19,6 +19,8 @@ const OPENSHIFT_GROUP = "security.openshift.io";
 /** For one call to Kubernetes. It is twice the 5 s for a request that the controller is built to work with. */
 const REQUEST_MS = 10_000;
 const PAGE_OBJECTS = 500;
+/** Anybody can give huge objects our labels. This is more than the largest object that the API server stores. */
+const MAX_LIST_BYTES = 8 * 1024 * 1024;
 const MAX_PAGES = 1_000;
 /** Maximum length of a line in a watch response. No object that the API server can store comes close. */
 const MAX_LINE_CHARS = 16 * 1024 * 1024;
@@ -32,6 +34,11 @@ export interface ListQuery {
 export interface ObjectList<T> {
   readonly items: readonly T[];
   readonly resourceVersion: string;
+}
+
+interface Page<T> {
+  readonly items: T[];
+  readonly metadata?: { readonly resourceVersion?: string; readonly continue?: string };
 }
 
 export interface WatchEvent {
@@ -129,31 +136,59 @@ export class KubeClient {
 
   /**
    * All objects of a kind, in one namespace or in all. Read in pages. Fails with `gone` if the list expires between two
-   * pages. `trim` drops unneeded fields after each page, to save memory.
+   * pages. `trim` drops unneeded fields after each page, to save memory. Without it, a huge list fails with `invalid`.
    */
   async list<T extends KubernetesObject>(
     place: Place,
     query: ListQuery = {},
-    trim = (object: T): T => object,
+    trim?: (object: T) => T,
   ): Promise<ObjectList<T>> {
     this.#onRequest({ verb: "list", kind: place.kind });
     const items: T[] = [];
-    let next = "";
+    const what = `GET ${pathOf(place)}`;
+    let [next, limit, bytes] = ["", PAGE_OBJECTS, 0];
     for (let page = 0; page < MAX_PAGES; page++) {
-      const parameters = {
+      const body = await this.#page(place, {
         ...definedOf(query),
-        limit: String(PAGE_OBJECTS),
+        limit: String(limit),
         ...(next === "" ? {} : { continue: next }),
-      };
-      const { items: some, metadata } = await this.#call<{
-        items: T[];
-        metadata?: { resourceVersion?: string; continue?: string };
-      }>("GET", place, parameters);
-      items.push(...some.map(trim));
+      });
+      bytes += body?.length ?? Infinity;
+      if (trim === undefined ? bytes > MAX_LIST_BYTES : body === null && limit === 1) break;
+      limit = nextLimit(limit, body);
+      if (body === null) continue;
+      const { items: some, metadata } = parse<Page<T>>(what, body.toString());
+      items.push(...(trim === undefined ? some : some.map(trim)));
       next = metadata?.continue ?? "";
       if (next === "") return { items, resourceVersion: metadata?.resourceVersion ?? "" };
     }
-    throw new KubeError("invalid", `GET ${pathOf(place)}: the list has too many pages.`);
+    throw new KubeError("invalid", `${what}: the list is too large.`);
+  }
+
+  /** Null if the page is too large. */
+  async #page(place: Place, query: Readonly<Record<string, string>>): Promise<Buffer | null> {
+    const path = pathOf(place);
+    const what = `GET ${path}`;
+    const response = await this.#exchange(what, {
+      method: "GET",
+      path,
+      query,
+      signal: AbortSignal.timeout(REQUEST_MS),
+    });
+    const parts: Uint8Array[] = [];
+    let bytes = 0;
+    try {
+      for await (const part of (response.body.stream() ?? []) as AsyncIterable<Uint8Array>) {
+        bytes += part.length;
+        if (bytes > MAX_LIST_BYTES) return null;
+        parts.push(part);
+      }
+    } catch (error) {
+      throw unansweredError(what, error);
+    }
+    const body = Buffer.concat(parts);
+    if (response.httpStatusCode !== 200) throw answeredError(what, response.httpStatusCode, body.toString());
+    return body;
   }
 
   /** Reads JSON that is not a Kubernetes object. */
@@ -299,6 +334,12 @@ export class KubeClient {
     if (this.#dispatcher !== undefined) request.setDispatcher(this.#dispatcher);
     return request;
   }
+}
+
+/** Pages shrink while their objects are huge, and grow again afterward. */
+function nextLimit(limit: number, page: Buffer | null): number {
+  if (page === null) return Math.ceil(limit / 10);
+  return page.length < MAX_LIST_BYTES / 2 ? Math.min(2 * limit, PAGE_OBJECTS) : limit;
 }
 
 async function readJson<T>(what: string, response: ResponseContext, secret: boolean): Promise<T> {

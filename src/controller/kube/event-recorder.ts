@@ -44,7 +44,8 @@ const SERIES_MS = 10 * 60_000;
 /** Kubernetes deletes Events after an hour by default. Anything much older than this could be reported twice. */
 const MAX_AGE_MS = 30 * 60_000;
 const MAX_SERIES = 1_000;
-const MAX_PENDING = 64;
+const MAX_PENDING = 256;
+const MAX_PENDING_PER_NAMESPACE = 64;
 const MAX_NOTE_CHARS = 1_000;
 const CONTROLLER = "synod.dev/controller";
 
@@ -55,25 +56,27 @@ const CONTROLLER = "synod.dev/controller";
 export class EventRecorder {
   readonly #options: EventRecorderOptions;
   readonly #series = new Map<string, Series>();
-  readonly #pending = new Set<Promise<void>>();
+  /** The writes in progress, each with its namespace. */
+  readonly #pending = new Map<Promise<void>, string>();
 
   constructor(options: EventRecorderOptions) {
     this.#options = options;
   }
 
   record(regarding: Regarding, text: EventText): void {
-    if (this.#pending.size >= MAX_PENDING) return;
+    const own = [...this.#pending.values()].filter((namespace) => namespace === regarding.namespace);
+    if (this.#pending.size >= MAX_PENDING || own.length >= MAX_PENDING_PER_NAMESPACE) return;
     if (text.once !== undefined && this.#options.clock.wallMs() - text.once.atMs > MAX_AGE_MS) return;
     const short = { ...text, message: text.message.slice(0, MAX_NOTE_CHARS) };
     const sent = (text.once === undefined ? this.#send(regarding, short) : this.#sendOnce(regarding, short))
       .catch(this.#options.onError)
       .finally(() => this.#pending.delete(sent));
-    this.#pending.add(sent);
+    this.#pending.set(sent, regarding.namespace);
   }
 
   /** Resolves once all pending Events are written or dropped. */
   async flush(): Promise<void> {
-    await Promise.all(this.#pending);
+    await Promise.all(this.#pending.keys());
   }
 
   async #sendOnce(regarding: Regarding, text: EventText): Promise<void> {

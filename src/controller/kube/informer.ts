@@ -106,12 +106,15 @@ export class Informer<Kept> {
 
   async #list(): Promise<void> {
     const { client, place, query } = this.#options;
-    const { items, resourceVersion } = await client.list(place, query);
+    const present = new Set<string>();
+    // Each object is taken as it arrives, because the whole list may not fit in memory.
+    const { resourceVersion } = await client.list(place, query, (object) => {
+      present.add(keyOf(object));
+      if (!this.#stop.signal.aborted) this.#set(object);
+      return {};
+    });
     if (this.#stop.signal.aborted) return;
-    const before = this.#entries;
-    const present = new Set(items.map(keyOf));
-    for (const object of items) this.#set(object);
-    for (const [key, { kept }] of before) if (!present.has(key)) this.#remove(key, kept);
+    for (const [key, { kept }] of this.#entries) if (!present.has(key)) this.#remove(key, kept);
     this.#version = resourceVersion;
   }
 

@@ -1,10 +1,13 @@
 import { backOffMs } from "../../base/time/back-off.ts";
 import type { Cancel, Clock } from "../../base/time/clock.ts";
+import { namespaceIn } from "../resource/names.ts";
 
 export interface WorkQueueOptions {
   readonly clock: Clock;
   /** How many keys are processed at the same time. */
   readonly concurrency: number;
+  /** How many of them may belong to one namespace. */
+  readonly perNamespace: number;
   /** Processes one key. Resolves with the milliseconds until it is due again, or null to wait for the next `add`. */
   readonly work: (key: string) => Promise<number | null>;
   readonly onError: (key: string, error: unknown) => void;
@@ -88,6 +91,8 @@ export class WorkQueue {
   #fill(): void {
     for (const key of this.#waiting) {
       if (!this.#running || this.#working.size >= this.#options.concurrency) return;
+      const own = [...this.#working.keys()].filter((other) => namespaceIn(other) === namespaceIn(key));
+      if (own.length >= this.#options.perNamespace) continue;
       this.#waiting.delete(key);
       this.#working.set(key, this.#work(key));
     }

@@ -4,6 +4,7 @@ import { backOffMs } from "../../base/time/back-off.ts";
 import { type Clock, pause } from "../../base/time/clock.ts";
 import { type LeaderInfo, parseElection, parseLeaderInfo, type WonElection } from "./leader-info.ts";
 import type { PodAddress } from "./member-calls.ts";
+import { namespaceIn } from "../resource/names.ts";
 
 /** A member pod to follow. A recreated pod has a new uid; a restarted container keeps it. */
 export interface FollowedPod extends PodAddress {
@@ -54,6 +55,10 @@ const BACK_OFF = { firstMs: 100, mostMs: 2_000 };
 const IDLE_MS = 40_000;
 /** Enough for 250 clusters of the maximum size, 9 voters and 9 learners. */
 const MAX_STREAMS = 4_500;
+/** Passes still publish the leader of a cluster without streams, only later. */
+const MAX_STREAMS_PER_NAMESPACE = 300;
+/** A pod can run any image, and must not keep the controller busy. */
+const BYTES_PER_MILLISECOND = 500;
 /** A replica keeps this many elections of each pod, and reports them when it gets the Lease. */
 const MAX_ELECTIONS = 8;
 
@@ -88,7 +93,7 @@ export class EventStreams {
     const present = this.#streams.get(pod.uid);
     if (present?.pod.ip === pod.ip) return;
     present?.over.abort();
-    if (present === undefined && this.#streams.size >= MAX_STREAMS) return;
+    if (present === undefined && !this.#hasRoom(namespaceIn(pod.key))) return;
     const stream: Stream = {
       pod,
       over: new AbortController(),
@@ -110,6 +115,11 @@ export class EventStreams {
     for (const uid of [...this.#streams.keys()]) this.unfollow(uid);
   }
 
+  #hasRoom(namespace: string): boolean {
+    const own = [...this.#streams.values()].filter(({ pod }) => pod.key.startsWith(`${namespace}/`));
+    return this.#streams.size < MAX_STREAMS && own.length < MAX_STREAMS_PER_NAMESPACE;
+  }
+
   async #keepFollowing(stream: Stream): Promise<void> {
     const { clock, urlOf } = this.#options;
     const { signal } = stream.over;
@@ -129,6 +139,7 @@ export class EventStreams {
       keys,
       signal: stream.over.signal,
       idleMs: IDLE_MS,
+      bytesPerMs: BYTES_PER_MILLISECOND,
       lastEventId: stream.lastEventId,
       onOpen: () => {
         opened = true;
@@ -146,7 +157,8 @@ export class EventStreams {
 
   #receive(stream: Stream, { id, type, data }: StreamEvent): void {
     const { onChange, onLeader } = this.#options;
-    if (id !== "") stream.lastEventId = id;
+    // The id goes into a header, where other characters would throw.
+    if (/^[!-~]{1,128}$/.test(id)) stream.lastEventId = id;
     if (type === "electionWon") this.#noteElection(stream, parseElection(data));
     if (type === "leader") stream.replaying = false;
     if (stream.replaying) return;

@@ -1,4 +1,4 @@
-import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
+import { type Fetch, type Fetched, fetchWith } from "../../security/credentials/fetch-with.ts";
 import { MemberClient } from "../../api/calls/member-client.ts";
 import type { Members, Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -16,6 +16,8 @@ const MEMBERS_MS = 2_500;
  * timeout the member continues the change, and the next pass sees its progress; a change is never made twice.
  */
 const CHANGE_MS = 5_000;
+/** A real member answers with a few KiB. But a pod can run any image, and all clusters share the controller's memory. */
+const MAX_ANSWER_BYTES = 128 * 1024;
 
 export interface PodAddress {
   readonly name: string;
@@ -39,8 +41,8 @@ export class MemberCalls {
   readonly #impatientFetch: Fetch;
 
   constructor(keys: ClusterKeys | null) {
-    this.#fetch = keys === null ? refuse : fetchWith({ keys: ringOf(keys) });
-    this.#impatientFetch = keys === null ? refuse : fetchWith({ keys: ringOf(keys) }, HANDSHAKE_MS);
+    this.#fetch = keys === null ? refuse : bounded(fetchWith({ keys: ringOf(keys) }));
+    this.#impatientFetch = keys === null ? refuse : bounded(fetchWith({ keys: ringOf(keys) }, HANDSHAKE_MS));
   }
 
   status(url: string): Promise<Status> {
@@ -54,6 +56,23 @@ export class MemberCalls {
   /** A client for calls that change something. */
   changes(url: string): MemberClient {
     return new MemberClient(url, { timeoutMs: CHANGE_MS, fetch: this.#fetch });
+  }
+}
+
+function bounded(fetch: Fetch): Fetch {
+  return async (url, options) => {
+    const { status, headers, body } = await fetch(url, options);
+    return { status, headers, body: boundedBody(url, body) };
+  };
+}
+
+async function* boundedBody(url: string, body: Fetched["body"]): AsyncGenerator<Uint8Array> {
+  let bytes = 0;
+  for await (const part of body ?? []) {
+    bytes += part.length;
+    if (bytes > MAX_ANSWER_BYTES)
+      throw new SynodError("SYNOD_ERR_BAD_REQUEST", `The answer of ${url} is too long for a synod member.`);
+    yield part;
   }
 }
 

@@ -20,6 +20,7 @@ import type { Observed, ObservedClaim, ObservedPod, ObservedStatefulSet } from "
 import {
   claimOrdinalOf,
   KEY_ANNOTATION,
+  MAX_PODS,
   namesOf,
   NODE_ANNOTATION,
   ordinalOf,
@@ -132,7 +133,7 @@ function managedObjects({ metadata, spec }: PaxosCluster): readonly (readonly [K
 function observeStatefulSet({ metadata, spec, status }: V1StatefulSet): ObservedStatefulSet {
   return {
     uid: metadata?.uid ?? "",
-    replicas: spec?.replicas ?? 1,
+    replicas: Math.min(spec?.replicas ?? 1, MAX_PODS),
     updateRevision: status?.updateRevision ?? "",
     specObserved: (status?.observedGeneration ?? 0) >= (metadata?.generation ?? 0),
   };

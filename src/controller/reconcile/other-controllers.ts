@@ -55,12 +55,22 @@ export class OtherControllers {
 
   async #read(): Promise<readonly Lease[]> {
     const { client, own } = this.#options;
-    return (await client.list<Lease>({ kind: "Lease" }, { fieldSelector: `metadata.name=${own.name}` })).items;
+    return (await client.list<Lease>({ kind: "Lease" }, { fieldSelector: `metadata.name=${own.name}` }, trimmed)).items;
   }
 
   #isRenewed({ spec }: Lease): boolean {
     return Math.abs(this.#options.clock.wallMs() - Date.parse(spec?.renewTime ?? "")) < GONE_MS;
   }
+}
+
+/** A stranger's Lease can be huge. */
+function trimmed(lease: Lease): Lease {
+  const { namespace, creationTimestamp } = lease.metadata ?? {};
+  const annotations = { [MANAGES_ANNOTATION]: managedBy(lease) ?? "" };
+  return {
+    metadata: { namespace, creationTimestamp, annotations },
+    spec: { renewTime: lease.spec?.renewTime },
+  } as Lease;
 }
 
 function managedBy({ metadata }: Lease): string | undefined {

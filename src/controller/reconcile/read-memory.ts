@@ -3,6 +3,7 @@ import type { Clock } from "../../base/time/clock.ts";
 import type { KubeClient } from "../kube/client.ts";
 import type { Place } from "../kube/resources.ts";
 import { KIND } from "../resource/paxos-cluster.ts";
+import { namespaceIn } from "../resource/names.ts";
 
 export type Reader = Pick<KubeClient, "get" | "list">;
 
@@ -43,7 +44,10 @@ export class ReadMemory {
     const reads = this.#clusters.get(key);
     if (reads === undefined) return null;
     const counts = { secrets: 0, unwatched: 0, watched: 0 };
-    for (const each of this.#clusters.values()) for (const { group } of each.values()) counts[group] += 1;
+    // Each namespace has an equal share, so that its many objects do not make the others' stale.
+    const namespaces = Map.groupBy(this.#clusters, ([other]) => namespaceIn(other));
+    for (const [, each] of namespaces.get(namespaceIn(key)) ?? [])
+      for (const { group } of each.values()) counts[group] += namespaces.size;
     return this.#reader(reads, (group) => counts[group] * READ_EVERY_MS[group]);
   }
 

@@ -118,13 +118,21 @@ export function claimName(cluster: string, ordinal: number): string {
   return `${DATA_CLAIM}-${podName(cluster, ordinal)}`;
 }
 
+/** The namespace in the key of a cluster, "namespace/name". */
+export function namespaceIn(key: string): string {
+  return key.split("/", 1)[0] ?? "";
+}
+
+/** Far more than any cluster has. Anybody in the namespace can name a pod or scale a StatefulSet, so work needs a bound. */
+export const MAX_PODS = 100;
+
 /**
  * The ordinal in the name of a pod or member of this cluster; null for other names. It is a number, so that 9 sorts
  * before 11.
  */
 export function ordinalOf(cluster: string, name: string): number | null {
   const digits = name.startsWith(`${cluster}-`) ? name.slice(cluster.length + 1) : "";
-  return /^(0|[1-9]\d{0,5})$/.test(digits) ? Number(digits) : null;
+  return /^(0|[1-9]\d*)$/.test(digits) && Number(digits) < MAX_PODS ? Number(digits) : null;
 }
 
 /**

@@ -48,6 +48,12 @@ describe("the event stream parser", () => {
     );
   });
 
+  it("refuses an event with too many lines, but not many events", () => {
+    const line = `data: ${"a".repeat(1_000)}\n`;
+    expect(() => parse(...Array<string>(2_000).fill(line))).toThrow(/too long/);
+    expect(parse(`${line}\n`.repeat(2_000))).toHaveLength(2_000);
+  });
+
   it("refuses a line that is too long", () => {
     expect(() => parse(new Uint8Array(2_000_000).fill(97))).toThrow(/too long/);
   });
@@ -68,6 +74,14 @@ describe("following a stream", () => {
       onEvent: (event) => seen.push(event.data),
     });
     expect([asked, seen]).toEqual(["41", ["one"]]);
+  });
+
+  it("reads a flood no faster than its limit", async () => {
+    const url = await serve((_, response) => void response.end(`data: ${"a".repeat(992)}\n\n`.repeat(500)));
+    const times: number[] = [];
+    const { signal } = new AbortController();
+    await followStream({ url, signal, bytesPerMs: 1_000, onEvent: () => times.push(performance.now()) });
+    expect(Math.max(...times) - Math.min(...times)).toBeGreaterThan(200);
   });
 
   it("resolves if the connection is refused, the answer is an error, or the signal aborts", async () => {

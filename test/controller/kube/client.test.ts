@@ -117,4 +117,20 @@ describe("the Kubernetes client", () => {
       message: expect.stringContaining("a listener's fault"),
     });
   });
+
+  it("lists huge objects in small pages, and refuses to keep all of them", async () => {
+    const all = Array.from({ length: 10 }, () => map({ k: "v".repeat(1_000_000) }));
+    server.fault = ({ query }) => {
+      const from = Number(query.get("continue"));
+      const to = from + Number(query.get("limit"));
+      return {
+        status: 200,
+        body: { items: all.slice(from, to), metadata: { continue: to < all.length ? String(to) : "" } },
+      };
+    };
+    const place = { kind: "ConfigMap", namespace: "n" } as const;
+    expect((await client.list(place, {}, () => ({}))).items).toHaveLength(10);
+    expect(server.requests.at(-1)?.query.get("limit")).toBe("5");
+    expect((await failureOf(client.list(place))).message).toContain("too large");
+  });
 });

@@ -89,4 +89,12 @@ describe("the event recorder", () => {
     expect(errors).toHaveLength(64);
     expect(server.requests).toHaveLength(64);
   });
+
+  it("writes the Events of a namespace while another one floods it", async () => {
+    for (let index = 0; index < 2_000; index++)
+      recorder.record({ ...ABOUT, namespace: "evil", uid: String(index) }, TEXT);
+    recorder.record(ABOUT, TEXT);
+    await recorder.flush();
+    expect(server.writes.filter(({ path }) => path === EVENTS)).toHaveLength(1);
+  });
 });

@@ -61,7 +61,10 @@ class Contender {
     };
     const client = {
       get: () => ask(() => world.lease),
-      list: () => ask(() => ({ items: world.lease === null ? [] : [world.lease], resourceVersion: "1" })),
+      list: async (_place: unknown, _query: unknown, trim: (lease: Lease) => Lease) => {
+        const items = await ask(() => (world.lease === null ? [] : [world.lease]));
+        return { items: items.map(trim), resourceVersion: "1" };
+      },
       create: (lease: Lease) => ask(() => world.write(lease)),
       patch: (_: unknown, lease: Lease) => ask(() => world.write(lease)),
       watch: (_: unknown, watch: WatchRequest) => world.watches.add(watch) && once(watch.signal, "abort"),

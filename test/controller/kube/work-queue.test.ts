@@ -20,6 +20,7 @@ describe("the work queue", () => {
     queue = new WorkQueue({
       clock,
       concurrency: 2,
+      perNamespace: 2,
       onError: (key) => errors.push(key),
       work: (key) =>
         new Promise((resolve, reject) => {
@@ -122,5 +123,14 @@ describe("the work queue", () => {
     queue.start();
     queue.add("d");
     expect(keys()).toEqual(["a", "b", "d"]);
+  });
+
+  it("keeps workers for other namespaces while the keys of one hang", () => {
+    const started: string[] = [];
+    const work = (key: string) => new Promise<null>(() => started.push(key));
+    queue = new WorkQueue({ clock, concurrency: 3, perNamespace: 2, work, onError() {} });
+    queue.start();
+    for (const key of ["evil/a", "evil/b", "evil/c", "prod/a", "shop/a"]) queue.add(key);
+    expect(started).toEqual(["evil/a", "evil/b", "prod/a"]);
   });
 });

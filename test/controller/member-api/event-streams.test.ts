@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { KeyRing } from "../../../src/security/cluster-key/key-ring.ts";
 import { EventStreams, type FollowedPod } from "../../../src/controller/member-api/event-streams.ts";
 import { key } from "../../security/cluster-key/keys.ts";
@@ -119,5 +119,30 @@ describe("the event streams of member pods", () => {
     while (member.streams > 0) await new Promise((resolve) => setImmediate(resolve));
     clock.advance(60_000);
     expect(changes).toEqual(["a"]);
+  });
+
+  it("reconnect after an event whose id cannot be sent as a header", async () => {
+    streams.follow(pod("a"));
+    await until(() => changes.length === 1);
+    member.send("id: \u0001☃\nevent: fenced\ndata: {}\n\n");
+    await until(() => changes.length === 2);
+    member.endStreams();
+    await vi.waitUntil(() => (clock.advance(2_000), changes.length === 3), 10_000);
+  });
+
+  it("are not used up by the pods of one namespace", () => {
+    const followed = new Set<string>();
+    const keysOf = async ({ key }: FollowedPod) => (followed.add(key), null);
+    streams = new EventStreams({
+      clock,
+      keysOf,
+      urlOf: () => member.url,
+      onElection() {},
+      onLeader() {},
+      onChange() {},
+    });
+    for (let index = 0; index < 5_000; index++) streams.follow({ ...pod(String(index)), key: `evil/${index}` });
+    streams.follow(pod("a"));
+    expect(followed.has("n/x")).toBe(true);
   });
 });

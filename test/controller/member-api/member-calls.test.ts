@@ -44,3 +44,13 @@ it("gives up on a frozen member after a second", async () => {
   const status = new MemberCalls(KEYS).status(`http://127.0.0.1:${(frozen.address() as AddressInfo).port}`);
   await expect(status).rejects.toMatchObject({ code: "SYNOD_ERR_UNREACHABLE" });
 });
+
+it("refuses an answer that is far longer than any of a real member", async () => {
+  const member = await FakeMember.start("x".repeat(1_000_000), "1".repeat(32));
+  onTestFinished(() => member.close());
+  member.keys = ringOf(KEYS);
+  holdTimeouts();
+  const calls = new MemberCalls(KEYS);
+  for (const call of [() => calls.status(member.url), () => calls.changes(member.url).status()])
+    await expect(call().then(() => "read")).rejects.toThrow("too long");
+});

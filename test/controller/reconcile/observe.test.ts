@@ -94,4 +94,14 @@ describe("the observation of a cluster", () => {
     });
     expect(fixture.server.requests.filter(({ path }) => path === group)).toHaveLength(1);
   });
+
+  it("does not grow with the size that somebody gives the StatefulSet, or with the number in a pod's name", async () => {
+    fixture.server.put(`${APPS}/statefulsets`, {
+      kind: "StatefulSet",
+      metadata: { name: "x" },
+      spec: { replicas: 2 ** 31 - 1 },
+    } as never);
+    fixture.server.put(`${CORE}/pods`, pod("x-999999"));
+    expect(await observe()).toMatchObject({ statefulSet: { replicas: 100 }, pods: [] });
+  });
 });
