@@ -187,13 +187,17 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
   });
 
   it.each([
-    [{}, "load-image-synod-0-1-0-into-the-nodes", 60],
-    [{ repository: "localhost/synod", tag: "e2e" }, "load-image-synod-e2e-into-the-nodes", 60],
-    [{ repository: "ghcr.io/team/synod" }, "pull-image-ghcr-io-team-synod-0-1-0", 240],
-    [{ repository: "ghcr.io/synod", digest: `sha256:${"a".repeat(64)}` }, "pull-image-ghcr-io-synod-aaaaaaaaaaaa", 240],
+    [{}, "load-image-synod-0-1-0-or-see-events", 60],
+    [{ repository: "localhost/synod", tag: "e2e" }, "load-image-synod-e2e-or-see-events", 60],
+    [{ repository: "ghcr.io/team/synod" }, "pull-image-ghcr-io-team-synod-0-1-0-or-see-events", 240],
+    [
+      { repository: "ghcr.io/synod", digest: `sha256:${"a".repeat(64)}` },
+      "pull-image-ghcr-io-synod-aaaaaaaaaaaa-or-see-events",
+      240,
+    ],
     [
       { repository: `a.example/${"x".repeat(80)}`, tag: "fixed", timeoutSeconds: 900 },
-      `pull-image-${"x".repeat(24)}-fixed`,
+      `pull-image-${"x".repeat(24)}-fixed-or-see-events`,
       900,
     ],
   ])("tries the image first, in a job whose name says what to do if it fails: %j", (image, name, seconds) => {

@@ -40,7 +40,7 @@ describe.each(HELMS)("%s, with synod as a dependency of an application", (progra
       deploy({}, image("synod.")),
       call(["install", "second", CHART, "--skip-crds", image("")], { cluster: { deleteOnUninstall: true } }),
     ];
-    const reason = /load-image-synod-missing-into-the-nodes-\w+ (failed|not ready)/;
+    const reason = /load-image-synod-missing-or-see-events-\w+ (failed|not ready)/;
     await Promise.all(installs.map((install) => expect(install).rejects.toThrow(reason)));
     expect(await call(["uninstall", "second"])).toContain('release "second" uninstalled');
   });

@@ -72,7 +72,7 @@ spec:
 {{- $short := regexReplaceAll "@sha256:([0-9a-f]{12}).*" $image "-$1" | lower | replace "localhost/" "" }}
 {{- $label := regexReplaceAll "[^a-z0-9]+" $short "-" | trunc -30 | trimAll "-" }}
 {{- /* Without the image, nothing of synod runs that could say so, and Helm may report only the name. So the name says what to do. Its end tells releases apart. */}}
-{{- $name := printf "%s-%s" (printf ($local | ternary "load-image-%s-into-the-nodes" "pull-image-%s") $label) (include "synod.fullname" . | sha256sum | trunc 5) }}
+{{- $name := printf "%s-%s" (printf ($local | ternary "load-image-%s-or-see-events" "pull-image-%s-or-see-events") $label) (include "synod.fullname" . | sha256sum | trunc 5) }}
 {{- $_ := set $job "metadata" (include "synod.hookMetadata" (dict "root" . "name" $name "events" $events "weight" -101)) }}
 {{- /* An image without a registry cannot be pulled, so there is no need to wait long. */}}
 ---
