@@ -48,11 +48,7 @@ export function answeredError(what: string, status: number, body: string, secret
       ? `HTTP ${status}${reason === null ? "" : ` ${reason}`}`
       : message.slice(0, MAX_MESSAGE_CHARS);
   // The server reports a patch with an outdated uid as an invalid `metadata.uid` field.
-  const outcome = fields.includes("metadata.uid")
-    ? "conflict"
-    : message?.includes("failed calling webhook") === true
-      ? "webhookFailed"
-      : outcomeOf(status, reason);
+  const outcome = fields.includes("metadata.uid") ? "conflict" : outcomeOf(status, reason, message ?? "");
   return new KubeError(outcome, `${what}: ${serverMessage}`, serverMessage);
 }
 
@@ -70,7 +66,10 @@ export function unansweredError(what: string, error: unknown): KubeError {
   return new KubeError("unavailable", `${what}: ${why.slice(0, MAX_MESSAGE_CHARS)}`);
 }
 
-function outcomeOf(status: number, reason: string | null): KubeOutcome {
+function outcomeOf(status: number, reason: string | null, message: string): KubeOutcome {
+  // The server answers both with the status 500, although a retry does not help.
+  if (message.includes("failed calling webhook")) return "webhookFailed";
+  if (message.includes("failed to create typed patch object")) return "invalid";
   switch (status) {
     case 401:
     case 403:

@@ -118,6 +118,13 @@ describe("the Kubernetes client", () => {
     });
   });
 
+  it("reports a misspelt field as invalid, although the server blames itself", async () => {
+    const message =
+      'failed to create typed patch object (n/x; apps/v1, Kind=StatefulSet): .spec.template.spec.volumes[name="h"].emptyDir: expected map, got &{yes}';
+    server.fault = () => ({ status: 500, body: { message } });
+    expect((await failureOf(client.apply(map({})))).outcome).toBe("invalid");
+  });
+
   it("lists huge objects in small pages, and refuses to keep all of them", async () => {
     const all = Array.from({ length: 10 }, () => map({ k: "v".repeat(1_000_000) }));
     server.fault = ({ query }) => {
