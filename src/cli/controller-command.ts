@@ -1,4 +1,4 @@
-import { Command, Option } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import { type RunningNode, runNodeProcess } from "../server/process/run.ts";
 import { logLevelOption } from "./options.ts";
 import { parseAddress, parseKubernetesName } from "./values.ts";
@@ -24,15 +24,24 @@ export function controllerCommand(): Command {
       "synod-controller",
     )
     .option("--lease-namespace <name>", "namespace of the Lease (default: the controller's own)", parseKubernetesName)
-    .option("--allow <privilege...>", "let every PaxosCluster use these privileges, such as extraVolumes.hostPath")
     .option(
-      "--metrics-namespace <name...>",
-      "let the Prometheus of these namespaces connect to the members",
-      (name, earlier: readonly string[] = []) => [...earlier, parseKubernetesName(name)],
+      "--allow <privileges>",
+      "comma-separated privileges that every PaxosCluster may use, such as extraVolumes.hostPath",
+      (text) => text.split(",").map(parsePrivilege),
+    )
+    .option(
+      "--metrics-namespace <names>",
+      "comma-separated namespaces whose Prometheus may connect to the members",
+      (text) => text.split(",").map(parseKubernetesName),
     )
     .option("--identity <name>", "unique name of this process in the Lease (default: host name and a random suffix)")
     .addOption(logLevelOption())
     .action(run);
+}
+
+function parsePrivilege(text: string): string {
+  if (/^(connectConfigMaps|[a-zA-Z]+\.[a-zA-Z]+)$/.test(text)) return text;
+  throw new InvalidArgumentError("Give names such as extraVolumes.hostPath, separated by commas.");
 }
 
 async function run(flags: StartOptions): Promise<void> {

@@ -1,6 +1,8 @@
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { checkValues } from "../../src/cli/strict-values.ts";
+import { controllerCommand } from "../../src/cli/controller-command.ts";
 import {
   byKind,
   CHART,
@@ -254,6 +256,19 @@ describe.skipIf(!HAS_HELM)("the chart (needs helm)", () => {
     expect(objects.filter(({ metadata }) => metadata.annotations?.["helm.sh/hook"] !== undefined)).toEqual([]);
     expect(jobsOf(objects)).toEqual([]);
     expect(clusterOf(objects)["spec"]).toEqual(clusterOf(render({ values }))["spec"]);
+  });
+
+  it("passes the installer's grants in a form that the controller understands", () => {
+    const [allow, namespaces] = [
+      ["extraVolumes.csi", "connectConfigMaps"],
+      ["a", "b"],
+    ];
+    const deployment = only(render({ values: { controller: { allow }, metrics: { namespaces } } }), "Deployment");
+    const args: string[] = deployment["spec"].template.spec.containers[0].args;
+    const command = controllerCommand().exitOverride();
+    checkValues(command);
+    command.parseOptions(args.map((arg) => arg.replace("$(POD_NAMESPACE)", "demo")));
+    expect(command.opts()).toMatchObject({ allow, metricsNamespace: namespaces });
   });
 
   it("tells the controller which namespaces to manage", () => {

@@ -36,11 +36,11 @@ spec:
             - --namespace=$(POD_NAMESPACE)
             {{- end }}
             - --lease-namespace=$(POD_NAMESPACE)
-            {{- range $values.allow }}
-            - --allow={{ . }}
+            {{- with $values.allow }}
+            - --allow={{ join "," . }}
             {{- end }}
-            {{- range .Values.metrics.namespaces }}
-            - --metrics-namespace={{ . }}
+            {{- with .Values.metrics.namespaces }}
+            - --metrics-namespace={{ join "," . }}
             {{- end }}
             - --listen=[::]:7480
             - --log-level={{ $values.logLevel }}
