@@ -21,35 +21,38 @@ interface Parts {
  */
 export async function checkWrites(parts: Parts): Promise<void> {
   const { clock, signal, print } = parts;
-  let acknowledged = 0;
+  // The wait for a cluster that is starting is no pause.
+  let count = await raisePatiently(parts, 0);
+  if (count !== null) print(`writing ${KEY}`);
   let period = { fromMs: clock.nowMs(), writes: 0, longestMs: 0 };
-  while (!signal.aborted) {
-    const askedMs = clock.nowMs();
-    const count = await untilAnswered(parts, () => raise(parts, acknowledged));
-    if (count === null) return;
-    acknowledged = count;
-    period.writes += 1;
-    period.longestMs = Math.max(period.longestMs, clock.nowMs() - askedMs);
+  while (count !== null) {
     if (clock.nowMs() - period.fromMs >= REPORT_MS) {
       print(`writes: ${period.writes}, longest pause: ${Math.ceil(period.longestMs)} ms, nothing lost`);
       period = { fromMs: clock.nowMs(), writes: 0, longestMs: 0 };
     }
     await pause(clock, REST_MS, signal);
+    const askedMs = clock.nowMs();
+    count = await raisePatiently(parts, count);
+    period.writes += 1;
+    period.longestMs = Math.max(period.longestMs, clock.nowMs() - askedMs);
   }
 }
 
-/** Repeats `write` through an outage, and reports that. Resolves with null if the signal ends it. */
-async function untilAnswered({ clock, signal, print }: Parts, write: () => Promise<number>): Promise<number | null> {
+/** Keeps trying through an outage, and reports it. Resolves with null once the signal is aborted. */
+async function raisePatiently(parts: Parts, acknowledged: number): Promise<number | null> {
+  const { clock, signal, print } = parts;
   const fromMs = clock.nowMs();
   for (let printedMs = fromMs; !signal.aborted; await pause(clock, REST_MS, signal)) {
     try {
-      return await write();
+      return await raise(parts, acknowledged);
     } catch (error) {
       if (signal.aborted) break;
       if (!(error instanceof SynodError && (error.retryable || error.outcomeUnknown))) throw error;
       if (clock.nowMs() - printedMs < REPORT_MS) continue;
       printedMs = clock.nowMs();
-      print(`no write for ${Math.round((printedMs - fromMs) / 1_000)} s. ${error.code}: ${error.message}`);
+      const state =
+        acknowledged === 0 ? "waiting for the cluster" : `no write for ${Math.round((printedMs - fromMs) / 1_000)} s`;
+      print(`${state}. ${error.code}: ${error.message}`);
     }
   }
   return null;

@@ -30,8 +30,12 @@ async function linesFor(...steps: readonly (readonly [ms: number, error?: SynodE
   return lines;
 }
 
-it("reports the longest pause of each period", async () => {
-  expect(await linesFor([3], [4_000], [900], [3_000], [2_000])).toEqual([
+it("reports the longest pause of each period, but not the wait for the first write", async () => {
+  expect(
+    await linesFor([9_000, new SynodError("SYNOD_ERR_TIMEOUT", "Why.")], [1], [3], [4_000], [900], [3_000], [2_000]),
+  ).toEqual([
+    "waiting for the cluster. SYNOD_ERR_TIMEOUT: Why.",
+    "writing synod/check/counter",
     "writes: 3, longest pause: 4000 ms, nothing lost",
     "writes: 2, longest pause: 3000 ms, nothing lost",
   ]);
@@ -41,7 +45,8 @@ it.each(["SYNOD_ERR_NO_SPACE", "SYNOD_ERR_OUTCOME_UNKNOWN"] as const)(
   "counts an outage with %s as one pause, and logs it once in each period",
   async (code) => {
     const failures = Array.from({ length: 120 }, () => [0, new SynodError(code, "Why.")] as const);
-    expect(await linesFor(...failures, [1])).toEqual([
+    expect(await linesFor([1], ...failures, [1])).toEqual([
+      "writing synod/check/counter",
       `no write for 5 s. ${code}: Why.`,
       `no write for 10 s. ${code}: Why.`,
       "writes: 1, longest pause: 12001 ms, nothing lost",

@@ -41,7 +41,7 @@ describe("synod check", () => {
   it("ends --follow when an acknowledged write is gone", async () => {
     const { url } = await startApi({}, new Forgetful());
     const { code, output } = await check(url, "--follow");
-    expect(output).toMatch(/^SYNOD_ERR_WRITE_LOST: .*went back from 1 to 0/);
+    expect(output).toMatch(/^SYNOD_ERR_WRITE_LOST: .*went back from 1 to 0/m);
     expect(code).toBe(1);
   });
 
