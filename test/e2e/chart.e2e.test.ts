@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
 import { plan } from "../../src/controller/plan/plan.ts";
-import { type Answer, clusterOf, type Manifest, only, render } from "../chart/helm.ts";
+import { type Answer, byKind, clusterOf, type Manifest, only, render } from "../chart/helm.ts";
 import { kubectl } from "../chart/kubectl.ts";
 import { partOf, CASES } from "../chart/cases.ts";
 import { observe } from "../controller/plan/observation.ts";
@@ -44,6 +44,18 @@ function must({ ok, output, errors }: Answer): string {
 const applyDry = (object: object): Answer =>
   kubectl(["apply", "--server-side", "--force-conflicts", "--dry-run=server", "--validate=strict", "-f", "-"], object);
 
+/** Kubernetes refuses a pod without its ServiceAccount, which a dry run does not create. */
+function applyAllDry(items: readonly Manifest[]): Answer {
+  const names = new Set(byKind(items, "Pod").flatMap(({ spec }) => spec.serviceAccountName ?? []));
+  const accounts = [...names].map((name) => ({
+    apiVersion: "v1",
+    kind: "ServiceAccount",
+    metadata: { name, namespace: NAMESPACE },
+  }));
+  must(kubectl(["apply", "--server-side", "-f", "-"], { apiVersion: "v1", kind: "List", items: accounts }));
+  return applyDry({ apiVersion: "v1", kind: "List", items });
+}
+
 describe("a real API server", () => {
   beforeAll(() => {
     const labels = {
@@ -70,7 +82,7 @@ describe("a real API server", () => {
       ["long names", { fullnameOverride: "x".repeat(40), imagePullSecrets: [{ name: "registry" }] }],
     ])("%s", (_mode, values) => {
       const items = render({ values, namespace: NAMESPACE });
-      expect(applyDry({ apiVersion: "v1", kind: "List", items })).toMatchObject({ ok: true, errors: "" });
+      expect(applyAllDry(items)).toMatchObject({ ok: true, errors: "" });
     });
 
     it("everything that people want from it", () => {
@@ -81,7 +93,7 @@ describe("a real API server", () => {
       });
       expect(items.length).toBeGreaterThan(CASES.length);
       // One call for all of them, because kubectl takes longer to start than the API server to answer.
-      expect(applyDry({ apiVersion: "v1", kind: "List", items })).toMatchObject({ ok: true, errors: "" });
+      expect(applyAllDry(items)).toMatchObject({ ok: true, errors: "" });
     });
 
     it("the PaxosCluster with every value set", () => {
