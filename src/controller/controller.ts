@@ -244,6 +244,7 @@ export class Controller {
 
   #failed(where: ErrorSource): (error: unknown) => void {
     return (error) => {
+      if (error instanceof SynodError && error.code === "SYNOD_ERR_STOPPING") return;
       this.#metrics.failed(where);
       this.#log.warn({ where, ...describe(error) }, "an operation failed and will be retried");
     };

@@ -42,7 +42,7 @@ function textFields({ type, items, properties = {}, enum: values }: Schema, path
   return Object.entries(items ? { 0: items } : properties).flatMap(([name, each]) => textFields(each, [...path, name]));
 }
 
-/** A value with "absent" at this path. Required texts and the names beside it are "other". */
+/** A value with "absent" at this path. Other names and required fields get "other". */
 function valueWith([step, ...rest]: string[], { items, properties = {}, required }: Schema = {}): unknown {
   if (step === undefined) return "absent";
   if (step === "0") return [valueWith(rest, items)];
