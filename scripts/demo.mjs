@@ -19,12 +19,6 @@ const NAME = "synod-demo";
 /** With a file of its own, no command can reach another cluster, and the user's context stays as it is. */
 const KUBECONFIG = join(homedir(), ".kube", NAME);
 
-const PAGES = {
-  docker: "https://docs.docker.com/get-started/get-docker/",
-  helm: "https://helm.sh/docs/intro/install/",
-  kubectl: "https://kubernetes.io/docs/tasks/tools/",
-};
-
 const PLATFORMS = {
   kind: {
     async start() {
@@ -124,9 +118,9 @@ async function main(args) {
 
   const wanted = Object.hasOwn(PLATFORMS, word) ? [word] : Object.keys(PLATFORMS);
   const platforms = wanted.filter(isInstalled).map((name) => PLATFORMS[name]);
-  const missing = (word === "remove" ? ["docker"] : Object.keys(PAGES)).filter((tool) => !isInstalled(tool));
+  const missing = (word === "remove" ? ["docker"] : ["docker", "helm", "kubectl"]).filter((tool) => !isInstalled(tool));
   if (platforms.length === 0) missing.push(wanted.join(" or "));
-  const advice = missing.map((tool) => `The demo needs ${tool}. Install it from ${PAGES[tool] ?? PAGES.kubectl}`);
+  const advice = missing.map((tool) => `The demo needs ${tool}. Install it, or add it to your PATH.`);
   if (advice.length > 0) throw new Error(advice.join("\n"));
 
   // These would lead Helm to another cluster, whatever the kubeconfig says.
