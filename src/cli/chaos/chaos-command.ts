@@ -10,7 +10,7 @@ Exit codes:
   30   failed: a check found a violation, or the cluster did not recover
   130  interrupted, with no violation so far
   2    wrong usage
-  1    no verdict, for example because the cluster was degraded at the start
+  1    no verdict, for example because a fault had no effect, or a tunnel failed
 `;
 
 export function chaosCommand(): Command {

@@ -16,6 +16,7 @@ const CORDON_MS = 10_000;
 /** A PaxosCluster, with the rights of the kubeconfig's user. */
 export class KubernetesTarget implements Target {
   readonly description: string;
+  readonly tunnelled = true;
   readonly #pods: PodNodes;
   /** The ballot in the leader's ConfigMap before the last fault. A change shows that a controller runs. */
   #recordedBallot: string | undefined;
@@ -48,21 +49,24 @@ export class KubernetesTarget implements Target {
     const { client, namespace, cluster: name } = this.#pods;
     const pods = await this.#pods.refresh();
     const cluster = await client.get<PaxosCluster>({ kind: KIND, namespace, name });
-    if (cluster === null) return ["The PaxosCluster does not exist."];
+    if (cluster === null) throw obstacle("The PaxosCluster does not exist.");
+    if (cluster.spec.pause === true) throw obstacle("The PaxosCluster is paused.");
     const findings = findingsOf(cluster, pods);
-    return findings.length > 0 ? findings : (await Promise.all(pods.map((pod) => this.#obstaclesOf(pod)))).flat();
+    if (findings.length === 0) await Promise.all(pods.map((pod) => this.#requireWayBack(pod)));
+    return findings;
   }
 
-  /** Why a pod would not come back as it was. The conditions would not tell if the controller is down. */
-  async #obstaclesOf(pod: V1Pod): Promise<readonly string[]> {
+  /** Throws if a pod would not come back as it was. The conditions would not tell if the controller is down. */
+  async #requireWayBack(pod: V1Pod): Promise<void> {
     const { client } = this.#pods;
     const claim = await client.get(this.#claimOf(nameOf(pod)));
     if (claim === null || claim.metadata?.deletionTimestamp !== undefined)
-      return [`The volume of ${nameOf(pod)} is being deleted.`];
+      throw obstacle(`The volume of ${nameOf(pod)} is being deleted.`);
     const node = await client.get<V1Node>(nodeOf(pod)).catch((error: unknown) => {
       if (!isOutcome(error, "forbidden")) throw error;
     });
-    return node?.spec?.unschedulable === true ? [`The node ${pod.spec?.nodeName} of ${nameOf(pod)} is cordoned.`] : [];
+    if (node?.spec?.unschedulable === true)
+      throw obstacle(`The node ${pod.spec?.nodeName} of ${nameOf(pod)} is cordoned.`);
   }
 
   async takeDown(member: string, method: Method, hurry: AbortSignal): Promise<void> {
@@ -77,8 +81,7 @@ export class KubernetesTarget implements Target {
     if (method === "drain") return this.#drain(this.#pods.pod(member), hurry);
     if (method !== "wipe") return this.#pods.act(member, method);
     if (this.#recordedBallot !== before) return this.#wipe(member);
-    throw new SynodError(
-      "SYNOD_ERR_UNHEALTHY",
+    throw obstacle(
       "No controller has recorded the last election, so none would replace a member. No volume was deleted.",
     );
   }
@@ -124,7 +127,6 @@ export class KubernetesTarget implements Target {
 }
 
 function findingsOf({ metadata, spec, status }: PaxosCluster, pods: readonly V1Pod[]): readonly string[] {
-  if (spec.pause === true) return ["The PaxosCluster is paused."];
   if (status?.observedGeneration !== metadata.generation) return ["The controller has not seen the latest spec."];
   const isReady = (pod: V1Pod): boolean =>
     runs(pod) && pod.status?.conditions?.find(({ type }) => type === "Ready")?.status === "True";
@@ -143,5 +145,7 @@ function runs({ metadata, status }: V1Pod): boolean {
   return started && metadata?.deletionTimestamp === undefined;
 }
 
+/** It keeps the test from going on, but is no failure of the cluster. */
+const obstacle = (text: string): SynodError => new SynodError("SYNOD_ERR_UNHEALTHY", text);
 const nameOf = (pod: V1Pod): string => pod.metadata?.name ?? "";
 const nodeOf = (pod: V1Pod): Place => ({ kind: "Node", name: pod.spec?.nodeName });

@@ -20,6 +20,7 @@ export async function localTarget(): Promise<Target> {
   await refresh();
   return {
     description: `the local cluster in ${resolve(FOLDER)}`,
+    tunnelled: false,
     nameFault: (method, whom) => `${method} ${whom}`,
     nodes: () => nodes,
     boots: async () => new Map((await refresh()).filter(runs).map(({ name, pid }) => [name, String(pid)])),

@@ -1,5 +1,6 @@
 import type { Operation } from "../../simulation/linearizability/operation.ts";
 import { type Check, type Checks, CLAIMS } from "./checks.ts";
+import { COLOURS } from "./colours.ts";
 import { type Html, markup } from "./html.ts";
 import { formatCount, remarksOn, type Result } from "./result.ts";
 import { formatElapsed, formatMs } from "./time.ts";
@@ -7,13 +8,14 @@ import { renderTimeline } from "./timeline.ts";
 
 const STYLE = markup`
 :root { color-scheme: light dark; --paper: light-dark(#fff, #14171c); --ink: light-dark(#1b2230, #e8ebf0);
-  --dim: light-dark(#5a6475, #a0a9b8); --line: light-dark(#e4e8ee, #2b313b); --bad: light-dark(#c0262d, #ff8a8a) }
+  --dim: light-dark(#5a6475, #a0a9b8); --line: light-dark(#e4e8ee, #2b313b);
+  ${Object.entries(COLOURS).map(([meaning, { light, dark }]) => `--${meaning}: light-dark(${light}, ${dark});`)} }
 body { font: 15px/1.5 system-ui, sans-serif; color: var(--ink); background: var(--paper); max-width: 960px;
   margin: 2.5rem auto; padding: 0 1rem; overflow-wrap: break-word; print-color-adjust: exact }
 h1 { font-size: 1.9rem; margin: 0 } h2 { font-size: 1.1rem; margin: 2.2rem 0 .5rem }
 p, dt, th { color: var(--dim) } p { margin: .4rem 0 }
-.passed { color: light-dark(#14753c, #5fd68d) } .failed { color: var(--bad) }
-.undecided, .interrupted { color: light-dark(#8a5a00, #f2c04d) }
+.passed { color: var(--well) } .failed { color: var(--failure) }
+.undecided, .interrupted { color: var(--warning) }
 dl { display: grid; grid-template-columns: repeat(auto-fit, minmax(150px, 1fr)); gap: .75rem; margin: 1.5rem 0 }
 dl div { border: 1px solid var(--line); border-radius: 8px; padding: .6rem .9rem }
 dt { font-size: 13px } dd { margin: 0; font-size: 1.6rem; font-weight: 600 }
@@ -22,10 +24,10 @@ table { border-collapse: collapse; width: 100%; font-variant-numeric: tabular-nu
 th, td { text-align: left; vertical-align: top; padding: .4rem 1rem .4rem 0; border-bottom: 1px solid var(--line) }
 th { font-weight: 500 } .wide td { white-space: nowrap }
 svg { display: block; font-size: 12px; fill: var(--dim) } .middle { text-anchor: middle } .grid { stroke: var(--line) }
-.leader { --colour: light-dark(#2458d3, #7ea6ff) } .follower { --colour: var(--line) }
-.down { --colour: light-dark(#f6b97e, #a5602a) } .error { --colour: var(--bad) } .fault { --colour: var(--ink) }
-.median { --colour: light-dark(#17807e, #55cfc9) } .slowest { --colour: light-dark(#a9d8d6, #2b5f5f) }
-.pause { --colour: light-dark(#fbdcdc, #4d2428) }
+.leader { --colour: var(--leader) } .follower { --colour: var(--passive) }
+.down { --colour: var(--down) } .error { --colour: var(--failure) } .fault { --colour: var(--ink) }
+.median { --colour: var(--measure) } .slowest { --colour: color-mix(in srgb, var(--measure) 35%, var(--paper)) }
+.pause { --colour: color-mix(in srgb, var(--failure) 17%, var(--paper)) }
 rect, circle, path { fill: var(--colour) } g text { fill: var(--paper); font-weight: 600 }
 .fault path { stroke: var(--dim); stroke-dasharray: 2 4 }
 .legend { display: flex; flex-wrap: wrap; gap: 0 1.2rem; font-size: 13px }
@@ -57,7 +59,7 @@ ${figures(result)}
 <div class="wide" tabindex="0">${renderTimeline(result, operations)}</div>
 <p class="legend">${Object.entries(LEGEND).map(([kind, text]) => markup`<span class="${kind}">${text}</span>`)}</p>
 <h2>Faults</h2>
-${result.faults.length === 0 ? markup`<p>No member went down.</p>` : faultTable(result)}
+${result.faults.length === 0 ? markup`<p>The test saw no member go down.</p>` : faultTable(result)}
 <h2>Checks</h2>
 <table>${Object.entries(CLAIMS).map(([name, claim]) => checkRow(claim, checks[name as keyof Checks]))}</table>
 <h2>Method</h2>
@@ -93,7 +95,7 @@ function faultTable({ faults, leaders, startedAtMs }: Result): Html {
       formatElapsed(atMs - startedAtMs),
       name,
       members.join(", "),
-      elected.map(({ ballot }) => ballot).join(", ") || "no election",
+      elected.map(({ ballot }) => ballot).join(", ") || "none seen",
       formatMs(pauseMs),
       recoveredAtMs === null ? "not seen" : formatMs(recoveredAtMs - atMs),
     ];

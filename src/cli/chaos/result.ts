@@ -3,8 +3,8 @@ import type { Leader } from "./leaders.ts";
 import { formatMs } from "./time.ts";
 
 export interface FaultRecord {
-  readonly name: string;
-  readonly members: readonly string[];
+  name: string;
+  members: readonly string[];
   readonly atMs: number;
   /** When the cluster was at full strength again. Null if the run ended before. */
   recoveredAtMs: number | null;
@@ -36,9 +36,12 @@ export interface Result {
   readonly longestPauseMs: number;
   /** The longest time for which the command itself stood still, as on a laptop that sleeps. 0 if that was brief. */
   readonly stalledMs: number;
+  /** The time for which the command waited and could not tell whether the cluster was well. */
+  readonly blindMs: number;
   /** The number of requests that ended with each error code, after the client's retries. */
   readonly errors: Readonly<Record<string, number>>;
   readonly checks: Checks;
+  /** Only those that the command saw happen. */
   readonly faults: readonly FaultRecord[];
   /** The first one led at the start. */
   readonly leaders: readonly Leader[];
@@ -65,10 +68,14 @@ export function verdictLine({ verdict, faults, acknowledged, checks, longestPaus
   return `${verdict.toUpperCase()}: ${parts.join(", ")}`;
 }
 
+/** After an outage, the clients may take this long to connect again. */
+const BRIEF_MS = 2_000;
+
 /** Sentences that a reader needs beside the verdict. */
-export function remarksOn({ reason, stalledMs }: Result): readonly string[] {
+export function remarksOn({ reason, stalledMs, blindMs }: Result): readonly string[] {
   const stall = `This command itself stood still for ${formatMs(stalledMs)}. The pauses include that time.`;
-  return [...(reason === null ? [] : [reason]), ...(stalledMs === 0 ? [] : [stall])];
+  const blind = `For ${formatMs(blindMs)}, this command could not see the cluster's state. Pauses and recoveries may include that time.`;
+  return [reason ?? [], stalledMs === 0 ? [] : stall, blindMs < BRIEF_MS ? [] : blind].flat();
 }
 
 export const formatCount = (count: number): string => count.toLocaleString("en");

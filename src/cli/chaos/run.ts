@@ -1,3 +1,4 @@
+import { fetchStatus } from "../../api/calls/member-client.ts";
 import type { Members, Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
@@ -7,13 +8,13 @@ import type { Screen } from "../dev/screen.ts";
 import { printable } from "../table.ts";
 import { toMs } from "../values.ts";
 import type { Audit } from "./audit.ts";
-import { checkAll } from "./checks.ts";
+import { checkAll, GUARDED_KEY } from "./checks.ts";
 import { type Fault, fewestFaults, victimsOf } from "./faults.ts";
 import { type ChaosFlags, MAX_SECONDS } from "./flags.ts";
 import { followLeaders, type Leader } from "./leaders.ts";
 import type { Load } from "./load.ts";
 import { type Ending, type FaultRecord, formatCount, type Result, verdictOf } from "./result.ts";
-import { fullStrength, type Target } from "./target.ts";
+import { ASK_MS, blamesCluster, fullStrength, type Target } from "./target.ts";
 import { formatElapsed, formatMs, msOf, nowMs, nsOf } from "./time.ts";
 
 /** The pause between two looks at the cluster. It is the resolution of the recovery times. */
@@ -45,7 +46,12 @@ export class Run {
   readonly #leaders: Leader[] = [];
   /** Why the cluster is not at full strength, or null. */
   #weakness: string | null = null;
+  /** Whether that is only what this command failed to see, and nothing speaks against the cluster. */
+  #isBlind = false;
+  #blindMs = 0;
   #drawnAtMs = nowMs();
+  /** A clock for the timeout. It omits the time in which this process stood still. */
+  #awakeMs = 0;
   #stalledMs = 0;
 
   constructor(parts: RunParts) {
@@ -63,17 +69,12 @@ export class Run {
       over.signal,
     );
     const drawing = setInterval(() => this.#draw(), DRAW_MS);
-    const ending = await (flags.watch === true ? this.#watch() : this.#inject(round))
-      .catch((error: unknown): Ending => {
-        if (!(error instanceof SynodError)) throw error;
-        return { verdict: "undecided", reason: `${error.code}: ${error.message}` };
-      })
-      .finally(() => {
-        over.abort();
-        clearInterval(drawing);
-        screen.setBlock([]);
-      });
-    this.#say(`checking the history${this.#weakness === null ? "" : "; without a quorum, this takes two minutes"}`);
+    const ending = await (flags.watch === true ? this.#watch() : this.#inject(round)).catch(undecided).finally(() => {
+      over.abort();
+      clearInterval(drawing);
+      screen.setBlock([]);
+    });
+    this.#say(`checking the history${this.#weakness === null ? "" : "; this can take two minutes"}`);
     return this.#judge(ending);
   }
 
@@ -85,44 +86,78 @@ export class Run {
       const before = await this.#untilFullStrength();
       if ("verdict" in before) return before;
       if (done >= count || (done >= fewestFaults(round) && this.#timeIsUp)) return null;
-      const fault = round[done % round.length] as Fault;
-      await this.#takeDown(fault, victimsOf(fault, before.members, Math.random()));
-      const after = await this.#untilFullStrength();
-      if ("verdict" in after) return after;
+      const ending = await this.#try(round[done % round.length] as Fault, before);
+      if (ending !== null) return ending;
     }
   }
 
-  async #takeDown({ method, whom }: Fault, victims: readonly string[]): Promise<void> {
+  /** Injects a fault and awaits the recovery. A platform may accept a request that has no effect, so this looks. */
+  async #try(fault: Fault, { members }: Members): Promise<Ending | null> {
     const { target, interrupt } = this.#parts;
+    const victims = victimsOf(fault, members, Math.random());
     const before = await target.boots();
-    this.#begin(target.nameFault(method, whom), victims, nowMs());
+    const findDown = () =>
+      target.boots().then(
+        (boots) => wentDown(before, boots),
+        () => null,
+      );
+    this.#begin(target.nameFault(fault.method, fault.whom), victims, nowMs());
     // An error for one member must not end the run while another is still held down.
-    const downs = await Promise.allSettled(victims.map((name) => target.takeDown(name, method, interrupt)));
-    const refused = downs.find((down) => down.status === "rejected");
-    if (refused === undefined) return;
-    const after = await target.boots().catch(() => null);
-    if (victims.every((name) => after?.get(name) === before.get(name))) {
-      this.#say(`fault ${this.#faults.length} did not happen`);
-      this.#faults.pop();
-      this.#weakness = null;
-    }
-    throw refused.reason;
+    const requests = await Promise.allSettled(victims.map((name) => target.takeDown(name, fault.method, interrupt)));
+    const refused = requests.find((request) => request.status === "rejected");
+    const downAtOnce = await findDown();
+    const after = refused === undefined ? await this.#untilFullStrength() : undecided(refused.reason);
+    const ending = "verdict" in after ? after : null;
+    const doubt =
+      this.#confirmDown(fault, downAtOnce ?? (await findDown()) ?? []) ?? (await this.#confirmLoss(fault, members));
+    if (doubt === null) return ending;
+    return { verdict: ending?.verdict ?? "undecided", reason: `${doubt} ${ending?.reason ?? ""}`.trim() };
+  }
+
+  /** Reduces the last fault to the members that went down. Returns what it lacks, or null. */
+  #confirmDown({ method }: Fault, down: readonly string[]): string | null {
+    const [number, record] = [this.#faults.length, this.#faults.at(-1) as FaultRecord];
+    const spared = record.members.filter((name) => !down.includes(name));
+    if (spared.length === 0) return null;
+    record.members = record.members.filter((name) => down.includes(name));
+    record.name = this.#parts.target.nameFault(method, record.members.join(", "));
+    if (record.members.length === 0) this.#faults.pop();
+    return `This command did not see ${spared.join(", ")} go down in fault ${number}.`;
+  }
+
+  /** Reduces a wipe to a restart, unless the member has lost its id, which it stores with its data. */
+  async #confirmLoss({ method, whom }: Fault, before: Members["members"]): Promise<string | null> {
+    if (method !== "wipe") return null;
+    const [{ target }, record] = [this.#parts, this.#faults.at(-1) as FaultRecord];
+    const [victim] = record.members;
+    const url = target.nodes().find(({ name }) => name === victim)?.url;
+    const status = url === undefined ? null : await fetchStatus(url, ASK_MS);
+    if (status !== null && before.every(({ id }) => id !== status.id)) return null;
+    record.name = target.nameFault("stop", whom);
+    const seen =
+      status === null
+        ? "this command did not see it lose its data"
+        : "it still has its data. The storage may reuse a volume's folder";
+    return `The claim of ${victim} was deleted, but ${seen}. So fault ${this.#faults.length} counts only as a restart.`;
   }
 
   async #watch(): Promise<Ending | null> {
     const { flags, target, interrupt } = this.#parts;
     let boots = await target.boots();
-    let seenAtMs = nowMs();
+    let [seenAtMs, untilMs] = [nowMs(), Infinity];
     this.#say("watching: take a member down now, and press Ctrl-C for the verdict");
     while (!interrupt.aborted && !this.#timeIsUp && this.#faults.length < (flags.faults ?? Infinity)) {
       await pause(systemClock, POLL_MS, interrupt);
       const [before, askedAtMs] = [boots, nowMs()];
       boots = await target.boots().catch(() => before);
-      const down = [...before.keys()].filter((name) => boots.get(name) !== before.get(name));
-      if (down.length > 0) this.#begin("went down", down, seenAtMs);
+      const down = wentDown(before, boots);
+      if (down.length > 0) {
+        this.#begin("went down", down, seenAtMs);
+        untilMs = this.#awakeMs + toMs(flags.timeout);
+      }
       seenAtMs = askedAtMs;
       if (this.#weakness === null || (await this.#look()) !== null) continue;
-      if (nowMs() - (this.#faults.at(-1) as FaultRecord).atMs >= toMs(flags.timeout)) return this.#notRecovered();
+      if (this.#awakeMs >= untilMs) return this.#notRecovered();
     }
     const end = await this.#untilFullStrength();
     // Ctrl-C is the usual way to end a watch.
@@ -135,28 +170,42 @@ export class Run {
 
   async #untilFullStrength(): Promise<Members | Ending> {
     const { flags, interrupt } = this.#parts;
-    for (const untilMs = nowMs() + toMs(flags.timeout); ; await pause(systemClock, POLL_MS, interrupt)) {
+    for (const untilMs = this.#awakeMs + toMs(flags.timeout); ; await pause(systemClock, POLL_MS, interrupt)) {
       const members = await this.#look();
       if (interrupt.aborted)
         return { verdict: "interrupted", reason: `The run was interrupted. ${this.#weakness ?? ""}`.trim() };
       if (members !== null) return members;
-      if (nowMs() >= untilMs) return this.#notRecovered();
+      if (this.#awakeMs >= untilMs) return this.#notRecovered();
     }
   }
 
-  async #notRecovered(): Promise<Ending> {
-    const { flags, target } = this.#parts;
-    // This throws if we have lost the API server or our rights. The cluster may then be well.
-    await target.findings();
-    return { verdict: "failed", reason: `The cluster did not recover in ${flags.timeout} s. ${this.#weakness}` };
+  #notRecovered(): Ending {
+    const rest = `in ${this.#parts.flags.timeout} s. ${this.#weakness}`;
+    return this.#isBlind
+      ? { verdict: "undecided", reason: `This command could not confirm full strength ${rest}` }
+      : { verdict: "failed", reason: `The cluster did not recover ${rest}` };
   }
 
-  /** The members, if the cluster is at full strength and acknowledges writes. That ends all faults so far. */
-  async #look(): Promise<Members | null> {
+  /** Like `fullStrength`, but the cluster must also acknowledge writes. */
+  async #strength(): Promise<Members | string> {
+    const { target, load } = this.#parts;
     const sinceMs = Math.max(nowMs() - CALM_MS, this.#faults.at(-1)?.atMs ?? 0);
-    const strength = await fullStrength(this.#parts.target);
-    if (typeof strength === "string" || this.#lastWriteMs <= sinceMs) {
-      this.#weakness = typeof strength === "string" ? strength : "No write is acknowledged.";
+    const strength = await fullStrength(target);
+    if (typeof strength === "string" || this.#lastWriteMs > sinceMs) return strength;
+    const last = load.operations.findLast((it) => it.op === "write" && it.key !== GUARDED_KEY);
+    const code = last === undefined || last.outcome === "ok" ? "SYNOD_ERR_TIMEOUT" : last.code;
+    if (blamesCluster(code, target)) return `No write is acknowledged (${code}).`;
+    throw new SynodError("SYNOD_ERR_UNREACHABLE", `All members seem well, but this command cannot write (${code}).`);
+  }
+
+  /** The members, if the cluster is at full strength. That ends all faults so far. */
+  async #look(): Promise<Members | null> {
+    const askedAtMs = nowMs();
+    const strength = await this.#strength().catch(undecided);
+    this.#isBlind = typeof strength !== "string" && "verdict" in strength;
+    if (this.#isBlind) this.#blindMs += nowMs() - askedAtMs + POLL_MS;
+    if (typeof strength === "string" || "verdict" in strength) {
+      this.#weakness = typeof strength === "string" ? strength : strength.reason;
       return null;
     }
     this.#weakness = null;
@@ -199,6 +248,7 @@ export class Run {
   #draw(): void {
     const gapMs = nowMs() - this.#drawnAtMs;
     this.#drawnAtMs += gapMs;
+    this.#awakeMs += Math.min(gapMs, STALL_MS);
     if (gapMs > STALL_MS) this.#stalledMs = Math.max(this.#stalledMs, gapMs);
     const { name, ballot, atMs, untilMs } = this.#leaders.at(-1) as Leader;
     const isDown = this.#faults.some((it) => it.recoveredAtMs === null && it.atMs > atMs && it.members.includes(name));
@@ -229,10 +279,21 @@ export class Run {
       acknowledged: load.acknowledgedNs.length,
       longestPauseMs,
       stalledMs: this.#stalledMs,
+      blindMs: this.#blindMs,
       errors,
       checks,
       faults: this.#faults,
       leaders: this.#leaders,
     };
   }
+}
+
+function wentDown(before: ReadonlyMap<string, string>, now: ReadonlyMap<string, string>): readonly string[] {
+  return [...before.keys()].filter((name) => now.get(name) !== before.get(name));
+}
+
+/** An error of this command says nothing about the cluster. */
+function undecided(error: unknown): Ending {
+  if (!(error instanceof SynodError)) throw error;
+  return { verdict: "undecided", reason: `${error.code}: ${error.message}` };
 }

@@ -63,7 +63,7 @@ async function openTarget({ kubernetes, ...flags }: ChaosFlags): Promise<Target>
   return new KubernetesTarget(await connectToPods({ ...flags, kubernetes }));
 }
 
-/** The leader's status. Throws `SYNOD_ERR_UNHEALTHY` unless the cluster is at full strength. */
+/** The leader's status. Throws a `SynodError` unless it sees the cluster at full strength. */
 async function healthyLeader(target: Target): Promise<Status> {
   const strength = await fullStrength(target);
   const name = typeof strength === "string" ? null : strength.members.find(({ leader }) => leader)?.name;
