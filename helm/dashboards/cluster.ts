@@ -1,34 +1,32 @@
 import { dashboard } from "./dashboard.ts";
-import { bars, figure, heat, lines, states, table } from "./panel.ts";
-import { CLUSTER_VARIABLES, counted, ELECTION_MARKS, OF, rate } from "./queries.ts";
+import { AT_REST, problemsNow, QUORUM, quorumNow, rolesOverTime } from "./health.ts";
+import { bars, figure, heat, lines, meter, type State, states, table } from "./panel.ts";
+import { CLUSTER_VARIABLES, counted, ELECTION_MARKS, OF, rate, WRITES } from "./queries.ts";
 
 const quantile = (q: number, metric: string, by: string): string =>
   `histogram_quantile(${q}, sum by (${by}) (${rate(`${metric}_bucket`)}))`;
 /** Restricts a metric that every Node.js process exports to cluster members. */
 const ofMembers = (series: string): string => `${series} and on (namespace, pod) synod_is_leader{${OF}}`;
 
-const YES_NO = [
-  { value: 0, text: "no", color: "transparent" },
-  { value: 1, text: "yes", color: "green" },
+const BAD: readonly State[] = [
+  { value: 0, text: "no", means: "passive" },
+  { value: 1, text: "yes", means: "down" },
 ];
-const BAD = [
-  { value: 0, text: "no", color: "transparent" },
-  { value: 1, text: "yes", color: "red" },
-];
-const LINK = [
-  { value: 0, text: "down", color: "red" },
-  { value: 1, text: "up", color: "green" },
+const LINK: readonly State[] = [
+  { value: 0, text: "down", means: "down" },
+  { value: 1, text: "up", means: "well" },
 ];
 
 const overview = {
-  title: "Overview",
-  height: 4,
-  width: [4, 4, 5, 5, 6],
+  height: 3,
+  width: [5, 3, 3, 4, 5, 4],
   panels: [
+    quorumNow(),
     figure(
       "Ready members",
-      { expr: `sum(max by (pod) (synod_ready{${OF}})) or vector(0)`, legend: "ready" },
+      { expr: `${QUORUM} < 0 or sum(max by (pod) (synod_ready{${OF}})) or ${QUORUM} == 0`, legend: "ready" },
       { description: "Members that are ready to receive requests." },
+      [{ value: 0, text: "0", means: "failure" }, ...AT_REST],
     ),
     figure(
       "Voters",
@@ -36,20 +34,48 @@ const overview = {
       { description: "Voters in the current configuration." },
     ),
     figure(
-      "Connected voters",
-      { expr: `max(synod_reachable_voters{${OF}}) or vector(0)`, legend: "reachable" },
-      { description: "As seen by the best-connected member. Writes fail if there are fewer than a quorum." },
-    ),
-    figure(
       "Writes",
-      { expr: `sum(${rate("synod_commands_total", `${OF}, kind=~"put|delete|transaction"`)})`, legend: "writes" },
+      { expr: WRITES, legend: "writes" },
       { unit: "ops", description: "Applied puts, deletes and transactions." },
     ),
-    figure(
-      "Commit time, 99th percentile",
-      { expr: quantile(0.99, "synod_commit_seconds", "le"), legend: "p99" },
-      { unit: "s", description: "Time from proposing a slot until it is chosen." },
+    meter("Commit time, 99th percentile", { expr: quantile(0.99, "synod_commit_seconds", "le"), legend: "p99" }, 0.5, {
+      unit: "s",
+      description: "Time from proposing a slot until it is chosen.",
+    }),
+    meter(
+      "Memory quota used",
+      {
+        expr: `round(max(synod_state_bytes{${OF}} - synod_history_bytes{${OF}}) / min(synod_state_quota_bytes{${OF}} > 0), 0.01)`,
+        legend: "used",
+      },
+      0.8,
+      { unit: "percentunit", description: "Without history. At 100%, writes that grow the state are refused." },
     ),
+  ],
+};
+
+const where = { height: 7, width: [16, 8], panels: [rolesOverTime(), problemsNow()] };
+
+const slowMembers = {
+  height: 6,
+  width: 8,
+  panels: [
+    lines(
+      "Sync time, 99th percentile",
+      [{ expr: quantile(0.99, "synod_fdatasync_seconds", "pod, le"), legend: "{{pod}}" }],
+      {
+        unit: "s",
+        description: "Time of a write to the log including fdatasync. A commit needs the syncs of a quorum.",
+      },
+    ),
+    lines(
+      "Longest event loop turn",
+      [{ expr: `max by (pod) (synod_eventloop_longest_turn_seconds{${OF}})`, legend: "{{pod}}" }],
+      { unit: "s", description: "Since the last scrape. A member answers nothing else during a turn." },
+    ),
+    lines("Replication lag", [{ expr: `max by (peer) (synod_peer_lag_slots{${OF}})`, legend: "{{peer}}" }], {
+      description: "Chosen slots that each member does not have yet, according to the leader.",
+    }),
   ],
 };
 
@@ -61,8 +87,8 @@ const leadership = {
     table(
       "Members",
       `max by (pod, role, version) ((synod_role{${OF}} == 1) * on (job, instance, pod) group_left (version) synod_build_info{${OF}})`,
-      ["pod", "role", "version"],
-      { description: "Current role and version of each member." },
+      { pod: "Member", role: "Role", version: "Version" },
+      { description: "Current role and version of each member that answers." },
     ),
     bars(
       "Campaigns",
@@ -82,8 +108,8 @@ const leadership = {
       [{ expr: `sum by (reason) (${counted("synod_stepdowns_total")})`, legend: "{{reason}}" }],
       { description: "By reason. A leader that crashes, or whose pod is deleted, is usually missing here." },
     ),
-    states("Ready", [{ expr: `max by (pod) (synod_ready{${OF}})`, legend: "{{pod}}" }], YES_NO, {
-      description: "Whether each member was ready to receive requests.",
+    lines("Connected voters", [{ expr: `max by (pod) (synod_reachable_voters{${OF}})`, legend: "{{pod}}" }], {
+      description: "The working voters that each member reaches, including itself. A leader needs a quorum.",
     }),
   ],
 };
@@ -105,19 +131,6 @@ const latency = {
     heat("Distribution of commit times", `sum by (le) (${rate("synod_commit_seconds_bucket")})`, {
       description: "Chosen slots per second, by commit time.",
     }),
-    lines(
-      "Sync time, 99th percentile",
-      [{ expr: quantile(0.99, "synod_fdatasync_seconds", "pod, le"), legend: "{{pod}}" }],
-      {
-        unit: "s",
-        description: "Time of a write to the log including fdatasync. A commit needs the syncs of a quorum.",
-      },
-    ),
-    lines(
-      "Longest event loop turn",
-      [{ expr: `max by (pod) (synod_eventloop_longest_turn_seconds{${OF}})`, legend: "{{pod}}" }],
-      { unit: "s", description: "Since the last scrape. A member answers nothing else during a turn." },
-    ),
   ],
 };
 
@@ -133,7 +146,7 @@ const throughput = {
     lines(
       "Reads",
       [{ expr: `sum by (consistency, outcome) (${rate("synod_reads_total")})`, legend: "{{consistency}} {{outcome}}" }],
-      { unit: "ops", description: "By consistency and outcome." },
+      { unit: "ops", means: { ".* failed": "failure" }, description: "By consistency and outcome." },
     ),
     lines(
       "Failed proposals",
@@ -143,7 +156,7 @@ const throughput = {
           legend: "{{outcome}}",
         },
       ],
-      { unit: "ops", description: "Commands that were not chosen, or whose outcome is unknown." },
+      { unit: "ops", means: "failure", description: "Commands that were not chosen, or whose outcome is unknown." },
     ),
     lines(
       "Commands per sync",
@@ -153,14 +166,14 @@ const throughput = {
           legend: "commands per sync",
         },
       ],
-      { description: "Average number of commands that share one disk sync of the leader." },
+      { unit: "none", description: "Average number of commands that share one disk sync of the leader." },
     ),
     lines("Log writes", [{ expr: `sum by (pod) (${rate("synod_log_written_bytes_total")})`, legend: "{{pod}}" }], {
       unit: "Bps",
       description: "Bytes written to the log and synced.",
     }),
-    lines("Queues", [{ expr: `max by (pod, queue) (synod_queue_items{${OF}})`, legend: "{{pod}} {{queue}}" }], {
-      description: "Items in each member's bounded queues. Requests that find a queue full are rejected as busy.",
+    lines("Queues", [{ expr: `max by (queue) (synod_queue_items{${OF}})`, legend: "{{queue}}" }], {
+      description: "The longest queue of each kind. Requests that find a queue full are rejected as busy.",
     }),
   ],
 };
@@ -168,11 +181,8 @@ const throughput = {
 const replication = {
   title: "Replication and connections",
   height: 8,
-  width: 8,
+  width: 12,
   panels: [
-    lines("Replication lag", [{ expr: `max by (peer) (synod_peer_lag_slots{${OF}})`, legend: "{{peer}}" }], {
-      description: "Chosen slots that each member does not have yet, according to the leader.",
-    }),
     lines(
       "Chosen but not applied",
       [{ expr: `max by (pod) (synod_chosen_slot{${OF}} - synod_applied_slot{${OF}})`, legend: "{{pod}}" }],
@@ -261,8 +271,8 @@ const storage = {
     states("Disk full", [{ expr: `max by (pod) (synod_disk_full{${OF}})`, legend: "{{pod}}" }], BAD, {
       description: "Whether only the reserve is left.",
     }),
-    states("Fenced", [{ expr: `max by (pod, reason) (synod_fenced{${OF}})`, legend: "{{pod}} {{reason}}" }], BAD, {
-      description: "Whether the member has stopped voting and serving, and why.",
+    states("Fenced", [{ expr: `max by (pod) (synod_fenced{${OF}})`, legend: "{{pod}}" }], BAD, {
+      description: "Whether the member has stopped voting and serving. Its log says why.",
     }),
   ],
 };
@@ -300,10 +310,18 @@ const memory = {
 };
 
 const coordination = {
-  title: "Coordination",
+  title: "Clients and limits",
   height: 8,
-  width: 8,
+  width: 12,
   panels: [
+    bars(
+      "Limits reached",
+      [{ expr: `sum by (limit) (${counted("synod_limits_reached_total")})`, legend: "{{limit}}" }],
+      {
+        means: "failure",
+        description: "Times that a limit refused a client, or made it wait.",
+      },
+    ),
     lines(
       "Leases",
       [
@@ -351,5 +369,17 @@ export const CLUSTER_DASHBOARD = dashboard({
   description: "A Paxos cluster: its latency, throughput and the health of its members.",
   variables: CLUSTER_VARIABLES,
   annotations: [ELECTION_MARKS],
-  sections: [overview, leadership, latency, throughput, replication, storage, memory, coordination, processes],
+  sections: [
+    overview,
+    where,
+    slowMembers,
+    leadership,
+    latency,
+    throughput,
+    replication,
+    storage,
+    memory,
+    coordination,
+    processes,
+  ],
 });

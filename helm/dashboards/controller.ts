@@ -1,5 +1,6 @@
 import { dashboard } from "./dashboard.ts";
-import { bars, figure, heat, lines, nameplate, states, table } from "./panel.ts";
+import { badConditions, problem } from "./health.ts";
+import { bars, figure, heat, lines, meter, nameplate, type State, states, table } from "./panel.ts";
 import { counted, rate } from "./queries.ts";
 
 /** Selects the series of the controllers in the chosen namespace, which need not be that of a cluster. */
@@ -11,35 +12,90 @@ const duration = (q: number): string =>
 const ofControllers = (series: string): string =>
   `${series} and on (namespace, pod) synod_controller_lease_held{${OF}}`;
 
-const YES_NO = [
-  { value: 0, text: "no", color: "transparent" },
-  { value: 1, text: "yes", color: "green" },
+const ROLES: readonly State[] = [
+  { value: 0, text: "standby", means: "passive" },
+  { value: 1, text: "active", means: "leader" },
 ];
 
+const CLUSTER = "paxos_namespace, paxos_cluster";
+const CLUSTER_COLUMNS = { paxos_namespace: "Namespace", paxos_cluster: "Cluster" };
+/** Only the active controller knows the clusters. The zeros of a standby would look like health. */
+const ACTIVE = `group(synod_controller_lease_held{${OF}} == 1)`;
+
 const overview = {
-  title: "Overview",
-  height: 4,
-  width: 6,
+  height: 3,
+  width: [9, 5, 5, 5],
   panels: [
     nameplate(
       "Active controller",
       `topk(1, max by (pod) (timestamp(synod_controller_lease_held{${OF}}) and synod_controller_lease_held{${OF}} == 1))`,
+      `group(last_over_time(synod_controller_lease_held{${OF}}[1d]))`,
       { description: "The controller that holds the Lease." },
     ),
     figure(
       "Clusters",
-      { expr: `max(synod_controller_clusters{${OF}})`, legend: "clusters" },
+      { expr: `max(synod_controller_clusters{${OF}}) and ${ACTIVE}`, legend: "clusters" },
       { description: "PaxosClusters that it manages." },
+    ),
+    meter(
+      "Clusters with problems",
+      { expr: `count(group by (${CLUSTER}) (${badConditions(OF)})) or 0 * ${ACTIVE}`, legend: "clusters" },
+      1,
+      { description: "PaxosClusters that are degraded or not ready." },
     ),
     figure(
       "Queued clusters",
-      { expr: `max(synod_controller_queue_depth{${OF}})`, legend: "waiting" },
+      { expr: `max(synod_controller_queue_depth{${OF}}) and ${ACTIVE}`, legend: "waiting" },
       { description: "Clusters waiting to be reconciled." },
     ),
-    figure(
-      "Followed members",
-      { expr: `max(synod_controller_event_streams{${OF}})`, legend: "streams" },
-      { description: "Members whose event streams are connected. They report new leaders." },
+  ],
+};
+
+const where = {
+  height: 7,
+  width: 12,
+  panels: [
+    lines(
+      "Missing members",
+      [
+        {
+          expr: `clamp_min(max by (${CLUSTER}) (synod_controller_members_desired{${OF}} - synod_controller_members_ready{${OF}}), 0)`,
+          legend: "{{paxos_namespace}}/{{paxos_cluster}}",
+        },
+      ],
+      { means: "down", description: "Members that are requested but not ready." },
+    ),
+    table(
+      "Problems",
+      `group by (${CLUSTER}, problem) (${[badConditions(OF), problem(ACTIVE, "none found"), problem("vector(1)", "unknown: no active controller")].join(" or on () ")})`,
+      { ...CLUSTER_COLUMNS, problem: "Problem" },
+      { description: "Why each cluster is degraded or not ready. `kubectl describe synod` says more." },
+    ),
+  ],
+};
+
+const itself = {
+  height: 6,
+  width: 8,
+  panels: [
+    states(
+      "Active controller over time",
+      [{ expr: `max by (pod) (synod_controller_lease_held{${OF}})`, legend: "{{pod}}" }],
+      ROLES,
+      { description: "Which controller held the Lease at what time." },
+    ),
+    lines(
+      "Reconciliations",
+      [{ expr: `sum by (outcome) (${rate("synod_controller_reconciles_total", OF)})`, legend: "{{outcome}}" }],
+      { unit: "ops", means: { failed: "failure" }, description: "By outcome." },
+    ),
+    bars(
+      "Errors",
+      [{ expr: `sum by (where) (${counted("synod_controller_errors_total", OF)})`, legend: "{{where}}" }],
+      {
+        means: "failure",
+        description: "By component.",
+      },
     ),
   ],
 };
@@ -49,31 +105,13 @@ const work = {
   height: 8,
   width: 12,
   panels: [
-    states(
-      "Active controller over time",
-      [{ expr: `max by (pod) (synod_controller_lease_held{${OF}})`, legend: "{{pod}}" }],
-      YES_NO,
-      { description: "Which controller held the Lease at what time." },
-    ),
     lines(
       "Queue",
       [
-        { expr: `max by (pod) (synod_controller_queue_depth{${OF}})`, legend: "{{pod}} waiting" },
-        { expr: `max by (pod) (synod_controller_working{${OF}})`, legend: "{{pod}} in progress" },
+        { expr: `max(synod_controller_queue_depth{${OF}})`, legend: "waiting" },
+        { expr: `max(synod_controller_working{${OF}})`, legend: "in progress" },
       ],
       { description: "Clusters that are waiting or being reconciled." },
-    ),
-    lines(
-      "Reconciliations",
-      [{ expr: `sum by (outcome) (${rate("synod_controller_reconciles_total", OF)})`, legend: "{{outcome}}" }],
-      { unit: "ops", description: "By outcome." },
-    ),
-    bars(
-      "Errors",
-      [{ expr: `sum by (where) (${counted("synod_controller_errors_total", OF)})`, legend: "{{where}}" }],
-      {
-        description: "By component.",
-      },
     ),
     bars(
       "Actions",
@@ -83,7 +121,10 @@ const work = {
           legend: "{{action}} {{outcome}}",
         },
       ],
-      { description: "Changes to clusters and their objects. A healthy cluster needs none." },
+      {
+        means: { ".* failed": "failure" },
+        description: "Changes to clusters and their objects. A healthy cluster needs none.",
+      },
     ),
     lines("Event streams", [{ expr: `max by (pod) (synod_controller_event_streams{${OF}})`, legend: "{{pod}}" }], {
       description: "Connected event streams of members.",
@@ -92,8 +133,8 @@ const work = {
       "Requests to the API server",
       [
         {
-          expr: `sum by (verb, kind) (${rate("synod_controller_api_requests_total", OF)})`,
-          legend: "{{verb}} {{kind}}",
+          expr: `sum by (verb) (${rate("synod_controller_api_requests_total", OF)})`,
+          legend: "{{verb}}",
         },
       ],
       {
@@ -120,32 +161,28 @@ const work = {
 };
 
 const clusters = {
-  title: "Clusters",
+  title: "Each cluster",
   height: 8,
-  width: 8,
+  width: [8, 16, 24],
   panels: [
     table(
       "Members",
       `max by (paxos_namespace, paxos_cluster) (synod_controller_members_ready{${OF}})`,
-      ["paxos_namespace", "paxos_cluster", "Value"],
+      { ...CLUSTER_COLUMNS, Value: "Ready" },
       { description: "Current number of ready members of each cluster." },
     ),
-    lines(
-      "Missing members",
-      [
-        {
-          expr: `max by (paxos_namespace, paxos_cluster) (synod_controller_members_desired{${OF}}) - max by (paxos_namespace, paxos_cluster) (synod_controller_members_ready{${OF}})`,
-          legend: "{{paxos_namespace}}/{{paxos_cluster}}",
-        },
-      ],
-      { description: "Members that are requested but not ready." },
+    table(
+      "Conditions",
+      `group by (${CLUSTER}, type, status, reason) (synod_controller_condition{${OF}})`,
+      { ...CLUSTER_COLUMNS, type: "Condition", status: "Status", reason: "Reason" },
+      { description: "The current conditions of each PaxosCluster." },
     ),
     table(
       "Last backup",
       `max by (paxos_namespace, paxos_cluster) (synod_controller_last_backup_timestamp_seconds{${OF}}) * 1000`,
-      ["paxos_namespace", "paxos_cluster", "Value"],
+      { ...CLUSTER_COLUMNS, Value: "Time" },
       { description: "When the last scheduled backup of each cluster succeeded.", unit: "dateTimeAsIso" },
-      [{ value: 0, text: "never", color: "red" }],
+      [{ value: 0, text: "never", means: "warning" }],
     ),
   ],
 };
@@ -191,5 +228,5 @@ export const CONTROLLER_DASHBOARD = dashboard({
     { name: "controller", label: "Namespace", query: "label_values(synod_controller_lease_held, namespace)" },
   ],
   annotations: [],
-  sections: [overview, work, clusters, processes],
+  sections: [overview, where, itself, work, clusters, processes],
 });

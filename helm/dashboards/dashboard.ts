@@ -1,11 +1,12 @@
 import type { Builder } from "@grafana/grafana-foundation-sdk/cog";
 import * as grafana from "@grafana/grafana-foundation-sdk/dashboard";
 import * as prometheus from "@grafana/grafana-foundation-sdk/prometheus";
+import { COLOURS } from "../../src/cli/chaos/colours.ts";
 import { DATA_SOURCE, MIN_STEP, type Panel } from "./panel.ts";
 
 /** A row of the dashboard. Its panels wrap after 24 columns. */
 export interface Section {
-  /** Without a title, the row has no header. */
+  /** A row with a title is collapsed. The others come first, have one line each, and make the first screen. */
   readonly title?: string;
   /** In grid units. */
   readonly height: number;
@@ -56,16 +57,20 @@ export function dashboard(parts: DashboardParts): object {
     .timezone("browser")
     .variables([dataSourceVariable(), ...variables.map(variableOf)])
     .annotations(annotations.map(annotationOf));
-  let id = 0;
-  for (const { title: row, height, width, panels } of sections) {
-    if (row !== undefined) builder.withRow(new grafana.RowBuilder(row).id((id += 1)));
-    for (const [index, panel] of panels.entries())
-      builder.withPanel(
+  let [id, y] = [0, 0];
+  for (const { title: header, height, width, panels } of sections) {
+    const row = header === undefined ? null : new grafana.RowBuilder(header).id((id += 1));
+    for (const [index, panel] of panels.entries()) {
+      const span = typeof width === "number" ? width : (width[index] as number);
+      (row ?? builder).withPanel(
         panel
           .id((id += 1))
           .height(height)
-          .span(typeof width === "number" ? width : (width[index] as number)),
+          .span(span),
       );
+    }
+    if (row !== null) builder.withRow(row.gridPos({ x: 0, y, w: 24, h: 1 }));
+    y += row === null ? height : 1;
   }
   return builder.build();
 }
@@ -103,7 +108,7 @@ function annotationOf({ name, expr, text }: Annotation): grafana.AnnotationQuery
     .datasource(DATA_SOURCE)
     .enable(true)
     .hide(false)
-    .iconColor("orange")
+    .iconColor(COLOURS.leader.name)
     .titleFormat(name)
     .textFormat(text)
     .target(new prometheus.DataqueryBuilder().refId("Anno").expr(expr).interval(MIN_STEP));

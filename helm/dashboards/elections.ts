@@ -1,49 +1,19 @@
 import { dashboard } from "./dashboard.ts";
-import { bars, figure, light, nameplate, states, steps } from "./panel.ts";
-import { CLUSTER_VARIABLES, counted, ELECTION_MARKS, ELECTIONS_IN_RANGE, OF } from "./queries.ts";
-
-/** Members are scraped at different times, so two of them can seem to lead. The higher ballot is the newer one. */
-const LEADER_ROUND = `topk(1, max by (pod) (synod_ballot_round{${OF}} and synod_is_leader{${OF}} == 1))`;
-
-const ROLE = [
-  `0 * ${LEADER_ROUND} + 3`,
-  `max by (pod) (synod_ready{${OF}}) + 1`,
-  `0 * max by (pod) (last_over_time(synod_ready{${OF}}[5m]))`,
-].join(" or ");
-const ROLES = [
-  { value: 3, text: "leader", color: "green" },
-  { value: 2, text: "follower", color: "blue" },
-  { value: 1, text: "not ready", color: "yellow" },
-  { value: 0, text: "down", color: "red" },
-];
-
-const reaches = (size: string): string => `max(synod_reachable_voters{${OF}} >= bool (${size}{${OF}} > 0))`;
-/** Links to frozen members stay open for a while. But members omit this count once they have no working leader. */
-const HAS_LEADER = `count(synod_leader_changes_total{${OF}})`;
-const QUORUM = {
-  expr: `(${reaches("synod_configuration_quorum")} + ${reaches("synod_configuration_voters")} and ${HAS_LEADER}) or vector(0)`,
-  legend: "quorum",
-};
-const QUORUM_STATES = [
-  { value: 2, text: "all voters", color: "green" },
-  { value: 1, text: "degraded", color: "yellow" },
-  { value: 0, text: "no quorum", color: "red" },
-];
+import { LEADER_ROUND, problemsNow, QUORUM, quorumNow, quorumOverTime, rolesOverTime } from "./health.ts";
+import { bars, figure, lines, nameplate, steps } from "./panel.ts";
+import { CLUSTER_VARIABLES, counted, ELECTION_MARKS, ELECTIONS_IN_RANGE, OF, rate, WRITES } from "./queries.ts";
 
 const now = {
-  height: 4,
-  width: [6, 4, 6, 4, 4],
+  height: 3,
+  width: [6, 6, 4, 4, 4],
   panels: [
-    nameplate("Leader", LEADER_ROUND, { description: "The member that leads now." }),
+    quorumNow(),
+    nameplate("Leader", LEADER_ROUND, `${QUORUM} == bool 0`, { description: "The member that leads now." }),
     figure(
       "Ballot",
       { expr: `max(${LEADER_ROUND}) or max(synod_ballot_round{${OF}})`, legend: "round" },
       { unit: "none", description: "The round of the leader's ballot. Without a leader, the highest round." },
     ),
-    light("Quorum", QUORUM, QUORUM_STATES, {
-      description:
-        "Yellow: a voter is missing, but writes succeed. Red: no majority follows a leader, or no member answers.",
-    }),
     figure(
       "Elections",
       { expr: ELECTIONS_IN_RANGE, legend: "elections" },
@@ -55,26 +25,29 @@ const now = {
     figure(
       "Longest pause",
       { expr: `max(max_over_time(synod_write_pause_seconds{${OF}}[$__range]))`, legend: "pause" },
-      { unit: "s", description: "The longest pause of writes in the chosen time range. It is 0 if no client writes." },
+      {
+        unit: "s",
+        description:
+          "The longest pause of writes in the chosen time range. It omits time in which clients write nothing, or reach no member.",
+      },
     ),
   ],
 };
 
-const history = {
-  height: 6,
-  width: [16, 8],
-  panels: [
-    states("Leaders over time", [{ expr: ROLE, legend: "{{pod}}" }], ROLES, {
-      description: "The role of each member. A member is down if Prometheus cannot scrape it.",
-    }),
-    states("Quorum over time", [QUORUM], QUORUM_STATES, { description: "Writes wait or fail while this is red." }),
-  ],
-};
+const history = { height: 7, width: [10, 7, 7], panels: [rolesOverTime(), quorumOverTime(), problemsNow()] };
 
 const protocol = {
   height: 6,
-  width: 8,
+  width: 6,
   panels: [
+    lines(
+      "Requests",
+      [
+        { expr: WRITES, legend: "writes" },
+        { expr: `sum(${rate("synod_reads_total", `${OF}, outcome="ok"`)})`, legend: "reads" },
+      ],
+      { unit: "ops", description: "Writes and reads that succeeded." },
+    ),
     steps("Ballots", [{ expr: `max by (pod) (synod_ballot_round{${OF}} > 0)`, legend: "{{pod}}" }], {
       description: "The highest round that each member has promised.",
     }),
@@ -82,6 +55,7 @@ const protocol = {
       "Prepares, promises and rejections",
       [{ expr: `sum by (type) (${counted("synod_election_messages_total")})`, legend: "{{type}}" }],
       {
+        means: { prepare: "leader", promise: "passive", reject: "warning" },
         description:
           "A candidate sends prepares. A member promises, or rejects a ballot that is too low. The last messages of a deleted pod are missing.",
       },

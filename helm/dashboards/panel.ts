@@ -7,6 +7,8 @@ import * as stat from "@grafana/grafana-foundation-sdk/stat";
 import * as stateTimeline from "@grafana/grafana-foundation-sdk/statetimeline";
 import * as grafanaTable from "@grafana/grafana-foundation-sdk/table";
 import * as timeSeries from "@grafana/grafana-foundation-sdk/timeseries";
+import { COLOURS, type Meaning } from "../../src/cli/chaos/colours.ts";
+import { labelled } from "./queries.ts";
 
 /** A panel without id and size, which the dashboard gives it. */
 export interface Panel extends Builder<dashboard.Panel> {
@@ -21,9 +23,11 @@ export interface Query {
 }
 
 interface Look {
-  /** Grafana's name of the unit; "short" by default. */
+  /** Grafana's name of the unit; "short" by default, which shows whole numbers. */
   readonly unit?: string;
   readonly description: string;
+  /** The meaning of all series of a chart, or of those whose names match a pattern. */
+  readonly means?: Meaning | Readonly<Record<string, Meaning>>;
 }
 
 /** The data source that is chosen at the top of the dashboard. */
@@ -52,25 +56,51 @@ function quietLegend(): common.VizLegendOptionsBuilder {
     .calcs([]);
 }
 
-function colorOfText(): dashboard.FieldColorBuilder {
-  return new dashboard.FieldColorBuilder().mode(dashboard.FieldColorModeId.Fixed).fixedColor("text");
+function fixed(colour: string): dashboard.FieldColorBuilder {
+  return new dashboard.FieldColorBuilder().mode(dashboard.FieldColorModeId.Fixed).fixedColor(colour);
 }
 
-function overTime(title: string, queries: readonly Query[], { unit = "short", description }: Look) {
+/** They only tell lines apart. Grafana's own palette would paint one member green, and the next one yellow. */
+const NEUTRAL = [COLOURS.measure.name, "#b877d9", "#c4a484", "#f29ed0", "#9aa5b8"];
+
+/** Colours by a pattern of the series' name. A member has the same one in each chart. */
+function coloursOf(queries: readonly Query[], { means }: Look): (readonly [string, string | undefined])[] {
+  if (typeof means === "string") return [];
+  if (means !== undefined) return Object.entries(means).map(([pattern, meaning]) => [pattern, COLOURS[meaning].name]);
+  return queries.flatMap(({ legend }, index) => {
+    if (/^{{(pod|peer)}}/.test(legend))
+      return NEUTRAL.map((colour, n) => [`\\S*-[${n}${n + 5}]( .*)?`, colour] as const);
+    return legend.includes("{{") ? [] : [[legend, NEUTRAL[index]] as const];
+  });
+}
+
+/** The least height of an axis, by unit. Grafana would let the axis of a flat zero run to 100. */
+const LEAST_TOP: Readonly<Record<string, number>> = { s: 0.01, percentunit: 0.1, bytes: 1_024, Bps: 1_000 };
+
+function overTime(title: string, queries: readonly Query[], look: Look) {
+  const { unit = "short", description, means } = look;
+  const shade = COLOURS[typeof means === "string" ? means : "measure"].name;
+  const colours = coloursOf(queries, look);
+  // A dozen kinds need Grafana's whole palette.
+  const isOpenEnded = means === undefined && colours.length === 0;
   const tooltip = new common.VizTooltipOptionsBuilder()
     .mode(common.TooltipDisplayMode.Multi)
     .sort(common.SortOrder.Descending);
-  return new timeSeries.PanelBuilder()
+  const panel = new timeSeries.PanelBuilder()
     .title(title)
     .description(description)
     .datasource(DATA_SOURCE)
     .targets(queries.map(queryOf))
     .unit(unit)
     .min(0)
-    .colorScheme(new dashboard.FieldColorBuilder().mode(dashboard.FieldColorModeId.PaletteClassic))
+    .axisSoftMax(LEAST_TOP[unit] ?? 1)
+    .colorScheme(fixed(shade).mode(dashboard.FieldColorModeId[isOpenEnded ? "PaletteClassic" : "Shades"]))
     .showPoints(common.VisibilityMode.Never)
     .legend(quietLegend())
     .tooltip(tooltip);
+  for (const [pattern, colour = shade] of colours)
+    panel.overrideByRegexp(`/^(${pattern})$/`, [{ id: "color", value: fixed(colour).build() }]);
+  return unit === "short" ? panel.decimals(0) : panel;
 }
 
 /** A line chart over time. */
@@ -93,7 +123,6 @@ export function bars(title: string, queries: readonly Query[], look: Look): Pane
     .drawStyle(common.GraphDrawStyle.Bars)
     .lineWidth(0)
     .fillOpacity(80)
-    .decimals(0)
     .maxDataPoints(120)
     .stacking(new common.StackingConfigBuilder().mode(common.StackingMode.Normal).group("A"));
 }
@@ -106,7 +135,8 @@ function tile(title: string, query: Query, { unit = "short", description }: Look
     .datasource(DATA_SOURCE)
     .withTarget(queryOf(query).instant())
     .unit(unit)
-    .colorScheme(colorOfText())
+    .noValue("unknown")
+    .colorScheme(fixed("text"))
     .colorMode(common.BigValueColorMode.Value)
     .graphMode(common.BigValueGraphMode.None)
     .textMode(common.BigValueTextMode.Value)
@@ -114,35 +144,61 @@ function tile(title: string, query: Query, { unit = "short", description }: Look
 }
 
 /** The current value as a large number. A percentile is NaN while nothing happens. */
-export function figure(title: string, query: Query, look: Look): Panel {
+export function figure(title: string, query: Query, look: Look, shown: readonly State[] = []): stat.PanelBuilder {
   const options = { match: dashboard.SpecialValueMatch.NotANumber, result: { text: "idle" } };
-  return tile(title, query, look).mappings([{ type: dashboard.MappingType.SpecialValue, options }]);
+  return tile(title, query, look).mappings([
+    ...mappingsOf(shown),
+    { type: dashboard.MappingType.SpecialValue, options },
+  ]);
 }
 
-/** The name of the pod that `expr` selects, or "none" in red. The pod's value must not be 0. */
-export function nameplate(title: string, expr: string, look: Look): Panel {
-  const query = { expr: `${expr} or on () label_replace(vector(0), "pod", "none", "", "")`, legend: "{{pod}}" };
-  return tile(title, query, look)
+/** A number that turns yellow at `limit`. */
+export function meter(title: string, query: Query, limit: number, look: Look): Panel {
+  const levels = [
+    { value: null, color: "text" },
+    { value: limit, color: COLOURS.warning.name },
+  ];
+  return figure(title, query, look)
+    .colorScheme(new dashboard.FieldColorBuilder().mode(dashboard.FieldColorModeId.Thresholds))
+    .thresholds(new dashboard.ThresholdsConfigBuilder().mode(dashboard.ThresholdsMode.Absolute).steps(levels));
+}
+
+/**
+ * The name of the pod that `expr` selects, whose value must be positive. Without one, it says "none": in red if `harm`
+ * is 1, and in grey if it is 0. Without that too, it says "unknown".
+ */
+export function nameplate(title: string, expr: string, harm: string, look: Look): Panel {
+  const choices = [expr, labelled(`(${harm}) - 1`, "pod", "none"), labelled("vector(-1)", "pod", "unknown")];
+  return tile(title, { expr: choices.join(" or on () "), legend: "{{pod}}" }, look)
     .textMode(common.BigValueTextMode.Name)
-    .mappings(mappingsOf([{ value: 0, text: "none", color: "red" }]));
+    .colorScheme(fixed(COLOURS.leader.name))
+    .mappings(
+      mappingsOf([
+        { value: 0, text: "none", means: "failure" },
+        { value: -1, text: "none", means: "passive" },
+      ]),
+    );
 }
 
 /** The current state, on a background of its colour. */
 export function light(title: string, query: Query, shown: readonly State[], look: Look): Panel {
-  return tile(title, query, look).colorMode(common.BigValueColorMode.Background).mappings(mappingsOf(shown));
+  return tile(title, query, look)
+    .colorScheme(fixed(COLOURS.passive.name))
+    .colorMode(common.BigValueColorMode.Background)
+    .mappings(mappingsOf(shown));
 }
 
 export interface State {
   readonly value: number;
   readonly text: string;
-  readonly color: string;
+  readonly means: Meaning;
 }
 
 function mappingsOf(shown: readonly State[]): dashboard.ValueMapping[] {
   const options = Object.fromEntries(
-    shown.map(({ value, text, color }, index) => [String(value), { text, color, index }]),
+    shown.map(({ value, text, means }, index) => [String(value), { text, color: COLOURS[means].name, index }]),
   );
-  return [{ type: dashboard.MappingType.ValueToText, options }];
+  return shown.length === 0 ? [] : [{ type: dashboard.MappingType.ValueToText, options }];
 }
 
 /** The state of each series over time. */
@@ -157,12 +213,12 @@ export function states(
     .description(description)
     .datasource(DATA_SOURCE)
     .targets(queries.map(queryOf))
-    .colorScheme(colorOfText())
+    .colorScheme(fixed(COLOURS.passive.name))
     .mappings(mappingsOf(shown))
     .fillOpacity(80)
     .lineWidth(0)
     .mergeValues(true)
-    .showValue(common.VisibilityMode.Never)
+    .showValue(common.VisibilityMode.Auto)
     .alignValue(common.TimelineValueAlignment.Left)
     .rowHeight(0.8)
     .legend(quietLegend())
@@ -173,10 +229,10 @@ export function states(
 export function heat(title: string, expr: string, { unit = "s", description }: Look): Panel {
   const color = new heatmap.HeatmapColorOptionsBuilder()
     .mode(heatmap.HeatmapColorMode.Scheme)
-    .scheme("Oranges")
+    .scheme("Purples")
     .scale(heatmap.HeatmapColorScale.Exponential)
     .exponent(0.5)
-    .fill("dark-orange")
+    .fill(COLOURS.measure.name)
     .reverse(false)
     .steps(64);
   return new heatmap.PanelBuilder()
@@ -186,6 +242,7 @@ export function heat(title: string, expr: string, { unit = "s", description }: L
     .withTarget(queryOf({ expr, legend: "{{le}}" }).format(prometheus.PromQueryFormat.Heatmap))
     .calculate(false)
     .cellGap(1)
+    .exemplarsColor(COLOURS.measure.name)
     .color(color)
     .filterValues(new heatmap.FilterValueRangeBuilder().le(1e-9))
     .rowsFrame(new heatmap.RowsHeatmapOptionsBuilder().layout(common.HeatmapCellLayout.Auto))
@@ -194,25 +251,29 @@ export function heat(title: string, expr: string, { unit = "s", description }: L
     .tooltip(new heatmap.HeatmapTooltipBuilder().mode(common.TooltipDisplayMode.Single));
 }
 
-/** A table of the current series, with these labels as columns. The unit and `shown` apply to the column "Value". */
+/** A table of the current series, with a heading for each of these labels. The unit and `shown` apply to "Value". */
 export function table(
   title: string,
   expr: string,
-  columns: readonly string[],
+  columns: Readonly<Record<string, string>>,
   { unit = "short", description }: Look,
   shown: readonly State[] = [],
 ): Panel {
+  const names = Object.keys(columns);
+  const indexByName = Object.fromEntries(names.map((name, index) => [name, index]));
   return new grafanaTable.PanelBuilder()
     .title(title)
     .description(description)
     .datasource(DATA_SOURCE)
     .withTarget(queryOf({ expr, legend: "" }).format(prometheus.PromQueryFormat.Table).instant())
     .align(common.FieldTextAlignment.Auto)
-    .overrideByName("Value", [
+    .overrideByName(columns["Value"] ?? "Value", [
       { id: "unit", value: unit },
       { id: "mappings", value: mappingsOf(shown) },
     ])
     .cellHeight(common.TableCellHeight.Sm)
     .showHeader(true)
-    .withTransformation({ id: "filterFieldsByName", options: { include: { names: columns } } });
+    .withTransformation({ id: "filterFieldsByName", options: { include: { names } } })
+    .withTransformation({ id: "sortBy", options: { sort: [{ field: names[0] }] } })
+    .withTransformation({ id: "organize", options: { indexByName, renameByName: columns } });
 }

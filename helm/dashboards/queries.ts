@@ -1,9 +1,13 @@
-import type { Variable } from "./dashboard.ts";
-
 /** Selects the series of the chosen cluster. */
 export const OF = 'namespace="$namespace", app_kubernetes_io_instance="$cluster"';
+/** Selects what the controller reports about that cluster. */
+export const OF_RESOURCE = 'paxos_namespace="$namespace", paxos_cluster="$cluster"';
 
-export const CLUSTER_VARIABLES: readonly Variable[] = [
+/** Sets a label. With `from`, it does so only where that label has a value, for which `$1` stands. */
+export const labelled = (series: string, label: string, text: string, from = ""): string =>
+  `label_replace(${series}, "${label}", "${text}", "${from}", "${from && "(.+)"}")`;
+
+export const CLUSTER_VARIABLES = [
   { name: "namespace", label: "Namespace", query: "label_values(synod_is_leader, namespace)" },
   {
     name: "cluster",
@@ -16,6 +20,8 @@ export const CLUSTER_VARIABLES: readonly Variable[] = [
 const once = (series: string): string => `max without (job, service, endpoint, container) (${series})`;
 
 export const rate = (metric: string, labels = OF): string => once(`rate(${metric}{${labels}}[$__rate_interval])`);
+
+export const WRITES = `sum(${rate("synod_commands_total", `${OF}, kind=~"put|delete|transaction"`)})`;
 
 /**
  * The growth of a counter in each step of a chart, as a whole number. Prometheus' `increase` gives fractions, and

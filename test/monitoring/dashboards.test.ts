@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { DASHBOARD_FILES, DASHBOARD_FOLDER } from "../../helm/dashboards/files.ts";
 import { exposedFamilies } from "../../scripts/reference/metric-families.ts";
+import { COLOURS } from "../../src/cli/chaos/colours.ts";
 import { expressionsOf, type Dashboard, metricsIn, readDashboard } from "./dashboards.ts";
 
 const NAMES = Object.keys(DASHBOARD_FILES);
@@ -21,12 +22,6 @@ describe("the dashboards", () => {
         readFileSync(new URL(name, DASHBOARD_FOLDER), "utf8"),
         `${name} is outdated: run "npm run dashboards"`,
       ).toBe(DASHBOARD_FILES[name]);
-  });
-
-  it("begin with one that fits a window of 768 pixels", () => {
-    const rows = Math.max(...readDashboard("synod-elections.json").panels.map(({ gridPos: { y, h } }) => y + h));
-    // A row of Grafana's grid takes 38 pixels. The rest is left for its menus.
-    expect(rows * 38).toBeLessThanOrEqual(768 - 150);
   });
 
   it('say "idle" instead of "NaN" for the commit time while nobody writes', () => {
@@ -55,19 +50,40 @@ describe.each(NAMES)("the dashboard %s", (name) => {
     });
   });
 
+  it("lists the problems in a window of 768 pixels, and collapses the rest", () => {
+    const open = panelsOf(dashboard).filter(({ row }) => row === undefined);
+    expect(open.map(({ title }) => title)).toContain("Problems");
+    // A row of Grafana's grid takes 38 pixels. The rest is left for its menus.
+    expect(Math.max(...open.map(({ gridPos: { y, h } }) => y + h)) * 38).toBeLessThanOrEqual(768 - 150);
+    expect(dashboard.panels.filter(({ type, collapsed }) => type === "row" && collapsed !== true)).toEqual([]);
+  });
+
+  it("shows states in the colours of the chaos report", () => {
+    const known = ["text", ...Object.values(COLOURS).map((colour) => colour.name)];
+    const used = [...JSON.stringify(dashboard).matchAll(/"(?:color|iconColor)":"(.*?)"/g)].map(([, colour]) => colour);
+    expect(known).toEqual(expect.arrayContaining(used));
+  });
+
+  it("has whole numbers on each axis that counts", () => {
+    for (const { title, type, fieldConfig } of dashboard.panels)
+      if (type === "timeseries" && fieldConfig?.defaults.unit === "short")
+        expect(fieldConfig.defaults.decimals, title).toBe(0);
+  });
+
   it("gives each panel a unique id and a place without overlaps within 24 columns", () => {
     const ids = dashboard.panels.map(({ id }) => id);
     expect(new Set(ids).size).toBe(ids.length);
     const taken = new Set<string>();
     for (const {
       title,
+      row,
       gridPos: { x, y, w, h },
     } of dashboard.panels) {
       expect(x + w, title).toBeLessThanOrEqual(24);
       for (let column = x; column < x + w; column++) {
         for (let line = y; line < y + h; line++) {
-          expect(taken.has(`${column}:${line}`), `${title} overlaps another panel`).toBe(false);
-          taken.add(`${column}:${line}`);
+          expect(taken.has(`${row}:${column}:${line}`), `${title} overlaps another panel`).toBe(false);
+          taken.add(`${row}:${column}:${line}`);
         }
       }
     }

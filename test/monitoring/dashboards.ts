@@ -16,7 +16,12 @@ export interface Look {
 
 export interface Dashboard {
   readonly uid: string;
+  /** All of them, also those of collapsed rows. */
   readonly panels: readonly {
+    /** The title of the collapsed row that holds it. */
+    readonly row?: string;
+    readonly collapsed?: boolean;
+    readonly panels?: Dashboard["panels"];
     readonly id: number;
     readonly type: string;
     readonly title: string;
@@ -25,7 +30,11 @@ export interface Dashboard {
     readonly gridPos: { readonly x: number; readonly y: number; readonly w: number; readonly h: number };
     readonly options?: { readonly textMode?: string };
     readonly fieldConfig?: {
-      readonly defaults: { readonly mappings?: readonly { readonly options: Readonly<Record<string, Look>> }[] };
+      readonly defaults: {
+        readonly unit?: string;
+        readonly decimals?: number;
+        readonly mappings?: readonly { readonly options: Readonly<Record<string, Look>> }[];
+      };
     };
     readonly targets?: readonly Target[];
   }[];
@@ -38,7 +47,12 @@ export interface Dashboard {
 }
 
 export function readDashboard(name: string): Dashboard {
-  return JSON.parse(readFileSync(new URL(name, DASHBOARD_FOLDER), "utf8")) as Dashboard;
+  const file = JSON.parse(readFileSync(new URL(name, DASHBOARD_FOLDER), "utf8")) as Dashboard;
+  const panels = file.panels.flatMap(({ panels: inner = [], ...outer }) => [
+    outer,
+    ...inner.map((panel) => ({ ...panel, row: outer.title })),
+  ]);
+  return { ...file, panels };
 }
 
 export interface NamedExpression {

@@ -5,8 +5,55 @@ import { inTemporaryFolder, run } from "../../scripts/programs.ts";
 import { findTool } from "../../scripts/tools/path.ts";
 import { fill, queriesOf, readDashboard } from "./dashboards.ts";
 
+const quorate = (status: string, reason: string): string =>
+  `synod_controller_condition{type="Quorate", status="${status}", reason="${reason}"}`;
+const HEALTHY = {
+  'synod_ready{pod="a"}': "1 1 1",
+  synod_reachable_voters: "3 3 3",
+  synod_configuration_voters: "3 3 3",
+  synod_configuration_quorum: "2 2 2",
+  synod_leader_changes_total: "1 1 1",
+};
+const GONE = { 'synod_ready{pod="a"}': "1 stale" };
+const SILENT = { ...GONE, 'up{pod="a"}': "1 0 0" };
+
+const quorum = (name: string, series: object, value?: number) => ({
+  name,
+  panel: "Quorum over time",
+  series,
+  shows: value === undefined ? [] : { labels: "{}", value },
+});
+const problem = (where: string, text: string, series: object) => ({
+  name: `says only "${text}" about ${where}`,
+  panel: "Problems",
+  series,
+  shows: { labels: `{where="${where}", problem="${text}"}`, value: 1 },
+});
+
 /** Real scrapes meet these moments only by chance. Each series has one value a minute, and the third one is current. */
 const CASES = [
+  quorum("is empty before the first scrape", {}),
+  quorum("is empty after an uninstall", GONE),
+  quorum("is empty if only Prometheus is cut off", { ...SILENT, [quorate("True", "QuorumAvailable")]: "1 1 1" }),
+  quorum("is grey before the bootstrap", { ...SILENT, [quorate("False", "NotBootstrapped")]: "_ _ 1" }, -1),
+  quorum("is grey after a stop", { ...SILENT, synod_controller_members_desired: "3 0 0" }, -2),
+  quorum("is red if all members are silent", SILENT, 0),
+  quorum("is red if all pods are gone", { [quorate("Unknown", "MembersUnreachable")]: "1 1 1" }, 0),
+  problem("cluster", "unknown", {}),
+  problem("cluster", "none found", { ...HEALTHY, 'synod_ready{pod="scaled away"}': "1 stale" }),
+  problem("cluster", "stopped: spec.replicas is 0", { ...SILENT, synod_controller_members_desired: "3 0 0" }),
+  problem("cluster", "BackupFailed", {
+    ...HEALTHY,
+    'synod_controller_condition{pod="controller", type="Degraded", status="True", reason="BackupFailed"}': "1 1 1",
+  }),
+  problem("a", "down", SILENT),
+  problem("b", "down", { ...HEALTHY, 'synod_peer_link_up{pod="a", peer="b"}': "0 0 0" }),
+  problem("b", "no link to a", { ...HEALTHY, 'synod_peer_link_up{pod="b", peer="a"}': "0 0 0" }),
+  problem("a", "at the limit: files", { ...HEALTHY, 'synod_limits_reached_total{pod="a", limit="files"}': "0 0 1" }),
+  problem("a", "SynodFsyncSlow", {
+    ...HEALTHY,
+    'ALERTS{pod="a", alertname="SynodFsyncSlow", alertstate="firing"}': "1 1 1",
+  }),
   {
     name: "names the higher ballot if two members claim to lead",
     panel: "Leader",
@@ -60,7 +107,7 @@ it.skipIf(PROMTOOL === null).each(CASES)("[needs promtool] $panel $name", ({ pan
     const query = queriesOf(readDashboard("synod-elections.json")).find(({ title }) => title === panel);
     const test = {
       input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })),
-      promql_expr_test: [{ expr: fill(query?.expr ?? "", VARIABLES), eval_time: "2m", exp_samples: [shows] }],
+      promql_expr_test: [{ expr: fill(query?.expr ?? "", VARIABLES), eval_time: "2m", exp_samples: [shows].flat() }],
     };
     const file = join(folder, "test.yaml");
     await writeFile(file, JSON.stringify({ tests: [test] }));
