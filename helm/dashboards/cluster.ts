@@ -1,7 +1,7 @@
 import { dashboard } from "./dashboard.ts";
 import { AT_REST, problemsNow, QUORUM, quorumNow, rolesOverTime } from "./health.ts";
 import { bars, figure, heat, lines, meter, type State, states, table } from "./panel.ts";
-import { CLUSTER_VARIABLES, counted, ELECTION_MARKS, OF, rate, WRITES } from "./queries.ts";
+import { CLUSTER_VARIABLES, counted, ELECTION_MARKS, incidents, OF, rate, WRITES } from "./queries.ts";
 
 const quantile = (q: number, metric: string, by: string): string =>
   `histogram_quantile(${q}, sum by (${by}) (${rate(`${metric}_bucket`)}))`;
@@ -103,11 +103,10 @@ const leadership = {
           "A member starts with a pre-vote, which checks whether it could win. Only then does it start a campaign.",
       },
     ),
-    bars(
-      "Leaders that stepped down",
-      [{ expr: `sum by (reason) (${counted("synod_stepdowns_total")})`, legend: "{{reason}}" }],
-      { description: "By reason. A leader that crashes, or whose pod is deleted, is usually missing here." },
-    ),
+    bars("Leaders that stepped down", [incidents("synod_stepdowns_total", "reason")], {
+      means: "warning",
+      description: "By reason. A leader that crashes, or whose pod is deleted, is usually missing here.",
+    }),
     lines("Connected voters", [{ expr: `max by (pod) (synod_reachable_voters{${OF}})`, legend: "{{pod}}" }], {
       description: "The working voters that each member reaches, including itself. A leader needs a quorum.",
     }),
@@ -148,16 +147,10 @@ const throughput = {
       [{ expr: `sum by (consistency, outcome) (${rate("synod_reads_total")})`, legend: "{{consistency}} {{outcome}}" }],
       { unit: "ops", means: { ".* failed": "failure" }, description: "By consistency and outcome." },
     ),
-    lines(
-      "Failed proposals",
-      [
-        {
-          expr: `sum by (outcome) (${rate("synod_proposals_total", `${OF}, outcome!="chosen"`)})`,
-          legend: "{{outcome}}",
-        },
-      ],
-      { unit: "ops", means: "failure", description: "Commands that were not chosen, or whose outcome is unknown." },
-    ),
+    bars("Failed proposals", [incidents("synod_proposals_total", "outcome", `${OF}, outcome!="chosen"`)], {
+      means: "failure",
+      description: "Commands that were not chosen, or whose outcome is unknown.",
+    }),
     lines(
       "Commands per sync",
       [
@@ -290,6 +283,7 @@ const memory = {
       ],
       {
         unit: "bytes",
+        means: { "smallest quota": "passive" },
         description: "Writes that grow the state are refused while any member has reached the smallest quota.",
       },
     ),
@@ -314,14 +308,10 @@ const coordination = {
   height: 8,
   width: 12,
   panels: [
-    bars(
-      "Limits reached",
-      [{ expr: `sum by (limit) (${counted("synod_limits_reached_total")})`, legend: "{{limit}}" }],
-      {
-        means: "failure",
-        description: "Times that a limit refused a client, or made it wait.",
-      },
-    ),
+    bars("Limits reached", [incidents("synod_limits_reached_total", "limit")], {
+      means: "failure",
+      description: "Times that a limit refused a client, or made it wait.",
+    }),
     lines(
       "Leases",
       [

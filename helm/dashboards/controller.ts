@@ -1,7 +1,7 @@
 import { dashboard } from "./dashboard.ts";
 import { badConditions, problem } from "./health.ts";
-import { bars, figure, heat, lines, meter, nameplate, type State, states, table } from "./panel.ts";
-import { counted, rate } from "./queries.ts";
+import { bars, figure, heat, lines, meter, nameplate, type State, states, steps, table } from "./panel.ts";
+import { counted, incidents, rate } from "./queries.ts";
 
 /** Selects the series of the controllers in the chosen namespace, which need not be that of a cluster. */
 const OF = 'namespace="$controller"';
@@ -21,6 +21,9 @@ const CLUSTER = "paxos_namespace, paxos_cluster";
 const CLUSTER_COLUMNS = { paxos_namespace: "Namespace", paxos_cluster: "Cluster" };
 /** Only the active controller knows the clusters. The zeros of a standby would look like health. */
 const ACTIVE = `group(synod_controller_lease_held{${OF}} == 1)`;
+const alerts = (labels: string): string => problem(`ALERTS{${labels}, alertstate="firing"}`, "$1", "alertname");
+const PROBLEMS = `${badConditions(OF)} or ${alerts('paxos_cluster!=""')} and on (${CLUSTER}) synod_controller_members_desired{${OF}}`;
+const NO_QUORUM = `synod_controller_condition{${OF}, type="Quorate", reason=~"NoQuorum|MembersUnreachable"}`;
 
 const overview = {
   height: 3,
@@ -39,14 +42,16 @@ const overview = {
     ),
     meter(
       "Clusters with problems",
-      { expr: `count(group by (${CLUSTER}) (${badConditions(OF)})) or 0 * ${ACTIVE}`, legend: "clusters" },
+      { expr: `count(group by (${CLUSTER}) (${PROBLEMS})) or 0 * ${ACTIVE}`, legend: "clusters" },
       1,
-      { description: "PaxosClusters that are degraded or not ready." },
+      { description: "PaxosClusters that are degraded or not ready, or have an alert." },
     ),
-    figure(
-      "Queued clusters",
-      { expr: `max(synod_controller_queue_depth{${OF}}) and ${ACTIVE}`, legend: "waiting" },
-      { description: "Clusters waiting to be reconciled." },
+    meter(
+      "Clusters without a quorum",
+      { expr: `count(group by (${CLUSTER}) (${NO_QUORUM})) or 0 * ${ACTIVE}`, legend: "clusters" },
+      1,
+      { description: "PaxosClusters that should run, and in which the controller finds no leader with a majority." },
+      "failure",
     ),
   ],
 };
@@ -55,19 +60,22 @@ const where = {
   height: 7,
   width: 12,
   panels: [
-    lines(
+    steps(
       "Missing members",
       [
         {
-          expr: `clamp_min(max by (${CLUSTER}) (synod_controller_members_desired{${OF}} - synod_controller_members_ready{${OF}}), 0)`,
+          expr: `clamp_min(max by (${CLUSTER}) (synod_controller_members_desired{${OF}} - synod_controller_members_ready{${OF}}), 0) unless on (${CLUSTER}) last_over_time(synod_controller_condition{${OF}, reason="NotBootstrapped"}[30s]) or 0 * group by (${CLUSTER}) (synod_controller_members_desired{${OF}})`,
           legend: "{{paxos_namespace}}/{{paxos_cluster}}",
         },
       ],
-      { means: "down", description: "Members that are requested but not ready." },
+      {
+        means: "down",
+        description: "Members that are requested but not ready. A cluster that is being created misses none.",
+      },
     ),
     table(
       "Problems",
-      `group by (${CLUSTER}, problem) (${[badConditions(OF), problem(ACTIVE, "none found"), problem("vector(1)", "unknown: no active controller")].join(" or on () ")})`,
+      `group by (${CLUSTER}, problem) (${[`${PROBLEMS} or ${alerts(`${OF}, alertname="SynodReconcileErrors"`)}`, problem(ACTIVE, "none found"), problem("vector(1)", "unknown: no active controller")].join(" or on () ")})`,
       { ...CLUSTER_COLUMNS, problem: "Problem" },
       { description: "Why each cluster is degraded or not ready. `kubectl describe synod` says more." },
     ),
@@ -89,14 +97,10 @@ const itself = {
       [{ expr: `sum by (outcome) (${rate("synod_controller_reconciles_total", OF)})`, legend: "{{outcome}}" }],
       { unit: "ops", means: { failed: "failure" }, description: "By outcome." },
     ),
-    bars(
-      "Errors",
-      [{ expr: `sum by (where) (${counted("synod_controller_errors_total", OF)})`, legend: "{{where}}" }],
-      {
-        means: "failure",
-        description: "By component.",
-      },
-    ),
+    bars("Errors", [incidents("synod_controller_errors_total", "where", OF)], {
+      means: "failure",
+      description: "By component.",
+    }),
   ],
 };
 

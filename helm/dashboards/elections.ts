@@ -61,7 +61,7 @@ const protocol = {
       },
     ),
     steps(
-      "Pause that clients felt",
+      "Write pauses that members saw",
       [
         {
           expr: `max(max_over_time(synod_write_pause_seconds{${OF}}[$__interval]) or synod_write_pause_seconds{${OF}})`,
@@ -71,7 +71,7 @@ const protocol = {
       {
         unit: "s",
         description:
-          "The longest time for which the clients of a member tried to write without success. Each pause shows for 30 s.",
+          "The longest time for which the clients of a member tried to write without success. Each pause shows for 30 s. Clients that reach no member wait longer.",
       },
     ),
   ],

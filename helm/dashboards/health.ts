@@ -26,8 +26,9 @@ const SILENT = `up{${OF}} == 0 and on (pod) last_over_time(synod_ready{${OF}}[1h
 export const QUORUM = `(${[
   when(STOPPED, -2),
   `${reaches("synod_configuration_quorum")} + ${reaches("synod_configuration_voters")} > 0 and ${HAS_LEADER}`,
+  when(NEW, -1),
   // The first election follows the bootstrap.
-  `${when(`last_over_time(${NEW}[15s])`, -1)} unless count(last_over_time(synod_leader_changes_total{${OF}}[15s]))`,
+  `${when(`last_over_time(${NEW}[1m])`, -1)} unless count(last_over_time(synod_leader_changes_total{${OF}}[1m]))`,
   when(`synod_configuration_quorum{${OF}} > 0 or ${condition('type="Quorate", status!="True"')}`, 0),
   when(`(${SILENT}) unless on () ${condition('type="Quorate", status="True"')}`, 0),
 ].join(" or ")})`;
@@ -78,6 +79,7 @@ export const badConditions = (of: string): string =>
   );
 
 export function problemsNow(): Panel {
+  const limits = `synod_limits_reached_total{${OF}}`;
   const ofMembers = [
     problem(`${DOWN} unless on (pod) synod_ready{${OF}}`, "down"),
     problem(
@@ -91,7 +93,7 @@ export function problemsNow(): Panel {
       "no link to $1",
       "peer",
     ),
-    problem(`rate(synod_limits_reached_total{${OF}}[2m]) > 0`, "at the limit: $1", "limit"),
+    problem(`${limits} > (${limits} offset 2m or 0 * ${limits})`, "at the limit: $1", "limit"),
     problem(`ALERTS{${OF}, alertstate="firing"} or ALERTS{${OF_RESOURCE}, alertstate="firing"}`, "$1", "alertname"),
   ].join(" or ");
   const ofCluster = `group by (problem) (${badConditions(OF_RESOURCE)})`;
@@ -101,7 +103,7 @@ export function problemsNow(): Panel {
     problem("vector(1)", "unknown"),
   ].join(" or on () ");
   const all = `${ofMembers} or ${ofCluster} or on () group by (problem) (${otherwise})`;
-  const placed = labelled(labelled(all, "where", "cluster"), "where", "$1", "pod");
+  const placed = labelled(labelled(labelled(all, "where", "cluster"), "where", "$1", "peer"), "where", "$1", "pod");
   return table(
     "Problems",
     `group by (where, problem) (${placed})`,

@@ -8,7 +8,7 @@ import * as stateTimeline from "@grafana/grafana-foundation-sdk/statetimeline";
 import * as grafanaTable from "@grafana/grafana-foundation-sdk/table";
 import * as timeSeries from "@grafana/grafana-foundation-sdk/timeseries";
 import { COLOURS, type Meaning } from "../../src/cli/chaos/colours.ts";
-import { labelled } from "./queries.ts";
+import { labelled, type Query } from "./queries.ts";
 
 /** A panel without id and size, which the dashboard gives it. */
 export interface Panel extends Builder<dashboard.Panel> {
@@ -17,13 +17,8 @@ export interface Panel extends Builder<dashboard.Panel> {
   span(columns: number): this;
 }
 
-export interface Query {
-  readonly expr: string;
-  readonly legend: string;
-}
-
 interface Look {
-  /** Grafana's name of the unit; "short" by default, which shows whole numbers. */
+  /** Grafana's name of the unit; "locale" by default, which shows whole numbers. */
   readonly unit?: string;
   readonly description: string;
   /** The meaning of all series of a chart, or of those whose names match a pattern. */
@@ -63,26 +58,25 @@ function fixed(colour: string): dashboard.FieldColorBuilder {
 /** They only tell lines apart. Grafana's own palette would paint one member green, and the next one yellow. */
 const NEUTRAL = [COLOURS.measure.name, "#b877d9", "#c4a484", "#f29ed0", "#9aa5b8"];
 
-/** Colours by a pattern of the series' name. A member has the same one in each chart. */
+/** Colours by a pattern of the series' name. A member has the same one in each chart, as have the links to it. */
 function coloursOf(queries: readonly Query[], { means }: Look): (readonly [string, string | undefined])[] {
-  if (typeof means === "string") return [];
-  if (means !== undefined) return Object.entries(means).map(([pattern, meaning]) => [pattern, COLOURS[meaning].name]);
-  return queries.flatMap(({ legend }, index) => {
-    if (/^{{(pod|peer)}}/.test(legend))
-      return NEUTRAL.map((colour, n) => [`\\S*-[${n}${n + 5}]( .*)?`, colour] as const);
+  const meant = Object.entries<Meaning>(typeof means === "string" ? { none: "passive" } : (means ?? {}));
+  const neutral = queries.flatMap(({ legend }, index) => {
+    if (/^{{(pod|peer)}}/.test(legend)) return NEUTRAL.map((colour, n) => [`.*-[${n}${n + 5}]`, colour] as const);
     return legend.includes("{{") ? [] : [[legend, NEUTRAL[index]] as const];
   });
+  return [...neutral, ...meant.map(([pattern, meaning]) => [pattern, COLOURS[meaning].name] as const)];
 }
 
 /** The least height of an axis, by unit. Grafana would let the axis of a flat zero run to 100. */
 const LEAST_TOP: Readonly<Record<string, number>> = { s: 0.01, percentunit: 0.1, bytes: 1_024, Bps: 1_000 };
 
 function overTime(title: string, queries: readonly Query[], look: Look) {
-  const { unit = "short", description, means } = look;
+  const { unit = "locale", description, means } = look;
   const shade = COLOURS[typeof means === "string" ? means : "measure"].name;
   const colours = coloursOf(queries, look);
   // A dozen kinds need Grafana's whole palette.
-  const isOpenEnded = means === undefined && colours.length === 0;
+  const isOpenEnded = colours.length === 0;
   const tooltip = new common.VizTooltipOptionsBuilder()
     .mode(common.TooltipDisplayMode.Multi)
     .sort(common.SortOrder.Descending);
@@ -100,7 +94,7 @@ function overTime(title: string, queries: readonly Query[], look: Look) {
     .tooltip(tooltip);
   for (const [pattern, colour = shade] of colours)
     panel.overrideByRegexp(`/^(${pattern})$/`, [{ id: "color", value: fixed(colour).build() }]);
-  return unit === "short" ? panel.decimals(0) : panel;
+  return unit === "locale" ? panel.decimals(0) : panel;
 }
 
 /** A line chart over time. */
@@ -123,12 +117,12 @@ export function bars(title: string, queries: readonly Query[], look: Look): Pane
     .drawStyle(common.GraphDrawStyle.Bars)
     .lineWidth(0)
     .fillOpacity(80)
-    .maxDataPoints(120)
+    .maxDataPoints(60)
     .stacking(new common.StackingConfigBuilder().mode(common.StackingMode.Normal).group("A"));
 }
 
 /** A tile asks only for the present. With a range, it would keep the last value of a pod that is gone. */
-function tile(title: string, query: Query, { unit = "short", description }: Look): stat.PanelBuilder {
+function tile(title: string, query: Query, { unit = "locale", description }: Look): stat.PanelBuilder {
   return new stat.PanelBuilder()
     .title(title)
     .description(description)
@@ -152,11 +146,11 @@ export function figure(title: string, query: Query, look: Look, shown: readonly 
   ]);
 }
 
-/** A number that turns yellow at `limit`. */
-export function meter(title: string, query: Query, limit: number, look: Look): Panel {
+/** A number that takes a colour at `limit`. */
+export function meter(title: string, query: Query, limit: number, look: Look, above: Meaning = "warning"): Panel {
   const levels = [
     { value: null, color: "text" },
-    { value: limit, color: COLOURS.warning.name },
+    { value: limit, color: COLOURS[above].name },
   ];
   return figure(title, query, look)
     .colorScheme(new dashboard.FieldColorBuilder().mode(dashboard.FieldColorModeId.Thresholds))
@@ -256,7 +250,7 @@ export function table(
   title: string,
   expr: string,
   columns: Readonly<Record<string, string>>,
-  { unit = "short", description }: Look,
+  { unit = "locale", description }: Look,
   shown: readonly State[] = [],
 ): Panel {
   const names = Object.keys(columns);

@@ -1,3 +1,8 @@
+export interface Query {
+  readonly expr: string;
+  readonly legend: string;
+}
+
 /** Selects the series of the chosen cluster. */
 export const OF = 'namespace="$namespace", app_kubernetes_io_instance="$cluster"';
 /** Selects what the controller reports about that cluster. */
@@ -31,7 +36,15 @@ export function counted(metric: string, labels = OF): string {
   const now = `last_over_time(${metric}{${labels}}[$__interval])`;
   const before = `last_over_time(${metric}{${labels}}[5m] offset $__interval)`;
   const isNew = `last_over_time(process_start_time_seconds{${labels}}[$__interval]) > time() - $__interval_ms / 1000 - 300`;
-  return `(${now} - ${before} >= 0 or ${now} and on (instance) ${isNew})`;
+  // Some series appear only with their first event.
+  const isKnown = `last_over_time(process_start_time_seconds{${labels}}[5m] offset $__interval)`;
+  return `(${now} - ${before} >= 0 or ${now} and on (instance) (${isNew} or ${isKnown}))`;
+}
+
+/** Like `counted`, by a label. The legend names only what has happened. */
+export function incidents(metric: string, by: string, labels = OF): Query {
+  const none = labelled(`0 * group(${metric}{${labels}})`, by, "none");
+  return { expr: `sum by (${by}) (${counted(metric, labels)}) > 0 or ${none}`, legend: `{{${by}}}` };
 }
 
 const elections = (extreme: "min" | "max", range: string): string =>

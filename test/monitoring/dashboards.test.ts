@@ -66,7 +66,7 @@ describe.each(NAMES)("the dashboard %s", (name) => {
 
   it("has whole numbers on each axis that counts", () => {
     for (const { title, type, fieldConfig } of dashboard.panels)
-      if (type === "timeseries" && fieldConfig?.defaults.unit === "short")
+      if (type === "timeseries" && fieldConfig?.defaults.unit === "locale")
         expect(fieldConfig.defaults.decimals, title).toBe(0);
   });
 

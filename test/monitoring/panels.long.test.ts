@@ -35,7 +35,7 @@ const CASES = [
   quorum("is empty before the first scrape", {}),
   quorum("is empty after an uninstall", GONE),
   quorum("is empty if only Prometheus is cut off", { ...SILENT, [quorate("True", "QuorumAvailable")]: "1 1 1" }),
-  quorum("is grey before the bootstrap", { ...SILENT, [quorate("False", "NotBootstrapped")]: "_ _ 1" }, -1),
+  quorum("is grey before the bootstrap", { ...SILENT, [quorate("False", "NotBootstrapped")]: "1 _ _" }, -1),
   quorum("is grey after a stop", { ...SILENT, synod_controller_members_desired: "3 0 0" }, -2),
   quorum("is red if all members are silent", SILENT, 0),
   quorum("is red if all pods are gone", { [quorate("Unknown", "MembersUnreachable")]: "1 1 1" }, 0),
@@ -49,7 +49,7 @@ const CASES = [
   problem("a", "down", SILENT),
   problem("b", "down", { ...HEALTHY, 'synod_peer_link_up{pod="a", peer="b"}': "0 0 0" }),
   problem("b", "no link to a", { ...HEALTHY, 'synod_peer_link_up{pod="b", peer="a"}': "0 0 0" }),
-  problem("a", "at the limit: files", { ...HEALTHY, 'synod_limits_reached_total{pod="a", limit="files"}': "0 0 1" }),
+  problem("a", "at the limit: files", { ...HEALTHY, 'synod_limits_reached_total{pod="a", limit="files"}': "_ _ 1" }),
   problem("a", "SynodFsyncSlow", {
     ...HEALTHY,
     'ALERTS{pod="a", alertname="SynodFsyncSlow", alertstate="firing"}': "1 1 1",
