@@ -1,5 +1,5 @@
 /**
- * What each colour means, in the chaos report and on the dashboards. Grafana takes the name, and picks a shade for its
+ * The meaning of each colour, in the chaos report and on the dashboards. Grafana takes the name, and picks a shade for its
  * theme. The report takes the shade for a light or a dark page.
  */
 export const COLOURS = {

@@ -23,7 +23,7 @@ export interface Target extends Disposable {
   nodes(): readonly LocalNode[];
   /** An id for the process of each member that runs now, by name. A restart changes it. */
   boots(): Promise<ReadonlyMap<string, string>>;
-  /** What the platform finds wrong with the cluster. Throws if something else stands in the way of the test. */
+  /** The cluster's problems, as the platform sees them. Throws if something else stands in the way of the test. */
   findings(): Promise<readonly string[]>;
   /** Takes a member down, and resolves once nothing keeps it from coming back. `hurry` shortens that wait. */
   takeDown(member: string, method: Method, hurry: AbortSignal): Promise<void>;
