@@ -183,10 +183,13 @@ const clusters = {
     ),
     table(
       "Last backup",
-      `max by (paxos_namespace, paxos_cluster) (synod_controller_last_backup_timestamp_seconds{${OF}}) * 1000`,
+      `max by (paxos_namespace, paxos_cluster) (synod_controller_last_backup_timestamp_seconds{${OF}}) * 1000 or -group by (${CLUSTER}) (synod_controller_members_desired{${OF}})`,
       { ...CLUSTER_COLUMNS, Value: "Time" },
       { description: "When the last scheduled backup of each cluster succeeded.", unit: "dateTimeAsIso" },
-      [{ value: 0, text: "never", means: "warning" }],
+      [
+        { value: 0, text: "never", means: "warning" },
+        { value: -1, text: "no schedule", means: "passive" },
+      ],
     ),
   ],
 };

@@ -58,6 +58,12 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
     const { place } = here();
     // The dashboard has the time of the last backup, if there is a schedule.
     const backup = { schedule: "0 0 1 1 *", claimName: "backups" };
+    await apply({
+      apiVersion: "v1",
+      kind: "PersistentVolumeClaim",
+      metadata: { name: backup.claimName, namespace: place.namespace },
+      spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "64Mi" } } },
+    });
     // A busy machine does not reach this timeout, so only faults cause elections.
     const timings = { electionTimeoutMs: 3_000 };
     const values = { controller: { replicas: 2 }, cluster: { backup, timings } };
