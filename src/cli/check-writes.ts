@@ -17,25 +17,35 @@ interface Parts {
 
 /**
  * Raises a counter until `signal` is aborted, and prints the longest pause every few seconds. It waits out any outage.
- * Rejects with SYNOD_ERR_WRITE_LOST if the counter goes back, and with any error that a retry cannot mend.
+ * Rejects with any error that a retry cannot mend. After a lost write it goes on, and rejects only at the end.
+ * Otherwise Kubernetes would restart it, and the new log would say that nothing was lost.
  */
 export async function checkWrites(parts: Parts): Promise<void> {
   const { clock, signal, print } = parts;
+  let loss: SynodError | undefined;
+  const noteLoss = (error: unknown): number => {
+    if (!(error instanceof SynodError && error.code === "SYNOD_ERR_WRITE_LOST")) throw error;
+    loss = error;
+    print(`${error.code}: ${error.message}`);
+    return 0;
+  };
   // The wait for a cluster that is starting is no pause.
   let count = await raisePatiently(parts, 0);
   if (count !== null) print(`writing ${KEY}`);
   let period = { fromMs: clock.nowMs(), writes: 0, longestMs: 0 };
   while (count !== null) {
     if (clock.nowMs() - period.fromMs >= REPORT_MS) {
-      print(`writes: ${period.writes}, longest pause: ${Math.ceil(period.longestMs)} ms, nothing lost`);
+      const verdict = loss === undefined ? "nothing lost" : `LOST EARLIER: ${loss.message}`;
+      print(`writes: ${period.writes}, longest pause: ${Math.ceil(period.longestMs)} ms, ${verdict}`);
       period = { fromMs: clock.nowMs(), writes: 0, longestMs: 0 };
     }
     await pause(clock, REST_MS, signal);
     const askedMs = clock.nowMs();
-    count = await raisePatiently(parts, count);
+    count = await raisePatiently(parts, count).catch(noteLoss);
     period.writes += 1;
     period.longestMs = Math.max(period.longestMs, clock.nowMs() - askedMs);
   }
+  if (loss !== undefined) throw loss;
 }
 
 /** Keeps trying through an outage, and reports it. Resolves with null once the signal is aborted. */

@@ -26,7 +26,7 @@ async function linesFor(...steps: readonly (readonly [ms: number, error?: SynodE
         return { value, revision: calls };
       },
     },
-  });
+  }).catch((error: SynodError) => lines.push(`failed with ${error.code}`));
   return lines;
 }
 
@@ -54,7 +54,18 @@ it.each(["SYNOD_ERR_NO_SPACE", "SYNOD_ERR_OUTCOME_UNKNOWN"] as const)(
   },
 );
 
+it("never says again that nothing was lost, and fails when it is stopped", async () => {
+  const loss = new SynodError("SYNOD_ERR_WRITE_LOST", "Why.");
+  expect(await linesFor([1], [1, loss], [5_000], [5_000])).toEqual([
+    "writing synod/check/counter",
+    "SYNOD_ERR_WRITE_LOST: Why.",
+    "writes: 2, longest pause: 5000 ms, LOST EARLIER: Why.",
+    "writes: 1, longest pause: 5000 ms, LOST EARLIER: Why.",
+    "failed with SYNOD_ERR_WRITE_LOST",
+  ]);
+});
+
 it("gives up on an error that a retry cannot mend", async () => {
   const error = new SynodError("SYNOD_ERR_FORBIDDEN");
-  await expect(linesFor([1, error], [1])).rejects.toBe(error);
+  expect(await linesFor([1, error], [1])).toEqual(["failed with SYNOD_ERR_FORBIDDEN"]);
 });

@@ -1,9 +1,10 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import type { Consistency, Query, QueryResult } from "../../src/api/service.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 import { startApi } from "../server/http/fixture.ts";
-import { synod } from "../process/separate-members.ts";
+import { SYNOD, synod } from "../process/separate-members.ts";
+import { Program } from "./dev/harness.ts";
 
 const check = (url: string, ...flags: string[]) => synod(["check", "--endpoint", url, ...flags]);
 
@@ -38,11 +39,14 @@ describe("synod check", () => {
     expect(code).toBe(1);
   });
 
-  it("ends --follow when an acknowledged write is gone", async () => {
+  it("fails --follow when an acknowledged write is gone", async () => {
     const { url } = await startApi({}, new Forgetful());
-    const { code, output } = await check(url, "--follow");
-    expect(output).toMatch(/^SYNOD_ERR_WRITE_LOST: .*went back from 1 to 0/m);
-    expect(code).toBe(1);
+    const writer = new Program([...SYNOD, "check", "--endpoint", url, "--follow"]);
+    onTestFinished(() => void writer.child.kill());
+    await writer.says(/SYNOD_ERR_WRITE_LOST/);
+    writer.child.kill();
+    expect(await writer.ended).toBe(1);
+    expect(writer.output).toMatch(/^SYNOD_ERR_WRITE_LOST: .*went back from 1 to 0/m);
   });
 
   it("reports a stale read", async () => {
