@@ -3,7 +3,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { rmSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { homedir } from "node:os";
 import { join } from "node:path";
@@ -18,6 +18,9 @@ npm run demo remove             deletes the demo's cluster and images`;
 const NAME = "synod-demo";
 /** With a file of its own, no command can reach another cluster, and the user's context stays as it is. */
 const KUBECONFIG = join(homedir(), ".kube", NAME);
+
+/** The manifests of the examples name this image. */
+const EXAMPLES_IMAGE = `synod:${JSON.parse(readFileSync(new URL("../package.json", import.meta.url), "utf8")).version}`;
 
 const PLATFORMS = {
   kind: {
@@ -61,9 +64,7 @@ const read = (command) => run(command, "pipe");
 async function buildImage() {
   await run(`docker build -t ${NAME} .`);
   const layers = await read(`docker image inspect --format '{{.RootFS.Layers}}' ${NAME}`);
-  const tag = `build-${createHash("sha256").update(layers).digest("hex").slice(0, 12)}`;
-  await run(`docker tag ${NAME} ${NAME}:${tag}`);
-  return tag;
+  return `build-${createHash("sha256").update(layers).digest("hex").slice(0, 12)}`;
 }
 
 function isFree(port) {
@@ -84,10 +85,13 @@ async function forward(service, port) {
 async function install(platform, helmOptions) {
   const tag = await buildImage();
   await platform.start();
-  await platform.load(`${NAME}:${tag}`);
-  const values = `demo.enabled=true,image.repository=${NAME},image.tag=${tag}`;
+  for (const image of [`${NAME}:${tag}`, EXAMPLES_IMAGE]) {
+    await run(`docker tag ${NAME} ${image}`);
+    await platform.load(image);
+  }
+  const values = `--reset-then-reuse-values --set demo.enabled=true,image.repository=${NAME},image.tag=${tag}`;
   // The first run downloads the images of Prometheus and Grafana.
-  const helm = `helm upgrade --install synod ./helm/synod --set ${values} --wait --timeout 10m --hide-notes`;
+  const helm = `helm upgrade --install synod ./helm/synod ${values} --wait --timeout 10m --hide-notes`;
   await run([helm, ...helmOptions.map(quote)].join(" "));
   const grafana = await forward("synod-demo-grafana", 3000);
   const prometheus = await forward("synod-demo-prometheus", 9090);
@@ -106,8 +110,9 @@ Ctrl-C ends the port-forwards, and leaves the cluster running. \`npm run demo re
 async function remove(platforms) {
   for (const platform of platforms) await platform.remove();
   rmSync(KUBECONFIG, { force: true });
-  const images = await read(`docker image ls --format '{{.Repository}}:{{.Tag}}' '${NAME}:*'`);
-  if (images !== "") await run(`docker image rm ${images.split("\n").map(quote).join(" ")}`);
+  // By id, so the image of the examples goes only if it is a build of the demo.
+  const ids = await read(`docker image ls --quiet '${NAME}:*'`);
+  if (ids !== "") await run(`docker image rm -f ${[...new Set(ids.split("\n"))].join(" ")}`);
 }
 
 async function main(args) {

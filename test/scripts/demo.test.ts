@@ -50,6 +50,13 @@ it("gives the image another tag only if its content has changed", async () => {
   expect([same === first, other === first]).toEqual([true, false]);
 });
 
+it("loads the image that the tutorial's example names, and keeps the values of earlier runs", async () => {
+  const image = /image: (\S+)/.exec(readFileSync(join(ROOT, "examples/elect-a-leader/deployment.yaml"), "utf8"))?.[1];
+  const { output } = await demo({ ...TOOLS, kind: "", docker: "" });
+  expect(output).toContain(`$ docker tag synod-demo ${image}\n$ kind load docker-image ${image} `);
+  expect(output).toMatch(/helm upgrade .* --reset-then-reuse-values /);
+});
+
 it("names all missing tools before it runs anything", async () => {
   const { code, output } = await demo({ docker: "", kubectl: "" });
   expect(output).toMatch(/^The demo needs helm\. .*\nThe demo needs kind or minikube\. .*\n$/);
@@ -71,7 +78,7 @@ it.each(["remvoe", "kind remove", "remove --all"])("refuses the arguments %s", a
 });
 
 it("removes its cluster from both platforms, and its images", async () => {
-  const { code, output } = await demo({ docker: "echo synod-demo:a", kind: "", minikube: "" }, "remove");
-  expect(output).toMatch(/delete cluster --name synod-demo\n.*delete --profile synod-demo\n.*image rm synod-demo:a/s);
+  const { code, output } = await demo({ docker: "echo a1; echo a1; echo b2", kind: "", minikube: "" }, "remove");
+  expect(output).toMatch(/delete cluster --name synod-demo\n.*delete --profile synod-demo\n.*image rm -f a1 b2\n/s);
   expect(code).toBe(0);
 });
