@@ -19,7 +19,7 @@ export interface ObjectsPlan {
   readonly actions: readonly Action[];
   /** The StatefulSet exists, belongs to this cluster, and is not recreated in this pass. */
   readonly statefulSetUsable: boolean;
-  /** The StatefulSet is usable, and its pod template does not change in this pass. */
+  /** The StatefulSet is usable, and already has the pod template of the spec. */
   readonly templateUnchanged: boolean;
   /** Null unless a backup is being restored. The StatefulSet is created after the restore. */
   readonly restoring: Reason | null;
@@ -34,9 +34,10 @@ export interface ObjectsPlan {
 type ObjectState = "absent" | "terminating" | "taken" | "ours";
 
 const IMMUTABLE = ["serviceName", "podManagementPolicy", "selector", "volumeClaimTemplates"] as const;
+const WORKLOADS = ["StatefulSet", "CronJob", "Job"];
 
-/** Plans the changes that make the live Kubernetes objects match the desired ones. */
-export function planObjects(situation: Situation): ObjectsPlan {
+/** Plans the changes that make the live objects match the desired ones. A `refused` spec reaches no workload. */
+export function planObjects(situation: Situation, refused: boolean): ObjectsPlan {
   const {
     observed: { cluster, assignsUsers, installation },
     name,
@@ -45,7 +46,9 @@ export function planObjects(situation: Situation): ObjectsPlan {
   const restore = planRestore(situation);
   const all = desiredObjects(cluster, statefulSetReplicas(situation), { claims, assignsUsers, installation });
   const desired = restore === null ? all : [...all.filter(({ kind }) => kind !== "StatefulSet"), restore.job];
-  const comparisons = desired.map((object) => compareWithLive(situation, object));
+  const comparisons = desired
+    .filter(({ kind = "" }) => !refused || !WORKLOADS.includes(kind))
+    .map((object) => compareWithLive(situation, object));
   // The leader ConfigMap is not applied here, but its name can be taken too.
   const keys = [...desired.map(objectKey), `ConfigMap/${namesOf(name).leaderConfigMap}`];
   const states = keys.map((each) => stateOf(situation, each));
@@ -54,7 +57,8 @@ export function planObjects(situation: Situation): ObjectsPlan {
     ...deleteUnwanted(situation, desired),
     ...(restore === null ? [] : applyClaim(situation, restore.claim)),
   ];
-  const taken = keys.filter((_, index) => states[index] === "taken");
+  // `refusalsOf` reports the accounts.
+  const taken = keys.filter((each, index) => states[index] === "taken" && !each.startsWith("ServiceAccount/"));
   const key = `StatefulSet/${namesOf(name).statefulSet}`;
   const set = desired.find((object) => objectKey(object) === key);
   const statefulSetUsable =
@@ -65,7 +69,9 @@ export function planObjects(situation: Situation): ObjectsPlan {
     actions: statefulSetUsable ? [...actions, ...retryPodCreation(situation), ...retryScheduling(situation)] : actions,
     statefulSetUsable,
     templateUnchanged:
-      statefulSetUsable && !actions.some((action) => action.type === "apply" && objectKey(action.object) === key),
+      statefulSetUsable &&
+      !refused &&
+      !actions.some((action) => action.type === "apply" && objectKey(action.object) === key),
     restoring: restore?.progress ?? null,
     problems: [
       ...(restore?.problems ?? []),

@@ -37,6 +37,10 @@ const BLOCKED: Reason = {
   message:
     "The controller only reports the status and the leader, until the problem in the condition Degraded is gone.",
 };
+const REFUSED: Reason = {
+  reason: "Blocked",
+  message: "The controller does not apply the spec to any pods, until the problem in the condition Degraded is gone.",
+};
 const NOTHING: Plan = { actions: [], notices: [], status: null, againMs: null };
 
 /**
@@ -74,8 +78,11 @@ export function plan(observed: Observed): Plan {
   if (cluster.metadata.deletionTimestamp !== undefined) return NOTHING;
   const situation = situationOf(observed);
   if (cluster.spec.pause === true) return reportOnly(situation, PAUSED);
-  if (observed.unusable.length > 0 || refusalsOf(observed).length > 0) return reportOnly(situation, BLOCKED);
-  return startOver(situation) ?? planAll(situation);
+  if (observed.unusable.length > 0) return reportOnly(situation, BLOCKED);
+  const refused = refusalsOf(observed).length > 0;
+  // A running cluster still needs repairs and credentials. But it cannot start or scale without its StatefulSet.
+  if (refused && observed.statefulSet?.replicas !== situation.desired) return reportOnly(situation, BLOCKED);
+  return startOver(situation) ?? planAll(situation, refused);
 }
 
 function reportOnly(situation: Situation, halted: Reason): Plan {
@@ -110,8 +117,8 @@ function planProtection({ observed }: Situation): readonly Action[] {
   return observed.exposed.map((claim) => ({ type: "protect", ...claim }));
 }
 
-function planAll(situation: Situation): Plan {
-  const objects = planObjects(situation);
+function planAll(situation: Situation, refused: boolean): Plan {
+  const objects = planObjects(situation, refused);
   const keys = planKeys(situation);
   const steps = stepsOf(situation, objects);
   const step = steps.find(({ actions }) => actions.length > 0) ?? null;
@@ -132,7 +139,7 @@ function planAll(situation: Situation): Plan {
   return {
     actions,
     notices: [...adoptedCluster(situation), ...warnings([...problems, ...situation.observed.credentials.problems])],
-    status: planStatus(situation, { halted: null, progress, problems }),
+    status: planStatus(situation, { halted: refused ? REFUSED : null, progress, problems }),
     againMs: soonest(steps, actions, objects),
   };
 }

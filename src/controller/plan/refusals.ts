@@ -6,7 +6,7 @@ import type { Reason } from "./step.ts";
 
 const MAX_SHOWN_CHARS = 1_000;
 
-/** Why the pods of this spec would get rights that nobody has granted. The controller then applies nothing. */
+/** Why the pods of this spec would get rights that nobody has granted. The controller then applies no workload. */
 export function refusalsOf(observed: Observed): readonly Reason[] {
   return [...refusedPrivileges(observed), ...foreignAccounts(observed)];
 }

@@ -31,15 +31,18 @@ export async function observeReferences(
     const place = { kind, name, namespace: kind.endsWith("Class") ? undefined : namespace };
     return check(field, `${kind} ${name.slice(0, MAX_SHOWN_CHARS)}`, place, keys);
   });
-  // The controller may not read namespaces. A missing one has no ConfigMap for its clients.
+  // The controller may not read namespaces. A missing one has no ConfigMap for its clients. A ConfigMap without
+  // the audience is one that the controller could not fill.
   const connect = { kind: "ConfigMap", name: sharedConnectName(own, namespace) } as const;
   const shared = clientNamespacesOf(cluster)
     .filter((other) => other !== namespace)
     .map((other) =>
-      check("security.access", `ConfigMap ${connect.name} for the namespace ${other}`, {
-        ...connect,
-        namespace: other,
-      }),
+      check(
+        "security.access",
+        `ConfigMap ${connect.name} for the namespace ${other}`,
+        { ...connect, namespace: other },
+        ["audience"],
+      ),
     );
   const missing = (await Promise.all([...named, ...shared])).flat();
   return needed.length > MAX_CHECKED ? [...missing, UNCHECKED] : missing;

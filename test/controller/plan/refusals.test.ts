@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { KUBERNETES_TYPES } from "../../../k8s/crd/kubernetes-types.ts";
 import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import { privilegesOf } from "../../../src/controller/resource/privileges.ts";
-import { condition, observe, planned } from "./observation.ts";
+import { blank, condition, configuration, voter, CREDENTIALS, observe, planned, replaced } from "./observation.ts";
 import { installation, resource } from "./resource.ts";
 
 type Case = [privilege: string, spec: Partial<PaxosClusterSpec>];
@@ -79,6 +79,30 @@ describe("the rights of a cluster's pods", () => {
       expect(condition(allowing("extraVolumes.iscsi"), "Degraded")).toBe("True PrivilegesRefused");
       expect(planned(allowing(privilege)).join()).toContain(`apply ${kind}`);
     }
+  });
+
+  it.each([
+    ["PrivilegesRefused", { securityContext: { privileged: true } }, []],
+    ["NameConflict", {}, [["ServiceAccount/demo-backup", { kind: "ServiceAccount" }]]],
+  ] as const)("do not hold up the repairs of a running cluster with %s", (reason, spec, foreign) => {
+    const healthy = observe({ spec: BACKUP });
+    const broken = {
+      ...healthy,
+      members: replaced(healthy.members, blank(2)),
+      configuration: configuration([voter(0), voter(1), voter(2, { live: false })]),
+      credentials: { ...CREDENTIALS, outdated: ["Secret/demo-key"] },
+    };
+    const changed = { ...healthy.cluster.spec, ...spec, image: "other" };
+    const refused = {
+      ...broken,
+      cluster: { ...healthy.cluster, spec: changed },
+      objects: new Map<string, object>([...healthy.objects, ...foreign]),
+    };
+    expect(planned(broken)).toHaveLength(2);
+    expect(planned(refused)).toEqual(planned(broken));
+    expect(condition(refused, "Degraded")).toBe(`True ${reason}`);
+    expect(condition(refused, "Progressing")).toBe("False Blocked");
+    expect(planned({ ...refused, cluster: { ...healthy.cluster, spec: { ...changed, replicas: 1 } } })).toEqual([]);
   });
 
   it.each(["demo-member", "demo-backup"])("never include those of somebody else's account %s", (name) => {
