@@ -117,6 +117,8 @@ async function remove(platforms) {
 
 async function main(args) {
   if (args.includes("--help") || args.includes("-h")) return console.log(USAGE);
+  // npm keeps an option such as --remove for itself, so the demo would start instead.
+  if (["remove", "minikube", "set"].some((name) => `npm_config_${name}` in process.env)) throw new Error(USAGE);
   const word = args[0]?.startsWith("-") ? undefined : args.shift();
   const known = word === undefined || word === "remove" || Object.hasOwn(PLATFORMS, word);
   if (!known || (args.length > 0 && (word === "remove" || !args[0].startsWith("-")))) throw new Error(USAGE);

@@ -3,10 +3,10 @@
 {{- fail (printf "%s.enabled is false, but nothing reads it: add `condition: %s.enabled` to the dependency in the parent chart's Chart.yaml" .Chart.Name .Chart.Name) }}
 {{- end }}
 
-{{- if and .Values.demo.enabled (not .Values.rbac.create) }}
+{{- if and (.Values.demo).enabled (not .Values.rbac.create) }}
 {{- fail "demo.enabled needs rbac.create, because its Prometheus has to list the pods of the namespace" }}
 {{- end }}
-{{- if and .Values.demo.enabled (not (regexMatch "^[a-z][-a-z0-9]*$" (include "synod.fullname" .))) }}
+{{- if and (.Values.demo).enabled (not (regexMatch "^[a-z][-a-z0-9]*$" (include "synod.fullname" .))) }}
 {{- fail "The demo's Services are named after the release, so its name must start with a letter and have no dots. Set fullnameOverride." }}
 {{- end }}
 

@@ -38,7 +38,7 @@ dashboards.yaml: |
     - {name: synod, type: file, updateIntervalSeconds: 30, options: {path: /etc/dashboards}}
 {{- end }}
 
-{{- if .Values.demo.enabled }}
+{{- if (.Values.demo).enabled }}
 {{- $config := include "synod.grafanaConfig" . }}
 {{- $part := dict "root" . "part" "grafana" "port" 3000 "path" "/api/health" "config" $config "user" 472 }}
 apiVersion: v1

@@ -1,4 +1,4 @@
-{{- if and .Values.demo.enabled .Values.networkPolicy.enabled }}
+{{- if and (.Values.demo).enabled .Values.networkPolicy.enabled }}
 {{- $demo := dict "podSelector" (dict "matchLabels" (include "synod.demoSelector" . | fromYaml)) }}
 {{- $controller := dict "podSelector" (dict "matchLabels" (include "synod.controllerSelector" . | fromYaml)) }}
 # Grafana and Prometheus have no login, so other pods must not reach them. Policies do not apply to `kubectl port-forward`.

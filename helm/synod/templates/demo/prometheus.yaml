@@ -23,7 +23,7 @@ prometheus.yml: |
 {{ (.Files.Glob "files/rules/*.yaml").AsConfig }}
 {{- end }}
 
-{{- if .Values.demo.enabled }}
+{{- if (.Values.demo).enabled }}
 {{- $config := include "synod.prometheusConfig" . }}
 {{- /* The image names its user "nobody". Kubernetes needs a number to know that this is not root. */}}
 {{- $part := dict "root" . "part" "prometheus" "port" 9090 "path" "/-/ready" "config" $config "user" 65534 }}

@@ -1,4 +1,4 @@
-{{- if and .Values.demo.enabled .Values.cluster.enabled }}
+{{- if and (.Values.demo).enabled .Values.cluster.enabled }}
 {{- $client := include "synod.client" . | fromYaml }}
 {{ include "synod.demoDeployment" (dict "root" . "part" "writer") }}
       automountServiceAccountToken: false

@@ -2,7 +2,7 @@
 {{ include "synod.fullname" .root }}-dashboard-{{ base .path | trimPrefix "synod-" | trimSuffix ".json" }}
 {{- end }}
 
-{{- if or .Values.dashboards.enabled .Values.demo.enabled }}
+{{- if or .Values.dashboards.enabled (.Values.demo).enabled }}
 {{- range $path, $_ := .Files.Glob "files/dashboards/*.json" }}
 ---
 apiVersion: v1
