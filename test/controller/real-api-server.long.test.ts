@@ -219,6 +219,22 @@ describe.skipIf(!HAS_CLUSTER || !HAS_HELM)("a real API server (needs helm and SY
     );
   });
 
+  it("deletes a StatefulSet to change its claims only if the API server would accept the next one", async () => {
+    const cluster = unschedulable("r");
+    const reconciler = reconcilerWith(() => {});
+    /** The uid of the StatefulSet after a pass with these fields, unless it is deleted. */
+    const uidAfter = async (fields: object): Promise<string | undefined> => {
+      await client.apply({ ...cluster, spec: { ...cluster.spec, ...fields } });
+      await reconciler.pass(`${NAMESPACE}/r`).catch(() => {});
+      const { metadata } = (await client.get({ kind: "StatefulSet", namespace: NAMESPACE, name: "r" })) ?? {};
+      return metadata?.deletionTimestamp === undefined ? metadata?.uid : undefined;
+    };
+    const first = await uidAfter({});
+    const storage = { size: "64Mi", labels: { team: "a" } };
+    expect(await uidAfter({ storage, extraVolumes: [{ name: "a", secret: { secretNmae: "a" } }] })).toBe(first);
+    expect(await uidAfter({ storage })).not.toBe(first);
+  });
+
   it("leaves nothing that Argo CD deletes when it prunes, and protects claims that get its label again", async () => {
     const application = "synod";
     const values = { cluster: { nodeSelector: { "synod.dev/no-such-node": "true" } } };

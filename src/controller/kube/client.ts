@@ -104,11 +104,11 @@ export class KubeClient {
     this.#onRequest = onRequest;
   }
 
-  /** Null if the object does not exist. */
-  async get<T extends KubernetesObject>(place: Place): Promise<T | null> {
+  /** Null if the object does not exist. `trim` drops unneeded fields. */
+  async get<T extends KubernetesObject>(place: Place, trim = (object: T): T => object): Promise<T | null> {
     this.#onRequest({ verb: "get", kind: place.kind });
     try {
-      return await this.#call<T>("GET", place);
+      return trim(await this.#call<T>("GET", place));
     } catch (error) {
       if (isOutcome(error, "notFound")) return null;
       throw error;

@@ -16,8 +16,11 @@ export interface Notice {
 export type Action =
   /** Server-side apply of the fields that the controller manages. */
   | { readonly type: "apply"; readonly object: KubernetesObject }
-  /** Deletes the StatefulSet but not its pods; the next pass recreates it. Needed to change immutable fields. */
-  | { readonly type: "recreateStatefulSet"; readonly uid: string }
+  /**
+   * Deletes the StatefulSet but not its pods; the next pass recreates it. Needed to change immutable fields. `dryRun`
+   * has all other changes. If the API server refuses it, the StatefulSet stays, because its successor would fail too.
+   */
+  | { readonly type: "recreateStatefulSet"; readonly uid: string; readonly dryRun: KubernetesObject }
   | {
       readonly type: "deleteObject";
       readonly kind: string;

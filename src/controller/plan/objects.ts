@@ -114,9 +114,9 @@ function applyIfChanged({ desired, state, live, drift }: Comparison): Action[] {
   // The fields of a job cannot change, so a changed spec needs a new job.
   if (desired.kind === "Job" && live !== null) return stampOf(live) === stampOf(desired) ? [] : deletionOf(live);
   if (drift?.curable.length === 0) return [];
-  if (desired.kind === "StatefulSet" && drift?.curable.some(isImmutable) === true) return recreate(live);
+  if (desired.kind === "StatefulSet" && drift?.curable.some(isImmutable) === true) return recreate(desired, live);
   // Drift does not show a field that is no longer desired.
-  if (live !== null && claimRecordOf(live) !== claimRecordOf(desired)) return recreate(live);
+  if (live !== null && claimRecordOf(live) !== claimRecordOf(desired)) return recreate(desired, live);
   return [{ type: "apply", object: desired }];
 }
 
@@ -141,9 +141,19 @@ function currentClaims(situation: Situation): V1PersistentVolumeClaim[] | undefi
   return isGrowing(situation) && !grown ? claims : undefined;
 }
 
-function recreate(live: KubernetesObject | null): Action[] {
+function recreate(desired: V1StatefulSet, live: V1StatefulSet | null): Action[] {
   const uid = live?.metadata?.uid;
-  return uid === undefined ? [] : [{ type: "recreateStatefulSet", uid }];
+  if (uid === undefined || live?.spec === undefined) return [];
+  const { spec } = live;
+  const kept = Object.fromEntries(IMMUTABLE.map((field) => [field, spec[field]]));
+  // The old selector must match the pods' labels.
+  const { metadata, spec: pod } = desired.spec?.template ?? {};
+  const template = {
+    metadata: { ...metadata, labels: { ...metadata?.labels, ...spec.selector.matchLabels } },
+    spec: pod,
+  };
+  const dryRun = { ...desired, spec: { ...desired.spec, ...kept, template } };
+  return [{ type: "recreateStatefulSet", uid, dryRun }];
 }
 
 /**

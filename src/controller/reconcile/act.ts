@@ -67,6 +67,8 @@ export class Actor {
       case "apply":
         return void (await this.#options.client.apply(action.object));
       case "recreateStatefulSet":
+        await this.#options.client.apply(action.dryRun, { dryRun: true });
+        this.#options.assertHeld();
         return this.#options.client.delete(
           { kind: "StatefulSet", namespace: this.#namespace, name: namesOf(this.#name).statefulSet },
           { uid: action.uid },

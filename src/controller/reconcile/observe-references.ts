@@ -61,13 +61,23 @@ function isNeeded(
 /** The end of a sentence about the object, or null if nothing is known to be wrong with it. */
 async function faultOf(reader: Reader, place: Place, keys: readonly string[]): Promise<string | null> {
   try {
-    const live = OBJECT_NAME.test(place.name ?? "") ? await reader.get<V1ConfigMap>(place) : null;
+    const live = OBJECT_NAME.test(place.name ?? "") ? await reader.get(place, withoutValues) : null;
     if (live === null) return "does not exist";
     if (live.metadata?.deletionTimestamp !== undefined) return "is being deleted";
-    const lacking = keys.filter((key) => !Object.hasOwn({ ...live.data, ...live.binaryData }, key));
+    const lacking = keys.filter((key) => !Object.hasOwn(live.data ?? {}, key));
     return lacking.length === 0 ? null : `has no key ${lacking.join(" or ").slice(0, MAX_SHOWN_CHARS)}`;
   } catch (error) {
     if (isOutcome(error, "forbidden")) return null;
     throw error;
   }
+}
+
+/** An idle cluster remembers its reads. The values may be large, or secret. */
+function withoutValues({ metadata, data, binaryData }: V1ConfigMap): V1ConfigMap {
+  const { deletionTimestamp } = metadata ?? {};
+  const keys = Object.keys({ ...data, ...binaryData });
+  return {
+    metadata: { ...(deletionTimestamp && { deletionTimestamp }) },
+    data: Object.fromEntries(keys.map((key) => [key, ""])),
+  };
 }

@@ -67,7 +67,7 @@ export class ReadMemory {
       return next.answer;
     };
     return {
-      get: (place) => read(place, null, () => this.#client.get(place)),
+      get: (place, trim) => read(place, trim?.name, () => this.#client.get(place, trim)),
       list: (place, query, trim) => read(place, query, () => this.#client.list(place, query, trim)),
     };
   }

@@ -9,13 +9,15 @@ type Harmless<T> = { readonly [Field in keyof T]?: (value: NonNullable<T[Field]>
 const always = (): boolean => true;
 const isConfined = ({ type }: { readonly type: string }): boolean => ["RuntimeDefault", "Localhost"].includes(type);
 
-/** The standard also allows `csi`. But some drivers mount whatever the volume's attributes name. */
+/**
+ * The standard also allows `csi` and `ephemeral`. But some drivers mount whatever the volume's attributes name, and an
+ * ephemeral claim can name any free PersistentVolume.
+ */
 const VOLUME: Harmless<V1Volume> = {
   name: always,
   configMap: always,
   downwardAPI: always,
   emptyDir: always,
-  ephemeral: always,
   image: always,
   persistentVolumeClaim: always,
   projected: always,

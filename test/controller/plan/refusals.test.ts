@@ -35,10 +35,9 @@ const HARMFUL: Case[] = [
   ...FIELDS.flatMap(([context, field]) =>
     (VALUES[field] ?? []).slice(1).map((value): Case => [`${context}.${field}`, { [context]: { [field]: value } }]),
   ),
-  ...["hostPath", "nfs", "csi", "gitRepo", "flexVolume", "ofTheFuture", "constructor"].map((type): Case => [
-    `extraVolumes.${type}`,
-    { extraVolumes: [{ name: "a", emptyDir: {}, [type]: {} }] },
-  ]),
+  ...["hostPath", "nfs", "csi", "ephemeral", "gitRepo", "flexVolume", "ofTheFuture", "constructor"].map(
+    (type): Case => [`extraVolumes.${type}`, { extraVolumes: [{ name: "a", emptyDir: {}, [type]: {} }] }],
+  ),
   [
     "extraVolumeMounts.mountPropagation",
     { extraVolumeMounts: [{ name: "data", mountPath: "/a", mountPropagation: "Bidirectional" }] },
