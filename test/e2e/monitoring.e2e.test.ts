@@ -180,7 +180,7 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
 
   test("alerts about missing members while the cluster grows", async () => {
     await release.cluster.scale(4);
-    await untilFiring(["SynodMembersNotAsDesired"]);
+    await untilFiring(["SynodConditionUnhealthy", "SynodMembersNotAsDesired"]);
     await release.cluster.untilFullStrength(START_BOUND_MS);
     await untilFiring([]);
   });
@@ -222,7 +222,7 @@ describe.skipIf(WHY_NOT)(WHY_NOT === undefined ? "monitoring" : `monitoring (${W
     await untilTile(shown, "Quorum", "no quorum (red)", (await scrapesMs())[1]);
 
     await cluster.kubectl("delete", "pod", survivor);
-    await untilFiring(["SynodMembersNotAsDesired", "SynodNoQuorum"]);
+    await untilFiring(["SynodConditionUnhealthy", "SynodMembersNotAsDesired", "SynodNoQuorum"]);
     const tiles = await Promise.all(["Leader", "Ballot", "Quorum"].map((title) => shown.tile(title)));
     expect(tiles).toEqual(["none (red)", "No data", "no quorum (red)"]);
     await untilTile(open("elections", other.name), "Quorum", "all voters (green)");
