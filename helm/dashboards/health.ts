@@ -93,7 +93,7 @@ export function problemsNow(): Panel {
       "no link to $1",
       "peer",
     ),
-    problem(`${limits} > (${limits} offset 2m or 0 * ${limits})`, "at the limit: $1", "limit"),
+    problem(`${limits} > (last_over_time(${limits}[1h] offset 2m) or 0 * ${limits})`, "at the limit: $1", "limit"),
     problem(`ALERTS{${OF}, alertstate="firing"} or ALERTS{${OF_RESOURCE}, alertstate="firing"}`, "$1", "alertname"),
   ].join(" or ");
   const ofCluster = `group by (problem) (${badConditions(OF_RESOURCE)})`;

@@ -31,7 +31,7 @@ const problem = (where: string, text: string, series: object) => ({
 });
 
 /** Real scrapes meet these moments only by chance. Each series has one value a minute, and the third one is current. */
-const CASES = [
+const CASES: readonly { name: string; panel: string; series: object; shows: object; at?: string }[] = [
   quorum("is empty before the first scrape", {}),
   quorum("is empty after an uninstall", GONE),
   quorum("is empty if only Prometheus is cut off", { ...SILENT, [quorate("True", "QuorumAvailable")]: "1 1 1" }),
@@ -50,6 +50,11 @@ const CASES = [
   problem("b", "down", { ...HEALTHY, 'synod_peer_link_up{pod="a", peer="b"}': "0 0 0" }),
   problem("b", "no link to a", { ...HEALTHY, 'synod_peer_link_up{pod="b", peer="a"}': "0 0 0" }),
   problem("a", "at the limit: files", { ...HEALTHY, 'synod_limits_reached_total{pod="a", limit="files"}': "_ _ 1" }),
+  {
+    ...problem("cluster", "none found", { ...HEALTHY, 'synod_limits_reached_total{limit="files"}': "7 stale 7 7" }),
+    name: "does not repeat an old limit after a missed scrape",
+    at: "3m",
+  },
   problem("a", "SynodFsyncSlow", {
     ...HEALTHY,
     'ALERTS{pod="a", alertname="SynodFsyncSlow", alertstate="firing"}': "1 1 1",
@@ -102,12 +107,12 @@ const CASES = [
 const VARIABLES = { namespace: "", cluster: "", __range: "10m", __interval: "1m", __interval_ms: "60000" };
 const PROMTOOL = findTool("promtool");
 
-it.skipIf(PROMTOOL === null).each(CASES)("[needs promtool] $panel $name", ({ panel, series, shows }) =>
+it.skipIf(PROMTOOL === null).each(CASES)("[needs promtool] $panel $name", ({ panel, series, shows, at = "2m" }) =>
   inTemporaryFolder(async (folder) => {
     const query = queriesOf(readDashboard("synod-elections.json")).find(({ title }) => title === panel);
     const test = {
       input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })),
-      promql_expr_test: [{ expr: fill(query?.expr ?? "", VARIABLES), eval_time: "2m", exp_samples: [shows].flat() }],
+      promql_expr_test: [{ expr: fill(query?.expr ?? "", VARIABLES), eval_time: at, exp_samples: [shows].flat() }],
     };
     const file = join(folder, "test.yaml");
     await writeFile(file, JSON.stringify({ tests: [test] }));

@@ -4,8 +4,9 @@ import { systemClock } from "../../base/system/system-clock.ts";
 import { pause } from "../../base/time/clock.ts";
 import { isOutcome } from "../../controller/kube/kube-error.ts";
 import type { Place } from "../../controller/kube/resources.ts";
+import { UNMET_REASONS } from "../../controller/plan/unmet-fields.ts";
 import { DATA_CLAIM, namesOf } from "../../controller/resource/names.ts";
-import { KIND, type PaxosCluster } from "../../controller/resource/paxos-cluster.ts";
+import { type Condition, KIND, type PaxosCluster } from "../../controller/resource/paxos-cluster.ts";
 import type { LocalNode } from "../../local/local-node.ts";
 import type { PodNodes } from "../view/pod-nodes.ts";
 import type { Method, Target } from "./target.ts";
@@ -52,8 +53,11 @@ export class KubernetesTarget implements Target {
     if (cluster === null) throw obstacle("The PaxosCluster does not exist.");
     if (cluster.spec.pause === true) throw obstacle("The PaxosCluster is paused.");
     const findings = findingsOf(cluster, pods);
-    if (findings.length === 0) await Promise.all(pods.map((pod) => this.#requireWayBack(pod)));
-    return findings;
+    if (findings.length > 0) return findings;
+    const unmet = cluster.status?.conditions?.find(isUnmetField);
+    if (unmet !== undefined) throw obstacle(unmet.message);
+    await Promise.all(pods.map((pod) => this.#requireWayBack(pod)));
+    return [];
   }
 
   /** Throws if a pod would not come back as it was. The conditions would not tell if the controller is down. */
@@ -136,8 +140,13 @@ function findingsOf({ metadata, spec, status }: PaxosCluster, pods: readonly V1P
   return [
     ...(pods.length === spec.replicas ? [] : [`There are ${pods.length} pods, not ${spec.replicas}.`]),
     ...pods.filter((pod) => !isReady(pod)).map((pod) => `${nameOf(pod)} is not ready.`),
-    ...new Set(troubles.map(({ message }) => message)),
+    ...new Set(troubles.filter((it) => !isUnmetField(it)).map(({ message }) => message)),
   ];
+}
+
+/** No fault causes this, but it can begin during a run. For example, a load balancer becomes overdue. */
+function isUnmetField({ type, reason }: Condition): boolean {
+  return type === "Degraded" && UNMET_REASONS.some((unmet) => unmet === reason);
 }
 
 function runs({ metadata, status }: V1Pod): boolean {

@@ -161,7 +161,8 @@ export class Run {
     }
     const end = await this.#untilFullStrength();
     // Ctrl-C is the usual way to end a watch.
-    return "verdict" in end && this.#weakness !== null ? end : null;
+    if ("verdict" in end && this.#weakness !== null) return end;
+    return this.#faults.length > 0 ? null : { verdict: "undecided", reason: "This command saw no member go down." };
   }
 
   get #timeIsUp(): boolean {

@@ -13,6 +13,9 @@ const BALANCER_MS = 300_000;
 /** The most sentences of one kind in a condition. */
 const MAX_SENTENCES = 8;
 
+/** The reasons of Degraded that say nothing against the members. */
+export const UNMET_REASONS = ["ObjectMissing", "FieldIneffective", "LoadBalancerPending"] as const;
+
 /** The unmet fields that make a cluster degraded. */
 export function unmetFields(observed: Observed): readonly Reason[] {
   const missing = (observed.missing ?? []).filter((object) => !isMinor(object)).map(({ message }) => message);
@@ -92,6 +95,6 @@ function sentences(all: readonly (string | false)[]): readonly string[] {
   return [...new Set(all)].filter((each) => each !== false).slice(0, MAX_SENTENCES);
 }
 
-function reasons(reason: string, messages: readonly (string | false)[]): readonly Reason[] {
+function reasons(reason: (typeof UNMET_REASONS)[number], messages: readonly (string | false)[]): readonly Reason[] {
   return sentences(messages).map((message) => ({ reason, message }));
 }

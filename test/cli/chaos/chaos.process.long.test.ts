@@ -111,12 +111,13 @@ describe("synod chaos on a sound cluster", () => {
     expect(nodes().slice(1)).toEqual(others);
   });
 
-  it("says so when it has stood still itself", async () => {
+  it("does not pass without a fault, and says when it has stood still itself", async () => {
     const program = await chaos("--watch", "--duration", "3");
     await program.says(/watching/);
     program.child.kill("SIGSTOP");
     setTimeout(() => program.child.kill("SIGCONT"), 1_000);
-    expect(await program.ended, program.output).toBe(0);
+    expect(await program.ended, program.output).toBe(1);
+    expect(program.output).toMatch(/saw no member go down.*^UNDECIDED: 0 faults, .* 0 lost/ms);
     expect(program.output).toContain("This command itself stood still");
   });
 
