@@ -1,4 +1,4 @@
-/** What the installer of the controller has decided. No PaxosCluster can change it. */
+/** The installer's settings. No PaxosCluster can change them. */
 export interface Installation {
   /** The namespace of the controller's pods. */
   readonly namespace: string;
