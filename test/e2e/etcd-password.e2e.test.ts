@@ -48,12 +48,13 @@ describe("an etcd port with a root password", () => {
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), "synod-e2e-password-"));
     ({ cluster } = await Release.apply(here().place, { cluster: { etcd: ETCD } }));
-    await cluster.untilFullStrength(BOUND_MS);
+    await cluster.kubectl("wait", "synod/synod", "--for=condition=Ready", `--timeout=${BOUND_MS}ms`);
     return () => rm(folder, { recursive: true });
   });
   beforeEach(({ skip }) => needs("pod addresses", skip));
 
   test("serves nobody while the Secret is missing or empty", async () => {
+    await expect.poll(() => cluster.condition("Degraded")).toMatchObject({ status: "True", reason: "ObjectMissing" });
     await untilSecure(/^False .*Cannot read the root password/);
     for (const client of overTls()) await expect(client.call("KV/Put", OWN)).rejects.toThrow("not set yet");
     await setSecret("etcd-root", { password: "" });
@@ -64,6 +65,7 @@ describe("an etcd port with a root password", () => {
   test("serves root over TLS without a client certificate, and stays protected", async () => {
     await setSecret("etcd-root", { password: "sesame-1" });
     await untilSecure(/^True/);
+    await cluster.untilFullStrength(BOUND_MS);
     for (const client of overTls()) {
       const root = await logIn(client, "root", "sesame-1");
       await client.call("KV/Put", OWN, root);
