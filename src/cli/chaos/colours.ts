@@ -1,6 +1,6 @@
 /**
- * The meaning of each colour, in the chaos report and on the dashboards. Grafana takes the name, and picks a shade for its
- * theme. The report takes the shade for a light or a dark page.
+ * The meaning of each colour, in the chaos report and on the dashboards. Grafana takes the name, and picks a shade for
+ * its theme. The report takes the shade for a light or a dark page.
  */
 export const COLOURS = {
   well: { name: "green", light: "#14753c", dark: "#5fd68d" },
