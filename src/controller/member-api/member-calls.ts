@@ -1,4 +1,5 @@
-import { type Fetch, type Fetched, fetchWith } from "../../security/credentials/fetch-with.ts";
+import { type Fetch, fetchWith } from "../../security/credentials/fetch-with.ts";
+import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
 import { MemberClient } from "../../api/calls/member-client.ts";
 import type { Members, Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
@@ -41,8 +42,9 @@ export class MemberCalls {
   readonly #impatientFetch: Fetch;
 
   constructor(keys: ClusterKeys | null) {
-    this.#fetch = keys === null ? refuse : bounded(fetchWith({ keys: ringOf(keys) }));
-    this.#impatientFetch = keys === null ? refuse : bounded(fetchWith({ keys: ringOf(keys) }, HANDSHAKE_MS));
+    this.#fetch = keys === null ? refuse : boundedFetch(fetchWith({ keys: ringOf(keys) }), MAX_ANSWER_BYTES);
+    this.#impatientFetch =
+      keys === null ? refuse : boundedFetch(fetchWith({ keys: ringOf(keys) }, HANDSHAKE_MS), MAX_ANSWER_BYTES);
   }
 
   status(url: string): Promise<Status> {
@@ -56,23 +58,6 @@ export class MemberCalls {
   /** A client for calls that change something. */
   changes(url: string): MemberClient {
     return new MemberClient(url, { timeoutMs: CHANGE_MS, fetch: this.#fetch });
-  }
-}
-
-function bounded(fetch: Fetch): Fetch {
-  return async (url, options) => {
-    const { status, headers, body } = await fetch(url, options);
-    return { status, headers, body: boundedBody(url, body) };
-  };
-}
-
-async function* boundedBody(url: string, body: Fetched["body"]): AsyncGenerator<Uint8Array> {
-  let bytes = 0;
-  for await (const part of body ?? []) {
-    bytes += part.length;
-    if (bytes > MAX_ANSWER_BYTES)
-      throw new SynodError("SYNOD_ERR_BAD_REQUEST", `The answer of ${url} is too long for a synod member.`);
-    yield part;
   }
 }
 

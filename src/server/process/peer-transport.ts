@@ -7,7 +7,7 @@ import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { directFetch, type Fetch } from "../../security/credentials/fetch-with.ts";
 import type { BootstrapRecord, Storage } from "../../storage/interface.ts";
-import { boundedFetch } from "../peer-port/bounded-fetch.ts";
+import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
 import { peerFetch, unixFetch } from "../peer-port/peer-fetch.ts";
 import type { Settings } from "./settings.ts";
 import type { PeerTls } from "../peer-port/peer-tls.ts";

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { Membership } from "../../../src/api/service.ts";
 import { admit } from "../../../src/server/membership/admission.ts";
 import { type Listed, Roster } from "../../../src/server/membership/roster.ts";
-import { boundedFetch } from "../../../src/server/peer-port/bounded-fetch.ts";
+import { boundedFetch } from "../../../src/api/calls/bounded-fetch.ts";
 import { StateMachine } from "../../../src/state/state-machine.ts";
 
 const [FIRST, SECOND] = ["1".repeat(32), "2".repeat(32)];

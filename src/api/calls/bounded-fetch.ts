@@ -4,8 +4,8 @@ import type { Fetch } from "../../security/credentials/fetch-with.ts";
 /** Several times the status of a member in the largest cluster. */
 const MAX_ANSWER_BYTES = 256 * 1024;
 
-/** Reads only small answers. Any program may listen at a peer's address. */
-export function boundedFetch(fetch: Fetch): Fetch {
+/** Reads only small answers. Any program may listen at a member's address. */
+export function boundedFetch(fetch: Fetch, maxBytes = MAX_ANSWER_BYTES): Fetch {
   return async (url, init) => {
     const response = await fetch(url, init);
     if (response.body === null) return response;
@@ -13,8 +13,11 @@ export function boundedFetch(fetch: Fetch): Fetch {
     let bytes = 0;
     for await (const part of response.body) {
       bytes += part.length;
-      if (bytes > MAX_ANSWER_BYTES)
-        throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${new URL(url).host} does not answer like a synod member.`);
+      if (bytes > maxBytes)
+        throw new SynodError(
+          "SYNOD_ERR_BAD_REQUEST",
+          `${new URL(url).host} does not answer like a synod member. Its answer is too long.`,
+        );
       parts.push(part);
     }
     return { status: response.status, headers: response.headers, body: parts };
