@@ -14,6 +14,7 @@ import {
   planned,
   pod,
   voter,
+  UNSTARTED,
 } from "./observation.ts";
 import { resource } from "./resource.ts";
 
@@ -42,19 +43,7 @@ const owned =
 
 describe("Kubernetes objects", () => {
   it("are created with the StatefulSet last, followed by the key", () => {
-    const bare = observe(
-      {},
-      {
-        objects: new Map(),
-        statefulSet: null,
-        pods: [],
-        claims: [],
-        members: [],
-        configuration: null,
-        bootstrap: null,
-        secret: null,
-      },
-    );
+    const bare = observe({}, { ...UNSTARTED, secret: null });
     expect(planned(bare)).toEqual([
       "apply ServiceAccount/demo-member",
       "apply Service/demo-members",

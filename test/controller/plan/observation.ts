@@ -33,6 +33,17 @@ export const SECURITY = {
   problems: [],
 } as const;
 
+/** Nothing of the cluster exists yet, except for its key. */
+export const UNSTARTED: Partial<Observed> = {
+  objects: new Map(),
+  statefulSet: null,
+  pods: [],
+  claims: [],
+  members: [],
+  configuration: null,
+  bootstrap: null,
+};
+
 export function pod(ordinal: number, changes: Partial<ObservedPod> = {}): ObservedPod {
   return {
     ordinal,

@@ -2,7 +2,17 @@ import { describe, expect, it } from "vitest";
 import { KUBERNETES_TYPES } from "../../../k8s/crd/kubernetes-types.ts";
 import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import { privilegesOf } from "../../../src/controller/resource/privileges.ts";
-import { blank, condition, configuration, voter, CREDENTIALS, observe, planned, replaced } from "./observation.ts";
+import {
+  blank,
+  condition,
+  configuration,
+  voter,
+  CREDENTIALS,
+  observe,
+  planned,
+  replaced,
+  UNSTARTED,
+} from "./observation.ts";
 import { installation, resource } from "./resource.ts";
 
 type Case = [privilege: string, spec: Partial<PaxosClusterSpec>];
@@ -47,15 +57,6 @@ const HARMFUL: Case[] = [
   ["priorityClassName.system", { priorityClassName: "system-node-critical" }],
 ];
 const BACKUP = { backup: { schedule: "0 * * * *", claimName: "backups" } };
-const UNSTARTED = {
-  objects: new Map(),
-  statefulSet: null,
-  pods: [],
-  claims: [],
-  members: [],
-  configuration: null,
-  bootstrap: null,
-};
 
 describe("the rights of a cluster's pods", () => {
   it.each(FIELDS)("include a harmless value of %s.%s", (context, field) => {

@@ -5,14 +5,13 @@ import type { Observed } from "../../../src/controller/plan/observed.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
 import { clientRules } from "../../../src/controller/resource/access.ts";
 import type { RestoreSpec } from "../../../src/controller/resource/paxos-cluster.ts";
-import { claim, condition, observe } from "./observation.ts";
+import { claim, condition, observe, UNSTARTED } from "./observation.ts";
 
 const FROM_VOLUME: RestoreSpec = { claimName: "backups" };
 
 /** A PaxosCluster that was just created, with a job of this status if there is one. */
 function created(restoreFrom: RestoreSpec, job?: { made: KubernetesObject; status: V1Job["status"] }): Observed {
-  const nothing = { objects: new Map(), statefulSet: null, pods: [], claims: [], members: [] };
-  const observed = observe({ spec: { restoreFrom } }, { ...nothing, configuration: null, bootstrap: null });
+  const observed = observe({ spec: { restoreFrom } }, UNSTARTED);
   if (job === undefined) return observed;
   const live = { ...job.made, metadata: { ...job.made.metadata, uid: "job" }, status: job.status };
   return { ...observed, claims: [claim(0)], objects: new Map([["Job/demo-restore", live as KubernetesObject]]) };
