@@ -1,15 +1,16 @@
 import { leaseToText } from "../../api/lease-text.ts";
 import { keyToText } from "../../state/key.ts";
 import { type LeaseId, NO_LEASE } from "../../state/records.ts";
+import { ownKey } from "../own-keys.ts";
 
 /**
  * The lock that a key holds or waits for; null for any other key. A contender's key is the name, a slash and the id of
- * its own lease. etcd's clients write that id with a sign, and some in decimal.
+ * its own lease. Ours end with synod's mark. etcd's clients write that id with a sign, and some in decimal.
  */
 export function lockNameOf(key: Uint8Array | string, lease: LeaseId): string | null {
   if (lease === NO_LEASE) return null;
   const text = typeof key === "string" ? key : (keyToText(key) ?? "");
-  const [, name = null, id] = /^(.+)\/(-?[0-9a-f]+)(-\d+)?$/s.exec(text) ?? [];
+  const [, name = null, id] = /^(.+)\/(-?[0-9a-f]+)(?:(?:-\d+)?~synod)?$/s.exec(text) ?? [];
   return id === leaseToText(lease) || id === lease.toString(16) || id === String(lease) ? name : null;
 }
 
@@ -29,7 +30,7 @@ export class ContenderKeys {
   take(name: string): string {
     let key: string;
     let number = 0;
-    do key = `${name}-${(number += 1)}`;
+    do key = ownKey(`${name}-${(number += 1)}`);
     while (this.#taken.has(key));
     this.#taken.add(key);
     return key;

@@ -7,6 +7,7 @@ import type { CoordinationClient } from "./coordination-client.ts";
 import type { Consistency } from "../../api/types.ts";
 import type { KeptLease } from "./kept-lease.ts";
 import type { CallOptions } from "../options.ts";
+import { ownKey } from "../own-keys.ts";
 import { contendersIn, queueRange, readQueue } from "./queue.ts";
 
 /** The write that joins a queue also returns up to this many keys of it. That usually saves a read. */
@@ -34,7 +35,7 @@ interface Ahead {
 
 /**
  * One contender for a lock or an election: a key under `name/` with a lease. The key with the lowest create revision
- * holds the lock. etcd's clients use the same keys, so their locks and ours exclude each other.
+ * holds the lock. etcd's clients use the same prefix, so their locks and ours exclude each other.
  *
  * All calls are safe to repeat. None of them mistakes the recorded result of an earlier attempt for the current state.
  */
@@ -56,7 +57,7 @@ export class Contender {
     this.#client = client;
     this.#options = options;
     const name = `${options.name}/${leaseToText(options.lease.id)}`;
-    this.key = options.shared ? options.lease.keys.take(name) : name;
+    this.key = options.shared ? options.lease.keys.take(name) : ownKey(name);
   }
 
   /** The create revision of the key, which is the fencing token (rule 23, fencing tokens). 0 if there is no key yet. */
