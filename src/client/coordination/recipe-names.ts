@@ -1,0 +1,53 @@
+// Semaphores and partitions consist of ordinary lock keys. Only the names of those locks are special:
+//
+//   NAME/~synod-limit/N         The queue of a semaphore. Its first N contenders hold it.
+//   NAME/~synod-partition/P     The lock of a partition. Its holder is the owner, and a waiter is the next owner.
+//   NAME/~synod-worker/RANDOM   One worker holds it. Its value is an `Offer`, and its partitions have its lease.
+//
+// They lie under `NAME/`, so one access rule covers them. They lie outside the queue of the plain lock `NAME`.
+
+export type PartKind = "limit" | "partition" | "worker";
+
+/** A lock that is a part of a semaphore or of a group of workers. */
+export interface RecipePart {
+  /** The name of the semaphore or the group. */
+  readonly name: string;
+  readonly kind: PartKind;
+  /** The limit in decimal, the partition, or the worker's random id. */
+  readonly id: string;
+}
+
+/** What a worker tells the others, as JSON. */
+export interface Offer {
+  /** The worker's option `value`. */
+  readonly value: string;
+  /** The partitions that it can run. The list is empty while the worker leaves. */
+  readonly partitions: readonly string[];
+}
+
+export function partPrefix(name: string, kind: PartKind): string {
+  return `${name}/~synod-${kind}/`;
+}
+
+/** The name of a part's lock. Slashes in `id` are escaped, so that no two parts have the same lock. */
+export function partName(name: string, kind: PartKind, id: string | number): string {
+  return partPrefix(name, kind) + String(id).replaceAll(/[%/]/g, encodeURIComponent);
+}
+
+/** Parses the name of a lock, as `lockNameOf` returns it. Null for a plain lock. */
+export function partOf(lockName: string | null): RecipePart | null {
+  const [, name, kind, id = ""] = /^(.+)\/~synod-(limit|partition|worker)\/([^/]+)$/s.exec(lockName ?? "") ?? [];
+  if (name === undefined) return null;
+  return { name, kind: kind as PartKind, id: id.replaceAll(/%25|%2F/g, decodeURIComponent) };
+}
+
+/** Parses the value of a worker's key. Null if somebody has written something else there. */
+export function offerOf(json: string): Offer | null {
+  try {
+    const { value, partitions } = JSON.parse(json) as Offer;
+    const isOffer = Array.isArray(partitions) && [value, ...partitions].every((text) => typeof text === "string");
+    return isOffer ? { value, partitions } : null;
+  } catch {
+    return null;
+  }
+}
