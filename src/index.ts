@@ -8,6 +8,7 @@ export type { Mirror } from "./client/watches/mirror.ts";
 export type { Watch, WatchedRevision } from "./client/watches/watch.ts";
 export type { Change } from "./client/watches/change.ts";
 export type { Lease, LockHandle, Registration } from "./client/coordination/handles.ts";
+export type { HoldState } from "./client/coordination/life-cycle.ts";
 export type { Leader } from "./client/coordination/leader.ts";
 export type { Guard } from "./api/conditional-write.ts";
 export type { Condition, Step, TransactionRequest } from "./api/transaction-request.ts";
@@ -15,6 +16,7 @@ export type { StepResult, TransactionResult } from "./client/values/transaction.
 export type {
   CallOptions,
   ClientOptions,
+  CloseOptions,
   ElectionOptions,
   LeaseOptions,
   ListOptions,

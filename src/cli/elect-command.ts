@@ -1,13 +1,15 @@
 import { hostname } from "node:os";
 import { Command, Option } from "commander";
 import type { Coordination } from "../client/coordination/coordination.ts";
+import { whileLeading } from "../client/coordination/hold.ts";
 import type { Leader } from "../client/coordination/leader.ts";
 import type { Lock } from "../client/coordination/lock.ts";
-import { untilAborted } from "../client/signals.ts";
+import type { Work } from "../client/coordination/term.ts";
+import { EitherSignal, untilAborted } from "../client/signals.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { type Contest, ELECT_EXIT_HELP, refuseOwnLock, runContest } from "./run/contest.ts";
 import { healthCheck } from "./run/health-check.ts";
-import { runWhileHeld } from "./run/run-while-held.ts";
+import { type Outcome, runWhileHeld } from "./run/run-while-held.ts";
 import { requireSeparator } from "./run/separator.ts";
 import { serveStatus } from "./run/status-server.ts";
 import { parseAddress, parsePageUrl, parsePeriod, toMs } from "./values.ts";
@@ -59,33 +61,27 @@ async function campaign(
   command: readonly string[],
   { ttl, value, health, listen }: ElectFlags,
 ): Promise<number> {
-  const { coordination, stop } = contest;
+  const { scope, stop } = contest;
   await refuseOwnLock(contest, name);
   const renewWhile = health === undefined ? {} : { renewWhile: healthCheck(health, toMs(ttl)) };
   let leadership: Lock | null = null;
   const own = (): OwnPlace => ({ value, leadership });
-  const closeStatus = listen === undefined ? () => {} : await serveElection(coordination, name, listen, own);
-  try {
-    for (;;) {
-      leadership = await coordination.lock(name, { value, ttlMs: toMs(ttl), signal: stop, ...renewWhile });
-      process.stderr.write(`synod: this process leads ${name} with the token ${leadership.token}.\n`);
-      const code = await lead(leadership, command, stop).finally(() => leadership?.release());
-      if (code !== null) return code;
-      process.stderr.write(`synod: this process no longer leads ${name}.\n`);
-    }
-  } catch (error) {
-    if (stop.aborted && command.length === 0) return 0;
-    throw error;
-  } finally {
-    closeStatus();
-  }
-}
-
-/** Resolves with the exit code, or with null if the leadership is lost. */
-async function lead(leadership: Lock, command: readonly string[], stop: AbortSignal): Promise<number | null> {
-  if (command.length > 0) return runWhileHeld(leadership, command);
-  await untilAborted(AbortSignal.any([leadership.lost, stop]));
-  return stop.aborted ? 0 : null;
+  const closeStatus = listen === undefined ? () => {} : await serveElection(scope.coordination, name, listen, own);
+  // A command that has exited by itself ends the campaign, even if the lock is lost right after that.
+  const over = new EitherSignal(stop);
+  let outcome = null as Outcome;
+  const lead: Work<string, void> = async (lock, { ended }) => {
+    leadership = lock;
+    process.stderr.write(`synod: this process leads ${name} with the token ${lock.token}.\n`);
+    if (command.length === 0) await untilAborted(ended);
+    else outcome = await runWhileHeld(lock, command);
+    if (outcome !== null) over.abort();
+    else if (lock.lost.aborted) process.stderr.write(`synod: this process no longer leads ${name}.\n`);
+  };
+  const options = { value, ttlMs: toMs(ttl), signal: over.signal, ...renewWhile };
+  await whileLeading(scope, name, lead, options).finally(closeStatus);
+  if (outcome === null && command.length > 0) stop.throwIfAborted();
+  return outcome ?? 0;
 }
 
 interface OwnPlace {

@@ -1,10 +1,11 @@
-import { hostname } from "node:os";
 import { Command } from "commander";
 import { SynodError } from "../base/errors/synod-error.ts";
+import { withLock } from "../client/coordination/hold.ts";
+import type { Lock } from "../client/coordination/lock.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { type Contest, EXIT, LOCK_EXIT_HELP, refuseOwnLock, runContest } from "./run/contest.ts";
 import { findSuccess, recordSuccess, reserveLease } from "./run/past-success.ts";
-import { runWhileHeld } from "./run/run-while-held.ts";
+import { type Outcome, runWhileHeld } from "./run/run-while-held.ts";
 import { requireSeparator } from "./run/separator.ts";
 import { parsePeriod, parseSeconds, toMs } from "./values.ts";
 
@@ -47,36 +48,45 @@ async function runLocked(
   contest: Contest,
   name: string,
   command: readonly string[],
-  { ttl, wait, onceIn }: LockFlags,
+  flags: LockFlags,
 ): Promise<number> {
-  const { client, coordination, stop } = contest;
+  const { ttl, wait } = flags;
   if (wait === undefined) await refuseOwnLock(contest, name);
   const waitMs = wait === undefined ? {} : { waitMs: wait === false ? 0 : toMs(wait) };
-  const lock = await coordination
-    .lock(name, { ttlMs: toMs(ttl), signal: stop, value: hostname(), ...waitMs })
-    .catch((error: unknown) => {
-      if (error instanceof SynodError && error.code === "SYNOD_ERR_LOCK_HELD") return null;
-      throw error;
-    });
-  if (lock === null) {
-    process.stderr.write(`synod: another process holds the lock ${name}.\n`);
-    return wait === false ? EXIT.held : EXIT.timedOut;
-  }
+  // A command that has exited under the lock keeps its exit code, even if the lock is lost right after that.
+  let outcome = null as Outcome;
+  const work = async (lock: Lock): Promise<Outcome> => (outcome = await runUnlessDone(contest, lock, command, flags));
   try {
-    const earlier = onceIn === undefined ? null : await findSuccess(client, name);
-    await using reserved = onceIn === undefined || earlier !== null ? null : await reserveLease(contest, toMs(ttl));
-    // `runWhileHeld` forwards only the signals that arrive after it has started the command.
-    stop.throwIfAborted();
-    if (earlier !== null) {
-      process.stderr.write(`synod: nothing to do. The command already succeeded ${earlier}.\n`);
-      return 0;
+    await withLock(contest.scope, name, work, { ttlMs: toMs(ttl), signal: contest.stop, ...waitMs });
+  } catch (error) {
+    const code = error instanceof SynodError ? error.code : null;
+    if (code === "SYNOD_ERR_LOCK_HELD") {
+      process.stderr.write(`synod: another process holds the lock ${name}.\n`);
+      return wait === false ? EXIT.held : EXIT.timedOut;
     }
-    const code = await runWhileHeld(lock, command);
-    if (code === null) process.stderr.write(`synod: the lock ${name} was lost, so the command was stopped.\n`);
-    await reserved?.end();
-    if (code === 0 && onceIn !== undefined) await recordSuccess(client, lock, toMs(onceIn));
-    return code ?? EXIT.lost;
-  } finally {
-    await lock.release();
+    if (code !== "SYNOD_ERR_LOCK_LOST") throw error;
   }
+  if (outcome === null) process.stderr.write(`synod: the lock ${name} was lost, so the command was stopped.\n`);
+  return outcome ?? EXIT.lost;
+}
+
+async function runUnlessDone(
+  contest: Contest,
+  lock: Lock,
+  command: readonly string[],
+  { ttl, onceIn }: LockFlags,
+): Promise<Outcome> {
+  const { scope, stop } = contest;
+  const earlier = onceIn === undefined ? null : await findSuccess(scope.raw, lock.name);
+  await using reserved = onceIn === undefined || earlier !== null ? null : await reserveLease(contest, toMs(ttl));
+  // `runWhileHeld` forwards only the signals that arrive after it has started the command.
+  stop.throwIfAborted();
+  if (earlier !== null) {
+    process.stderr.write(`synod: nothing to do. The command already succeeded ${earlier}.\n`);
+    return 0;
+  }
+  const code = await runWhileHeld(lock, command);
+  await reserved?.end();
+  if (code === 0 && onceIn !== undefined) await recordSuccess(scope.raw, lock, toMs(onceIn));
+  return code;
 }

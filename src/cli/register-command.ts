@@ -35,29 +35,17 @@ export function registerCommand(): Command {
 }
 
 async function register(
-  { coordination, stop }: Contest,
+  { scope, stop }: Contest,
   { key, value, command }: { readonly key: string; readonly value: string; readonly command: readonly string[] },
   { ttl, health }: RegisterFlags,
 ): Promise<number> {
-  const over = new AbortController();
   const renewWhile = health === undefined ? {} : { renewWhile: healthCheck(health, toMs(ttl)) };
-  const registering = coordination.register(key, value, { ttlMs: toMs(ttl), signal: over.signal, ...renewWhile });
-  const unregister = async (): Promise<void> => {
-    over.abort();
-    const registration = await registering.catch(() => null);
-    await registration?.close();
-  };
-  // Unregister first, so that the command gets no new requests while it finishes the ones in flight.
-  stop.addEventListener("abort", () => void unregister());
-  const failed = registering.then(
-    () => new Promise<never>(() => {}),
-    (error: unknown) => (over.signal.aborted ? new Promise<never>(() => {}) : Promise.reject(error)),
-  );
-  try {
-    return await (command.length > 0 ? runCommand(command, failed) : Promise.race([failed, stopped(stop)]));
-  } finally {
-    await unregister();
-  }
+  // `stop` unregisters at once, so that the command gets no new requests while it finishes the ones in flight.
+  const options = { ttlMs: toMs(ttl), signal: stop, ended: scope.ended, ...renewWhile };
+  const failed = new Promise<never>((_, reject) => {
+    scope.coordination.register(key, value, options).catch((error: unknown) => stop.aborted || reject(error));
+  });
+  return command.length > 0 ? runCommand(command, failed) : Promise.race([failed, stopped(stop)]);
 }
 
 async function stopped(stop: AbortSignal): Promise<number> {

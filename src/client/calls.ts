@@ -35,7 +35,7 @@ const SESSION_REST_MS = 60_000;
 const RESERVED: ReadonlySet<string> = new Set(["renewLease", "revokeLease"]);
 
 /** Errors that mean this member is not serving requests right now, although another member might. */
-export const MEMBER_ERRORS: ReadonlySet<string> = new Set([
+const MEMBER_ERRORS: ReadonlySet<string> = new Set([
   "SYNOD_ERR_NO_LEADER",
   "SYNOD_ERR_STOPPING",
   "SYNOD_ERR_LEFT",
@@ -46,6 +46,17 @@ export const MEMBER_ERRORS: ReadonlySet<string> = new Set([
   "SYNOD_ERR_DISK_STALLED",
 ]);
 
+/** An attempt that fails with one of these shows trouble with the connection or the cluster. */
+const TROUBLE: ReadonlySet<string> = new Set([
+  ...MEMBER_ERRORS,
+  "SYNOD_ERR_UNREACHABLE",
+  "SYNOD_ERR_TIMEOUT",
+  "SYNOD_ERR_OUTCOME_UNKNOWN",
+  "SYNOD_ERR_SESSION_EXPIRED",
+]);
+/** So does a call that is given up after this time without a response. An earlier end says nothing about them. */
+const UNANSWERED_MS = 100;
+
 /**
  * Manages a client's calls. Each call is sent to one member, and resent to the next member if the connection breaks or
  * the member is not serving. This continues until the call gets a response or times out.
@@ -55,6 +66,8 @@ export class Calls {
   readonly events = new Events();
   /** Lets watches use the same connection as the calls. */
   readonly watchHost: WatchHost;
+  /** When the connection or the cluster was last in trouble, on the monotonic clock. */
+  troubleMs = Number.NEGATIVE_INFINITY;
   readonly #connector: Connector;
   readonly #timeoutMs: number;
   readonly #room: { readonly limit: number; used: number };
@@ -84,6 +97,7 @@ export class Calls {
     this.clock = options.clock ?? systemClock;
     this.#timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     this.#room = { limit: options.maxOutstanding ?? DEFAULT_OUTSTANDING, used: 0 };
+    this.events.on("disconnected", () => this.#troubled());
     this.watchHost = this.#watchHost();
     this.#connector = new Connector(endpoints.map(endpointUrl), options.clock ?? backgroundClock, {
       events: this.events,
@@ -175,14 +189,20 @@ export class Calls {
       });
       room.used += 1;
       const place = this.#operations.add(operation);
+      const startMs = signal === undefined ? 0 : this.clock.nowMs();
       const stopListening =
         signal &&
         onAbort(signal, () => {
+          if (this.clock.nowMs() - startMs >= UNANSWERED_MS) this.#troubled();
           operation.abort(signal.reason, "The call was aborted.");
           this.#pump();
         });
       this.#add(operation, timeoutMs ?? this.#timeoutMs);
     });
+  }
+
+  #troubled(): void {
+    this.troubleMs = this.clock.nowMs();
   }
 
   #watchHost(): WatchHost {
@@ -217,6 +237,7 @@ export class Calls {
 
   #add(operation: Operation, timeoutMs: number): void {
     operation.cancelDeadline = this.clock.schedule(timeoutMs, () => {
+      if (timeoutMs >= UNANSWERED_MS) this.#troubled();
       const failure = this.#connector.current === null ? ` Not connected: ${this.#connector.lastFailure}.` : "";
       operation.settle(operation.abandonError(`No response within ${timeoutMs} ms.${failure}`));
       this.#pump();
@@ -293,6 +314,7 @@ export class Calls {
 
   #attemptFailed(operation: Operation, connection: ClientConnection, error: SynodError): void {
     operation.attemptFailed(error);
+    if (TROUBLE.has(error.code)) this.#troubled();
     if (MEMBER_ERRORS.has(error.code)) this.#connector.abandon(connection);
     if (error.code === "SYNOD_ERR_SESSION_EXPIRED" && operation.session === this.#session) this.#session = null;
     if (operation.settled) return;

@@ -1,22 +1,16 @@
 import { leaseToText } from "../api/lease-text.ts";
 import type { LeaseStatus as RawLeaseStatus, Status } from "../api/types.ts";
-import { SynodError } from "../base/errors/synod-error.ts";
 import { aFunction, integer, refuseSurplus } from "../base/input/checks.ts";
-import { atMost } from "../base/time/clock.ts";
-import { Coordination } from "./coordination/coordination.ts";
 import { type Lease, leaseHandle } from "./coordination/handles.ts";
 import type { ClientEvents } from "./events.ts";
 import * as check from "./option-checks.ts";
-import type { CallOptions, ClientOptions, LeaseOptions, ReadOptions } from "./options.ts";
+import type { CallOptions, ClientOptions, CloseOptions, LeaseOptions, ReadOptions } from "./options.ts";
 import { RawClient } from "./raw-client.ts";
-import type { Scope } from "./scope.ts";
+import { closeScope, rootScope, type Scope } from "./scope.ts";
 import { Client } from "./scoped-client.ts";
 import { onAbort } from "./signals.ts";
 import { traceCall } from "./trace.ts";
-import { Turns } from "./turns.ts";
-import { TEXT } from "./values/format.ts";
 import { keyText } from "./values/key-text.ts";
-import { Namespace } from "./values/namespace.ts";
 
 export type { ClientOptions } from "./options.ts";
 
@@ -28,9 +22,6 @@ export interface LeaseStatus {
   readonly remainingMs: number;
 }
 
-/** How long `close` waits for work under locks to stop, and for leases to be revoked. */
-const RELEASE_MS = 2_000;
-
 /**
  * A connection to a synod cluster, and a `Client` whose values are text. Create one for your process. It talks to one
  * member, and fails over to the next. It keeps the process alive only while a call, watch, mirror or lease is open.
@@ -39,25 +30,13 @@ const RELEASE_MS = 2_000;
  */
 export class SynodClient extends Client<string> implements AsyncDisposable {
   readonly #scope: Scope<string>;
-  readonly #closing: AbortController;
   #closed: Promise<void> | null = null;
 
   constructor(options: ClientOptions = {}) {
     refuseSurplus(arguments, 1);
-    const raw = new RawClient(check.client(options, "options"));
-    const closing = new AbortController();
-    const scope = {
-      raw,
-      coordination: new Coordination(raw, raw.calls.clock, raw.calls.events.warn),
-      turns: new Turns(),
-      namespace: new Namespace(""),
-      format: TEXT,
-      guards: [],
-      ended: closing.signal,
-    };
+    const scope = rootScope(new RawClient(check.client(options, "options")));
     super(scope);
     this.#scope = scope;
-    this.#closing = closing;
   }
 
   /** Calls `listener` for each such event. Returns a function that stops this. */
@@ -69,12 +48,13 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
 
   /** Grants a lease, and renews it until it is closed. */
   keepLease(options: LeaseOptions = {}): Promise<Lease> {
-    return traceCall(this.#scope, arguments, 1, async ({ coordination }) => {
+    return traceCall(this.#scope, arguments, 1, async ({ coordination, ended }) => {
       const checked = check.kept(options, "options");
+      ended.throwIfAborted();
       const lease = await coordination.keepLease(checked);
       if (checked.signal !== undefined)
         onAbort(
-          lease.lost,
+          lease.closing,
           onAbort(checked.signal, () => void lease.close()),
         );
       return leaseHandle(lease);
@@ -156,21 +136,28 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
   }
 
   /**
-   * Ends all watches, mirrors and registrations, and aborts the signals of all locks. A lock is released if its
-   * function returns within 2 s, and otherwise expires. Calls that are still in progress then fail. Takes at most 3 s.
-   * Do not await it inside such a function, where it would wait for itself.
+   * Drains the client, and then closes it. It takes no new locks, ends all watches and registrations, and aborts the
+   * signals of locks and leaders. A running tick may finish. Each lock stays held until its function has returned, and
+   * reads, writes and mirrors work until the last one has. Closing then takes at most 3 s, and fails open calls.
+   *
+   * Inside such a function, it waits only for the other functions. The client closes once that one has returned too.
    */
-  close(): Promise<void> {
-    this.#closed ??= this.#close();
-    return this.#closed;
+  async close(options: CloseOptions = {}): Promise<void> {
+    refuseSurplus(arguments, 1);
+    await SynodClient.closeThen(this, options, () => {});
   }
 
-  async #close(): Promise<void> {
-    const { raw, coordination } = this.#scope;
-    this.#closing.abort(new SynodError("SYNOD_ERR_CLOSED"));
-    await atMost(raw.calls.clock, RELEASE_MS, coordination.release());
-    coordination.close();
-    await raw.calls.close();
+  /** @internal */
+  static async closeThen(
+    client: SynodClient,
+    options: CloseOptions,
+    lastStep: () => void | Promise<void>,
+  ): Promise<void> {
+    const { timeoutMs } = check.close(options, "options");
+    const { holdings } = client.#scope.coordination;
+    if (timeoutMs !== undefined) holdings.limitDrain(timeoutMs);
+    client.#closed ??= closeScope(client.#scope);
+    await holdings.untilClosed(client.#closed.finally(lastStep));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -29,6 +29,7 @@ import { MAX_CALLS } from "./calls.ts";
 import type {
   CallOptions,
   ClientOptions,
+  CloseOptions,
   ElectionOptions,
   LeaseOptions,
   ListOptions,
@@ -91,6 +92,7 @@ export const client = object<ClientOptions>({
 
 const CALL: Fields<CallOptions> = { timeoutMs: milliseconds, signal };
 export const signalOnly = object<SignalOption>({ signal });
+export const close = object<CloseOptions>({ timeoutMs: milliseconds });
 export const call = object(CALL);
 
 const idempotencyKey: Check<string> = (value, path) => {

@@ -22,6 +22,15 @@ export interface ClientOptions {
   readonly clock?: Clock;
 }
 
+/** The options of `close`. */
+export interface CloseOptions {
+  /**
+   * How long to wait for running functions, in milliseconds. After that, their signals are aborted, their calls fail,
+   * and their locks expire with the TTL. A later call can shorten the limit. Default: no limit.
+   */
+  readonly timeoutMs?: number;
+}
+
 /** Every call takes a signal. */
 export interface SignalOption {
   /**
@@ -103,7 +112,7 @@ export interface LeaseOptions extends SignalOption {
   readonly renewWhile?: () => boolean | Promise<boolean>;
 }
 
-/** The signal ends the wait. Later it aborts the signal of the function, which keeps the lock until it returns. */
+/** The signal ends the wait. Later it drains the function as `close` does, which keeps the lock until it returns. */
 export interface ElectionOptions extends LeaseOptions {
   /** Shown to others by `leader` and `synod locks`, for example an address. Default: the host name. */
   readonly value?: string;

@@ -7,9 +7,10 @@ import { isOneKey, rangeAfter } from "../state/key-range.ts";
 import { getQuery } from "../state/queries.ts";
 import { NO_LEASE } from "../state/records.ts";
 import { type LockHandle, lockHandle, type Registration, registrationHandle } from "./coordination/handles.ts";
-import { whileLeading, withLock, type Work } from "./coordination/hold.ts";
+import { whileLeading, withLock } from "./coordination/hold.ts";
 import type { Leader } from "./coordination/leader.ts";
 import type { Lock } from "./coordination/lock.ts";
+import type { HeldScope, Work } from "./coordination/term.ts";
 import { type Job, oncePerTick } from "./coordination/ticks.ts";
 import * as check from "./option-checks.ts";
 import type {
@@ -26,7 +27,7 @@ import type {
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
-import type { Scope } from "./scope.ts";
+import { type Scope, scopeOfCall } from "./scope.ts";
 import { trace, traceCall } from "./trace.ts";
 import { type Entry, entryOf, type Page, pageOf } from "./values/entry.ts";
 import { ANY_JSON, BYTES, type Format, jsonFormat, type Schema, TEXT } from "./values/format.ts";
@@ -43,7 +44,8 @@ import { Watch } from "./watches/watch.ts";
 export interface HeldLock<Value = string> extends LockHandle {
   /**
    * The cluster executes this client's writes only while the lock is held, and otherwise refuses them with
-   * `SYNOD_ERR_LOCK_LOST`. Its watches, mirrors, registrations and locks end with `signal`.
+   * `SYNOD_ERR_LOCK_LOST`. Its watches, registrations and locks end with `signal`. Its reads, writes and mirrors also
+   * work while the lock drains.
    */
   readonly client: Client<Value>;
 }
@@ -223,12 +225,14 @@ export class Client<Value = string> {
    */
   watch(prefix: Bytes | RangeName, options: WatchOptions = {}): Watch<Value> {
     refuseSurplus(arguments, 2);
-    return new Watch(this.#scope, prefix, check.watch(options, "options"));
+    return new Watch(scopeOfCall(this.#scope), prefix, check.watch(options, "options"));
   }
 
   /** Copies a prefix or a range into a local map, and keeps that up to date. The timeout is for the first answer. */
   mirror(prefix: Bytes | RangeName, options: CallOptions = {}): Promise<Mirror<Value>> {
-    return traceCall(this.#scope, arguments, 2, (scope) => startMirror(scope, prefix, check.call(options, "options")));
+    return traceCall(this.#scope, arguments, 2, (scope) =>
+      startMirror({ ...scope, ended: scope.over }, prefix, check.call(options, "options")),
+    );
   }
 
   /** Writes a key that exists while this process lives. Waits out any outage. */
@@ -252,7 +256,7 @@ export class Client<Value = string> {
 
   /**
    * Runs `work` whenever this process leads. After a loss, it waits for `work` to return, and campaigns again. It does
-   * the same if `work` fails because the cluster is unavailable.
+   * the same if `work` throws any error while the connection or the cluster is in trouble, or up to a minute later.
    *
    * If `work` ends for any other reason, the process resigns, and the call settles as `work` did. The signal and
    * `close` end the campaign without an error.
@@ -269,16 +273,26 @@ export class Client<Value = string> {
 
   /**
    * Call this in every replica at each tick of a schedule. One of them runs `work` and resolves with true. The others
-   * wait, and resolve with false. If the runner dies, stops or loses the lock, another repeats the tick. If `work`
-   * throws an error of its own, the call rejects and the tick is over. Up to 100 ticks wait in one process.
+   * wait, and resolve with false. If the runner dies or loses the lock, another repeats the tick. If `work` throws an
+   * error of its own, the call rejects and the tick is over. Up to 100 ticks wait in one process.
    */
   oncePerTick(name: string, work: (tick: Tick<Value>) => unknown, options: TickOptions): Promise<boolean> {
     return traceCall(this.#scope, arguments, 3, (scope) => {
       aFunction(work, "work");
       const job: Job<Value> = (lock, fenced, { at, attempt }) =>
-        work({ ...held(lock, fenced), at: new Date(at), attempt });
+        work(Object.assign(held(lock, fenced), { at: new Date(at), attempt }));
       return oncePerTick(scope, nonEmptyText(name, "name"), job, check.tick(options ?? {}, "options"));
     });
+  }
+
+  /**
+   * Whether this client leads the election or holds the lock right now. It does not ask the cluster. It is false while
+   * the function drains, and after a pause of the process until a renewal has confirmed the lock.
+   */
+  isLeading(name: string): boolean {
+    refuseSurplus(arguments, 1);
+    const { coordination, namespace } = this.#scope;
+    return coordination.holdings.isLeading(namespace.prefix + nonEmptyText(name, "name"));
   }
 
   /** The leader of an election or the holder of a lock. Null if there is none. */
@@ -293,7 +307,7 @@ export class Client<Value = string> {
    * changes in quick succession, but never the last one.
    */
   async *watchLeader(name: string, options: SignalOption = {}): AsyncGenerator<Leader | null, void> {
-    const { coordination, namespace, ended } = this.#scope;
+    const { coordination, namespace, ended } = scopeOfCall(this.#scope);
     try {
       refuseSurplus(arguments, 2);
       const { signal } = check.signalOnly(options, "options");
@@ -309,6 +323,6 @@ function workOf<V, T>(work: (lock: HeldLock<V>) => T | Promise<T>): Work<V, T> {
   return (lock, fenced) => work(held(lock, fenced));
 }
 
-function held<V>(lock: Lock, fenced: Scope<V>): HeldLock<V> {
-  return { client: new Client(fenced), ...lockHandle(lock, fenced.ended) };
+function held<V>(lock: Lock, fenced: HeldScope<V>): HeldLock<V> {
+  return Object.assign(lockHandle(lock, fenced), { client: new Client(fenced) });
 }

@@ -1,7 +1,7 @@
 import { SynodError } from "../base/errors/synod-error.ts";
 import { refuseSurplus } from "../base/input/checks.ts";
 import { MAX_KEY_BYTES } from "../state/limits.ts";
-import type { Scope } from "./scope.ts";
+import { type Scope, scopeOfCall } from "./scope.ts";
 import { keyText } from "./values/key-text.ts";
 
 /** These errors pass unchanged through an outer call, such as `withLock`. */
@@ -51,7 +51,7 @@ export async function traceCall<V, T>(
   const from = mayCapture() ? origin() : null;
   try {
     refuseSurplus(given, count);
-    return await call(scope);
+    return await call(scopeOfCall(scope));
   } catch (error) {
     throw trace(error, given[0], from);
   }

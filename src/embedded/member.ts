@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import type { SynodError } from "../base/errors/synod-error.ts";
 import { requireMemberPlatform } from "../base/system/platform.ts";
 import { SynodClient } from "../client/client.ts";
+import type { CloseOptions } from "../client/options.ts";
 import { parseKeys } from "../security/cluster-key/key.ts";
 import { parsePeers } from "../server/founding/peer-list.ts";
 import { MemberThread } from "./member-thread.ts";
@@ -49,9 +50,9 @@ export class Member implements AsyncDisposable {
     this.#thread = thread;
   }
 
-  /** Closes the client, which releases its locks. Then the member hands over and stops. Its data stays. */
-  close(): Promise<void> {
-    return this.client.close().finally(() => this.#thread.stop());
+  /** Drains and closes the client, as its `close` does. Then the member hands over and stops. Its data stays. */
+  close(options: CloseOptions = {}): Promise<void> {
+    return SynodClient.closeThen(this.client, options, () => this.#thread.stop());
   }
 
   [Symbol.asyncDispose](): Promise<void> {

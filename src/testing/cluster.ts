@@ -11,6 +11,9 @@ export interface ClusterOptions {
   readonly members?: number;
 }
 
+/** A test that has failed may leave a function that never returns. That must not hang its cleanup. */
+const DRAIN_MS = 2_000;
+
 const checkOptions = object<ClusterOptions>({ members: optional(integerFrom(1, MAX_MEMBERS)) });
 
 /** A cluster of real member processes for one test. It has its own ports and its own temporary folder. */
@@ -101,9 +104,9 @@ export class Cluster implements AsyncDisposable {
     await Promise.all(ids.map((id) => other.revokeLease(id).catch(ignoreEndedLease))).finally(() => other.close());
   }
 
-  /** Closes the clients, kills the members and deletes their data. */
+  /** Closes the clients, kills the members and deletes their data. Functions under locks get 2 s to return. */
   async close(): Promise<void> {
-    await Promise.allSettled(this.#clients.splice(0).map((client) => client.close()));
+    await Promise.allSettled(this.#clients.splice(0).map((client) => client.close({ timeoutMs: DRAIN_MS })));
     await this.#supervisor.close();
   }
 

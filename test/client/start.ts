@@ -16,7 +16,7 @@ export async function start(): Promise<Started> {
   const connect = (options: ClientOptions = {}): SynodClient => {
     const client = new SynodClient({ endpoints: [running.endpoint], timeoutMs: 60_000, ...options });
     client.on("warning", (warning) => warnings.push(warning));
-    onTestFinished(() => client.close());
+    onTestFinished(() => client.close({ timeoutMs: 2_000 }));
     return client;
   };
   return { ...running, client: connect(), connect, warnings };

@@ -15,7 +15,7 @@ export function holdLock<V>(
     const hold = (lock: HeldLock<V>): Promise<void> => {
       // Otherwise `close` would wait for this function.
       lock.signal.addEventListener("abort", () => lock.signal.reason?.code === "SYNOD_ERR_CLOSED" && letGo());
-      resolve({ ...lock, release });
+      resolve(Object.assign(lock, { release }));
       return released;
     };
     const call = client.withLock(name, hold, options);

@@ -137,6 +137,15 @@ export const ERRORS = {
   SYNOD_ERR_BAD_VALUE: final(422, "The value is not text, is not JSON, or does not fit the schema."),
   SYNOD_ERR_RESULT_LOST: unknown(410, "The transaction was executed, but what it read cannot be returned."),
   SYNOD_ERR_TICK_SKIPPED: final(409, "A tick of a scheduled job was skipped. This is only ever a warning."),
+  SYNOD_ERR_STILL_RUNNING: final(
+    409,
+    "A function runs on after its lock was lost, or keeps a client from closing. This is only ever a warning.",
+  ),
+  SYNOD_ERR_DEADLOCK: final(
+    409,
+    "A function holds a lock, and may wait forever for another or the same one. This is only ever a warning.",
+  ),
+  SYNOD_ERR_KEY_TAKEN: final(409, "Another registration has taken over the key. This is only ever a warning."),
   SYNOD_ERR_CLOSED: final(410, "The client is closed."),
 
   // The member cannot serve requests

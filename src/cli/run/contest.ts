@@ -1,5 +1,5 @@
-import { Coordination } from "../../client/coordination/coordination.ts";
 import { RawClient } from "../../client/raw-client.ts";
+import { closeScope, rootScope, type Scope } from "../../client/scope.ts";
 import { reportOnce } from "../connect.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
@@ -37,10 +37,12 @@ Exit codes:
   115       the lock was lost while the command ran
 ${COMMAND_EXITS}`;
 
+/** These warnings are news each time. */
+const LOSSES = new Set(["SYNOD_ERR_LOCK_LOST", "SYNOD_ERR_KEY_TAKEN", "SYNOD_ERR_STILL_RUNNING"]);
+
 /** These commands work below `SynodClient`, because their watchdog needs the exact times of a lease. */
 export interface Contest {
-  readonly client: RawClient;
-  readonly coordination: Coordination;
+  readonly scope: Scope<string>;
   /** Aborted when this process is asked to stop. */
   readonly stop: AbortSignal;
   /** For calls that retry: reports each kind of error once. */
@@ -58,12 +60,13 @@ export async function runContest(
   // If the child command calls synod, it should reach the same cluster.
   if (endpoint !== undefined) addVariable("SYNOD_ENDPOINT", endpoint);
   try {
-    const client = cleanUp.adopt(new RawClient({ endpoints: clientEndpoints(endpoint) }), ({ calls }) => calls.close());
+    const scope = cleanUp.adopt(rootScope(new RawClient({ endpoints: clientEndpoints(endpoint) })), closeScope);
     const onRetry = reportOnce();
-    client.calls.events.on("warning", onRetry);
-    const coordination = new Coordination(client, client.calls.clock, onRetry);
-    cleanUp.defer(() => coordination.close());
-    process.exitCode = await work({ client, coordination, stop: stop.signal, onRetry });
+    scope.raw.calls.events.on("warning", (warning) => {
+      if (LOSSES.has(warning.code)) process.stderr.write(`synod: ${warning.code}: ${warning.message}\n`);
+      else onRetry(warning);
+    });
+    process.exitCode = await work({ scope, stop: stop.signal, onRetry });
   } catch (error) {
     process.exitCode = stop.signal.aborted ? exitCodeOf(stop.signal.reason as StopSignal) : fail(error);
   } finally {
@@ -72,11 +75,11 @@ export async function runContest(
 }
 
 /** Throws if this process runs under the lock `name`. Its holder waits for this process, so both would wait forever. */
-export async function refuseOwnLock({ coordination, stop }: Contest, name: string): Promise<void> {
+export async function refuseOwnLock({ scope, stop }: Contest, name: string): Promise<void> {
   const inherited = process.env["SYNOD_LOCK_KEY"];
   if (inherited?.startsWith(`${name}/`) !== true) return;
   // The variable can be stale, or name a lock of another cluster. An outage is no reason to refuse.
-  const holder = await coordination.leader(name, { signal: stop }).catch(() => null);
+  const holder = await scope.coordination.leader(name, { signal: stop }).catch(() => null);
   if (holder?.key === inherited)
     throw badRequest(`This command already runs under the lock ${name} (SYNOD_LOCK_KEY), so it would wait for itself.`);
 }

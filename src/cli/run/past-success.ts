@@ -22,9 +22,11 @@ export async function findSuccess(client: RawClient, name: string): Promise<stri
  * Holds a lease until the command has ended, so that `recordSuccess` will get one. Without a record, the command would
  * run again elsewhere. Throws `SYNOD_ERR_QUOTA` if an access rule allows no further lease.
  */
-export async function reserveLease({ coordination, stop, onRetry }: Contest, ttlMs: number): Promise<KeptLease> {
+export async function reserveLease({ scope, stop, onRetry }: Contest, ttlMs: number): Promise<KeptLease> {
   try {
-    return await untilSuccess({ clock: systemClock, signal: stop, onRetry }, () => coordination.keepLease({ ttlMs }));
+    return await untilSuccess({ clock: systemClock, signal: stop, onRetry }, () =>
+      scope.coordination.keepLease({ ttlMs }),
+    );
   } catch (error) {
     if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_QUOTA") throw error;
     throw new SynodError(

@@ -35,8 +35,10 @@ export async function runWhileHeld(lock: HeldLock, command: readonly string[]): 
     extend();
     // Without its watchdog, the command could outlive the lock.
     await watchdog.ready;
+    // After a pause of this process, a renewal must first confirm the lock.
+    const isHeld = await isConfirmed(lock);
     if (signals[0] !== undefined) return exitCodeOf(signals[0]);
-    if (lock.lost.aborted || lock.graceMs <= 0) return null;
+    if (!isHeld) return null;
     const variables = { SYNOD_LOCK_KEY: lock.key, SYNOD_FENCING_TOKEN: String(lock.token) };
     const group = new ProcessGroup(command, variables, terminal);
     if (group.id === undefined) return await group.exitCode;
@@ -52,12 +54,16 @@ export async function runWhileHeld(lock: HeldLock, command: readonly string[]): 
 async function exited(lock: HeldLock, group: ProcessGroup): Promise<Outcome> {
   const code = await group.exitCode;
   // If this process was suspended, the watchdog may have killed the command in the meantime.
-  const outcome = await lock.confirm().then(
-    () => code,
-    () => null,
-  );
+  const outcome = (await isConfirmed(lock)) ? code : null;
   await group.end(LEFT_BEHIND_MS);
   return outcome;
+}
+
+function isConfirmed(lock: HeldLock): Promise<boolean> {
+  return lock.confirm().then(
+    () => true,
+    () => false,
+  );
 }
 
 async function lost(lock: HeldLock, group: ProcessGroup): Promise<Outcome> {

@@ -15,8 +15,6 @@ const ANSWER_MS = 10_000;
 
 export interface AcquireOptions extends Omit<LockOptions, "lease"> {
   readonly lease?: KeptLease;
-  /** Ends the wait, as `signal` does. */
-  readonly ended?: AbortSignal;
 }
 
 /** The position at the head of the queue for a lock or an election. */
@@ -66,11 +64,9 @@ export async function acquire(
 export async function giveUp({ clock }: LeaseContext, { lease, contender, shared }: Place): Promise<void> {
   // A lost lease may still live, and keep the others waiting. But the cluster is probably away, so do not wait for it.
   if (!shared) return lease.lost.aborted ? void lease.end() : lease.end();
-  const left = untilSuccess({ clock, signal: lease.lost }, () => contender.leave()).catch(() => {
-    if (!lease.lost.aborted) return;
-    lease.keys.free(contender.key);
-    void lease.close();
-  });
+  const left = untilSuccess({ clock, signal: lease.lost }, () => contender.leave())
+    .catch(() => lease.closing.aborted && lease.keys.free(contender.key))
+    .then(() => void (lease.closing.aborted && lease.close()));
   // The key lives as long as the lease, so the attempts go on after the caller has stopped waiting.
   await atMost(clock, END_TIMEOUT_MS, left);
 }
@@ -129,9 +125,9 @@ class Wait {
   /** An error is created only when it is needed: capturing its stack trace takes longer than acquiring a free lock. */
   #failure: SynodError | ErrorCode = "SYNOD_ERR_TIMEOUT";
 
-  constructor({ clock, closed, onRetry }: LeaseContext, { waitMs, signal, ended }: AcquireOptions) {
+  constructor({ clock, closed, onRetry }: LeaseContext, { waitMs, signal }: AcquireOptions) {
     this.isNone = waitMs === 0;
-    this.#over = new EitherSignal(closed, signal, ended);
+    this.#over = new EitherSignal(closed, signal);
     const onTimeout = (): void => {
       const failure = this.#failure;
       this.#over.abort(typeof failure === "string" ? new SynodError(failure) : failure);

@@ -95,8 +95,9 @@ export class Contender {
   }
 
   /** The store's revision if the key is still this contender's, with its create revision and lease. Otherwise null. */
-  async seenAt(signal: AbortSignal): Promise<number | null> {
-    const { revision, items } = await this.#client.range({ key: this.key }, { limit: 1, only: "keys", signal });
+  async seenAt(signal: AbortSignal, options: CallOptions = {}): Promise<number | null> {
+    const query = { ...options, limit: 1, only: "keys", signal } as const;
+    const { revision, items } = await this.#client.range({ key: this.key }, query);
     return items[0]?.createRevision === this.#revision && items[0].lease === this.#options.lease.id ? revision : null;
   }
 

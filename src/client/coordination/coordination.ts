@@ -1,25 +1,29 @@
 import type { Bytes } from "../../api/bytes.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { Clock } from "../../base/time/clock.ts";
+import { atMost, type Clock } from "../../base/time/clock.ts";
 import type { LeaseId } from "../../state/records.ts";
 import type { CallOptions, LeaseOptions } from "../options.ts";
 import { acquire, type AcquireOptions } from "./acquire.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
+import { Holdings } from "./holdings.ts";
 import { KeptLease, type LeaseContext } from "./kept-lease.ts";
 import { findLeader, type Leader, watchLeader } from "./leader.ts";
 import { Lock } from "./lock.ts";
 import { PauseDetector } from "./pause-detector.ts";
 import { RegisteredKey, type RegisterOptions } from "./registration.ts";
 
+/** How long a client that has drained waits for its leases to be revoked. After that, they expire. */
+const RELEASE_MS = 2_000;
+
 /** Locks, registrations and the leases behind them, for one client. */
 export class Coordination {
+  readonly holdings: Holdings;
   readonly #context: LeaseContext;
-  readonly #closed = new AbortController();
-  readonly #work = new Set<Promise<void>>();
 
   /** `onRetry` hears of each error that is waited out. */
   constructor(client: CoordinationClient, clock: Clock, onRetry: (error: SynodError) => void = () => {}) {
-    const { signal: closed } = this.#closed;
+    this.holdings = new Holdings(clock, onRetry);
+    const { closed } = this.holdings;
     this.#context = { client, clock, onRetry, closed, pauses: new PauseDetector(clock), leases: new Map() };
   }
 
@@ -30,30 +34,21 @@ export class Coordination {
 
   keptLease(id: LeaseId): KeptLease {
     const lease = this.#context.leases.get(id);
-    if (lease !== undefined) return lease;
+    if (lease?.closing.aborted === false) return lease;
     throw new SynodError("SYNOD_ERR_NO_SUCH_LEASE", "This client does not renew that lease. Get one from keepLease.");
   }
 
-  /** Makes `release` wait until the returned function is called. */
-  begin(): () => void {
-    let finish!: () => void;
-    const work = new Promise<void>((resolve) => (finish = resolve));
-    this.#work.add(work);
-    return () => {
-      this.#work.delete(work);
-      finish();
-    };
+  /** Ends all leases, but not before all functions have returned: a lock must outlast the work that it protects. */
+  async close(): Promise<void> {
+    const { clock, closed } = this.#context;
+    await this.holdings.drain();
+    if (!closed.aborted) await atMost(clock, RELEASE_MS, this.#release());
+    this.holdings.close();
   }
 
-  /** Ends all leases, but not before all work has finished: a lock must outlast the work that it protects. */
-  async release(): Promise<void> {
-    await Promise.all(this.#work);
+  async #release(): Promise<void> {
+    await this.holdings.released();
     await Promise.all(this.leases.map((lease) => lease.close()));
-  }
-
-  /** Stops all waits and renewals. Held locks are lost, and become free after their TTL. */
-  close(): void {
-    this.#closed.abort(new SynodError("SYNOD_ERR_CLOSED"));
   }
 
   keepLease(options?: LeaseOptions): Promise<KeptLease> {
@@ -74,8 +69,7 @@ export class Coordination {
 
   /** Resolves once the key is written. Waits out any outage. */
   async register(key: Bytes, value: Bytes, options: RegisterOptions = {}): Promise<RegisteredKey> {
-    const registration = new RegisteredKey(this.#context, key, value, options);
-    void registration.ended.then(this.begin());
+    const registration = new RegisteredKey(this.#context, this.holdings, { key, value }, options);
     await registration.written;
     return registration;
   }

@@ -6,15 +6,22 @@ import { orAborted } from "../signals.ts";
 import { trace } from "../trace.ts";
 import type { Format } from "../values/format.ts";
 import type { KeptLease } from "./kept-lease.ts";
+import type { HoldState } from "./life-cycle.ts";
 import type { Lock } from "./lock.ts";
 import type { RegisteredKey } from "./registration.ts";
+import type { HeldScope } from "./term.ts";
 
 // Callers get locks, leases and registrations as plain objects, which print readably and can be destructured.
 
 /** A lock that this process holds. */
 export interface LockHandle {
-  /** Aborted when the work must stop: the lock is lost, the call's signal is aborted, or the client closes. */
+  /**
+   * Aborted when the work must stop: the lock is lost, the call's signal is aborted, or the client closes. A tick may
+   * finish, so only a loss or the limit of `close` aborts its signal.
+   */
   readonly signal: AbortSignal;
+  /** The state at this moment. Read it from the handle each time, because destructuring copies it. */
+  readonly state: HoldState;
   /** The fencing token. Each later holder has a higher one. Give it to other systems that can refuse a lower one. */
   readonly token: number;
   /** Lets another process write under this lock, with `client.fenced(guard)`. Its key includes any namespace. */
@@ -28,9 +35,13 @@ export interface LockHandle {
   proclaim(value: string, options?: CallOptions): Promise<void>;
 }
 
-export function lockHandle(lock: Lock, signal: AbortSignal): LockHandle {
+/** Add fields with `Object.assign`. A spread would freeze `state`. */
+export function lockHandle<V>(lock: Lock, { ended, term }: HeldScope<V>): LockHandle {
   return {
-    signal,
+    signal: ended,
+    get state() {
+      return term.state;
+    },
     token: lock.token,
     guard: { key: lock.key, token: lock.token },
     confirm: () => lock.check().then(() => lock.confirm()),
@@ -50,24 +61,31 @@ export interface Lease extends AsyncDisposable {
    * revokes it, the next renewal finds that out.
    */
   readonly signal: AbortSignal;
-  /** Ends the lease and deletes its keys. Never rejects: without a cluster, the lease ends after its TTL. */
+  /**
+   * Ends the lease and deletes its keys. Never rejects: without a cluster, the lease ends after its TTL. If locks share
+   * the lease, it only aborts their signals. The lease then ends when their functions have returned.
+   */
   close(): Promise<void>;
 }
 
 export function leaseHandle(lease: KeptLease): Lease {
   const close = (): Promise<void> => lease.close();
-  return { id: leaseToText(lease.id), ttlMs: lease.ttlMs, signal: lease.lost, close, [Symbol.asyncDispose]: close };
+  return { id: leaseToText(lease.id), ttlMs: lease.ttlMs, signal: lease.closing, close, [Symbol.asyncDispose]: close };
 }
 
 /**
  * A key that exists while this process lives. It vanishes after its TTL when the process dies or is cut off. It comes
  * back after an outage, and when somebody has deleted it.
+ *
+ * A later registration of the same key takes it over. This one then warns with `SYNOD_ERR_KEY_TAKEN`, and is `lost`
+ * until the other has ended.
  */
 export interface Registration<Value = string> extends AsyncDisposable {
   readonly key: string;
-  /** Whether the key is known to exist. */
+  readonly state: HoldState;
+  /** Whether the key is known to exist, and to belong to this registration. */
   readonly registered: boolean;
-  /** Changes the value. If the key is gone just now, it comes back with the new value. */
+  /** Changes the value. If the key is lost just now, it comes back with the new value. */
   update(value: Value, options?: SignalOption): Promise<void>;
   /** Deletes the key. Never rejects: without a cluster, the key vanishes after its TTL. */
   close(): Promise<void>;
@@ -77,6 +95,9 @@ export function registrationHandle<V>(kept: RegisteredKey, key: string, format: 
   const close = (): Promise<void> => kept.close();
   return {
     key,
+    get state() {
+      return kept.state;
+    },
     get registered() {
       return kept.registered;
     },

@@ -23,6 +23,8 @@ const REPEAT_AFTER = 1 / 6;
 /** After a pause, a renewal must confirm the lease within this fraction of the TTL. */
 const CONFIRM_WITHIN = 1 / 5;
 
+const NOT_RENEWED = "No renewal of the lease was acknowledged in time.";
+
 /** Timeout for the call that ends a lease, in milliseconds. If the call fails, the lease ends by itself. */
 export const END_TIMEOUT_MS = 3_000;
 
@@ -60,6 +62,7 @@ export class KeptLease implements AsyncDisposable {
   readonly #context: LeaseContext;
   readonly #renewWhile: () => boolean | Promise<boolean>;
   readonly #lost = new AbortController();
+  readonly #closing = new AbortController();
   /** Called after each acknowledged renewal, and when the lease is over. */
   readonly #listeners = new Set<() => void>();
   /** Aborts the renewals in flight, which would keep the process alive. */
@@ -127,6 +130,11 @@ export class KeptLease implements AsyncDisposable {
     return this.#lost.signal;
   }
 
+  /** Aborted when the lease is lost, and by `close`. */
+  get closing(): AbortSignal {
+    return this.#closing.signal;
+  }
+
   /**
    * The time until the cluster can end the lease, in milliseconds. It is 0 if the lease has ended, or may have ended
    * during a pause.
@@ -164,9 +172,9 @@ export class KeptLease implements AsyncDisposable {
     await (this.#revoked ??= this.#context.client.revokeLease(this.id, { timeoutMs: END_TIMEOUT_MS }).catch(() => {}));
   }
 
-  /** Ends the lease. If locks share it, they are lost, and the last one ends it once its work has stopped. */
+  /** Ends the lease. If locks share it, they drain: it is renewed until the last of them is released. */
   async close(): Promise<void> {
-    this.lose("The lease was closed.");
+    this.#closing.abort(new SynodError("SYNOD_ERR_CLOSED", "The lease was closed."));
     if (this.keys.isEmpty) await this.end();
   }
 
@@ -179,6 +187,12 @@ export class KeptLease implements AsyncDisposable {
     if (this.#over) return;
     this.#stop();
     this.#lost.abort(new SynodError("SYNOD_ERR_LOCK_LOST", why));
+    this.#closing.abort(this.lost.reason);
+  }
+
+  /** Loses the lease if its time is over, without waiting for the timer. */
+  checkTime(): void {
+    if (this.#msUntil(LOST_AFTER) <= 0) this.lose(NOT_RENEWED);
   }
 
   get #inDoubt(): boolean {
@@ -201,9 +215,7 @@ export class KeptLease implements AsyncDisposable {
     const certainMs = this.#sent.ms + LOST_AFTER * this.ttlMs;
     const lossMs = this.#inDoubt ? Math.min(certainMs, pauses.endMs + CONFIRM_WITHIN * this.ttlMs) : certainMs;
     this.#cancelLoss();
-    this.#cancelLoss = clock.schedule(Math.max(0, lossMs - nowMs), () =>
-      this.lose("No renewal of the lease was acknowledged in time."),
-    );
+    this.#cancelLoss = clock.schedule(Math.max(0, lossMs - nowMs), () => this.lose(NOT_RENEWED));
   }
 
   #planRenewal(delayMs: number): void {

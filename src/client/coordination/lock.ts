@@ -105,8 +105,13 @@ export class Lock implements AsyncDisposable {
   }
 
   /** Asks the cluster whether the key is still there. Never rejects. */
-  async check(): Promise<void> {
-    if ((await this.#place.contender.seenAt(this.lost).catch(() => {})) === null) this.#gone();
+  async check(options: Pick<CallOptions, "timeoutMs"> = {}): Promise<void> {
+    if ((await this.#place.contender.seenAt(this.lost, options).catch(() => {})) === null) this.#gone();
+  }
+
+  /** Notices a loss now if its timer is overdue, as after code that has blocked the event loop. */
+  checkTime(): void {
+    this.#place.lease.checkTime();
   }
 
   /** Somebody can delete the key or revoke its lease. The next waiter then takes the lock at once. */

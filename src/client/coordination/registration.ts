@@ -2,15 +2,26 @@ import { type Bytes, keyOf, valueOf } from "../../api/bytes.ts";
 import type { LockGuard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { pause } from "../../base/time/clock.ts";
-import { NO_LEASE } from "../../state/records.ts";
+import { type LeaseId, NO_LEASE } from "../../state/records.ts";
 import type { LeaseOptions, WriteOptions } from "../options.ts";
-import { EitherSignal } from "../signals.ts";
+import { EitherSignal, onAbort } from "../signals.ts";
 import { untilSuccess } from "../until-success.ts";
+import { keyText } from "../values/key-text.ts";
 import { grantLease } from "./acquire.ts";
+import type { Holdings } from "./holdings.ts";
 import type { KeptLease, LeaseContext } from "./kept-lease.ts";
+import { type HoldState, LifeCycle } from "./life-cycle.ts";
 
 /** The pause before a refused write or watch is tried again. */
 const AGAIN_MS = 1_000;
+const GONE = {
+  code: "SYNOD_ERR_LOCK_LOST",
+  message: "The key was deleted or replaced, or its lease has ended.",
+} as const;
+const TAKEN = {
+  code: "SYNOD_ERR_KEY_TAKEN",
+  message: "Another registration has the same key. This one gets it back when that one ends.",
+} as const;
 
 export interface RegisterOptions extends LeaseOptions {
   readonly guards?: readonly LockGuard[];
@@ -18,8 +29,13 @@ export interface RegisterOptions extends LeaseOptions {
   readonly ended?: AbortSignal;
 }
 
-/** Keeps a key in the store under a lease of its own, and writes it again whenever it is gone. */
-export class RegisteredKey {
+/**
+ * Keeps a key in the store under a lease of its own, and writes it again whenever it is gone.
+ *
+ * Only the first write takes the key from another lease. So a restarted process gets its key at once, and two live ones
+ * do not overwrite each other without end.
+ */
+export class RegisteredKey extends LifeCycle {
   /** Settles with the first write. */
   readonly written: Promise<void>;
   /** Resolves when the last lease has ended. */
@@ -27,32 +43,46 @@ export class RegisteredKey {
   readonly #key: Uint8Array;
   readonly #context: LeaseContext;
   readonly #options: RegisterOptions;
-  readonly #closing: EitherSignal;
   #value: Uint8Array;
   /** The value that the key is known to have. */
   #stored: Uint8Array | null = null;
   #lease: KeptLease | null = null;
   #writing: Promise<unknown> = Promise.resolve();
+  /** The lease of the last write that succeeded. The key can still have it after a loss. */
+  #writtenWith: LeaseId | null = null;
+  /** The lease of the other registration that the last warning was about. */
+  #rival = NO_LEASE;
 
-  constructor(context: LeaseContext, key: Bytes, value: Bytes, options: RegisterOptions) {
+  constructor(
+    context: LeaseContext,
+    holdings: Holdings,
+    { key, value }: Record<"key" | "value", Bytes>,
+    options: RegisterOptions,
+  ) {
+    super(holdings, keyText(keyOf(key)), [context.closed, options.signal, options.ended]);
     this.#key = keyOf(key);
     this.#value = valueOf(value);
     this.#context = context;
     this.#options = options;
-    this.#closing = new EitherSignal(context.closed, options.signal, options.ended);
     let running!: Promise<void>;
     this.written = new Promise((resolve, reject) => (running = this.#run(resolve).catch(reject)));
-    this.ended = running.then(() => this.#closing.end());
+    this.ended = running.then(() => this.release());
+  }
+
+  override get state(): HoldState {
+    this.#lease?.checkTime();
+    return super.state;
   }
 
   get registered(): boolean {
-    return this.#stored !== null && this.#lease?.held === true;
+    return this.state === "holding" && this.#lease?.held === true;
   }
 
   async update(value: Bytes): Promise<void> {
-    if (this.#closing.signal.aborted) throw new SynodError("SYNOD_ERR_CLOSED", "The registration is closed.");
+    if (this.stop.signal.aborted) throw new SynodError("SYNOD_ERR_CLOSED", "The registration is closed.");
     const [before, wanted] = [this.#value, valueOf(value)];
     this.#value = wanted;
+    if (this.state !== "holding") return;
     await this.#write({}).catch((error: SynodError) => {
       if (error.outcomeUnknown !== true && this.#value === wanted) this.#value = this.#stored ?? before;
       throw error;
@@ -60,25 +90,20 @@ export class RegisteredKey {
   }
 
   close(): Promise<void> {
-    this.#closing.abort();
+    this.stop.abort();
     return this.ended;
   }
 
   /** Rejects when the registration is closed, or if its first write is refused. */
   async #run(onWritten: () => void): Promise<never> {
     const { clock, onRetry } = this.#context;
-    const { signal } = this.#closing;
-    let wasWritten = false;
-    const written = (): void => {
-      wasWritten = true;
-      onWritten();
-    };
+    const { signal } = this.stop;
     for (;;) {
       try {
-        await this.#keep(await grantLease(this.#context, this.#options, { clock, signal, onRetry }), written);
+        await this.#keep(await grantLease(this.#context, this.#options, { clock, signal, onRetry }), onWritten);
       } catch (error) {
         signal.throwIfAborted();
-        if (!wasWritten) throw error;
+        if (this.#writtenWith === null) throw error;
         onRetry(error as SynodError);
         await pause(clock, AGAIN_MS, signal);
       }
@@ -87,29 +112,17 @@ export class RegisteredKey {
 
   /** Resolves when the lease is lost. */
   async #keep(lease: KeptLease, onWritten: () => void): Promise<void> {
-    const { client, clock, onRetry } = this.#context;
-    const over = new EitherSignal(this.#closing.signal, lease.lost);
+    const { clock, onRetry } = this.#context;
+    const over = new EitherSignal(this.stop.signal, lease.lost);
     const { signal } = over;
-    const range = { key: this.#key };
-    // Without room for a watch, the key is still good. Ending its lease would make it come and go.
-    const poll = async (error: unknown): Promise<void> => {
-      if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_QUOTA") throw error;
-      onRetry(error);
-      await pause(clock, AGAIN_MS, signal);
-    };
-    const restore = async (): Promise<void> => {
-      const { items, revision } = await client.range(range, { limit: 1, only: "keys", signal });
-      // Two processes that register the same key must not overwrite each other without end.
-      if ((items[0]?.lease ?? NO_LEASE) !== NO_LEASE) return client.untilChanged(range, revision, signal).catch(poll);
-      this.#stored = null;
-      await this.#write({ prevRevision: items[0]?.modRevision ?? 0, signal });
-    };
     [this.#lease, this.#stored] = [lease, null];
+    onAbort(lease.lost, () => this.lose(lease.lost.reason));
     try {
-      await untilSuccess({ clock, signal, onRetry }, () => this.#write({ signal }));
+      if (this.#writtenWith === null) await untilSuccess({ clock, signal, onRetry }, () => this.#write({ signal }));
       onWritten();
-      for (;;) await untilSuccess({ clock, signal, onRetry }, restore);
+      for (;;) await untilSuccess({ clock, signal, onRetry }, () => this.#restore(lease, signal));
     } catch (error) {
+      if (!signal.aborted) this.lose(error as SynodError);
       if (!lease.lost.aborted) throw error;
     } finally {
       over.end();
@@ -119,6 +132,33 @@ export class RegisteredKey {
     }
   }
 
+  /** Writes the key if it is free. Otherwise waits until it changes. */
+  async #restore(lease: KeptLease, signal: AbortSignal): Promise<void> {
+    const { client, clock, onRetry } = this.#context;
+    const range = { key: this.#key };
+    const { items, revision } = await client.range(range, { limit: 1, only: "keys", signal });
+    const { lease: owner = NO_LEASE, modRevision: prevRevision = 0 } = items[0] ?? {};
+    if (owner !== lease.id || this.state !== "holding") {
+      this.#stored = null;
+      if (owner === NO_LEASE) this.lose(GONE);
+      if ([NO_LEASE, lease.id, this.#writtenWith].includes(owner)) return this.#write({ prevRevision, signal });
+      this.#yieldTo(owner);
+    }
+    await client.untilChanged(range, revision, signal).catch(async (error: unknown) => {
+      // Without room for a watch, the key is still good. Ending its lease would make it come and go.
+      if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_QUOTA") throw error;
+      onRetry(error);
+      await pause(clock, AGAIN_MS, signal);
+    });
+  }
+
+  #yieldTo(rival: LeaseId): void {
+    const isNews = this.state === "lost" && rival !== this.#rival;
+    const { code, message } = this.lose(TAKEN);
+    if (isNews) this.warn(code, message);
+    this.#rival = rival;
+  }
+
   /** One write at a time, so that an old value never replaces a newer one. */
   #write(options: WriteOptions): Promise<void> {
     const write = this.#writing.then(async () => {
@@ -126,7 +166,11 @@ export class RegisteredKey {
       if (lease === null || value === this.#stored) return;
       try {
         await this.#context.client.put(this.#key, value, { ...options, lease: lease.id, guards });
-        if (lease === this.#lease) this.#stored = value;
+        this.#writtenWith = lease.id;
+        if (lease !== this.#lease || lease.lost.aborted) return;
+        this.#stored = value;
+        // An update can arrive while the key is being restored. The next round writes it.
+        if (value === this.#value) this.hold();
       } catch (error) {
         const { code } = error as SynodError;
         if (code === "SYNOD_ERR_NO_SUCH_LEASE") lease.lose("The lease has ended.");

@@ -7,8 +7,9 @@ import { EitherSignal } from "../signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import { entryOf } from "../values/entry.ts";
 import { jsonFormat } from "../values/format.ts";
-import { isOutage, whileLeading } from "./hold.ts";
+import { whileLeading } from "./hold.ts";
 import type { Lock } from "./lock.ts";
+import type { HeldScope } from "./term.ts";
 
 /** The last tick of a job that somebody began. It is stored under `name/last-tick`. */
 interface LastTick {
@@ -18,7 +19,7 @@ interface LastTick {
   readonly finished: boolean;
 }
 
-export type Job<V> = (lock: Lock, scope: Scope<V>, tick: LastTick) => unknown;
+export type Job<V> = (lock: Lock, scope: HeldScope<V>, tick: LastTick) => unknown;
 
 /** A tick that kills each process that runs it must not block all later ones. */
 const MAX_ATTEMPTS = 5;
@@ -47,7 +48,7 @@ export async function oncePerTick<V>(
   try {
     // An outage reorders the lock's queue. This one keeps the ticks of a process in order.
     await scope.turns.take(`ticks of ${JSON.stringify(scope.namespace.prefix + name)}`, MAX_WAITING, stop.signal, () =>
-      whileLeading(scope, name, (lock, fenced) => tick.catchUp(lock, fenced), lockOptions),
+      whileLeading(scope, name, (lock, fenced) => tick.catchUp(lock, fenced), { ...lockOptions, mayFinish: true }),
     );
   } catch (error) {
     if (!stop.signal.aborted) throw error;
@@ -76,7 +77,7 @@ class Tick<V> {
   }
 
   /** Repeats a tick that its process left unfinished, and then runs this one if it is a later one. */
-  async catchUp(lock: Lock, scope: Scope<V>): Promise<void> {
+  async catchUp(lock: Lock, scope: HeldScope<V>): Promise<void> {
     const { raw, namespace } = scope;
     const key = namespace.key(`${this.#name}/last-tick`);
     const [record] = (await raw.read(getQuery(key), { signal: scope.ended })).items;
@@ -96,13 +97,13 @@ class Tick<V> {
       warn("lies in the future, so earlier ticks are skipped. Check the clocks, and delete that key");
   }
 
-  async #run(lock: Lock, scope: Scope<V>, key: Uint8Array, tick: LastTick): Promise<void> {
-    const { raw, guards, ended } = scope;
+  async #run(lock: Lock, scope: HeldScope<V>, key: Uint8Array, tick: LastTick): Promise<void> {
+    const { raw, guards, ended, term } = scope;
     const save = (state: LastTick): Promise<unknown> =>
       untilSuccess({ clock: raw.calls.clock, signal: lock.lost, onRetry: raw.calls.events.warn }, () =>
         raw.put(key, LAST_TICK.encode(state, "tick"), { lease: NO_LEASE, guards }),
       );
-    ended.throwIfAborted();
+    term.stop.signal.throwIfAborted();
     await save(tick);
     await lock.confirm();
     ended.throwIfAborted();
@@ -110,7 +111,8 @@ class Tick<V> {
     try {
       await this.#job(lock, scope, tick);
     } catch (error) {
-      if (isOutage(error)) throw error;
+      await term.examine(error);
+      if (term.interruption !== null) throw error;
       errors.push(error);
     }
     // A job that was told to stop may have returned half-way.

@@ -149,7 +149,8 @@ describe("a mistake in any place of any argument is refused", () => {
       fenced: [[{ key: "lock", token: 1 }]],
       on: [["warning", work]],
       status: [[call]],
-      close: [],
+      isLeading: [["election"]],
+      close: [[{ timeoutMs: 60_000 }]],
     };
     expect(await walk(client, calls)).toEqual([]);
   });

@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { untilAborted } from "../../../src/client/signals.ts";
-import { type HeldLock, type SynodClient, SynodError, type Tick } from "../../../src/index.ts";
+import type { HeldLock, SynodClient, Tick } from "../../../src/index.ts";
 import { holdLock } from "../../support/hold-lock.ts";
 import { start } from "../start.ts";
 
@@ -63,11 +63,12 @@ describe("withLock", () => {
   it("lets nobody else in when its shared lease is closed, until the function returns", async () => {
     const { client } = await start();
     const lease = await client.keepLease(LONG);
-    const lock = await holdLock(client, "a", { lease: lease.id });
-    await lease.close();
-    expect([lock.signal.aborted, await client.leader("a")]).toMatchObject([true, lock.guard]);
-    await expect(lock.release()).rejects.toMatchObject(LOST);
-    await expect.poll(() => client.leader("a")).toBeNull();
+    const work = async ({ signal, guard }: HeldLock): Promise<void> => {
+      await lease.close();
+      expect([signal.aborted, await client.leader("a")]).toMatchObject([true, guard]);
+    };
+    await client.withLock("a", work, { lease: lease.id });
+    await expect.poll(() => client.leases()).toMatchObject({ leases: [] });
   });
 
   it("releases although the client has too many calls", async () => {
@@ -109,13 +110,6 @@ describe("whileLeading", () => {
     expect(warnings).toMatchObject([LOST, LOST]);
   });
 
-  it("campaigns again after an outage, but resigns after an error of the function", async () => {
-    const { client } = await start();
-    const errors = [new SynodError("SYNOD_ERR_TIMEOUT"), new SynodError("SYNOD_ERR_LOCK_HELD", "a bug")];
-    await expect(client.whileLeading("a", () => Promise.reject(errors.shift()))).rejects.toThrow("a bug");
-    expect(await client.leader("a")).toBeNull();
-  });
-
   it("resolves and leaves nothing when its client closes, whether it leads or waits", async () => {
     const { client, connect } = await start();
     const other = connect();
@@ -146,7 +140,8 @@ describe("oncePerTick", () => {
   it("repeats the tick of a replica that stopped, before a later one", async () => {
     const { client, connect } = await start();
     const stopping = connect();
-    expect(await stopping.oncePerTick("job", () => void stopping.close(), at(60))).toBe(false);
+    expect(await stopping.oncePerTick("job", () => stopping.close({ timeoutMs: 0 }), at(60))).toBe(false);
+    for (const { id } of (await client.leases()).leases) await client.revokeLease(id);
     const ran: string[] = [];
     await client.oncePerTick("job", (tick) => ran.push(nameOf(tick)), at(120));
     expect(ran).toEqual(["60#2", "120#1"]);

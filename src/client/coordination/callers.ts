@@ -1,0 +1,37 @@
+import { AsyncLocalStorage } from "node:async_hooks";
+
+/** What the rest of a client knows of a `Term`. */
+export interface Caller {
+  readonly name: string;
+  readonly stop: { readonly signal: AbortSignal };
+  readonly mayFinish: boolean;
+  readonly isRunning: boolean;
+  readonly isLeading: boolean;
+  /** While the term waits for its lock: the functions that may be waiting for it. */
+  readonly waitingCallers: readonly Caller[];
+  /** Whether the function runs while somebody waits for its lock. Never rejects. */
+  blocksOthers(): Promise<boolean>;
+  warnStillRunning(consequence: string): void;
+}
+
+const storage = new AsyncLocalStorage<readonly Caller[]>();
+let running = 0;
+
+/**
+ * The running functions that led to the current call, the outermost first. A timer or a listener inherits them from the
+ * code that started it. So they may not await this call, and must never be a reason to fail it.
+ */
+export function callers(): readonly Caller[] {
+  return storage.getStore()?.filter(({ isRunning }) => isRunning) ?? [];
+}
+
+/** Runs the function of a term, which then counts among the `callers` of all that it starts. */
+export async function runAsCaller<T>(term: Caller, work: () => T | Promise<T>): Promise<T> {
+  running += 1;
+  try {
+    return await storage.run([...callers(), term], work);
+  } finally {
+    // Before Node.js 24, an enabled storage slows down every promise of the process.
+    if (--running === 0) storage.disable();
+  }
+}

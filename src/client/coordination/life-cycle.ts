@@ -1,0 +1,73 @@
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { EitherSignal, onAbort } from "../signals.ts";
+import type { Holdings } from "./holdings.ts";
+
+/**
+ * The state of a lock, a leadership, a tick or a registration.
+ *
+ * - `waiting`: this process does not have it yet.
+ * - `holding`: this process has it.
+ * - `draining`: its signal or `close()` has asked it to end. This process keeps it until its function has returned.
+ * - `lost`: another process may have it.
+ * - `released`: it is over, and its function has returned.
+ */
+export type HoldState = "waiting" | "holding" | "draining" | "lost" | "released";
+
+/** Only a registration comes back after a loss. A leader begins a new life cycle, with a new token. */
+const NEXT: Readonly<Record<HoldState, readonly HoldState[]>> = {
+  waiting: ["holding", "released"],
+  holding: ["draining", "lost", "released"],
+  draining: ["lost", "released"],
+  lost: ["holding", "released"],
+  released: [],
+};
+
+/** The state machine of everything that a client holds. The client's `close` waits until it is released. */
+export class LifeCycle {
+  /** The name of the lock or the registered key, with its namespace. */
+  readonly name: string;
+  /** Ends the wait, or begins the drain. */
+  readonly stop: EitherSignal;
+  readonly #holdings: Holdings;
+  readonly #forget: () => void;
+  #state: HoldState = "waiting";
+
+  constructor(holdings: Holdings, name: string, stops: readonly (AbortSignal | undefined)[]) {
+    this.name = name;
+    this.stop = new EitherSignal(...stops);
+    this.#holdings = holdings;
+    this.#forget = holdings.begin();
+    onAbort(this.stop.signal, () => this.#enter("draining"));
+  }
+
+  get state(): HoldState {
+    return this.#state;
+  }
+
+  hold(): void {
+    if (!this.stop.signal.aborted) this.#enter("holding");
+  }
+
+  /** Reports a loss, unless nothing was held. Returns the error that describes it. */
+  lose({ code, message }: Pick<SynodError, "code" | "message">): SynodError {
+    const loss = new SynodError(code, `This process has lost ${JSON.stringify(this.name)}. ${message}`);
+    if (this.#enter("lost")) this.warn(code, loss.message);
+    return loss;
+  }
+
+  release(): void {
+    this.#enter("released");
+    this.stop.end();
+    this.#forget();
+  }
+
+  warn(code: SynodError["code"], message: string, more: { readonly cause?: unknown } = {}): void {
+    this.#holdings.warn(Object.assign(new SynodError(code, message), { key: this.name }, more));
+  }
+
+  #enter(state: HoldState): boolean {
+    if (!NEXT[this.#state].includes(state)) return false;
+    this.#state = state;
+    return true;
+  }
+}
