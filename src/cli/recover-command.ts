@@ -1,7 +1,7 @@
 import { createInterface } from "node:readline/promises";
 import { Command } from "commander";
 import { exchange, type Fetch } from "../api/calls/http-call.ts";
-import { MemberClient } from "../api/calls/member-client.ts";
+import { fetchStatus } from "../api/calls/member-client.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { drawClusterId } from "../api/cluster-id.ts";
 import type { MemberInfo } from "../paxos/configuration.ts";
@@ -103,9 +103,7 @@ async function signOfService(
   { name, address }: MemberInfo,
   via?: Fetch,
 ): Promise<string | null> {
-  const status = await new MemberClient(`http://${address}`, { timeoutMs: ASK_MS, ...(via && { fetch: via }) })
-    .status()
-    .catch(() => null);
+  const status = await fetchStatus(`http://${address}`, ASK_MS, via && { fetch: via });
   if (status !== null) {
     const isLed = status.cluster === cluster && ![null, member].includes(status.leader);
     return isLed ? `${status.name} says that ${status.leader} leads the old cluster.` : null;

@@ -191,3 +191,16 @@ it("serializable reads see the last write from before a restart, although no rec
     await start();
     for (const answer of await Promise.all(firstAnswers)) expect(answer).toContain(`"mod_revision":"${revision}"`);
   }));
+
+it("a member that restarts without a quorum answers a serializable read before a linearizable one times out", () =>
+  SeparateMembers.use(async (members) => {
+    const [first, second] = (await startCluster(members, 2)) as [Running, Running];
+    await Promise.all([first.stop(), second.stop()]);
+    await first.start();
+    const linearizable = get(first.url, "a").then(
+      () => "linearizable",
+      () => "linearizable",
+    );
+    const serializable = post(`${first.etcd}/v3/kv/range`, '{"key": "YQ==", "serializable": true}');
+    expect(await Promise.race([linearizable, serializable])).toMatchObject({ status: 200 });
+  }));

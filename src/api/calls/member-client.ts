@@ -191,8 +191,12 @@ export class MemberClient {
 }
 
 /** A member's status, or null if it does not respond in time: it may be paused, starting or gone. */
-export function fetchStatus(url: string, timeoutMs: number, signal?: AbortSignal): Promise<Status | null> {
-  return new MemberClient(url, { timeoutMs, signal }).status().catch(() => null);
+export function fetchStatus(
+  url: string,
+  timeoutMs: number,
+  options: { readonly signal?: AbortSignal; readonly fetch?: Fetch } = {},
+): Promise<Status | null> {
+  return new MemberClient(url, { ...options, timeoutMs }).status().catch(() => null);
 }
 
 /** Members refuse unknown fields, and the caller's object can have more than its type shows. */

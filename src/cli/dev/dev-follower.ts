@@ -63,7 +63,7 @@ export class DevFollower {
   async #ask(node: LocalNode): Promise<void> {
     if (this.#asking.has(node.name)) return;
     this.#asking.add(node.name);
-    const status = await fetchStatus(node.url, STATUS_TIMEOUT_MS, this.#closing.signal);
+    const status = await fetchStatus(node.url, STATUS_TIMEOUT_MS, { signal: this.#closing.signal });
     this.#asking.delete(node.name);
     if (this.#closing.signal.aborted) return;
     this.#statuses.set(node.name, { boot: bootOf(node), status });

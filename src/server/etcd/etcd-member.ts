@@ -195,7 +195,8 @@ export class EtcdMember {
   async catchUpFor(serializable: boolean): Promise<void> {
     if (!serializable) return this.catchUp();
     const isStarting = !this.hasCaughtUp && this.leaderMonitor.isStarting;
-    if (isStarting || (this.lagsOwnResponses && this.hasLeader)) await this.catchUp().catch(() => {});
+    if (isStarting && !this.hasLeader) await this.leaderMonitor.firstElection;
+    if ((isStarting || this.lagsOwnResponses) && this.hasLeader) await this.catchUp().catch(() => {});
   }
 
   /** The session for the next write. */

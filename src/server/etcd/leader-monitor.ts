@@ -16,6 +16,7 @@ export class LeaderMonitor {
   readonly #electionMs: () => number;
   readonly #streams = new Set<Call>();
   readonly #timer: NodeJS.Timeout;
+  readonly #firstElection = Promise.withResolvers<void>();
   /** Counts checks instead of time, so that a pause of this process does not count. */
   #failedChecks = 0;
   #hadLeader = false;
@@ -34,6 +35,11 @@ export class LeaderMonitor {
   /** Whether the member has not been ready since its start, and may be soon. */
   get isStarting(): boolean {
     return !this.#wasReady && !this.isCutOff;
+  }
+
+  /** Resolves once the member has had a leader, has been cut off, or stops. */
+  get firstElection(): Promise<void> {
+    return this.#firstElection.promise;
   }
 
   /**
@@ -55,12 +61,14 @@ export class LeaderMonitor {
 
   close(): void {
     clearInterval(this.#timer);
+    this.#firstElection.resolve();
   }
 
   #check(): void {
     this.#wasReady ||= this.#member.health().ready;
     this.#hadLeader ||= this.#member.hasLeader;
     this.#failedChecks = this.#member.hasLeader ? 0 : this.#failedChecks + 1;
+    if (this.#hadLeader || this.isCutOff) this.#firstElection.resolve();
     if (!this.isCutOff) return;
     for (const stream of this.#streams) stream.end(Code.unavailable, this.errorFor(stream).message);
     this.#streams.clear();
