@@ -21,11 +21,13 @@ export type {
   LeaseOptions,
   ListOptions,
   LockOptions,
+  OwnKeysOption,
   PutOptions,
   RangeOptions,
   ReadOptions,
   SignalOption,
   TickOptions,
+  UpdateOptions,
   WatchOptions,
   WriteOptions,
 } from "./client/options.ts";

@@ -27,7 +27,7 @@ export async function verifySynod(urls: readonly string[], ledger: LedgerResult)
 async function contentsOf(client: SynodClient): Promise<Contents> {
   const { revision } = await client.range("", { consistency: "local", limit: 1 });
   const items: Entry[] = [];
-  for await (const item of client.list("", { consistency: "local", revision })) items.push(item);
+  for await (const item of client.list("", { consistency: "local", revision, ownKeys: true })) items.push(item);
   return { revision, items };
 }
 

@@ -50,7 +50,7 @@ async function list(client: SynodClient): Promise<string> {
   const listed = await client.leases();
   if (listed.more) process.stderr.write(`There are more leases. These are the first ${listed.leases.length}.\n`);
   for (const { id, ttlMs, remainingMs } of listed.leases) {
-    const { keys, more } = await client.lease(id, { keys: true });
+    const { keys, more } = await client.lease(id, { keys: true, ownKeys: true });
     const names = keys.join(" ") + (more ? " (and more)" : "");
     rows.push([id, String(ttlMs / 1_000), (remainingMs / 1_000).toFixed(1), names]);
   }

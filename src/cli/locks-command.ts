@@ -41,10 +41,10 @@ async function showLocks(prefix: string, { endpoint, json }: EndpointFlags & { r
 
 /** The queue of each lock at one moment, with the holder first. It fetches no values but those of contenders. */
 async function findLocks(client: SynodClient, prefix: string, report: Report): Promise<[string, Contender[]][]> {
-  const { revision, count } = await client.range(prefix, { only: "count" });
+  const { revision, count } = await client.range(prefix, { only: "count", ownKeys: true });
   const contenders = [];
   let seen = 0;
-  for await (const entry of client.list(prefix, { only: "keys", revision })) {
+  for await (const entry of client.list(prefix, { only: "keys", revision, ownKeys: true })) {
     report(`${(seen += 1)} of ${count} keys`);
     const lease = leaseIdOf(entry.lease);
     if (lockNameOf(entry.key, lease) === null) continue;

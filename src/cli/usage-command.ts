@@ -40,7 +40,7 @@ async function showUsage(prefix: string, { endpoint }: EndpointFlags): Promise<v
 async function spaceTable(client: SynodClient, prefix: string, report: Report): Promise<string> {
   const groups = new Map<string, { keys: number; bytes: number }>();
   let seen = 0;
-  for await (const entry of client.bytes().list(prefix)) {
+  for await (const entry of client.bytes().list(prefix, { ownKeys: true })) {
     report(`${(seen += 1)} keys`);
     const key = keyBytes(entry.key, "key");
     const folder = folderOf(key, Buffer.byteLength(prefix));

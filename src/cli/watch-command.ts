@@ -37,6 +37,7 @@ async function watch(prefix: string, { endpoint, from, current, json }: WatchFla
   process.stdout.once("error", stop);
   const options = {
     signal: controller.signal,
+    ownKeys: true,
     ...(current === true ? { current } : {}),
     ...(from === undefined ? {} : { from }),
   };

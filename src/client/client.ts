@@ -4,7 +4,8 @@ import { aFunction, integer, refuseSurplus } from "../base/input/checks.ts";
 import { type Lease, leaseHandle } from "./coordination/handles.ts";
 import type { ClientEvents } from "./events.ts";
 import * as check from "./option-checks.ts";
-import type { CallOptions, ClientOptions, CloseOptions, LeaseOptions, ReadOptions } from "./options.ts";
+import type { CallOptions, ClientOptions, CloseOptions, LeaseOptions, OwnKeysOption, ReadOptions } from "./options.ts";
+import { isOwnKey } from "./own-keys.ts";
 import { RawClient } from "./raw-client.ts";
 import { closeScope, rootScope, type Scope } from "./scope.ts";
 import { Client } from "./scoped-client.ts";
@@ -98,12 +99,13 @@ export class SynodClient extends Client<string> implements AsyncDisposable {
    */
   lease(
     id: string,
-    options: Omit<ReadOptions, "revision"> & { readonly keys?: boolean } = {},
+    options: Omit<ReadOptions, "revision"> & OwnKeysOption & { readonly keys?: boolean } = {},
   ): Promise<{ readonly lease: LeaseStatus | null; readonly keys: readonly string[]; readonly more: boolean }> {
     return traceCall(this.#scope, arguments, 2, async ({ raw }) => {
       const { keys = false, ...checked } = check.lease(options, "options");
       const answer = await raw.read({ type: "lease", id: check.leaseId(id, "id"), keys }, checked);
-      return { lease: answer.lease && statusOf(answer.lease), keys: answer.keys.map(keyText), more: answer.more };
+      const shown = answer.keys.filter((key) => checked.ownKeys === true || !isOwnKey(key));
+      return { lease: answer.lease && statusOf(answer.lease), keys: shown.map(keyText), more: answer.more };
     });
   }
 

@@ -34,11 +34,13 @@ import type {
   LeaseOptions,
   ListOptions,
   LockOptions,
+  OwnKeysOption,
   PutOptions,
   RangeOptions,
   ReadOptions,
   SignalOption,
   TickOptions,
+  UpdateOptions,
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
@@ -53,6 +55,7 @@ const milliseconds = optional(
   matching<number>("a number of milliseconds, 0 or more", (value) => typeof value === "number" && value >= 0),
 );
 const signal = optional(matching<AbortSignal>("an AbortSignal", (value) => value instanceof AbortSignal));
+const ownKeys = optional(boolean);
 const callback = optional(aFunction);
 
 const token = matching<TokenCredentials["token"]>("a string or a function", (value) =>
@@ -128,7 +131,7 @@ function unless<T>(check: Check<T>, conflict: (options: T) => string | false): C
   };
 }
 
-const TRANSACTION = { ...CALL, idempotencyKey };
+const TRANSACTION = { ...CALL, idempotencyKey, ownKeys };
 export const transaction = object<Omit<WriteOptions, "prevRevision">>(TRANSACTION);
 export const write = object<WriteOptions>({ ...TRANSACTION, prevRevision: integer });
 export const put = unless(
@@ -138,15 +141,20 @@ export const put = unless(
     (options.lease ?? options.idempotencyKey) !== undefined &&
     "ttlMs grants a new lease each time, so it goes with neither lease nor idempotencyKey.",
 );
+export const update = unless(
+  object<UpdateOptions>({ ...CALL, ttlMs: ttl, sliding: optional(boolean) }),
+  ({ ttlMs, sliding }) => sliding === true && ttlMs === undefined && "sliding needs ttlMs.",
+);
 
 const CURRENT = { ...CALL, consistency: optional(oneOf("linearizable", "local")) };
 const READ = { ...CURRENT, revision: optional(integer) };
 export const read = object<ReadOptions>(READ);
-export const list = object<ListOptions>({ ...READ, only: optional(oneOf("keys")) });
+export const list = object<ListOptions>({ ...READ, ownKeys, only: optional(oneOf("keys")) });
 export const range = unless(
   object<Omit<RangeOptions, "after"> & CheckedSelection & { readonly after?: Uint8Array }>({
     ...READ,
     ...SELECTION,
+    ownKeys,
     limit: optional(integerFrom(1, MAX_RANGE_LIMIT)),
     after: optional(keyBytes),
   }),
@@ -162,16 +170,19 @@ export const grant = object<{ readonly ttlMs: number; readonly id?: LeaseId }>({
   "ttlMs",
 ]);
 export const leases = object<Omit<ReadOptions, "revision">>(CURRENT);
-export const lease = object<Omit<ReadOptions, "revision"> & { readonly keys?: boolean }>({
+export const lease = object<Omit<ReadOptions, "revision"> & OwnKeysOption & { readonly keys?: boolean }>({
   ...CURRENT,
   keys: optional(boolean),
+  ownKeys,
 });
 
+export const mirror = object<CallOptions & OwnKeysOption>({ ...CALL, ownKeys });
 export const watch = unless(
   object<WatchOptions>({
     current: optional(boolean),
     from: optional(integerFrom(1)),
     previous: optional(boolean),
+    ownKeys,
     signal,
   }),
   ({ current, from }) =>

@@ -46,8 +46,14 @@ export interface CallOptions extends SignalOption {
   readonly timeoutMs?: number;
 }
 
+/** Locks and scheduled jobs have keys that end with `~synod`. Prefixes and ranges leave them out. */
+export interface OwnKeysOption {
+  /** Treats synod's own keys like all others: ranges include them, and you can write them. Default: false. */
+  readonly ownKeys?: boolean;
+}
+
 /** Leave out what you do not need. `undefined` is refused, because an unset variable must not drop a condition. */
-export interface WriteOptions extends CallOptions {
+export interface WriteOptions extends CallOptions, OwnKeysOption {
   /**
    * Write only if the key's `modRevision` equals this value; 0 means that the key must not exist. Otherwise throws
    * `SYNOD_ERR_PRECONDITION`.
@@ -56,7 +62,7 @@ export interface WriteOptions extends CallOptions {
   /**
    * For ten minutes, another write with this key is not executed, whichever process sends it. It returns the first
    * result. The client's own retries need none. A fence is part of the write, so the lock's next holder needs a new
-   * key.
+   * key. Each namespace has keys of its own.
    */
   readonly idempotencyKey?: string;
 }
@@ -69,6 +75,17 @@ export interface PutOptions extends WriteOptions {
   readonly lease?: string;
 }
 
+/** Without `ttlMs`, the key keeps its lease or TTL. */
+export interface UpdateOptions extends CallOptions {
+  /**
+   * Deletes the key after this time, from 1 second to 30 days. A key that already has a TTL or a lease keeps it, so a
+   * counter has a fixed window. Each such key uses one of the cluster's leases.
+   */
+  readonly ttlMs?: number;
+  /** Starts `ttlMs` again with each update, so the key lives until it is left alone. Default: false. */
+  readonly sliding?: boolean;
+}
+
 /** The options of a read. */
 export interface ReadOptions extends CallOptions {
   /** `local` answers from one member's state, which may be old. Default: `linearizable`. */
@@ -78,13 +95,13 @@ export interface ReadOptions extends CallOptions {
 }
 
 /** The options of `list`. Its timeout is for each page. */
-export interface ListOptions extends ReadOptions {
+export interface ListOptions extends ReadOptions, OwnKeysOption {
   /** Leaves out the values: each `value` is undefined. */
   readonly only?: "keys";
 }
 
 /** The options of `range`. */
-export interface RangeOptions extends ReadOptions, Selection {
+export interface RangeOptions extends ReadOptions, Selection, OwnKeysOption {
   /** From 1 to 10,000. Default: 100. Large values can reduce the number of items; see `more`. */
   readonly limit?: number;
   /** Return only keys after this one, such as the last key of the previous page. Needs the default order. */
@@ -92,7 +109,7 @@ export interface RangeOptions extends ReadOptions, Selection {
 }
 
 /** When the signal is aborted, the loop over the watch finishes without an error. */
-export interface WatchOptions extends SignalOption {
+export interface WatchOptions extends SignalOption, OwnKeysOption {
   /**
    * Begin with all keys that exist, as changes of the type `current`. If the watch falls behind a compaction, it yields
    * all keys again, and a delete for each that has gone. Cannot be combined with `from`.

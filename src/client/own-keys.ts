@@ -1,8 +1,24 @@
-import { OWN_MARK } from "../state/own-keys.ts";
+import { badRequest } from "../base/input/checks.ts";
+import { isOneKey, type KeyRange } from "../state/key-range.ts";
+import { type DataRange, isOwnKey, OWN_MARK } from "../state/own-keys.ts";
+import type { OwnKeysOption } from "./options.ts";
 
-export { isOwnKey } from "../state/own-keys.ts";
+export { isOwnKey };
 
-/** Marks a key as one of synod's own. */
+/** Marks a key as one of synod's own. The result must have a form that `isOwnKey` knows. */
 export function ownKey(text: string): string {
   return text + OWN_MARK;
+}
+
+/** Leaves synod's own keys out of a range, unless the caller asks for them or names one key. */
+export function visible(range: KeyRange, { ownKeys }: OwnKeysOption): DataRange {
+  return ownKeys === true || isOneKey(range) ? range : { start: range.start, end: range.end, dataOnly: true };
+}
+
+/** Returns the key. Throws `SYNOD_ERR_BAD_REQUEST` if ranges would leave it out, unless the caller means that. */
+export function writable(key: Uint8Array, { ownKeys }: OwnKeysOption = {}): Uint8Array {
+  if (ownKeys === true || !isOwnKey(key)) return key;
+  throw badRequest(
+    `This key looks like one of synod's own, so lists and watches would leave it out. Choose a key that does not end with ${OWN_MARK}.`,
+  );
 }

@@ -19,20 +19,22 @@ import type {
   LeaseOptions,
   ListOptions,
   LockOptions,
+  OwnKeysOption,
   PutOptions,
   RangeOptions,
   ReadOptions,
   SignalOption,
   TickOptions,
+  UpdateOptions,
   WatchOptions,
   WriteOptions,
 } from "./options.ts";
+import { writable } from "./own-keys.ts";
 import { type Scope, scopeOfCall } from "./scope.ts";
 import { trace, traceCall } from "./trace.ts";
 import { type Entry, entryOf, type Page, pageOf } from "./values/entry.ts";
 import { ANY_JSON, BYTES, type Format, jsonFormat, type Schema, TEXT } from "./values/format.ts";
 import { keyBytes } from "./values/key-text.ts";
-import { Namespace } from "./values/namespace.ts";
 import { pagesOf } from "./values/pages.ts";
 import { putWithTtl } from "./values/put-with-ttl.ts";
 import { transact, type TransactionResult } from "./values/transaction.ts";
@@ -94,10 +96,13 @@ export class Client<Value = string> {
     return new Client({ ...this.#scope, format: TEXT });
   }
 
-  /** A client that puts `prefix`, such as `"shop/"`, before all keys and lock names. Its results leave it out. */
+  /**
+   * A client that puts `prefix`, such as `"shop/"`, before all keys and lock names. Its results leave it out. It adds a
+   * missing slash at the end, so `"tenant1"` and `"tenant10"` share nothing.
+   */
   namespace(prefix: string): Client<Value> {
     refuseSurplus(arguments, 1);
-    const namespace = new Namespace(this.#scope.namespace.prefix + nonEmptyText(prefix, "prefix"));
+    const namespace = this.#scope.namespace.child(nonEmptyText(prefix, "prefix"));
     return new Client({ ...this.#scope, namespace });
   }
 
@@ -120,11 +125,11 @@ export class Client<Value = string> {
   put(key: Bytes, value: Value, options: PutOptions = {}): Promise<{ readonly revision: number }> {
     return traceCall(this.#scope, arguments, 3, (scope) => {
       const { raw, namespace, format, guards } = scope;
-      const checked = check.put(options, "options");
+      const checked = namespace.writeOptions(check.put(options, "options"));
       const { ttlMs, lease = NO_LEASE } = checked;
       const put = {
         type: "put",
-        key: namespace.key(key),
+        key: writable(namespace.key(key), checked),
         value: valueOf(format.encode(value, "value")),
         lease,
       } as const;
@@ -136,22 +141,22 @@ export class Client<Value = string> {
 
   /**
    * Replaces a value with what `change` makes of it. `change` gets undefined if the key does not exist. It runs again
-   * if another write comes in between, so it should have no other effects. If it throws, nothing is written. The key
-   * keeps its lease or TTL.
+   * if another write comes in between, so it should have no other effects. If it throws, nothing is written.
    */
   update(
     key: Bytes,
     change: (value: Value | undefined) => Value | Promise<Value>,
-    options: CallOptions = {},
+    options: UpdateOptions = {},
   ): Promise<{ readonly value: Value; readonly revision: number }> {
     return traceCall(this.#scope, arguments, 3, (scope) =>
-      update(scope, scope.namespace.key(key), aFunction(change, "change"), check.call(options, "options")),
+      update(scope, writable(scope.namespace.key(key)), aFunction(change, "change"), check.update(options, "options")),
     );
   }
 
   /**
    * Deletes a key, or a range such as `{ prefix: "jobs/" }` at once. Resolves with the number of deleted keys. An empty
-   * prefix is refused: `{ allKeys: true }` deletes everything in the client's namespace.
+   * prefix is refused: `{ allKeys: true }` deletes all data in the client's namespace. Locks and the records of
+   * scheduled jobs stay.
    */
   delete(
     keys: Bytes | RangeName | { readonly allKeys: true },
@@ -159,7 +164,7 @@ export class Client<Value = string> {
   ): Promise<{ readonly revision: number; readonly deleted: number }> {
     return traceCall(this.#scope, arguments, 2, async (scope) => {
       const { raw, namespace, guards } = scope;
-      const [range, checked] = [deletedRange(keys, "keys"), check.write(options, "options")];
+      const [range, checked] = [deletedRange(keys, "keys"), namespace.writeOptions(check.write(options, "options"))];
       if (!isOneKey(range) && checked.prevRevision !== undefined)
         throw badRequest("prevRevision goes only with one key.");
       const result = isOneKey(range)
@@ -179,7 +184,7 @@ export class Client<Value = string> {
     try {
       refuseSurplus(arguments, 2);
       const checked = check.list(options, "options");
-      const range = { revision: 0, ...checked, ...namespace.range(prefix) };
+      const range = { revision: 0, ...checked, ...namespace.range(prefix, checked) };
       for await (const page of pagesOf(range, (query) => raw.read(query, checked))) {
         const { clusterLeft } = raw;
         for (const entry of pageOf(this.#scope, page, checked.only).items) {
@@ -197,11 +202,12 @@ export class Client<Value = string> {
   range(prefix: Bytes | RangeName, options: RangeOptions = {}): Promise<Page<Value>> {
     return traceCall(this.#scope, arguments, 2, async (scope) => {
       const { raw, namespace } = scope;
-      const [keys, { after, ...checked }] = [namespace.range(prefix), check.range(options, "options")];
+      const { after, ...checked } = check.range(options, "options");
+      const keys = namespace.range(prefix, checked);
       if (after !== undefined && isOneKey(keys))
         throw badRequest("after goes with a prefix or a start, not with a key.");
       const range = rangeAfter(keys, after?.length ? namespace.key(after) : undefined);
-      const query = { type: "range", revision: 0, limit: DEFAULT_RANGE_LIMIT, ...checked, ...range } as const;
+      const query = { type: "range", revision: 0, limit: DEFAULT_RANGE_LIMIT, ...checked, ...keys, ...range } as const;
       return pageOf(scope, await raw.read(query, checked), checked.only);
     });
   }
@@ -215,7 +221,7 @@ export class Client<Value = string> {
     options: Omit<WriteOptions, "prevRevision"> = {},
   ): Promise<TransactionResult<Value>> {
     return traceCall(this.#scope, arguments, 2, (scope) =>
-      transact(scope, request, check.transaction(options, "options")),
+      transact(scope, request, scope.namespace.writeOptions(check.transaction(options, "options"))),
     );
   }
 
@@ -229,16 +235,16 @@ export class Client<Value = string> {
   }
 
   /** Copies a prefix or a range into a local map, and keeps that up to date. The timeout is for the first answer. */
-  mirror(prefix: Bytes | RangeName, options: CallOptions = {}): Promise<Mirror<Value>> {
+  mirror(prefix: Bytes | RangeName, options: CallOptions & OwnKeysOption = {}): Promise<Mirror<Value>> {
     return traceCall(this.#scope, arguments, 2, (scope) =>
-      startMirror({ ...scope, ended: scope.over }, prefix, check.call(options, "options")),
+      startMirror({ ...scope, ended: scope.over }, prefix, check.mirror(options, "options")),
     );
   }
 
   /** Writes a key that exists while this process lives. Waits out any outage. */
   register(key: Bytes, value: Value, options: LeaseOptions = {}): Promise<Registration<Value>> {
     return traceCall(this.#scope, arguments, 3, async ({ coordination, namespace, format, guards, ended }) => {
-      const [stored, checked] = [namespace.key(key), check.kept(options, "options")];
+      const [stored, checked] = [writable(namespace.key(key)), check.kept(options, "options")];
       const kept = await coordination.register(stored, format.encode(value, "value"), { ...checked, guards, ended });
       return registrationHandle(kept, namespace.name(stored), format);
     });

@@ -1,7 +1,15 @@
-import type { KeyRange } from "./key-range.ts";
+import { isOneKey, type KeyRange } from "./key-range.ts";
+import { byteStringOf } from "./key.ts";
 
-/** The keys of locks and scheduled jobs end with this mark. Commands depend on it, so it must never change. */
+/** The keys of locks and scheduled jobs end with this mark. */
 export const OWN_MARK = "~synod";
+
+/**
+ * The end of a contender's key, or of the record of a scheduled job. Any other key is data, even with the mark. The
+ * effect of commands depends on this pattern, so a change needs a new state version.
+ */
+const OWN_ENDING = /(\/[0-9a-f]{1,16}(-\d{1,9})?|\.last-tick)~synod$/;
+const LONGEST_ENDING = 33;
 
 /** A range that can leave out synod's own keys. A single key is never left out. */
 export interface DataRange extends KeyRange {
@@ -10,8 +18,23 @@ export interface DataRange extends KeyRange {
 
 /** Whether synod's client keeps this key for itself. Only the key can tell, because a deletion has no record. */
 export function isOwnKey(key: Uint8Array): boolean {
-  const start = key.length - OWN_MARK.length;
+  return markEndsAt(key, key.length) && OWN_ENDING.test(byteStringOf(key.subarray(-LONGEST_ENDING)));
+}
+
+/** A quick test that rules out almost all keys. */
+export function markEndsAt(bytes: Uint8Array, end: number): boolean {
+  const start = end - OWN_MARK.length;
   if (start <= 0) return false;
-  for (let at = 0; at < OWN_MARK.length; at++) if (key[start + at] !== OWN_MARK.charCodeAt(at)) return false;
+  for (let at = 0; at < OWN_MARK.length; at++) if (bytes[start + at] !== OWN_MARK.charCodeAt(at)) return false;
   return true;
+}
+
+/** Whether the range leaves out a key that lies within its bounds. */
+export function leavesOut(range: DataRange, key: Uint8Array): boolean {
+  return range.dataOnly === true && isOwnKey(key) && !isOneKey(range);
+}
+
+/** The items that the range does not leave out. */
+export function keptBy<T extends { readonly key: Uint8Array }>(range: DataRange, items: readonly T[]): readonly T[] {
+  return range.dataOnly === true ? items.filter(({ key }) => !leavesOut(range, key)) : items;
 }

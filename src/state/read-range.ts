@@ -1,6 +1,7 @@
 import { LIMITS } from "../base/errors/limits.ts";
 import { firstInOrder } from "./first-in-order.ts";
 import { compareKeys, isOneKey, keyAfter } from "./key-range.ts";
+import { keptBy } from "./own-keys.ts";
 import type { RangeItem, RangeOrder, RangeQuery, RangeResult, RevisionFilter } from "./records.ts";
 import { KEYS_PER_STEP, type Steps } from "./steps.ts";
 import type { KeyStore, PageQuery } from "./store/key-store.ts";
@@ -36,13 +37,14 @@ export function* readRange(
   const range = { start: query.start, end: query.end, revision, limit: pageSize, ...fields };
   const first = readPage(store, range);
   const counts = first.next !== null && query.skipsCount !== true;
-  const count = counts ? yield* store.countInSteps(query, revision) : first.items.length;
+  const count = counts ? yield* store.countInSteps(query, revision) : keptBy(query, first.items).length;
   if (count === 0 && query.skipsCount !== true) return { items: [], more: false, count };
   let found: RangeItem[] = [];
   let total = 0;
   let bytes = 0;
-  for (const page of readPages(store, range, first)) {
-    const passing = filter === undefined ? page : page.filter((item) => passes(item, filter));
+  // With a low limit, skipping many of synod's own keys would take a step for every few of them.
+  for (const page of readPages(store, query.dataOnly ? { ...range, limit: store.keysPerStep } : range, first)) {
+    const passing = keptBy(query, filter === undefined ? page : page.filter((item) => passes(item, filter)));
     total += passing.length;
     bytes += sizeOf(passing);
     found.push(...passing);

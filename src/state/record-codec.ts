@@ -30,7 +30,8 @@ const ONLY_KEYS = 4;
 const ONLY_COUNT = 8;
 const HAS_FILTER = 16;
 const HAS_ORDER = 32;
-const ALL_FLAGS = 63;
+const DATA_ONLY = 64;
+const ALL_FLAGS = 127;
 
 const DESCENDING = 128;
 const ORDER_BY: readonly RangeOrder["by"][] = ["key", "version", "createRevision", "modRevision", "value"];
@@ -45,6 +46,7 @@ export function writeRangeQuery(writer: ByteWriter, query: RangeQuery): void {
   if (limit !== 0) flags |= HAS_LIMIT;
   if (filter !== undefined) flags |= HAS_FILTER;
   if (order !== undefined) flags |= HAS_ORDER;
+  if (query.dataOnly) flags |= DATA_ONLY;
   writer.u8(flags).bytes(start).bytes(end);
   if (revision !== 0) writer.u53(revision);
   if (limit !== 0) writer.u53(limit);
@@ -69,6 +71,7 @@ export function readRangeQuery(reader: ByteReader): RangeOperation {
   if (flags & (ONLY_KEYS | ONLY_COUNT)) query.only = flags & ONLY_KEYS ? "keys" : "count";
   if (flags & HAS_FILTER) query.filter = readFilter(reader);
   if (flags & HAS_ORDER) query.order = readOrder(reader);
+  if (flags & DATA_ONLY) query.dataOnly = true;
   return query;
 }
 

@@ -1,4 +1,4 @@
-import type { KeyRange } from "./key-range.ts";
+import type { DataRange } from "./own-keys.ts";
 
 /** A lease id: a signed 64-bit integer. `NO_LEASE` means none. */
 export type LeaseId = bigint;
@@ -38,7 +38,7 @@ export interface RangeOrder {
   readonly descending: boolean;
 }
 
-export interface RangeQuery extends KeyRange {
+export interface RangeQuery extends DataRange {
   /** Reads the store as it was at this revision; 0 means now. */
   readonly revision: number;
   /** The maximum number of items; 0 means no limit. */

@@ -14,7 +14,7 @@ const cluster = await startCluster();
 const { client } = cluster;
 const url = cluster.endpoints.join(",");
 afterAll(() => cluster.close());
-beforeEach(async () => void (await client.delete({ allKeys: true })));
+beforeEach(async () => void (await client.delete({ allKeys: true }, { ownKeys: true })));
 
 const printed = async (...args: string[]): Promise<string> => String((await kv(url, args)).output);
 const entries = (): Promise<Entry<Buffer>[]> => Readable.from(client.bytes().list("")).toArray();
@@ -116,6 +116,17 @@ describe("an export", () => {
     await putAll(["c", "d"], "new");
     expect((await text(stdout)).slice(-100)).toContain('{"key":"c","value":"old"}\n{"exportedKeys":3,');
   });
+});
+
+it("synod kv lists, exports and imports synod's own keys, but puts no data there", async () => {
+  const tick = () => client.oncePerTick("job", () => {}, { everyMs: 3_600_000 });
+  await tick();
+  expect(await printed("list")).toContain("job.last-tick~synod");
+  const exported = await printed("export");
+  expect(await printed("del", "--prefix", "job")).toContain("deleted 1 key");
+  await kv(url, ["import"], exported);
+  expect(await tick()).toBe(false);
+  expect((await kv(url, ["put", "a/1~synod", "data"])).code).toBe(2);
 });
 
 it("synod locks shows holders and waiters in their order, and no other keys", async () => {

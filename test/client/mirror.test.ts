@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { SynodError } from "../../src/index.ts";
+import { type Mirror, SynodError } from "../../src/index.ts";
 import type { FakeService } from "../server/http/fake-service.ts";
 import { eventually, startApi } from "../server/http/fixture.ts";
 import { start } from "./start.ts";
@@ -52,24 +52,40 @@ it("a mirror keeps its last good state while a value is wrong", async () => {
   service.change(["c/c"], "{");
   await eventually(() => warnings.length === 2, "both warnings");
   expect([mirror.toJSON(), mirror.revision, mirror.error?.key]).toEqual([{ "c/a": 1, "c/b": 1 }, 2, "c/a"]);
+  expect(mirror.isCurrent).toBe(false);
   service.change(["c/a", "c/c"], "");
-  await expect.poll(() => [mirror.toJSON(), mirror.error]).toEqual([{ "c/b": 2 }, null]);
+  await expect.poll(() => [mirror.toJSON(), mirror.error, mirror.isCurrent]).toEqual([{ "c/b": 2 }, null, true]);
 });
 
-it("a JSON client reads past the key of a lock", async () => {
+it.for(["resumes", "reloads"])("a mirror that %s is current only once it has all that it missed", async (way) => {
+  const { client, api, service, port } = await start();
+  const mirror = await client.mirror("c/");
+  expect(mirror.isCurrent).toBe(true);
+  await api.close();
+  await expect.poll(() => mirror.isCurrent).toBe(false);
+  for (let number = 0; number < 8; number++) service.change([`c/${number}`], "x".repeat(300_000));
+  if (way === "reloads") compact(service);
+  const claimedEarly: number[] = [];
+  mirror.onChange(() => mirror.isCurrent && mirror.size < 8 && claimedEarly.push(mirror.size));
+  await startApi({}, service, port);
+  await expect.poll(() => mirror.isCurrent, { interval: 1 }).toBe(true);
+  expect([mirror.size, claimedEarly]).toEqual([8, []]);
+});
+
+it("a mirror ceases to be current at the moment when it ends", async () => {
   const { client } = await start();
-  await client.json().withLock(
-    "billing",
-    async ({ client: json }) => {
-      await json.put("billing/last-invoice", 7);
-      expect((await json.mirror("billing/")).toJSON()).toEqual({ "billing/last-invoice": 7 });
-      expect((await json.list("billing/").next()).value).toMatchObject({ value: 7 });
-      expect((await json.watch("billing/", { from: 1 })[Symbol.asyncIterator]().next()).value).toMatchObject({
-        value: 7,
-      });
-    },
-    { value: "pod-1" },
-  );
+  const stop = new AbortController();
+  const mirrors = [
+    await client.mirror("c/"),
+    await client.mirror("c/", { signal: stop.signal }),
+    await client.mirror("c/"),
+  ];
+  const ends = [() => mirrors[0]?.close(), () => stop.abort(), () => client.close()];
+  for (const [index, end] of ends.entries()) {
+    const closing = end();
+    if (closing !== undefined) await closing;
+    expect(mirrors.map(({ isCurrent }) => isCurrent)).toEqual(mirrors.map((_, other) => other > index));
+  }
 });
 
 it("the warning about a wrong value names the mirror's namespace", async () => {
@@ -84,14 +100,18 @@ it("the warning about a wrong value names the mirror's namespace", async () => {
 it("many mirrors resume after an outage without using up the client's calls", async () => {
   const { connect, api, service, port, warnings } = await start();
   const client = connect({ maxOutstanding: 5 });
-  const mirrors: ReadonlyMap<string, string>[] = [];
+  const mirrors: Mirror[] = [];
   while (mirrors.length < 30) mirrors.push(await client.mirror("c/"));
   await api.close();
   await client.get("a", { timeoutMs: 100 }).catch(() => {});
   service.change(["c/a"]);
-  const { requests } = service;
+  service.holding = true;
   await startApi({}, service, port);
   await eventually(() => mirrors.every((mirror) => mirror.has("c/a")), "all mirrors catch up");
   expect(warnings.map(({ code }) => code)).not.toContain("SYNOD_ERR_BUSY");
-  expect(service.requests).toBe(requests);
+  // Only the proof that they are current needs calls, and it uses one at a time.
+  await expect.poll(() => service.heldCount).toBe(1);
+  expect(mirrors.some(({ isCurrent }) => isCurrent)).toBe(false);
+  service.release();
+  await eventually(() => mirrors.every(({ isCurrent }) => isCurrent), "all mirrors are current");
 });

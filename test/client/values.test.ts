@@ -114,14 +114,66 @@ it("keeps every call inside its namespace", async () => {
   await eu.oncePerTick("f", async () => expect(await client.leader("shop/eu/f")).toEqual(await eu.leader("f")), {
     everyMs: 1_000,
   });
-  const inside = ["a", "b", "c", "d", "e", "f/last-tick"];
+  const inside = ["a", "b", "c", "d", "e"];
   expect([await keysOf(eu), [...(await eu.mirror({ start: "a" })).keys()]]).toEqual([inside, inside]);
   expect(await eu.range("", { after: "d", limit: 1 })).toMatchObject({ items: [{ key: "e" }] });
   await registration.close();
   await expect(eu.delete({ prefix: "" })).rejects.toThrow("allKeys");
-  expect(await eu.delete({ prefix: "f/" })).toMatchObject({ deleted: 1 });
+  expect(await eu.delete({ prefix: "f" }, { ownKeys: true })).toMatchObject({ deleted: 1 });
   expect(await eu.delete({ allKeys: true })).toMatchObject({ deleted: 4 });
   expect(await keysOf(client)).toEqual(outside);
+});
+
+it.for([
+  [["tenant1"], ["tenant10"]],
+  [
+    ["eu", "t1"],
+    ["eu", "t10"],
+  ],
+  [["a", "b"], ["ab"]],
+])("the namespaces %j and %j share no key, lock, tick or idempotency key", async (paths) => {
+  const { client } = await start();
+  const [one, other] = paths.map((path) => path.reduce<Client>((outer, name) => outer.namespace(name), client)) as [
+    Client,
+    Client,
+  ];
+  for (const each of [one, other]) {
+    await each.put("a", "1", { idempotencyKey: "put".padEnd(256) });
+    await each.transaction({ then: [{ put: "b", value: "1" }] }, { idempotencyKey: "transaction" });
+    await each.delete("b", { idempotencyKey: "delete" });
+    await each.put("a", "1", { idempotencyKey: "put".padEnd(256) });
+    expect(await each.oncePerTick("job", () => {}, { everyMs: 3_600_000 })).toBe(true);
+  }
+  await other.withLock("x", async () => {
+    expect([await one.leader("x"), await one.leader("0x")]).toEqual([null, null]);
+    expect(await one.delete({ allKeys: true }, { ownKeys: true })).toMatchObject({ deleted: 2 });
+  });
+  expect((await other.range("")).items).toMatchObject([{ key: "a", version: 1 }]);
+});
+
+describe("an update with a TTL", () => {
+  const ttlMs = 3_600_000;
+  const count = (client: Client, sliding = false) =>
+    client.json<number>().update("n", (n = 0) => n + 1, { ttlMs, sliding });
+
+  it.for([false, true])("counts each call and leaves one lease, with sliding: %s", async (sliding) => {
+    const { client, connect } = await start();
+    await Promise.all([client, connect(), connect()].flatMap((each) => [1, 2, 3].map(() => count(each, sliding))));
+    const before = await client.get("n");
+    expect(await count(client, sliding)).toMatchObject({ value: 10 });
+    const id = (await client.get("n"))?.lease as string;
+    expect([id !== before?.lease, (await client.leases()).leases]).toMatchObject([sliding, [{ id, ttlMs }]]);
+  });
+
+  it("begins a new window if the old one ends between its read and its write", async () => {
+    const { client } = await start();
+    await client.put("n", "7");
+    await count(client);
+    const id = (await client.get("n"))?.lease as string;
+    await client.update("n", (old) => (old === undefined ? "1" : client.revokeLease(id).then(() => "9")), { ttlMs });
+    expect(await client.get("n")).toMatchObject({ value: "1", lease: expect.any(String) });
+    await expect(client.update("n", () => "", { sliding: true })).rejects.toThrow("sliding needs ttlMs");
+  });
 });
 
 describe("an update", () => {

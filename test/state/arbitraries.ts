@@ -24,12 +24,14 @@ export const retryToken: fc.Arbitrary<RetryToken> = fc.oneof(
 );
 
 const keyRange = { start: bytes, end: bytes };
+const dataRange = { ...keyRange, dataOnly: fc.constant(true as const) };
 
 const rangeQuery = fc.record(
   {
     ...keyRange,
     revision: integer,
     limit: integer,
+    dataOnly: fc.constant(true),
     only: fc.constantFrom("keys", "count"),
     filter: fc.record({
       minModRevision: integer,
@@ -84,6 +86,7 @@ const compare = fc.oneof(
   }),
   fc.record({ ...keyRange, relation, target: type("lease"), operand: lease }),
   fc.record({ ...keyRange, relation, target: type("value"), operand: bytes }),
+  fc.record({ ...dataRange, relation, target: type("value"), operand: bytes }),
 ) as fc.Arbitrary<Compare>;
 
 export const { transaction } = fc.letrec<{ transaction: Transaction; operation: Operation }>((tie) => ({
@@ -102,6 +105,7 @@ export const { transaction } = fc.letrec<{ transaction: Transaction; operation: 
       returnPrevious: fc.boolean(),
     }),
     fc.record({ type: type("delete"), ...keyRange, returnPrevious: fc.boolean() }),
+    fc.record({ type: type("delete"), ...dataRange, returnPrevious: fc.boolean() }),
     rangeQuery.map((fields) => ({ type: "range" as const, ...fields })),
     tie("transaction").map((fields) => ({ type: "transaction" as const, ...fields })),
   ),

@@ -103,6 +103,23 @@ describe.each(Object.entries(EXPENSIVE))("a transaction with %s", (_, [within, a
 });
 
 describe("the budget", () => {
+  it("counts each of synod's own keys that a step must skip", () => {
+    const written = new Machine();
+    for (let index = 0; index < KEYS + 1_000; index++) written.apply(put(`small/${index}~synod`, "1"));
+    for (let index = 0; index < 1_000; index++) written.apply(del(`small/${index}~synod`));
+    const restored = new Machine();
+    restored.state = restore(bytesOfSnapshot(written.state.snapshot()), 1024 * 1024);
+    const skipping = (count: number): Transaction[] => [
+      steps(times(count, range({ dataOnly: true }))),
+      steps(times(count, { type: "delete", ...SMALL, dataOnly: true, returnPrevious: false })),
+      compares(times(count, { ...EXISTS, dataOnly: true })),
+    ];
+    for (const machine of [written, restored]) {
+      const outcomes = [...skipping(10), ...skipping(11)].map((each) => machine.apply(encode(each)).type);
+      expect(outcomes).toEqual([...times(3, "transaction"), ...times(3, "refused")]);
+    }
+  });
+
   it("does not depend on how much compacted history a member has freed", () => {
     const [lazy, eager] = [filled(), filled()];
     for (const machine of [lazy, eager]) {

@@ -1,6 +1,7 @@
 import type { ErrorCode } from "../../src/base/errors/table.ts";
 import type { Command } from "../../src/state/commands.ts";
-import { includesKey, type KeyRange } from "../../src/state/key-range.ts";
+import { includesKey, isOneKey } from "../../src/state/key-range.ts";
+import type { DataRange } from "../../src/state/own-keys.ts";
 import { type LeaseId, NO_LEASE, type RangeItem, type RangeQuery, type RangeResult } from "../../src/state/records.ts";
 import type { Result } from "../../src/state/results.ts";
 import type {
@@ -191,8 +192,8 @@ class Run {
       return { type: "range", revision: this.#revision, ...readRange(items, operation) };
     }
     if (operation.type === "delete") {
-      const previous = this.items.filter(({ key }) => includesKey(operation, key));
-      this.items = this.items.filter(({ key }) => !includesKey(operation, key));
+      const previous = this.items.filter(({ key }) => covers(operation, key));
+      this.items = this.items.filter(({ key }) => !covers(operation, key));
       this.wrote ||= previous.length > 0;
       const returned = operation.returnPrevious ? previous : [];
       return { type: "delete", revision: this.#revision, deleted: previous.length, previous: returned };
@@ -229,8 +230,13 @@ function recordOf(item: RangeItem | undefined): Omit<RangeItem, "key"> | null {
 
 const byKey = (a: RangeItem, b: RangeItem): number => Buffer.compare(a.key, b.key);
 
+function covers(range: DataRange, key: Uint8Array): boolean {
+  const isLeftOut = range.dataOnly && !isOneKey(range) && Buffer.from(key).includes("~synod");
+  return includesKey(range, key) && !isLeftOut;
+}
+
 function holds(items: Items, compare: Compare): boolean {
-  const inRange = items.filter(({ key }) => includesKey(compare, key));
+  const inRange = items.filter(({ key }) => covers(compare, key));
   if (inRange.length > 0) return inRange.every((item) => holdsFor(item, compare));
   if (compare.target === "value") return false;
   const none = { version: 0, createRevision: 0, modRevision: 0, lease: NO_LEASE };
@@ -259,7 +265,7 @@ function relates(difference: number, { relation }: Compare): boolean {
 /** The answer to a range query when the store holds `items`. */
 export function readRange(items: Items, query: RangeQuery): Omit<RangeResult, "revision"> {
   const { filter, order, limit, only } = query;
-  const inRange = items.filter(({ key }) => includesKey(query as KeyRange, key));
+  const inRange = items.filter(({ key }) => covers(query, key));
   if (only === "count") return { items: [], more: false, count: inRange.length };
   const passing = inRange.filter(({ modRevision, createRevision }) => {
     if (filter === undefined) return true;

@@ -9,18 +9,26 @@ import type { Compare, Operation, Transaction } from "../../src/state/transactio
 
 const small = (min: number, max: number): fc.Arbitrary<number> => fc.integer({ min, max });
 const type = <T extends string>(name: T): fc.Arbitrary<T> => fc.constant(name);
-const key = small(0, 7).map((at) => Uint8Array.of(97 + (at >> 1), ...(at % 2 === 0 ? [] : [0])));
+const dataKey = small(0, 7).map((at) => Uint8Array.of(97 + (at >> 1), ...(at % 2 === 0 ? [] : [0])));
+const ownKey = fc.constantFrom("a/1", "a/2", "b/1").map((name) => new TextEncoder().encode(`${name}~synod`));
+const key = fc.oneof({ weight: 2, arbitrary: dataKey }, ownKey);
 const value = fc.uint8Array({ maxLength: 2, max: 3 });
 const lease = small(1, 4).map(BigInt);
 const end = fc.oneof({ weight: 4, arbitrary: fc.constant(ONE_KEY) }, fc.constant(TO_THE_END), key);
 const range = { start: key, end };
 const revision = fc.oneof({ weight: 4, arbitrary: fc.constant(0) }, small(1, 20));
+const maybeDataOnly = <T extends object>(ranged: fc.Arbitrary<T>): fc.Arbitrary<T> =>
+  fc.oneof(
+    ranged,
+    ranged.map((fields) => ({ ...fields, dataOnly: true })),
+  );
 
 export const rangeQuery = fc.record(
   {
     ...range,
     revision,
     limit: small(0, 4),
+    dataOnly: fc.constant(true),
     only: fc.constantFrom("keys", "count"),
     filter: fc.record({
       minModRevision: small(0, 6),
@@ -46,7 +54,7 @@ const compare = fc.oneof(
 
 const { transaction } = fc.letrec<{ transaction: Transaction; operation: Operation }>((tie) => ({
   transaction: fc.record({
-    compares: fc.array(compare, { maxLength: 2 }),
+    compares: fc.array(maybeDataOnly(compare), { maxLength: 2 }),
     success: fc.array(tie("operation"), { maxLength: 4 }),
     failure: fc.array(tie("operation"), { maxLength: 3 }),
   }),
@@ -59,7 +67,7 @@ const { transaction } = fc.letrec<{ transaction: Transaction; operation: Operati
       lease: fc.option(fc.oneof(fc.constant(0n), lease), { freq: 6 }),
       returnPrevious: fc.boolean(),
     }),
-    fc.record({ type: type("delete"), ...range, returnPrevious: fc.boolean() }),
+    maybeDataOnly(fc.record({ type: type("delete"), ...range, returnPrevious: fc.boolean() })),
     rangeQuery.map((fields) => ({ type: "range" as const, ...fields })),
     tie("transaction").map((fields) => ({ type: "transaction" as const, ...fields })),
   ),

@@ -48,7 +48,7 @@ export class Audit {
   /** Collects all changes from a revision to the end of the run. Resolves with the error that prevented this. */
   async #follow(from: number, changes: Change[]): Promise<SynodError | null> {
     try {
-      for await (const change of this.#client.watch(this.#prefix, { from, previous: false })) {
+      for await (const change of this.#client.watch(this.#prefix, { from, previous: false, ownKeys: true })) {
         const key = change.key.slice(this.#prefix.length);
         if (key === END_KEY) break;
         changes.push({ key, revision: change.revision, value: change.value });

@@ -11,11 +11,11 @@ import { endLine, pairLine } from "./export-file.ts";
 /** Leaves out keys with a lease. Without their leases, locks and registrations would stay forever. */
 export async function exportKeys(prefix: string, flags: EndpointFlags & { readonly revision?: number }): Promise<void> {
   await using client = connect(clientEndpoints(flags.endpoint));
-  const all = await client.range(prefix, { only: "count", revision: flags.revision ?? 0 });
+  const all = await client.range(prefix, { only: "count", revision: flags.revision ?? 0, ownKeys: true });
   const revision = flags.revision ?? all.revision;
   let exportedKeys = 0;
   await withProgress("exporting", async (report) => {
-    for await (const { key, value, lease } of client.bytes().list(prefix, { revision })) {
+    for await (const { key, value, lease } of client.bytes().list(prefix, { revision, ownKeys: true })) {
       if (lease !== null) continue;
       await writeExport(pairLine({ key: keyBytes(key, "key"), value }));
       report(`${(exportedKeys += 1)} of ${all.count} keys`);

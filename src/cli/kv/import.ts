@@ -30,7 +30,7 @@ export async function importKeys(path: string, flags: GuardFlags): Promise<void>
   try {
     await withProgress("importing", async (report) => {
       for await (const batch of batchesOf(pairsIn(file))) {
-        await writer.transaction({ then: batch.map(({ key, value }) => ({ put: key, value })) });
+        await writer.transaction({ then: batch.map(({ key, value }) => ({ put: key, value })) }, { ownKeys: true });
         report(`${(written += batch.length)} of ${total} keys`);
       }
     });

@@ -2,6 +2,7 @@ import { leaseToText } from "../../api/lease-text.ts";
 import { MAX_VALUE_BYTES } from "../../api/numbers.ts";
 import type { LeaseId } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { writable } from "../../client/own-keys.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import { count } from "../table.ts";
 import { toMs } from "../values.ts";
@@ -24,6 +25,7 @@ export async function put(
   value: string | undefined,
   flags: KeyFlags & { readonly ttl?: number },
 ): Promise<void> {
+  writable(Buffer.from(key));
   const body = value === undefined || value === "-" ? await readValue() : Buffer.from(value);
   if (flags.ttl !== undefined) return print(await putWithTtl(key, body, toMs(flags.ttl), flags), flags);
   print(await callForJson(flags, { method: "PUT", path: keyPath(key), query: queryOf(flags), body }), flags);

@@ -2,6 +2,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { getQuery } from "../../state/queries.ts";
 import { NO_LEASE } from "../../state/records.ts";
 import type { TickOptions } from "../options.ts";
+import { ownKey } from "../own-keys.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal } from "../signals.ts";
 import { untilSuccess } from "../until-success.ts";
@@ -79,7 +80,7 @@ class Tick<V> {
   /** Repeats a tick that its process left unfinished, and then runs this one if it is a later one. */
   async catchUp(lock: Lock, scope: HeldScope<V>): Promise<void> {
     const { raw, namespace } = scope;
-    const key = namespace.key(`${this.#name}/last-tick`);
+    const key = namespace.key(ownKey(`${this.#name}.last-tick`));
     const [record] = (await raw.read(getQuery(key), { signal: scope.ended })).items;
     const last = record && entryOf({ namespace, format: LAST_TICK }, key, record).value;
     const warn = (problem: string): void => {

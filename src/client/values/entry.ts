@@ -1,6 +1,5 @@
 import { leaseFromText, leaseToText } from "../../api/lease-text.ts";
 import { type KeyRecord, type LeaseId, NO_LEASE, type RangeItem, type RangeResult } from "../../state/records.ts";
-import { lockNameOf } from "../coordination/contender-keys.ts";
 import type { Format } from "./format.ts";
 import type { Namespace } from "./namespace.ts";
 
@@ -48,18 +47,8 @@ export function leaseIdOf(lease: Entry["lease"]): LeaseId {
   return leaseFromText(lease ?? "") ?? NO_LEASE;
 }
 
-/** An entry of a range. A lock's key may lie among JSON values: then the result is null, and not an error. */
-export function listedEntryOf<V>(view: View<V>, storedKey: Uint8Array, record: KeyRecord): Entry<V> | null {
-  try {
-    return entryOf(view, storedKey, record);
-  } catch (error) {
-    if (lockNameOf(storedKey, record.lease) !== null) return null;
-    throw error;
-  }
-}
-
 export function entriesOf<V>(view: View<V>, items: readonly RangeItem[]): Entry<V>[] {
-  return items.map((item) => listedEntryOf(view, item.key, item)).filter((entry) => entry !== null);
+  return items.map((item) => entryOf(view, item.key, item));
 }
 
 const NO_VALUES = { decode: () => undefined as never };

@@ -1,8 +1,12 @@
+import { createHash } from "node:crypto";
 import { keyOf, rangeFields, rangeOfFields } from "../../api/bytes.ts";
 import { isPlainObject, object } from "../../base/input/checks.ts";
 import { keyFromText } from "../../state/key.ts";
 import { isOneKey, isToTheEnd, type KeyRange, keysWithPrefix, oneKey } from "../../state/key-range.ts";
+import type { DataRange } from "../../state/own-keys.ts";
 import type { Operation, Transaction } from "../../state/transactions/transaction.ts";
+import type { OwnKeysOption, WriteOptions } from "../options.ts";
+import { visible, writable } from "../own-keys.ts";
 import { keyBytes, keyText } from "./key-text.ts";
 
 const rangeName = object(rangeFields(keyBytes));
@@ -17,6 +21,18 @@ export class Namespace {
     this.#bytes = keyFromText(prefix);
   }
 
+  /** A namespace inside this one. Without the slash at its end, `tenant1` would include the keys of `tenant10`. */
+  child(name: string): Namespace {
+    return new Namespace(this.prefix + (name.endsWith("/") ? name : `${name}/`));
+  }
+
+  /** Keeps the idempotency keys of namespaces apart. A hash fits the limit, however long the prefix is. */
+  writeOptions<T extends WriteOptions>(options: T): T {
+    if (this.prefix === "" || options.idempotencyKey === undefined) return options;
+    const hash = createHash("sha256").update(JSON.stringify([this.prefix, options.idempotencyKey]));
+    return { ...options, idempotencyKey: hash.digest("base64url") };
+  }
+
   /** Checks a key, and returns the key in the store. */
   key(name: unknown): Uint8Array {
     const key = keyOf(keyBytes(name, "key"));
@@ -29,25 +45,24 @@ export class Namespace {
   }
 
   /** Checks a prefix or a `RangeName`, and returns the range in the store. */
-  range(name: unknown): KeyRange {
-    return this.#inside(
-      isPlainObject(name)
-        ? rangeOfFields(rangeName(name, "range"), "range")
-        : keysWithPrefix(keyBytes(name, "The prefix")),
-    );
+  range(name: unknown, options: OwnKeysOption): DataRange {
+    const range = isPlainObject(name)
+      ? rangeOfFields(rangeName(name, "range"), "range")
+      : keysWithPrefix(keyBytes(name, "The prefix"));
+    return visible(this.#inside(range), options);
   }
 
-  transaction({ compares, success, failure }: Transaction): Transaction {
-    if (this.prefix === "") return { compares, success, failure };
+  transaction({ compares, success, failure }: Transaction, options: OwnKeysOption): Transaction {
+    const moveRange = <T extends KeyRange>(part: T): T => {
+      const range = visible(this.#inside(part), options);
+      return range === part ? part : { ...part, ...range };
+    };
     const move = (step: Operation): Operation => {
-      if (step.type === "put") return { ...step, key: this.key(step.key) };
-      return { ...step, ...(step.type === "transaction" ? this.transaction(step) : this.#inside(step)) };
+      if (step.type === "transaction") return { ...step, ...this.transaction(step, options) };
+      if (step.type !== "put") return moveRange(step);
+      return { ...step, key: writable(this.prefix === "" ? step.key : this.key(step.key), options) };
     };
-    return {
-      compares: compares.map((compare) => ({ ...compare, ...this.#inside(compare) })),
-      success: success.map(move),
-      failure: failure.map(move),
-    };
+    return { compares: compares.map(moveRange), success: success.map(move), failure: failure.map(move) };
   }
 
   #inside(range: KeyRange): KeyRange {

@@ -4,7 +4,7 @@ import type { RangeQuery, RangeResult } from "../../state/records.ts";
 
 /** Reads a whole range as it was at one moment. Every page has the revision of that moment. */
 export async function* pagesOf(
-  range: Pick<RangeQuery, "start" | "end" | "revision" | "only">,
+  range: Pick<RangeQuery, "start" | "end" | "revision" | "only" | "dataOnly">,
   read: (query: RangeQuery & { readonly type: "range" }) => Promise<RangeResult>,
 ): AsyncGenerator<RangeResult, void> {
   let { revision } = range;

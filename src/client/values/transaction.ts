@@ -48,7 +48,7 @@ export async function transact<V>(
     checks.set(format, check);
   }
   const { guard, transaction: given } = check(request, "request");
-  const transaction = namespace.transaction(given);
+  const transaction = namespace.transaction(given, options);
   const result = await raw.execute(transaction, { ...options, guards: scope.guards.concat(guard ?? []) });
   try {
     const whole = result.repeated ? await readAgain(transaction, result, (query) => raw.read(query, options)) : result;

@@ -5,11 +5,12 @@ import { pause } from "../../base/time/clock.ts";
 import { getQuery } from "../../state/queries.ts";
 import { NO_LEASE, type RangeItem } from "../../state/records.ts";
 import { MAX_CALLS } from "../calls.ts";
-import type { CallOptions } from "../options.ts";
+import type { UpdateOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal, orAborted } from "../signals.ts";
 import { entryOf } from "./entry.ts";
 import { keyText } from "./key-text.ts";
+import { putWithTtl } from "./put-with-ttl.ts";
 
 /** The pause after a conflict. It stays short, so that a loser does not starve behind a winner that never pauses. */
 const BACK_OFF = { firstMs: 2, mostMs: 30 };
@@ -19,9 +20,10 @@ export async function update<V>(
   scope: Scope<V>,
   key: Uint8Array,
   change: (value: V | undefined) => V | Promise<V>,
-  options: CallOptions,
+  options: UpdateOptions,
 ): Promise<{ readonly value: V; readonly revision: number }> {
   const { raw, turns, guards, format } = scope;
+  const { ttlMs, sliding = false } = options;
   const { clock } = raw.calls;
   const left = raw.calls.deadline(options);
   const late = new EitherSignal(options.signal);
@@ -37,7 +39,10 @@ export async function update<V>(
       const bytes = valueOf(format.encode(value, "The result of the function"));
       try {
         const put = { type: "put", key, value: bytes, lease: record?.lease ?? NO_LEASE } as const;
-        return { value, ...(await raw.writeKey(put, { ...left(), guards, prevRevision: record?.modRevision ?? 0 })) };
+        const unchanged = { ...left(), guards, prevRevision: record?.modRevision ?? 0 };
+        const startsTtl = ttlMs !== undefined && (sliding || put.lease === NO_LEASE);
+        const written = startsTtl ? putWithTtl(scope, { ...put, ttlMs }, unchanged) : raw.writeKey(put, unchanged);
+        return { value, ...(await written) };
       } catch (error) {
         if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_PRECONDITION") throw error;
       }

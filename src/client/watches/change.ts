@@ -1,5 +1,5 @@
 import type { Change as RawChange } from "../../state/records.ts";
-import { type Entry, entryOf, listedEntryOf, type View } from "../values/entry.ts";
+import { type Entry, entryOf, type View } from "../values/entry.ts";
 
 /**
  * One change of one key. Do not modify it: other watches may share it. The type `current` is for a key that existed
@@ -15,23 +15,22 @@ export type Change<Value = string> = {
 );
 
 /** Watches of one client that received a change in the same message share one copy of it. */
-const copies = new WeakMap<RawChange, { readonly view: View<unknown>; readonly copy: Change<unknown> | null }>();
+const copies = new WeakMap<RawChange, { readonly view: View<unknown>; readonly copy: Change<unknown> }>();
 
-/** Null for a change that the view does not see. Throws `SYNOD_ERR_BAD_VALUE`. */
-export function changeOf<V>(view: View<V>, change: RawChange): Change<V> | null {
+/** Throws `SYNOD_ERR_BAD_VALUE`. */
+export function changeOf<V>(view: View<V>, change: RawChange): Change<V> {
   const shared = copies.get(change);
-  if (shared?.view === view) return shared.copy as Change<V> | null;
+  if (shared?.view === view) return shared.copy as Change<V>;
   const copy = decode(view, change);
   copies.set(change, { view, copy });
   return copy;
 }
 
-function decode<V>(view: View<V>, change: RawChange): Change<V> | null {
+function decode<V>(view: View<V>, change: RawChange): Change<V> {
   const { key, revision, record } = change;
   const previous = previousOf(view, change);
   if (record === null) return { type: "delete", key: view.namespace.name(key), value: null, revision, previous };
-  const entry = listedEntryOf(view, key, record);
-  return entry && { type: "put", ...entry, revision, previous };
+  return { type: "put", ...entryOf(view, key, record), revision, previous };
 }
 
 /** The write that mends a wrong value must not end the watch. */

@@ -1,11 +1,10 @@
-import type { WatchOptions } from "../../api/watch-messages.ts";
 import { pause } from "../../base/time/clock.ts";
 import type { Scope } from "../scope.ts";
 import { mayPass, startsOver } from "../until-success.ts";
 import { entriesOf } from "../values/entry.ts";
 import { pagesOf } from "../values/pages.ts";
 import { type Change, changeOf } from "./change.ts";
-import { LiveChanges, type Part } from "./live-changes.ts";
+import { LiveChanges, type LiveRequest, type Part } from "./live-changes.ts";
 
 /** The pause before all keys are read again. */
 const AGAIN_MS = 100;
@@ -16,7 +15,7 @@ type Parts<V> = AsyncGenerator<readonly Part<Change<V>>[], void>;
  * Yields the keys that exist, and then their changes. If it misses changes, it reads all keys again, and yields a
  * delete for each that has gone. For that it remembers the names of the keys. Finishes when the signal is aborted.
  */
-export async function* currentAndLater<V>(scope: Scope<V>, request: WatchOptions, signal: AbortSignal): Parts<V> {
+export async function* currentAndLater<V>(scope: Scope<V>, request: LiveRequest, signal: AbortSignal): Parts<V> {
   const { clock, events } = scope.raw.calls;
   const known = new Set<string>();
   while (!signal.aborted) {
@@ -38,12 +37,17 @@ export async function* currentAndLater<V>(scope: Scope<V>, request: WatchOptions
 /** The loop reads the pages at its own speed, so they need no buffer. */
 async function* readAndFollow<V>(
   scope: Scope<V>,
-  request: WatchOptions,
+  request: LiveRequest,
   gone: Set<string>,
   signal: AbortSignal,
 ): Parts<V> {
   const { raw } = scope;
-  const range = { start: request.start, end: request.end, revision: 0 };
+  const range = {
+    start: request.start,
+    end: request.end,
+    revision: 0,
+    ...(request.dataOnly && { dataOnly: request.dataOnly }),
+  };
   const { clusterLeft } = raw;
   let revision = 0;
   for await (const page of pagesOf(range, (query) => raw.read(query, { signal }))) {

@@ -1,8 +1,9 @@
 import type { WatchOptions } from "../../api/watch-messages.ts";
 import { type ChangeBatch, type RevisionChanges, revisionsOf } from "../../api/watch-types.ts";
+import { type DataRange, keptBy } from "../../state/own-keys.ts";
 import type { Change } from "../../state/records.ts";
 import { onAbort } from "../signals.ts";
-import { Subscription, type WatchHost } from "./subscription.ts";
+import { Subscription, type SubscriptionEvents, type WatchHost } from "./subscription.ts";
 
 /** A whole revision, or one part of a revision that arrives in several parts. */
 export interface Part<T> {
@@ -11,6 +12,13 @@ export interface Part<T> {
   readonly isComplete: boolean;
   /** Whether it comes from a read of all keys. Such a read can follow half of a revision. */
   readonly isRead?: true;
+}
+
+/** Hears when changes begin and cease to arrive. */
+export type Continuity = Pick<SubscriptionEvents, "begun" | "interrupted">;
+
+export interface LiveRequest extends WatchOptions, DataRange {
+  readonly continuity?: Continuity | undefined;
 }
 
 /** Receiving pauses when this much is buffered, until the loop has consumed at least half of it. */
@@ -23,7 +31,8 @@ export class LiveChanges<T> {
   /** Called each time that the watch begins on a member. */
   onBegun: () => void = () => {};
   onFailed: (error: unknown) => void = () => {};
-  readonly #decode: (change: Change) => T | null;
+  readonly #range: DataRange;
+  readonly #decode: (change: Change) => T;
   readonly #signal: AbortSignal;
   readonly #subscription: Subscription;
   readonly #stopListening: () => void;
@@ -33,12 +42,17 @@ export class LiveChanges<T> {
   #failure: unknown = null;
   #wake: () => void = () => {};
 
-  /** `decode` must copy what it keeps. It returns null to leave a change out, and throws to end the watch. */
-  constructor(host: WatchHost, options: WatchOptions, decode: (change: Change) => T | null, signal: AbortSignal) {
+  /** `decode` must copy what it keeps. It throws to end the watch. */
+  constructor(host: WatchHost, request: LiveRequest, decode: (change: Change) => T, signal: AbortSignal) {
+    this.#range = request;
     this.#decode = decode;
     this.#signal = signal;
-    this.#subscription = new Subscription(host, options, {
-      begun: () => this.onBegun(),
+    this.#subscription = new Subscription(host, request, {
+      begun: () => {
+        request.continuity?.begun();
+        this.onBegun();
+      },
+      interrupted: () => request.continuity?.interrupted(),
       changes: (batch) => this.#receive(batch),
       failed: (error) => this.#fail(error),
     });
@@ -97,7 +111,7 @@ export class LiveChanges<T> {
     // Of several revisions without changes, only the latest matters.
     if (changes.length === 0 && this.#received.at(-1)?.bytes === 0) this.#received.pop();
     const bytes = changes.reduce((sum, change) => sum + bytesOf(change), 0);
-    const decoded = changes.map(this.#decode).filter((change) => change !== null);
+    const decoded = keptBy(this.#range, changes).map(this.#decode);
     this.#received.push({ revision, changes: decoded, isComplete, bytes });
     this.#bytes += bytes;
   }

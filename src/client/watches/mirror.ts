@@ -1,10 +1,9 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { aFunction, badRequest, refuseSurplus } from "../../base/input/checks.ts";
-import { lockNameOf } from "../coordination/contender-keys.ts";
-import type { CallOptions } from "../options.ts";
+import type { CallOptions, OwnKeysOption } from "../options.ts";
 import type { Scope } from "../scope.ts";
-import { leaseIdOf } from "../values/entry.ts";
 import { BYTES } from "../values/format.ts";
+import { CatchUp } from "./catch-up.ts";
 import type { Change } from "./change.ts";
 import { Watch, type WatchedRevision } from "./watch.ts";
 
@@ -15,6 +14,12 @@ import { Watch, type WatchedRevision } from "./watch.ts";
 export interface Mirror<Value = string> extends ReadonlyMap<string, Value>, Disposable {
   /** The store had this content at this revision. */
   readonly revision: number;
+  /**
+   * Whether the mirror has caught up and follows the cluster. It is false from the start of an outage until the mirror
+   * has all that it missed, and while `error` is set. It takes a few seconds to notice a silent connection, or a member
+   * without a quorum. Even a current mirror lacks the changes that are on their way.
+   */
+  readonly isCurrent: boolean;
   /**
    * Why the mirror stands still although the cluster answers, or null. While a value does not fit the format, the
    * mirror keeps the last state in which all did. It stops for good if it loses the right to read, or is closed.
@@ -31,17 +36,18 @@ export interface Mirror<Value = string> extends ReadonlyMap<string, Value>, Disp
 const DELETED = Symbol("deleted");
 
 /** Resolves once the mirror has all keys. */
-export async function startMirror<V>(scope: Scope<V>, range: unknown, options: CallOptions): Promise<Mirror<V>> {
+export async function startMirror<V>(
+  scope: Scope<V>,
+  range: unknown,
+  options: CallOptions & OwnKeysOption,
+): Promise<Mirror<V>> {
   const { signal } = options;
+  const keys = scope.namespace.range(range, options);
   // The watch would wait for a cluster without any time limit.
-  await scope.raw.read(
-    { ...scope.namespace.range(range), type: "range", revision: 0, limit: 1, only: "count" },
-    options,
-  );
-  const mirror = new MirrorMap(
-    scope,
-    new Watch({ ...scope, format: BYTES }, range, { current: true, previous: false, signal }),
-  );
+  await scope.raw.read({ ...keys, type: "range", revision: 0, limit: 1, only: "count" }, options);
+  const catchUp = new CatchUp(scope, keys);
+  const watch = new Watch({ ...scope, format: BYTES }, range, { ...options, current: true, previous: false }, catchUp);
+  const mirror = new MirrorMap(scope, watch, catchUp);
   await mirror.loaded;
   const { error } = mirror;
   if (error === null) return mirror;
@@ -53,6 +59,7 @@ export async function startMirror<V>(scope: Scope<V>, range: unknown, options: C
 class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
   readonly #scope: Scope<V>;
   readonly #watch: Watch<Uint8Array>;
+  readonly #catchUp: CatchUp;
   readonly #loaded: Promise<void>;
   readonly #listeners = new Set<(keys: readonly string[]) => void>();
   /** The changes that wait until no value is wrong. */
@@ -61,10 +68,11 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
   #failure: SynodError | null = null;
   #revision = 0;
 
-  constructor(scope: Scope<V>, watch: Watch<Uint8Array>) {
+  constructor(scope: Scope<V>, watch: Watch<Uint8Array>, catchUp: CatchUp) {
     super();
     this.#scope = scope;
     this.#watch = watch;
+    this.#catchUp = catchUp;
     this.#loaded = new Promise((resolve) => void this.#follow(resolve).then(resolve));
   }
 
@@ -74,6 +82,10 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
 
   get revision(): number {
     return this.#revision;
+  }
+
+  get isCurrent(): boolean {
+    return !this.#watch.isClosed && this.error === null && this.#revision >= this.#catchUp.revision;
   }
 
   get error(): SynodError | null {
@@ -141,13 +153,12 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
   }
 
   #decode(change: Change<Uint8Array>): V | typeof DELETED {
-    const { format, namespace } = this.#scope;
+    const { format } = this.#scope;
     this.#wrong.delete(change.key);
     if (change.type === "delete") return DELETED;
     try {
       return format.decode(change.value, change.key);
     } catch (error) {
-      if (lockNameOf(namespace.key(change.key), leaseIdOf(change.lease)) !== null) return DELETED;
       this.#wrong.set(change.key, error as SynodError);
       this.#warn(error as SynodError);
       return DELETED;

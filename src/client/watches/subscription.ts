@@ -29,6 +29,8 @@ export interface WatchHost {
 export interface SubscriptionEvents {
   /** From now on no change is missed. Called each time that the watch begins on a member. */
   begun(): void;
+  /** No changes arrive until the next `begun`, if there is one. */
+  interrupted(): void;
   /** Keys and values are views into the received message. */
   changes(batch: ChangeBatch): void;
   /** The watch cannot continue on any member. */
@@ -59,6 +61,7 @@ export class Subscription {
     this.#next = options.from;
     this.#remove = host.add(this);
     host.connect(this);
+    if (this.#state === "idle") events.interrupted();
   }
 
   /** Whether the watch must continue from a revision, which means nothing in another cluster. */
@@ -92,6 +95,7 @@ export class Subscription {
   stop(): void {
     this.#cancel();
     this.#state = "stopped";
+    this.#events.interrupted();
   }
 
   close(): void {
@@ -99,6 +103,7 @@ export class Subscription {
     this.#cancel();
     this.#state = "closed";
     this.#remove();
+    this.#events.interrupted();
   }
 
   start(): void {
@@ -118,6 +123,7 @@ export class Subscription {
   }
 
   #ended(connection: ClientConnection, error: SynodError): void {
+    this.#events.interrupted();
     // The quota counts on each member, so a failover can exceed it although nobody has added a watch.
     const lacksRoom = error.code === "SYNOD_ERR_BUSY" || (error.code === "SYNOD_ERR_QUOTA" && this.#hasBegun);
     if (!lacksRoom && !error.kind.retryable && error.code !== "SYNOD_ERR_FENCED") {

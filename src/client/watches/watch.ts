@@ -7,7 +7,7 @@ import { origin, trace } from "../trace.ts";
 import { type Change, changeOf } from "./change.ts";
 import { currentAndLater } from "./current-and-later.ts";
 import { eachOf } from "./each-change.ts";
-import { LiveChanges, type Part } from "./live-changes.ts";
+import { type Continuity, LiveChanges, type Part } from "./live-changes.ts";
 
 /** All changes of one revision to the watched keys. An empty list means that there were none up to this revision. */
 export interface WatchedRevision<Value = string> {
@@ -40,10 +40,11 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
   #hasLoop = false;
 
   /** @internal */
-  constructor(scope: Scope<Value>, range: unknown, { current, from, previous = true, signal }: WatchOptions) {
+  constructor(scope: Scope<Value>, range: unknown, options: WatchOptions, continuity?: Continuity) {
+    const { current, from, previous = true, signal } = options;
     const { watchHost } = scope.raw.calls;
     const position = from === undefined ? null : { revision: from, skip: 0 };
-    const request = { ...scope.namespace.range(range), from: position, previous };
+    const request = { ...scope.namespace.range(range, options), from: position, previous, continuity };
     watchHost.checkRoom();
     const caller = origin();
     this.#trace = (error) => trace(error, range, caller);
@@ -73,6 +74,11 @@ export class Watch<Value = string> implements AsyncIterable<Change<Value>>, Disp
    */
   get revision(): number {
     return this.#revision;
+  }
+
+  /** @internal */
+  get isClosed(): boolean {
+    return this.#closed.signal.aborted;
   }
 
   /** Ends the watch. The loop over it then finishes without an error. */

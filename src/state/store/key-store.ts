@@ -2,6 +2,7 @@ import { assert } from "../../base/codec/assert.ts";
 import { bound } from "../../base/codec/bound.ts";
 import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import { includesKey, isOneKey, isToTheEnd, type KeyRange } from "../key-range.ts";
+import { type DataRange, leavesOut } from "../own-keys.ts";
 import {
   type Change,
   FORGOTTEN,
@@ -82,6 +83,8 @@ export class KeyStore implements StateTable {
   readonly recordKind = VERSION_RECORD;
   readonly #versions: Versions;
   readonly #tree: KeyTree;
+  /** Those of synod's own keys that exist. With it, a count that leaves them out needs no scan. */
+  readonly #ownKeys: KeyTree;
   readonly #history: History;
   readonly #hints: KeyHints;
   #revision: number;
@@ -106,6 +109,7 @@ export class KeyStore implements StateTable {
     this.#revision = revision;
     this.#versions = new Versions(sizes);
     this.#tree = new KeyTree(this.#versions, { ...DEFAULT_TREE_OPTIONS, ...sizes });
+    this.#ownKeys = new KeyTree(this.#versions, { ...DEFAULT_TREE_OPTIONS, ...sizes });
     this.#history = new History(this.#versions, this.#tree);
     this.#hints = new KeyHints(this.#versions);
   }
@@ -142,7 +146,8 @@ export class KeyStore implements StateTable {
   get bytes(): StoreBytes {
     const history = this.#versions.bytes - this.#currentBytes;
     const uncompacted = this.#history.uncompactedBytes;
-    const columns = this.#history.allocatedBytes + this.#hints.bytes + this.#tree.allocatedBytes;
+    const columns =
+      this.#history.allocatedBytes + this.#hints.bytes + this.#tree.allocatedBytes + this.#ownKeys.allocatedBytes;
     return {
       current: this.#currentBytes + this.#tree.existing * KEY_OVERHEAD_BYTES,
       history,
@@ -177,17 +182,17 @@ export class KeyStore implements StateTable {
    * The number of keys in a range. At an older revision, that takes time proportional to the changes since then or to
    * the keys in the range, whichever is less.
    */
-  count(range: KeyRange, revision = this.#revision): number {
+  count(range: DataRange, revision = this.#revision): number {
     if (isOneKey(range)) return this.#find(range.start, revision) === 0 ? 0 : 1;
     return this.#isNewest(revision) ? this.#countNewest(range) : finish(this.countInSteps(range, revision));
   }
 
   /** Like `count`. The store may change between the steps. The result is meaningless if `revision` is compacted. */
-  *countInSteps(range: KeyRange, revision: number): Steps<number> {
+  *countInSteps(range: DataRange, revision: number): Steps<number> {
     if (isOneKey(range) || this.#isNewest(revision)) return this.count(range, revision);
     const [since, end] = [this.#history.since(revision + 1), this.#history.end];
     let count = this.#countNewest(range);
-    if (end - since > count) return yield* this.#countEach(range, revision);
+    if (end - since > countIn(this.#tree, range)) return yield* this.#countEach(range, revision);
     const visits = this.#visitsPerStep;
     for (let from = since; from < end && revision >= this.compactRevision; from += visits) {
       count -= this.#growth(range, from, Math.min(end, from + visits));
@@ -208,15 +213,20 @@ export class KeyStore implements StateTable {
     return number !== 0 && this.#isBeforeEnd(number, range) ? this.#versions.key(this.#versions.newest(number)) : null;
   }
 
-  #countNewest(range: KeyRange): number {
-    const end = isToTheEnd(range) ? this.#tree.existing : this.#tree.rank(range.end);
-    return Math.max(0, end - this.#tree.rank(range.start));
+  /** How many of synod's own keys the range leaves out, after the latest write. */
+  countLeftOut(range: DataRange): number {
+    return range.dataOnly && !isOneKey(range) ? countIn(this.#ownKeys, range) : 0;
   }
 
-  *#countEach({ start, end }: KeyRange, revision: number): Steps<number> {
+  #countNewest(range: DataRange): number {
+    return countIn(this.#tree, range) - this.countLeftOut(range);
+  }
+
+  *#countEach({ start, end, dataOnly }: DataRange, revision: number): Steps<number> {
     for (let count = 0; ; yield) {
       const pause = this.pauseAt({ start, end }, revision);
-      for (const _ of this.#addresses({ start, end: pause ?? end }, revision)) count += 1;
+      for (const at of this.#addresses({ start, end: pause ?? end }, revision))
+        if (!dataOnly || !this.#versions.hasOwnKey(at)) count += 1;
       if (pause === null) return count;
       start = pause;
     }
@@ -394,7 +404,7 @@ export class KeyStore implements StateTable {
     if (isNew) this.#tree.append(this.#restored);
     else if (changesCount) this.#tree.setExisting(versions.key(at), exists);
     if (position !== null) this.#history.add(position, id, changesCount);
-    this.#countBytes(before, at, exists);
+    this.#account(before, at, exists);
     this.#size = this.#tree.existing;
   }
 
@@ -406,16 +416,28 @@ export class KeyStore implements StateTable {
     if (changesCount && versions.newest(version.number) !== 0) this.#tree.setExisting(version.key, exists);
     const id = versions.add(version);
     this.#history.add(version.position, id, changesCount);
-    this.#countBytes(before, versions.address(id), exists);
+    this.#account(before, versions.address(id), exists);
   }
 
-  #countBytes(before: number, at: number, exists: boolean): void {
+  #account(before: number, at: number, exists: boolean): void {
     if (before !== 0) this.#currentBytes -= this.#versions.size(before);
     if (exists) this.#currentBytes += this.#versions.size(at);
     if (exists === (before !== 0)) return;
     const keyBytes = this.#versions.keyLength(at);
     this.#keyBytes += exists ? keyBytes : -keyBytes;
     if (keyBytes > this.#longestKey) this.#longestKey = keyBytes;
+    if (this.#versions.hasOwnKey(at)) this.#indexOwnKey(at, exists);
+  }
+
+  #indexOwnKey(at: number, exists: boolean): void {
+    const key = this.#versions.key(at);
+    if (exists) {
+      this.#ownKeys.find(key);
+      this.#ownKeys.insert(key, this.#versions.keyNumber(at));
+    } else {
+      this.#ownKeys.setExisting(key, false);
+      this.#ownKeys.remove(key);
+    }
   }
 
   /** The number of a key that exists or has history; otherwise 0. */
@@ -483,13 +505,19 @@ export class KeyStore implements StateTable {
   }
 
   /** The net number of keys that the changes between two positions added to the range. */
-  #growth(range: KeyRange, since: number, end: number): number {
+  #growth(range: DataRange, since: number, end: number): number {
     let growth = 0;
     for (let position = since; position < end; position++) {
       if (!this.#history.changesCount(position)) continue;
       const at = this.#history.versionAt(position);
-      if (includesKey(range, this.#versions.key(at))) growth += this.#versions.isDeletion(at) ? -1 : 1;
+      const key = this.#versions.key(at);
+      if (includesKey(range, key) && !leavesOut(range, key)) growth += this.#versions.isDeletion(at) ? -1 : 1;
     }
     return growth;
   }
+}
+
+function countIn(tree: KeyTree, range: KeyRange): number {
+  const end = isToTheEnd(range) ? tree.existing : tree.rank(range.end);
+  return Math.max(0, end - tree.rank(range.start));
 }

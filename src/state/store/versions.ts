@@ -1,4 +1,5 @@
 import { assert } from "../../base/codec/assert.ts";
+import { isOwnKey, markEndsAt } from "../own-keys.ts";
 import { type KeyRecord, type LeaseId, NO_LEASE, type RangeItem } from "../records.ts";
 import { Column } from "./column.ts";
 import { headOf, type KeyNames } from "./key-tree.ts";
@@ -184,6 +185,12 @@ export class Versions implements KeyNames {
   key(at: number): Uint8Array {
     const start = ((at & this.#mask) + HEADER) * 4;
     return this.#bytes(at).subarray(start, start + this.keyLength(at));
+  }
+
+  /** Whether the key is one of synod's own. Every new key passes here, so other keys need no view. */
+  hasOwnKey(at: number): boolean {
+    const end = ((at & this.#mask) + HEADER) * 4 + this.keyLength(at);
+    return markEndsAt(this.#bytes(at), end) && isOwnKey(this.key(at));
   }
 
   keyLength(at: number): number {

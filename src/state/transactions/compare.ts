@@ -1,4 +1,5 @@
 import { compareKeys, isOneKey, keyAfter } from "../key-range.ts";
+import { keptBy } from "../own-keys.ts";
 import { type KeyRecord, NO_LEASE } from "../records.ts";
 import type { Steps } from "../steps.ts";
 import type { Keyspace } from "../keyspace.ts";
@@ -19,13 +20,15 @@ function* holdsForRange(keys: Keyspace, compare: Compare): Steps<boolean> {
   const { store } = keys;
   const only = compare.target === "value" ? {} : ({ only: "keys" } as const);
   let { start } = compare;
+  let isEmpty = true;
   for (;;) {
     yield;
     const page = store.page({ start, end: compare.end, revision: 0, limit: store.keysPerStep, ...only });
-    if (page.items.length === 0 && start === compare.start) return holdsFor(compare, null);
-    if (!page.items.every((item) => holdsIn(keys, compare, item))) return false;
+    const items = keptBy(compare, page.items);
+    isEmpty &&= items.length === 0;
+    if (!items.every((item) => holdsIn(keys, compare, item))) return false;
     const last = page.items.at(-1);
-    if (!page.more || last === undefined) return true;
+    if (!page.more || last === undefined) return !isEmpty || holdsFor(compare, null);
     start = keyAfter(last.key);
   }
 }

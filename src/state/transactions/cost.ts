@@ -1,5 +1,6 @@
 import { LIMITS } from "../../base/errors/limits.ts";
 import { isOneKey, type KeyRange } from "../key-range.ts";
+import type { DataRange } from "../own-keys.ts";
 import { sizeOf } from "../read-range.ts";
 import type { RangeQuery } from "../records.ts";
 import { weightOfKey } from "../steps.ts";
@@ -16,7 +17,8 @@ const CHANGES_PER_KEY = 8;
  * The most that a transaction can cost beyond its own size, whichever branches run. It counts keys and bytes of the
  * replicated state, so it is the same on every member (rule 26, bounded work).
  *
- * Deletes and counts cost nothing here. A count takes no scan, and each key can be deleted only once.
+ * Deletes and counts cost nothing here. A count takes no scan, and each key can be deleted only once. But a delete or a
+ * read pays for each of synod's own keys that it skips.
  */
 export interface Cost {
   /** The keys that conditions, sorts, filters and reads of the past must visit. */
@@ -39,19 +41,21 @@ const FREE: Cost = Object.freeze({ scannedKeys: 0, copiedBytes: 0 });
 export function costOf(store: KeyStore, transaction: Transaction, precision: "exact" | "estimate"): Cost {
   let steps = 0;
   let sortedValues = 0;
+  const visited = ({ start, end }: KeyRange): number => store.count({ start, end });
   // A step also sees the keys that earlier steps have put.
-  const keysIn = (range: KeyRange): number => store.count(range) + (steps ||= countOperations(transaction));
+  const keysIn = (range: KeyRange): number => visited(range) + (steps ||= countOperations(transaction));
 
+  const ofSkipped = (range: DataRange): number => store.countLeftOut(range) * weightOfBounds(range);
   const ofCompare = (compare: Compare): number => {
     if (isOneKey(compare)) return 0;
     const comparedBytes = compare.target === "value" ? compare.operand.length : 0;
-    return store.count(compare) * (weightOfBounds(compare) + Math.floor(comparedBytes / COMPARED_BYTES_PER_KEY));
+    return visited(compare) * (weightOfBounds(compare) + Math.floor(comparedBytes / COMPARED_BYTES_PER_KEY));
   };
   const ofRange = (query: RangeQuery): number => {
     const { revision, order, filter, only } = query;
     // Any other read ends when the answer is full.
     const readsAll = revision !== 0 || (only !== "count" && (order !== undefined || filter !== undefined));
-    if (isOneKey(query) || !readsAll) return 0;
+    if (isOneKey(query) || !readsAll) return only === "count" ? 0 : ofSkipped(query);
     // A read of the past also passes the keys that have been deleted since the last compaction.
     const keys = keysIn(query) + (revision === 0 ? 0 : Math.floor(store.keptChanges / CHANGES_PER_KEY));
     return keys * weightOfBounds(query) + (order?.by === "value" ? ofSortByValue(query, keys) : 0);
@@ -67,6 +71,7 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
   const ofStep = (step: Operation): Cost => {
     if (step.type === "transaction") return ofTransaction(step);
     if (step.type === "range") return { scannedKeys: ofRange(step), copiedBytes: 0 };
+    if (step.type === "delete" && step.dataOnly) return { scannedKeys: ofSkipped(step), copiedBytes: 0 };
     if (step.type === "delete" || step.value !== null) return FREE;
     return { scannedKeys: 0, copiedBytes: store.get(step.key)?.value.length ?? 0 };
   };

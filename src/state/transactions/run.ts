@@ -5,6 +5,7 @@ import type { ErrorCode } from "../../base/errors/table.ts";
 import { isOneKey, keyAfter } from "../key-range.ts";
 import type { Keyspace } from "../keyspace.ts";
 import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../limits.ts";
+import { keptBy } from "../own-keys.ts";
 import type { Owner } from "../owners/owner.ts";
 import type { SizeChange } from "../owners/prefix-sizes.ts";
 import { cut, MAX_ANSWER_BYTES, readRange, sizeOf } from "../read-range.ts";
@@ -152,19 +153,21 @@ class TransactionRun {
     return { type: "put", revision: this.#revision, previous: returnPrevious ? before : null };
   }
 
-  *#delete({ start: first, end, returnPrevious }: Operation & { type: "delete" }): Steps<OperationResult> {
+  *#delete(operation: Operation & { type: "delete" }): Steps<OperationResult> {
+    const { end, returnPrevious } = operation;
     const only = returnPrevious ? {} : ({ only: "keys" } as const);
     const previous: RangeItem[] = [];
     let deleted = 0;
-    let start = first;
+    let { start } = operation;
     for (;;) {
       const range = { start, end, revision: this.#keys.writing, limit: this.#keys.store.keysPerStep, ...only };
-      const { items } = this.#keys.store.page(range);
+      const page = this.#keys.store.page(range).items;
+      const items = keptBy(operation, page);
       for (const { key } of items) this.#keys.delete(key);
       deleted += items.length;
       if (returnPrevious) previous.push(...this.#take(items));
-      const last = items.at(-1);
-      if (items.length < range.limit || last === undefined || isOneKey(range)) break;
+      const last = page.at(-1);
+      if (page.length < range.limit || last === undefined || isOneKey(range)) break;
       start = keyAfter(last.key);
       yield;
     }

@@ -1,5 +1,6 @@
 import { type ByteReader, DecodeError } from "../../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../../base/codec/byte-writer.ts";
+import type { DataRange } from "../own-keys.ts";
 import { readRangeQuery, writeRangeQuery } from "../record-codec.ts";
 import type { Compare, Operation, Relation, Transaction } from "./transaction.ts";
 
@@ -31,6 +32,8 @@ const TRANSACTION = 4;
 const HAS_VALUE = 1;
 const HAS_LEASE = 2;
 const RETURN_PREVIOUS = 4;
+/** This bit joins the target and relation of a compare, and the `returnPrevious` of a delete. */
+const DATA_ONLY = 128;
 
 /** The maximum nesting depth, so that malicious input cannot overflow the stack. */
 export const MAX_DEPTH = 128;
@@ -47,11 +50,17 @@ export function writeTransaction(writer: ByteWriter, { compares, success, failur
 }
 
 function writeCompare(writer: ByteWriter, compare: Compare): void {
-  writer.u8(TARGETS.indexOf(compare.target) * RELATIONS.length + RELATIONS.indexOf(compare.relation));
-  writer.bytes(compare.start).bytes(compare.end);
+  writeRange(writer, TARGETS.indexOf(compare.target) * RELATIONS.length + RELATIONS.indexOf(compare.relation), compare);
   if (compare.target === "value") writer.bytes(compare.operand);
   else if (compare.target === "lease") writer.i64(compare.operand);
   else writer.u53(compare.operand);
+}
+
+function writeRange(writer: ByteWriter, flags: number, { start, end, dataOnly }: DataRange): void {
+  writer
+    .u8(dataOnly ? flags | DATA_ONLY : flags)
+    .bytes(start)
+    .bytes(end);
 }
 
 function writeOperation(writer: ByteWriter, operation: Operation): void {
@@ -68,12 +77,7 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
       return;
     }
     case "delete":
-      writer
-        .u8(DELETE)
-        .u8(operation.returnPrevious ? 1 : 0)
-        .bytes(operation.start)
-        .bytes(operation.end);
-      return;
+      return writeRange(writer.u8(DELETE), operation.returnPrevious ? 1 : 0, operation);
     case "range":
       return writeRangeQuery(writer.u8(RANGE), operation);
     case "transaction":
@@ -84,13 +88,17 @@ function writeOperation(writer: ByteWriter, operation: Operation): void {
 /** Reads the output of `writeTransaction`. Keys and values are views. Throws `DecodeError`. */
 export function readTransaction(reader: ByteReader, depth = 1): Transaction {
   if (depth > MAX_DEPTH) throw new DecodeError(`more than ${MAX_DEPTH} nested transactions`);
-  const compares = reader.list(MINIMUM_COMPARE_BYTES, () => readCompare(reader));
+  const compares = reader.list(MINIMUM_COMPARE_BYTES, () => readRanged(reader, readCompare));
   const success = readOperations(reader, depth);
   return { compares, success, failure: readOperations(reader, depth) };
 }
 
-function readCompare(reader: ByteReader): Compare {
-  const byte = reader.u8();
+function readRanged<T extends DataRange>(reader: ByteReader, read: (reader: ByteReader, flags: number) => T): T {
+  const flags = reader.u8();
+  return flags < DATA_ONLY ? read(reader, flags) : { ...read(reader, flags - DATA_ONLY), dataOnly: true };
+}
+
+function readCompare(reader: ByteReader, byte: number): Compare {
   const target = TARGETS[Math.floor(byte / RELATIONS.length)];
   const relation = RELATIONS[byte % RELATIONS.length] as Relation;
   const start = reader.bytes();
@@ -116,10 +124,8 @@ function readOperation(reader: ByteReader, depth: number): Operation {
   switch (type) {
     case PUT:
       return readPut(reader);
-    case DELETE: {
-      const returnPrevious = reader.boolean();
-      return { type: "delete", returnPrevious, start: reader.bytes(), end: reader.bytes() };
-    }
+    case DELETE:
+      return readRanged(reader, readDelete);
     case RANGE:
       return readRangeQuery(reader);
     case TRANSACTION:
@@ -127,6 +133,11 @@ function readOperation(reader: ByteReader, depth: number): Operation {
     default:
       throw new DecodeError(`unknown operation ${type}`);
   }
+}
+
+function readDelete(reader: ByteReader, flags: number): Operation & { readonly type: "delete" } {
+  if (flags > 1) throw new DecodeError(`unknown flags of a delete: ${flags}`);
+  return { type: "delete", returnPrevious: flags === 1, start: reader.bytes(), end: reader.bytes() };
 }
 
 function readPut(reader: ByteReader): Operation {

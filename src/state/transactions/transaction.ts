@@ -1,4 +1,4 @@
-import type { KeyRange } from "../key-range.ts";
+import type { DataRange } from "../own-keys.ts";
 import type { KeyRecord, LeaseId, RangeItem, RangeQuery, RangeResult } from "../records.ts";
 
 /** The comparison operator between the key's value and the operand. */
@@ -9,7 +9,7 @@ export type Relation = "equal" | "notEqual" | "greater" | "less";
  * as one key that does not exist: it has 0 as its revisions, version and lease, and a condition on its value never
  * holds.
  */
-export type Compare = KeyRange & { readonly relation: Relation } & (
+export type Compare = DataRange & { readonly relation: Relation } & (
     | { readonly target: "version" | "createRevision" | "modRevision"; readonly operand: number }
     /** The create revision. This condition never holds for a key whose lease is inherited. */
     | { readonly target: "fencingToken"; readonly operand: number }
@@ -29,7 +29,7 @@ export type Operation =
       /** Return the key's record as it was before. */
       readonly returnPrevious: boolean;
     }
-  | ({ readonly type: "delete"; readonly returnPrevious: boolean } & KeyRange)
+  | ({ readonly type: "delete"; readonly returnPrevious: boolean } & DataRange)
   | ({ readonly type: "range" } & RangeQuery)
   | ({ readonly type: "transaction" } & Transaction);
 

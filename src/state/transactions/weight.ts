@@ -48,7 +48,8 @@ function scansOrCopies({ compares, success, failure }: Transaction): boolean {
 
 function stepScansOrCopies(step: Operation): boolean {
   if (step.type === "transaction") return scansOrCopies(step);
-  return step.type === "put" ? step.value === null : step.type === "range" && !isOneKey(step);
+  if (step.type === "put") return step.value === null;
+  return (step.type === "range" || step.dataOnly === true) && !isOneKey(step);
 }
 
 function answerBytes(store: KeyStore, { success, failure }: Transaction): number {

@@ -108,8 +108,8 @@ describe("a mistake in any place of any argument is refused", () => {
     const { signal } = new AbortController();
     const call = { timeoutMs: 60_000, signal };
     const read = { ...call, consistency: "local" };
-    const page = { ...read, revision: 1, only: "keys" };
-    const once = { ...call, idempotencyKey: "once" };
+    const page = { ...read, revision: 1, only: "keys", ownKeys: true };
+    const once = { ...call, idempotencyKey: "once", ownKeys: true };
     const kept = { ttlMs: 60_000, renewWhile: async () => true, signal };
     const work = (): string => "done";
     const selection = { limit: 5, after: "a", order: { by: "key", descending: false }, filter: { minModRevision: 1 } };
@@ -140,8 +140,8 @@ describe("a mistake in any place of any argument is refused", () => {
       leader: [["election", call]],
       watchLeader: [["election", { signal }]],
       register: [["key", "v", kept]],
-      update: [["a", work, call]],
-      mirror: [["a", call]],
+      update: [["a", work, { ...call, ttlMs: 5_000, sliding: true }]],
+      mirror: [["a", { ...call, ownKeys: true }]],
       json: [[z.number()]],
       bytes: [[]],
       text: [[]],

@@ -8,7 +8,7 @@ import { start } from "../start.ts";
 const LOST = { code: "SYNOD_ERR_LOCK_LOST" };
 const LONG = { ttlMs: 3_600_000 };
 const depose = (client: SynodClient, { guard }: HeldLock): Promise<unknown> =>
-  client.revokeLease(guard.key.replace(/.*\//, ""));
+  client.revokeLease(guard.key.replace(/.*\/|~synod/g, ""));
 const forever = ({ signal }: HeldLock): Promise<void> => pause(LONG.ttlMs, undefined, { signal });
 
 describe("withLock", () => {
@@ -115,7 +115,7 @@ describe("whileLeading", () => {
     const other = connect();
     await client.register("a/me", "");
     const campaigns = [client.whileLeading("a", forever), client.whileLeading("a", forever)];
-    await expect.poll(() => other.range("a/")).toMatchObject({ count: 3 });
+    await expect.poll(() => other.range("a/", { ownKeys: true })).toMatchObject({ count: 3 });
     await client.close();
     expect(await Promise.all(campaigns)).toEqual([undefined, undefined]);
     expect(await other.leases()).toMatchObject({ leases: [] });

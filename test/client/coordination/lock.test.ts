@@ -38,9 +38,9 @@ function codeOf(promise: Promise<unknown>): Promise<string> {
 describe("a lock", () => {
   it("is a key under its name, with a lease and the create revision as token, as in etcd", async () => {
     const lock = await startProcess().coordination.lock("backup");
-    expect(lock.key).toBe("backup/ac");
-    expect(cluster.get("backup/ac")).toMatchObject({ createRevision: lock.token, lease: 0xacn });
-    expect(lock.guard).toEqual({ key: keyFromText("backup/ac"), token: 2 });
+    expect(lock.key).toBe("backup/ac~synod");
+    expect(cluster.get("backup/ac~synod")).toMatchObject({ createRevision: lock.token, lease: 0xacn });
+    expect(lock.guard).toEqual({ key: keyFromText("backup/ac~synod"), token: 2 });
     expect(lock.held).toBe(true);
     await lock.release();
     expect([lock.held, lock.lost.aborted, cluster.keys]).toEqual([false, false, []]);
@@ -127,7 +127,7 @@ describe("a lock", () => {
     client.network.transaction = "loseAnswer";
     const locking = coordination.lock("backup");
     await pass(clock, 0);
-    expect(cluster.keys).toEqual(["backup/ac"]);
+    expect(cluster.keys).toEqual(["backup/ac~synod"]);
     delete client.network.transaction;
     await pass(clock, 100);
     expect(await locking).toMatchObject({ held: true, token: 2 });
@@ -138,7 +138,7 @@ describe("a lock", () => {
     client.network.transaction = "loseAnswer";
     const locking = coordination.lock("backup");
     await pass(clock, 0);
-    cluster.delete("backup/ac");
+    cluster.delete("backup/ac~synod");
     const other = await startProcess().coordination.lock("backup");
     delete client.network.transaction;
     await pass(clock, 500);

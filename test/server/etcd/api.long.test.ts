@@ -1,9 +1,11 @@
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { rm } from "node:fs/promises";
 import { request } from "node:http";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { SynodClient } from "../../../src/index.ts";
 import { TestCluster, until } from "../../process/cluster.ts";
+import { holdLock } from "../../support/hold-lock.ts";
 import { findEtcd } from "./etcd-process.ts";
 import { GrpcClient, type OpenCall, type Reply } from "./grpc-client.ts";
 
@@ -296,3 +298,28 @@ test.skipIf(findEtcd() === null)("etcdctl works (needs `etcdctl` on PATH)", asyn
   expect((await etcdctl("endpoint health --cluster")).match(/is healthy/g)).toHaveLength(3);
   expect((await etcdctl("endpoint status --cluster")).match(/, true, false, /g)).toHaveLength(1);
 });
+
+test.skipIf(findEtcd() === null).for([["lock"], ["elect", "theirs"]])(
+  "etcdctl %s and synod's client exclude each other",
+  async ([verb = "", ...value]) => {
+    const name = `shared-${verb}`;
+    await using synod = new SynodClient({ endpoints: [cluster.node(follower).url], timeoutMs: 60_000 });
+    // etcdctl would wait forever for a record that lay under the name.
+    await synod.oncePerTick(name, () => {}, { everyMs: 3_600_000 });
+    const ours = await holdLock(synod, name, { ttlMs: 600_000 });
+    const etcdctl = spawn("etcdctl", ["--endpoints", url, "--dial-timeout=30s", verb, name, ...value]);
+    onTestFinished(() => void etcdctl.kill("SIGKILL"));
+    let output = "";
+    etcdctl.stdout.on("data", (data) => (output += data));
+    await expect.poll(async () => (await synod.range(`${name}/`, { ownKeys: true })).count).toBe(2);
+    await expect(synod.withLock(name, () => {}, { waitMs: 500 })).rejects.toMatchObject({
+      code: "SYNOD_ERR_LOCK_HELD",
+    });
+    expect(output).toBe("");
+    await ours.release();
+    await expect.poll(() => output).toContain((await synod.leader(name))?.key);
+    await expect(synod.withLock(name, () => {}, { waitMs: 0 })).rejects.toMatchObject({ code: "SYNOD_ERR_LOCK_HELD" });
+    etcdctl.kill("SIGINT");
+    await synod.withLock(name, () => {});
+  },
+);
