@@ -1,25 +1,27 @@
 import { Command } from "commander";
+import type { LeaseId } from "../api/types.ts";
 import type { SynodClient } from "../client/client.ts";
 import { leaseToText } from "../api/lease-text.ts";
 import { lockNameOf } from "../client/coordination/contender-keys.ts";
+import { offerOf } from "../client/coordination/recipe-names.ts";
 import { leaseIdOf } from "../client/values/entry.ts";
 import { connect } from "./connect.ts";
 import { clientEndpoints } from "./endpoint.ts";
-import { queuesIn } from "./inspect/locks.ts";
+import { companionsIn, type Queue, queuesIn } from "./inspect/queues.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { type Report, withProgress } from "./progress.ts";
 import { formatTable, printableJson, showBytes } from "./table.ts";
 
 interface Contender {
   readonly key: string;
-  readonly token: number;
-  readonly lease: string;
+  readonly createRevision: number;
+  readonly lease: LeaseId;
   readonly value: string;
 }
 
 export function locksCommand(): Command {
   return withEndpoint(new Command("locks"))
-    .description("list locks and elections, with their holders and waiters")
+    .description("list locks, elections, semaphores and partitions, with their holders and waiters")
     .argument("[prefix]", "list only locks whose names have this prefix", "")
     .option("--json", "print one JSON document for each lock")
     .action(showLocks);
@@ -28,19 +30,49 @@ export function locksCommand(): Command {
 async function showLocks(prefix: string, { endpoint, json }: EndpointFlags & { readonly json?: true }): Promise<void> {
   await using client = connect(clientEndpoints(endpoint));
   const locks = await withProgress("looking for locks", (report) => findLocks(client, prefix, report));
-  if (json === true) {
-    for (const [name, [holder, ...waiters]] of locks)
-      process.stdout.write(`${printableJson({ name, holder, waiters })}\n`);
-    return;
-  }
-  const rows = locks.flatMap(([name, queue]) =>
-    queue.map(({ token, lease, value }, place) => [name, place === 0 ? "holds" : "waits", String(token), lease, value]),
-  );
-  process.stdout.write(formatTable(["LOCK", "STATE", "TOKEN", "LEASE", "VALUE"], rows));
+  const companionsOf = companionsIn(locks);
+  const documents = locks.map((queue) => documentOf(queue, companionsOf));
+  if (json === true) for (const each of documents) process.stdout.write(`${printableJson(each)}\n`);
+  else
+    process.stdout.write(formatTable(["LOCK", "KIND", "STATE", "TOKEN", "LEASE", "VALUE"], documents.flatMap(rowsOf)));
+}
+
+function documentOf(
+  { lock, part, limit, contenders }: Queue<Contender>,
+  companionsOf: ReturnType<typeof companionsIn>,
+) {
+  const queue = contenders.map(({ key, createRevision: token, lease, value }) => ({
+    key,
+    token,
+    lease: leaseToText(lease),
+    value,
+    ...(part?.kind === "worker" && offerOf(value)),
+    with: companionsOf(lock, lease),
+  }));
+  return {
+    name: part?.name ?? lock,
+    kind: part?.kind === "limit" ? "semaphore" : (part?.kind ?? "lock"),
+    ...(part?.kind === "limit" && { limit }),
+    ...(part?.kind === "partition" && { partition: part.id }),
+    holders: queue.slice(0, limit),
+    waiters: queue.slice(limit),
+  };
+}
+
+function rowsOf({ name, kind, limit, partition, holders, waiters }: ReturnType<typeof documentOf>): string[][] {
+  const what = limit !== undefined ? `${kind} of ${limit}` : partition !== undefined ? `${kind} ${partition}` : kind;
+  return [...holders, ...waiters].map(({ token, lease, value, with: others }, place) => [
+    name,
+    others.length === 0 ? what : `${what}, with ${others.join(", ")}`,
+    place < holders.length ? "holds" : "waits",
+    String(token),
+    lease,
+    value,
+  ]);
 }
 
 /** The queue of each lock at one moment, with the holder first. It fetches no values but those of contenders. */
-async function findLocks(client: SynodClient, prefix: string, report: Report): Promise<[string, Contender[]][]> {
+async function findLocks(client: SynodClient, prefix: string, report: Report): Promise<Queue<Contender>[]> {
   const { revision, count } = await client.range(prefix, { only: "count", ownKeys: true });
   const contenders = [];
   let seen = 0;
@@ -51,8 +83,5 @@ async function findLocks(client: SynodClient, prefix: string, report: Report): P
     const stored = await client.bytes().get(entry.key, { revision });
     contenders.push({ ...entry, lease, value: stored === null ? "" : showBytes(stored.value) });
   }
-  return queuesIn(contenders, (folder) => folder.startsWith(prefix)).map(([name, queue]) => [
-    name,
-    queue.map(({ key, createRevision: token, lease, value }) => ({ key, token, lease: leaseToText(lease), value })),
-  ]);
+  return queuesIn(contenders, (folder) => folder.startsWith(prefix));
 }

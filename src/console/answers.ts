@@ -109,13 +109,25 @@ export interface Contender {
 
 export interface Lock {
   readonly name: string;
-  /** The first contenders, starting with the holder. Empty if the holder is not known. */
-  readonly queue: readonly Contender[];
+  /** The most holders of a semaphore. Null for a plain lock. */
+  readonly limit: number | null;
+  /** The first contenders, starting with the holders, and other locks on their leases. Empty if no holder is known. */
+  readonly queue: readonly (Contender & { readonly companions: readonly string[] })[];
+  readonly holders: number;
   readonly waiters: number;
+}
+
+/** The workers that share the partitions of one name. */
+export interface WorkerGroup {
+  readonly name: string;
+  readonly workers: readonly (Contender & { readonly owned: readonly string[]; readonly awaited: readonly string[] })[];
+  /** The partitions that a worker offers to run, and that have no owner. Empty if the search was incomplete. */
+  readonly unowned: readonly string[];
 }
 
 export interface Locks {
   readonly locks: readonly Lock[];
+  readonly groups: readonly WorkerGroup[];
   readonly more: boolean;
 }
 

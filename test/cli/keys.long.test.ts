@@ -136,11 +136,11 @@ it("synod locks shows holders and waiters in their order, and no other keys", as
     await client.put(`jobs/${id}`, id, { lease: (await client.grantLease({ id, ttlMs: 600_000 })).id });
   await client.put("jobs/c", "data", { lease: "a" });
   const table = String((await runSynod(url, ["locks"])).output);
-  expect(table).toMatch(/^LOCK.*\njobs +holds .* first\njobs +waits .* b\njobs +waits .* a\n$/);
+  expect(table).toMatch(/^LOCK.*\njobs +lock +holds .* first\njobs +lock +waits .* b\njobs +lock +waits .* a\n$/);
   const lock = JSON.parse(String((await runSynod(url, ["locks", "jo", "--json"])).output));
   expect(lock).toMatchObject({
     name: "jobs",
-    holder: { token: held.token },
+    holders: [{ token: held.token }],
     waiters: [{ value: "b" }, { value: "a" }],
   });
   expect(String((await runSynod(url, ["locks", "jobs/a", "--json"])).output)).toBe("");

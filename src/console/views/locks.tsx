@@ -1,5 +1,5 @@
 import { linkTo } from "../address.ts";
-import type { Lock } from "../answers.ts";
+import type { Contender, Lock, WorkerGroup } from "../answers.ts";
 import { useAnswer } from "../api.ts";
 import { revokeCommand, scanCommand } from "../commands.ts";
 import { count, duration } from "../numbers.ts";
@@ -13,7 +13,7 @@ import type { ViewProps } from "./props.ts";
 export function Locks({ address, viewer }: ViewProps) {
   const { prefix = "" } = address;
   const polled = useAnswer("locks", { prefix });
-  const { locks, more } = polled.data ?? {};
+  const { locks, groups, more } = polled.data ?? {};
   return (
     <>
       <p class="hint">An election among your processes is a lock too. Its holder is their leader.</p>
@@ -30,44 +30,127 @@ export function Locks({ address, viewer }: ViewProps) {
           />
         </>
       )}
-      {locks?.length === 0 && !more && <p class="empty">Nobody holds a lock here.</p>}
+      {locks?.length === 0 && groups?.length === 0 && !more && <p class="empty">Nobody holds a lock here.</p>}
       {locks?.map((lock) => (
-        <Queue key={lock.name} lock={lock} synod={viewer.synod} />
+        <Queue key={`${lock.limit} ${lock.name}`} lock={lock} synod={viewer.synod} />
+      ))}
+      {groups?.map((group) => (
+        <Workers key={group.name} group={group} />
       ))}
     </>
   );
 }
 
-function Queue({ lock: { name, queue, waiters }, synod }: { readonly lock: Lock; readonly synod: string }) {
+function Queue({ lock, synod }: { readonly lock: Lock; readonly synod: string }) {
+  const { name, limit, queue, holders, waiters } = lock;
+  const unlisted = holders + waiters - queue.length;
   const [holder] = queue;
   return (
     <section class="lock">
       <h2>
-        <Bytes of={name} /> {holder && <span class="badge">{count(waiters, "waiter")}</span>}
+        <Bytes of={name} />{" "}
+        {limit !== null && (
+          <span class="badge">
+            semaphore: {holders} of {limit} taken
+          </span>
+        )}{" "}
+        {holder && <span class="badge">{count(waiters, "waiter")}</span>}
       </h2>
       <Table
         label="Holder and waiters"
         head={["State", "Who", "Token", "Time left", "Lease"]}
         empty="The holder is not known, because too many keys lie under this name."
-        rows={queue.map(({ key, value, token, remainingMs, lease }, place) => [
-          place === 0 ? <span class="badge gold">holds</span> : "waits",
-          <a href={linkTo({ view: "keys", prefix: `${name}/`, key })}>
-            {value ? <Bytes of={value} /> : "see its key"}
-          </a>,
-          token,
-          duration(remainingMs),
-          <a href={linkTo({ view: "leases", prefix: `${name}/`, id: lease })}>
-            <code>{lease}</code>
-          </a>,
+        rows={queue.map((each, place) => [
+          <>
+            {place < holders ? <span class="badge gold">holds</span> : "waits"}
+            {each.companions.length > 0 && (
+              <>
+                {" "}
+                with <Names of={each.companions} />
+              </>
+            )}
+          </>,
+          <Who name={name} of={each} />,
+          each.token,
+          duration(each.remainingMs),
+          <LeaseLink name={name} of={each} />,
         ])}
       />
-      {holder && waiters >= queue.length && <p class="hint">And {count(waiters + 1 - queue.length, "more waiter")}.</p>}
-      {holder && (
+      {unlisted > 0 && (
+        <p class="hint">And {count(unlisted, holders > queue.length ? "more contender" : "more waiter")}.</p>
+      )}
+      {holder && limit === null && (
         <Command
           label="Free it: end the holder's lease, with all its keys. The holder learns of that only afterward."
           line={revokeCommand(synod, holder.lease)}
         />
       )}
     </section>
+  );
+}
+
+function Workers({ group: { name, workers, unowned } }: { readonly group: WorkerGroup }) {
+  const partitions = workers.reduce((sum, { owned }) => sum + owned.length, unowned.length);
+  return (
+    <section class="workers">
+      <h2>
+        <Bytes of={name} /> <span class="badge">{count(partitions, "partition")}</span>{" "}
+        <span class="badge">{count(workers.length, "worker")}</span>
+      </h2>
+      <Table
+        label="Workers and their partitions"
+        head={["Who", "Owns", "Partitions", "Time left", "Lease"]}
+        empty="The workers are not known, because too many keys lie under this name."
+        rows={workers.map((each) => [
+          <Who name={name} of={each} />,
+          each.owned.length,
+          <>
+            <Names of={each.owned} />
+            {each.awaited.length > 0 && (
+              <div class="hint">
+                Waits for <Names of={each.awaited} />
+              </div>
+            )}
+          </>,
+          duration(each.remainingMs),
+          <LeaseLink name={name} of={each} />,
+        ])}
+      />
+      {unowned.length > 0 && (
+        <p>
+          Without an owner: <Names of={unowned} />
+        </p>
+      )}
+    </section>
+  );
+}
+
+interface ContenderProps {
+  readonly name: string;
+  readonly of: Contender;
+}
+
+function Who({ name, of: { key, value } }: ContenderProps) {
+  return <a href={linkTo({ view: "keys", prefix: `${name}/`, key })}>{value ? <Bytes of={value} /> : "see its key"}</a>;
+}
+
+function LeaseLink({ name, of: { lease } }: ContenderProps) {
+  return (
+    <a href={linkTo({ view: "leases", prefix: `${name}/`, id: lease })}>
+      <code>{lease}</code>
+    </a>
+  );
+}
+
+function Names({ of: names }: { readonly of: readonly string[] }) {
+  return (
+    <span class="names">
+      {names.map((name, index) => (
+        <>
+          {index > 0 && ", "}
+          <Bytes of={name} />
+        </>
+      ))}
+    </span>
   );
 }

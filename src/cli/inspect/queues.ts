@@ -1,0 +1,49 @@
+import type { LeaseId } from "../../api/types.ts";
+import { lockNameOf } from "../../client/coordination/contender-keys.ts";
+import { partOf, type RecipePart } from "../../client/coordination/recipe-names.ts";
+
+/** Thousands of locks can share a lease, and each would name all the others. */
+const MAX_COMPANIONS = 10;
+const inNaturalOrder = new Intl.Collator("en", { numeric: true }).compare;
+
+interface Leased {
+  readonly key: Uint8Array | string;
+  readonly lease: LeaseId;
+  readonly createRevision: number;
+}
+
+/** The queue of one lock. */
+export interface Queue<T> {
+  readonly lock: string;
+  /** Set if the lock belongs to a semaphore or to a group of workers. */
+  readonly part: RecipePart | null;
+  /** The first this many contenders hold it. */
+  readonly limit: number;
+  readonly contenders: readonly T[];
+}
+
+/**
+ * The queues among `items`, sorted by name. `isCovered` says whether `items` has all keys of a prefix. If it lacked the
+ * holder, a waiter would seem to hold the lock.
+ */
+export function queuesIn<T extends Leased>(items: readonly T[], isCovered: (prefix: string) => boolean): Queue<T>[] {
+  const queues = [...Map.groupBy(items, ({ key, lease }) => lockNameOf(key, lease))].flatMap(([lock, contenders]) => {
+    if (lock === null || !isCovered(`${lock}/`)) return [];
+    const part = partOf(lock);
+    const limit = part?.kind === "limit" ? Number(part.id) : 1;
+    return { lock, part, limit, contenders: contenders.sort((a, b) => a.createRevision - b.createRevision) };
+  });
+  return queues.sort((a, b) => inNaturalOrder(a.lock, b.lock));
+}
+
+/** Finds the first other plain locks that have the lease of a contender, as those of `withLocks` do. */
+export function companionsIn(queues: readonly Queue<Leased>[]): (lock: string, lease: LeaseId) => string[] {
+  const locks = new Map<LeaseId, Set<string>>();
+  for (const { lock, contenders } of queues.filter(({ part }) => part === null)) {
+    for (const { lease } of contenders) {
+      const names = locks.get(lease) ?? new Set();
+      if (names.size <= MAX_COMPANIONS) locks.set(lease, names.add(lock));
+    }
+  }
+  return (lock, lease) => [...(locks.get(lease) ?? [])].filter((other) => other !== lock).slice(0, MAX_COMPANIONS);
+}
