@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 export { SynodClient, type LeaseStatus } from "./client/client.ts";
-export type { Client, HeldLock, Tick } from "./client/scoped-client.ts";
+export type { Client, HeldLock, HeldLocks, HeldPartition, Tick } from "./client/scoped-client.ts";
 export type { Entry, Page } from "./client/values/entry.ts";
 export type { Schema } from "./client/values/format.ts";
 export type { Bytes, RangeName } from "./api/bytes.ts";
@@ -9,6 +9,7 @@ export type { Watch, WatchedRevision } from "./client/watches/watch.ts";
 export type { Change } from "./client/watches/change.ts";
 export type { Lease, LockHandle, Registration } from "./client/coordination/handles.ts";
 export type { HoldState } from "./client/coordination/life-cycle.ts";
+export type { LocksHandle } from "./client/coordination/several-locks.ts";
 export type { Leader } from "./client/coordination/leader.ts";
 export type { Guard } from "./api/conditional-write.ts";
 export type { Condition, Step, TransactionRequest } from "./api/transaction-request.ts";
@@ -25,6 +26,7 @@ export type {
   PutOptions,
   RangeOptions,
   ReadOptions,
+  SemaphoreOptions,
   SignalOption,
   TickOptions,
   UpdateOptions,

@@ -38,6 +38,7 @@ import type {
   PutOptions,
   RangeOptions,
   ReadOptions,
+  SemaphoreOptions,
   SignalOption,
   TickOptions,
   UpdateOptions,
@@ -98,12 +99,15 @@ export const signalOnly = object<SignalOption>({ signal });
 export const close = object<CloseOptions>({ timeoutMs: milliseconds });
 export const call = object(CALL);
 
-const idempotencyKey: Check<string> = (value, path) => {
-  const length = Buffer.byteLength(text(value, path));
-  if (length < 1 || length > MAX_IDEMPOTENCY_KEY_BYTES)
-    throw wrong(path, `must have 1 to ${MAX_IDEMPOTENCY_KEY_BYTES} bytes`);
-  return value as string;
-};
+function shortText(maxBytes: number): Check<string> {
+  return (value, path) => {
+    const length = Buffer.byteLength(text(value, path));
+    if (length < 1 || length > maxBytes) throw wrong(path, `must have 1 to ${maxBytes} bytes`);
+    return value as string;
+  };
+}
+
+const idempotencyKey = shortText(MAX_IDEMPOTENCY_KEY_BYTES);
 
 export const event = oneOf("connected", "disconnected", "clusterChanged", "warning");
 export const guard = guardCheck(keyBytes);
@@ -193,13 +197,37 @@ const KEPT: Fields<LeaseOptions> = { ttlMs: optional(ttl), renewWhile: callback,
 const ELECTION: Fields<ElectionOptions> = { ...KEPT, value: optional(text) };
 export const kept = object(KEPT);
 export const election = object(ELECTION);
-export const lock = unless(
-  object<WithLeaseId<LockOptions>>({ ...ELECTION, waitMs: milliseconds, lease: leaseId }),
-  (options) =>
-    options.lease !== undefined &&
-    (options.ttlMs ?? options.renewWhile) !== undefined &&
-    "With a shared lease, pass ttlMs and renewWhile to keepLease instead.",
+const LOCK = { ...ELECTION, waitMs: milliseconds, lease: leaseId };
+const twoLeases = (options: WithLeaseId<LockOptions>): string | false =>
+  options.lease !== undefined &&
+  (options.ttlMs ?? options.renewWhile) !== undefined &&
+  "With a shared lease, pass ttlMs and renewWhile to keepLease instead.";
+export const lock = unless(object<WithLeaseId<LockOptions>>(LOCK), twoLeases);
+
+/** A waiter reads twice as many keys. */
+const MAX_HOLDERS = 1_000;
+export const semaphore = unless(
+  object<WithLeaseId<SemaphoreOptions>>({ ...LOCK, limit: integerFrom(1, MAX_HOLDERS) }, ["limit"]),
+  twoLeases,
 );
+
+/** A list that is not empty. A name that repeats counts once. */
+function setOf(name: Check<string>, most: number): Check<string[]> {
+  return (value, path) => {
+    const names = listOf(name, most)(value, path);
+    if (names.length === 0) throw wrong(path, "must not be empty");
+    return [...new Set(names)];
+  };
+}
+
+/** Each lock uses one of the 128 steps of a fenced transaction. */
+const MAX_LOCKS = 64;
+export const lockNames = setOf(nonEmptyText, MAX_LOCKS);
+
+/** A worker's list is one value, which all workers read at each join and leave. */
+const MAX_PARTITIONS = 1_024;
+const MAX_PARTITION_BYTES = 200;
+export const partitions = setOf(shortText(MAX_PARTITION_BYTES), MAX_PARTITIONS);
 
 const date = matching<Date>("a valid Date", (value) => Number.isFinite((value as Partial<Date> | null)?.getTime?.()));
 /** A shorter period is more likely a number of seconds. Every replica would then run every tick. */

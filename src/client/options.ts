@@ -146,6 +146,12 @@ export interface LockOptions extends ElectionOptions {
   readonly lease?: string;
 }
 
+/** The options of `withSemaphore`. */
+export interface SemaphoreOptions extends LockOptions {
+  /** How many may hold the semaphore at once, from 1 to 1,000. With 1, it is the lock of that name. */
+  readonly limit: number;
+}
+
 /** The options of `oncePerTick`. */
 export interface TickOptions extends ElectionOptions {
   /** The shortest time between two ticks of the schedule. Calls within half of it belong to the same tick. */

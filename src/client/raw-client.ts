@@ -14,6 +14,7 @@ import { buildTransaction, type RawRequest } from "../api/transaction-request.ts
 import type { KeyRecord, LeaseId, LeaseStatus, Query, QueryResult, RangeResult, Write } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { getQuery } from "../state/queries.ts";
+import type { Change } from "../state/records.ts";
 import type { Result } from "../state/results.ts";
 import type { Transaction } from "../state/transactions/transaction.ts";
 import { Calls } from "./calls.ts";
@@ -95,10 +96,15 @@ export class RawClient implements CoordinationClient {
     return this.read({ type: "range", revision: 0, ...options, ...rangeOf(range) }, options);
   }
 
-  async untilChanged(range: RangeName, after: number, signal: AbortSignal): Promise<void> {
+  async untilChanged(
+    range: RangeName,
+    after: number,
+    signal: AbortSignal,
+    matters: (change: Change) => boolean = () => true,
+  ): Promise<void> {
     const request = { ...rangeOf(range), from: { revision: after + 1, skip: 0 }, previous: false };
-    for await (const parts of new LiveChanges(this.calls.watchHost, request, () => true, signal).parts()) {
-      if (parts.some(({ changes }) => changes.length > 0)) return;
+    for await (const parts of new LiveChanges(this.calls.watchHost, request, matters, signal).parts()) {
+      if (parts.some(({ changes }) => changes.includes(true))) return;
     }
     signal.throwIfAborted();
   }

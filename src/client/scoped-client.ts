@@ -10,6 +10,8 @@ import { type LockHandle, lockHandle, type Registration, registrationHandle } fr
 import { whileLeading, withLock } from "./coordination/hold.ts";
 import type { Leader } from "./coordination/leader.ts";
 import type { Lock } from "./coordination/lock.ts";
+import { PartitionWorker } from "./coordination/partitions.ts";
+import { type LocksHandle, withLocks } from "./coordination/several-locks.ts";
 import type { HeldScope, Work } from "./coordination/term.ts";
 import { type Job, oncePerTick } from "./coordination/ticks.ts";
 import * as check from "./option-checks.ts";
@@ -23,6 +25,7 @@ import type {
   PutOptions,
   RangeOptions,
   ReadOptions,
+  SemaphoreOptions,
   SignalOption,
   TickOptions,
   UpdateOptions,
@@ -42,7 +45,7 @@ import { update } from "./values/update.ts";
 import { type Mirror, startMirror } from "./watches/mirror.ts";
 import { Watch } from "./watches/watch.ts";
 
-/** The argument for the function of `withLock` or `whileLeading`. */
+/** The argument for the function of `withLock`, `withSemaphore` or `whileLeading`. */
 export interface HeldLock<Value = string> extends LockHandle {
   /**
    * The cluster executes this client's writes only while the lock is held, and otherwise refuses them with
@@ -50,6 +53,18 @@ export interface HeldLock<Value = string> extends LockHandle {
    * work while the lock drains.
    */
   readonly client: Client<Value>;
+}
+
+/** The argument for the function of `withLocks`. */
+export interface HeldLocks<Value = string, Name extends string = string> extends LocksHandle<Name> {
+  /** The cluster executes this client's writes only while all the locks are held. */
+  readonly client: Client<Value>;
+}
+
+/** The argument for the function of `sharePartitions`. Its signal is also aborted when the partition must move. */
+export interface HeldPartition<Value = string> extends HeldLock<Value> {
+  /** The name from the list. */
+  readonly partition: string;
 }
 
 /** The argument for the function of `oncePerTick`. */
@@ -258,6 +273,63 @@ export class Client<Value = string> {
     return traceCall(this.#scope, arguments, 3, (scope) =>
       withLock(scope, nonEmptyText(name, "name"), workOf(work), check.lock(options, "options")),
     );
+  }
+
+  /**
+   * Like `withLock`, for 1 to 64 locks on one lease. Such calls never deadlock, whatever the order of the names.
+   * `waitMs` is for all locks together. If one is lost, the call rejects with `SYNOD_ERR_LOCK_LOST`.
+   */
+  withLocks<T, Name extends string = string>(
+    names: readonly Name[],
+    work: (locks: HeldLocks<Value, Name>) => T | Promise<T>,
+    options: LockOptions = {},
+  ): Promise<T> {
+    return traceCall(this.#scope, arguments, 3, (scope) => {
+      aFunction(work, "work");
+      const run = (locks: LocksHandle, fenced: Scope<Value>): T | Promise<T> =>
+        work(Object.assign(locks, { client: new Client(fenced) }));
+      return withLocks(scope, check.lockNames(names, "names"), run, check.lock(options, "options"));
+    });
+  }
+
+  /**
+   * Like `withLock`, but up to `limit` callers hold the name at once, in order of arrival. Rejects with
+   * `SYNOD_ERR_OTHER_LIMIT` while others use the name with another limit, or as a plain lock.
+   *
+   * The token tells the order of arrival. A holder with a lower token may still be valid.
+   */
+  withSemaphore<T>(
+    name: string,
+    work: (lock: HeldLock<Value>) => T | Promise<T>,
+    options: SemaphoreOptions,
+  ): Promise<T> {
+    return traceCall(this.#scope, arguments, 3, (scope) =>
+      withLock(scope, nonEmptyText(name, "name"), workOf(work), check.semaphore(options ?? {}, "options")),
+    );
+  }
+
+  /**
+   * Shares 1 to 1,024 partitions evenly among all who call this with the same name. A partition's name has up to 200
+   * bytes. It runs `work` for each partition that this worker owns. The next owner starts when `work` has returned.
+   *
+   * `work` should run until its signal is aborted. If it ends earlier, the client warns with
+   * `SYNOD_ERR_PARTITION_STOPPED`, and runs it again after a pause that grows to 30 s.
+   *
+   * The call waits out any outage. After the signal or `close`, it resolves once all its functions have returned.
+   */
+  sharePartitions(
+    name: string,
+    partitions: readonly string[],
+    work: (partition: HeldPartition<Value>) => unknown,
+    options: ElectionOptions = {},
+  ): Promise<void> {
+    return traceCall(this.#scope, arguments, 4, (scope) => {
+      aFunction(work, "work");
+      const workOn = (partition: string): Work<Value, unknown> =>
+        workOf((lock) => work(Object.assign(lock, { partition })));
+      const worker = new PartitionWorker(scope, nonEmptyText(name, "name"), workOn, check.election(options, "options"));
+      return worker.share(check.partitions(partitions, "partitions"));
+    });
   }
 
   /**

@@ -6,7 +6,9 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { type Cluster, startCluster } from "../../src/testing/index.ts";
 import { REPOSITORY, Terminal } from "../examples/commands.ts";
 
-const GUIDE = readFileSync(join(REPOSITORY, "docs/how-to/client.md"), "utf8");
+const GUIDE = ["client", "spread-work"]
+  .map((name) => readFileSync(join(REPOSITORY, `docs/how-to/${name}.md`), "utf8"))
+  .join("");
 const SNIPPETS = Array.from(GUIDE.matchAll(/^```ts\n(.*?)^```/gms), ([, code]) => code as string);
 /** The lines of the first snippet that the others build on. */
 const [CONNECT] = /^.*new SynodClient.*?\n/s.exec(SNIPPETS[0] as string) as RegExpExecArray;
@@ -52,5 +54,6 @@ it.each(SNIPPETS)("snippet %$ of the guide prints what its comments say", async 
   const lines = Array.from(snippet.matchAll(/console\.log.*; \/\/ (.*)/g), ([, line]) => line as string);
   expect(lines).not.toEqual([]);
   for (const line of lines) await terminal.says(new RegExp(`^${line.replaceAll(/[^\w ]/g, "\\$&")}$`, "m"));
-  if (!/mirror|whileLeading|oncePerTick/.test(snippet)) expect(await terminal.ended, terminal.output).toBe(0);
+  if (!/mirror|whileLeading|oncePerTick|sharePartitions/.test(snippet))
+    expect(await terminal.ended, terminal.output).toBe(0);
 });

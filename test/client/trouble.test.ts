@@ -22,6 +22,9 @@ const CALLS: Readonly<Record<string, (client: SynodClient, options: SignalOption
   mirror: (client, options) => client.mirror("a", options),
   register: (client, options) => client.register("a", "", options),
   withLock: (client, options) => client.withLock("a", work, options),
+  withLocks: (client, options) => client.withLocks(["a", "b"], work, options),
+  withSemaphore: (client, options) => client.withSemaphore("a", work, { ...options, limit: 2 }),
+  sharePartitions: (client, options) => client.sharePartitions("a", ["b"], work, options),
   whileLeading: (client, options) => client.whileLeading("a", work, options),
   oncePerTick: (client, options) => client.oncePerTick("a", work, { ...options, everyMs: 1_000 }),
   leader: (client, options) => client.leader("a", options),
@@ -35,8 +38,8 @@ const CALLS: Readonly<Record<string, (client: SynodClient, options: SignalOption
   compact: (client, options) => client.compact(1, options),
   status: (client, options) => client.status(options),
 };
-const END_QUIETLY = ["watch", "whileLeading", "oncePerTick", "watchLeader"];
-const WITHOUT_KEY = ["transaction", "keepLease", "grantLease", "leases", "compact"];
+const END_QUIETLY = ["watch", "whileLeading", "sharePartitions", "oncePerTick", "watchLeader"];
+const WITHOUT_KEY = ["withLocks", "transaction", "keepLease", "grantLease", "leases", "compact"];
 
 it("every call says that it finds no member, and ends with its signal", async () => {
   const { connect } = await start();

@@ -90,6 +90,11 @@ export const ERRORS = {
     "The lock that guards this write is no longer held: its key is gone or belongs to a later holder. Nothing was changed.",
   ),
   SYNOD_ERR_LOCK_HELD: temporary(409, "Another process holds the lock. Nothing was changed."),
+  SYNOD_ERR_OTHER_LIMIT: final(409, "Others use this semaphore or lock with another limit. Nothing was changed."),
+  SYNOD_ERR_PARTITION_STOPPED: temporary(
+    500,
+    "The function of a partition has ended early or could not start. The worker tries again.",
+  ),
   SYNOD_ERR_COMPACTED: final(
     410,
     "The history of this revision was compacted. Read the current state, then continue from its revision.",

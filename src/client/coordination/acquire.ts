@@ -15,6 +15,8 @@ const ANSWER_MS = 10_000;
 
 export interface AcquireOptions extends Omit<LockOptions, "lease"> {
   readonly lease?: KeptLease;
+  /** How many contenders may hold the name at once. Default: 1. */
+  readonly limit?: number;
 }
 
 /** The position at the head of the queue for a lock or an election. */
@@ -32,7 +34,7 @@ export interface Place {
 export async function acquire(
   context: LeaseContext,
   name: string,
-  { value = "", ...options }: AcquireOptions,
+  { value = "", limit = 1, ...options }: AcquireOptions,
 ): Promise<Place> {
   // With an empty name, every key that begins with a slash would count as another contender.
   if (name === "")
@@ -43,7 +45,7 @@ export async function acquire(
   try {
     for (;;) {
       const lease = options.lease ?? (await grantLease(context, options, wait.retries));
-      const contender = new Contender(client, { name, value, lease, shared, onlyIfFree: options.waitMs === 0 });
+      const contender = new Contender(client, { name, limit, value, lease, shared, onlyIfFree: options.waitMs === 0 });
       const place = { lease, contender, shared };
       try {
         await untilFirst(place, wait);
@@ -63,9 +65,11 @@ export async function acquire(
 /** Gives up a place, so that the next contender can have it. Never rejects. */
 export async function giveUp({ clock }: LeaseContext, { lease, contender, shared }: Place): Promise<void> {
   // A lost lease may still live, and keep the others waiting. But the cluster is probably away, so do not wait for it.
-  if (!shared) return lease.lost.aborted ? void lease.end() : lease.end();
+  if (!shared && lease.keys.isEmpty) return lease.lost.aborted ? void lease.end() : lease.end();
+  // Other locks have borrowed this lock's lease. The last of them ends it.
+  if (!shared) void lease.close();
   const left = untilSuccess({ clock, signal: lease.lost }, () => contender.leave())
-    .catch(() => lease.closing.aborted && lease.keys.free(contender.key))
+    .catch(() => lease.keys.free(contender.key))
     .then(() => void (lease.closing.aborted && lease.close()));
   // The key lives as long as the lease, so the attempts go on after the caller has stopped waiting.
   await atMost(clock, END_TIMEOUT_MS, left);

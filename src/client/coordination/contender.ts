@@ -4,10 +4,12 @@ import { keyOf } from "../../api/bytes.ts";
 import type { TransactionResult } from "../../state/transactions/transaction.ts";
 import { leaseToText } from "../../api/lease-text.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
-import type { Consistency } from "../../api/types.ts";
+import { keyText } from "../values/key-text.ts";
+import type { Consistency, RangeItem } from "../../api/types.ts";
 import type { KeptLease } from "./kept-lease.ts";
 import type { CallOptions } from "../options.ts";
 import { ownKey } from "../own-keys.ts";
+import { noOtherSemaphore, otherLimit, queueName } from "./one-limit.ts";
 import { contendersIn, queueRange, readQueue } from "./queue.ts";
 
 /** The write that joins a queue also returns up to this many keys of it. That usually saves a read. */
@@ -16,26 +18,29 @@ const SHORT_QUEUE = 8;
 export interface ContenderOptions {
   /** The name of the lock or election. */
   readonly name: string;
+  /** How many contenders may hold it at once. */
+  readonly limit: number;
   /** The value of the key, which others can read. */
   readonly value: string;
   readonly lease: KeptLease;
   /** Whether the lease may have other keys, too, perhaps under the same name. */
   readonly shared: boolean;
-  /** Join the queue only if it is empty, so that nobody ends up waiting behind an attempt that gives up immediately. */
+  /** Join the queue only if a place is free, so that nobody waits behind an attempt that gives up immediately. */
   readonly onlyIfFree: boolean;
 }
 
-/** The contender directly ahead of another in the queue. */
+/** The contenders directly ahead of another in the queue. */
 interface Ahead {
-  /** Null if there is none. */
-  readonly key: Uint8Array | null;
+  /** In order. If they are fewer than the limit, there are no others. */
+  readonly others: readonly RangeItem[];
   /** The store revision at which this was read. */
   readonly revision: number;
 }
 
 /**
  * One contender for a lock or an election: a key under `name/` with a lease. The key with the lowest create revision
- * holds the lock. etcd's clients use the same prefix, so their locks and ours exclude each other.
+ * holds the lock. etcd's clients use the same prefix, so their locks and ours exclude each other. In the queue of a
+ * semaphore, the first `limit` keys all count as first in line.
  *
  * All calls are safe to repeat. None of them mistakes the recorded result of an earlier attempt for the current state.
  */
@@ -43,20 +48,22 @@ export class Contender {
   readonly key: string;
   readonly #client: CoordinationClient;
   readonly #options: ContenderOptions;
+  readonly #queue: string;
   /** Shared by all attempts to create the key, so a delayed duplicate of the request has no effect after `leave`. */
   readonly #idempotencyKey = randomUUID();
   #revision = 0;
   #wasSent = false;
   /**
-   * The contender that was ahead when the key was created. Used once: after an error, its revision may be too old to
-   * watch from.
+   * Those that were ahead when the key was created. Used once: after an error, the revision may be too old to watch
+   * from.
    */
   #found: Ahead | null = null;
 
   constructor(client: CoordinationClient, options: ContenderOptions) {
     this.#client = client;
     this.#options = options;
-    const name = `${options.name}/${leaseToText(options.lease.id)}`;
+    this.#queue = queueName(options.name, options.limit);
+    const name = `${this.#queue}/${leaseToText(options.lease.id)}`;
     this.key = options.shared ? options.lease.keys.take(name) : ownKey(name);
   }
 
@@ -67,30 +74,35 @@ export class Contender {
 
   /** Creates the key. Resolves with true if it is first in line, in which case there is no need to wait. */
   async enter(signal: AbortSignal): Promise<boolean> {
-    const { name, onlyIfFree } = this.#options;
-    if (onlyIfFree && !this.#wasSent && (await readQueue(this.#client, name, { signal })).queue.length > 0)
-      return false;
+    const { name, limit, onlyIfFree } = this.#options;
+    if (onlyIfFree && !this.#wasSent) {
+      const { queue } = await readQueue(this.#client, this.#queue, { signal, count: limit + 1 });
+      if (queue.length >= limit) return false;
+    }
+    if (limit > 1) await this.#refuseBesideLock(signal);
     signal.throwIfAborted();
     const { succeeded, repeated, results, revision } = await this.#create();
+    if (this.#revision === 0) throw otherLimit(name, limit);
+    if (limit > 1) await this.#refuseBesideLock(signal);
     const [, range] = results;
     this.#found =
       succeeded && !repeated && range?.type === "range" && !range.more
-        ? { key: contendersIn(range.items, name).at(-2)?.key ?? null, revision }
+        ? { others: contendersIn(range.items, this.#queue).slice(0, -1), revision }
         : await this.#ahead(signal);
-    return this.#found.key === null;
+    return this.#found.others.length < limit;
   }
 
   /**
-   * Resolves once no earlier key is left. Watches only the key right before its own, so that one waiter wakes at a
-   * time. Rejects with `SYNOD_ERR_LOCK_LOST` if its own key is gone.
+   * Resolves once fewer earlier keys are left than the limit. Rejects with `SYNOD_ERR_LOCK_LOST` if its own key is
+   * gone.
    */
   async untilFirst(signal: AbortSignal): Promise<void> {
     let ahead = this.#found;
     this.#found = null;
     for (; ; ahead = null) {
-      const { key, revision } = ahead ?? (await this.#ahead(signal));
-      if (key === null) return;
-      await this.#client.untilChanged({ key }, revision, signal);
+      ahead ??= await this.#ahead(signal);
+      if (ahead.others.length < this.#options.limit) return;
+      await this.#untilRoom(ahead, signal);
     }
   }
 
@@ -124,27 +136,52 @@ export class Contender {
     if (this.#options.shared) this.#options.lease.keys.free(this.key);
   }
 
+  /**
+   * Waits until a place may be free, so that a release does not make every waiter read the queue. For a lock, the key
+   * right ahead must go. In a semaphore, any key ahead makes room, so the waiter counts them down.
+   */
+  #untilRoom({ others, revision }: Ahead, signal: AbortSignal): Promise<void> {
+    const { limit } = this.#options;
+    if (limit === 1) return this.#client.untilChanged({ key: (others.at(-1) as RangeItem).key }, revision, signal);
+    const left = new Set(others.map(({ key }) => keyText(key)));
+    return this.#client.untilChanged(
+      queueRange(this.#queue),
+      revision,
+      signal,
+      ({ key }) => left.delete(keyText(key)) && left.size < limit,
+    );
+  }
+
+  /**
+   * No condition can tell a plain lock's keys from data, so a semaphore reads them. The read after its write decides,
+   * because no lock can join from then on. The read before it keeps a wrong call from turning the lock's users away.
+   */
+  async #refuseBesideLock(signal: AbortSignal): Promise<void> {
+    const { name, limit } = this.#options;
+    if ((await readQueue(this.#client, name, { signal })).queue.length > 0) throw otherLimit(name, limit);
+  }
+
   async #create(): Promise<TransactionResult & { readonly repeated: boolean }> {
-    const { name, value, lease } = this.#options;
+    const { name, limit, value, lease } = this.#options;
     this.#wasSent = true;
     const answer = await this.#client.transaction(
       {
-        if: [{ key: this.key, exists: false }],
+        if: [{ key: this.key, exists: false }, ...noOtherSemaphore(name, limit)],
         then: [
           { put: this.key, value, lease: lease.id },
-          { range: queueRange(name), limit: SHORT_QUEUE, only: "keys" },
+          { range: queueRange(this.#queue), limit: SHORT_QUEUE, only: "keys" },
         ],
       },
       { idempotencyKey: this.#idempotencyKey },
     );
     if (answer.succeeded) this.#revision = answer.revision;
-    // The cluster has forgotten an earlier attempt that succeeded.
+    // Others have another limit, or the cluster has forgotten an earlier attempt that succeeded.
     else this.#revision = (await this.#client.get(this.key))?.createRevision ?? 0;
     return answer;
   }
 
   /**
-   * Finds the contender directly ahead of this one. Any member's state will do, however stale: create revisions only
+   * Finds the contenders directly ahead of this one. Any member's state will do, however stale: create revisions only
    * grow, so a key that was first stays first. Only the newest state can show that this contender's key is gone.
    */
   async #ahead(signal: AbortSignal): Promise<Ahead> {
@@ -157,7 +194,9 @@ export class Contender {
   /** Returns null if this contender's key does not exist. */
   async #readAhead(consistency: Consistency, signal: AbortSignal): Promise<Ahead | null> {
     const upTo = this.#revision;
-    const { revision, queue } = await readQueue(this.#client, this.#options.name, { consistency, signal, upTo });
-    return queue.at(-1)?.createRevision === upTo ? { key: queue.at(-2)?.key ?? null, revision } : null;
+    // With twice the limit, a waiter far back in the queue usually needs no further read until its turn.
+    const count = 2 * this.#options.limit;
+    const { revision, queue } = await readQueue(this.#client, this.#queue, { consistency, signal, upTo, count });
+    return queue.at(-1)?.createRevision === upTo ? { others: queue.slice(0, -1), revision } : null;
   }
 }

@@ -2,6 +2,7 @@ import type { Bytes, RangeName } from "../../api/bytes.ts";
 import type { LockGuard } from "../../api/conditional-write.ts";
 import type { RawRequest } from "../../api/transaction-request.ts";
 import type { KeyRecord, LeaseId, RangeQuery, RangeResult } from "../../api/types.ts";
+import type { Change } from "../../state/records.ts";
 import type { TransactionResult } from "../../state/transactions/transaction.ts";
 import type { CallOptions, ReadOptions, WriteOptions } from "../options.ts";
 
@@ -28,6 +29,11 @@ export interface CoordinationClient {
     value: Bytes,
     options: WriteOptions & { readonly lease: LeaseId; readonly guards: readonly LockGuard[] },
   ): Promise<unknown>;
-  /** Resolves when a key of the range has changed after a revision. Rejects with the signal's reason. */
-  untilChanged(range: RangeName, after: number, signal: AbortSignal): Promise<void>;
+  /** Resolves at the first change in the range after a revision that `matters`. Rejects with the signal's reason. */
+  untilChanged(
+    range: RangeName,
+    after: number,
+    signal: AbortSignal,
+    matters?: (change: Change) => boolean,
+  ): Promise<void>;
 }

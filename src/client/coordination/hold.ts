@@ -12,6 +12,11 @@ const AGAIN_MS = 100;
 
 let host: string | undefined;
 
+/** What others see of a holder that has set no value. */
+export function defaultValue(): string {
+  return (host ??= hostname());
+}
+
 /** Runs `work` once under a lock. Rejects with `SYNOD_ERR_LOCK_LOST` if the lock did not last until it returned. */
 export async function withLock<V, T>(
   scope: Scope<V>,
@@ -55,7 +60,7 @@ export async function whileLeading<V, T>(
 }
 
 function newTerm<V>(scope: Scope<V>, name: string, options: WithLeaseId<TermOptions>): Term<V> {
-  const { lease, value = (host ??= hostname()), ...rest } = options;
+  const { lease, value = defaultValue(), ...rest } = options;
   const fullName = scope.namespace.prefix + name;
   if (scope.guards.some(({ key }) => keyText(key).replace(/\/[^/]*$/, "") === fullName))
     throw badRequest(`This client is fenced by the lock ${JSON.stringify(name)}, so it would wait for itself.`);

@@ -5,7 +5,7 @@ import type { CallOptions } from "../options.ts";
 import { onAbort } from "../signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import { giveUp, type Place } from "./acquire.ts";
-import type { LeaseContext } from "./kept-lease.ts";
+import type { KeptLease, LeaseContext } from "./kept-lease.ts";
 
 /** A holder begins to watch its own key after this time. Most locks are released earlier, and save that work. */
 const WATCH_AFTER_MS = 50;
@@ -42,6 +42,11 @@ export class Lock implements AsyncDisposable {
   /** The fencing token. Each later holder of this lock has a higher one. */
   get token(): number {
     return this.#place.contender.revision;
+  }
+
+  /** Other locks may borrow it. If it is this lock's own, they drain at its release, and are lost with it. */
+  get lease(): KeptLease {
+    return this.#place.lease;
   }
 
   get guard(): LockGuard {
@@ -135,6 +140,7 @@ export class Lock implements AsyncDisposable {
     if (this.#released !== null) return;
     this.#deleted = true;
     this.#lose(new SynodError("SYNOD_ERR_LOCK_LOST", "The key of the lock was deleted, or its lease has ended."));
+    if (!this.#place.shared && !this.lease.keys.isEmpty) this.lease.lose(this.lost.reason.message);
     // A key that somebody has overwritten no longer ends with the lease, and would let fenced writes through.
     if (!this.#place.shared) this.#place.contender.leave().catch(() => {});
     void this.release();

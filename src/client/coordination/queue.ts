@@ -20,24 +20,24 @@ export function contendersIn(items: readonly RangeItem[], name: string): RangeIt
 }
 
 /**
- * Reads a part of a lock's queue, in order and without values. It has at least the holder or, with `upTo`, the last two
- * contenders that were created up to that revision.
+ * Reads a part of a lock's queue, in order and without values. It has at least the first `count` contenders or, with
+ * `upTo`, the last `count` that were created up to that revision.
  */
 export async function readQueue(
   client: CoordinationClient,
   name: string,
-  { upTo, ...options }: ReadOptions & { readonly upTo?: number },
+  { upTo, count = 2, ...options }: ReadOptions & { readonly upTo?: number; readonly count?: number },
 ): Promise<{ readonly revision: number; readonly queue: readonly RangeItem[] }> {
   const range = queueRange(name);
   const { revision, items, more } = await client.range(range, {
     ...options,
-    limit: 2,
+    limit: count,
     only: "keys",
     order: { by: "createRevision", descending: upTo !== undefined },
     filter: { ...NO_FILTER, maxCreateRevision: upTo ?? 0 },
   });
   const queue = contendersIn(items, name);
-  if (!more || queue.length === 2) return { revision, queue };
+  if (!more || queue.length === count) return { revision, queue };
   // Other keys lie among the contenders, and a member cannot tell them apart.
   const found: RangeItem[] = [];
   const pages = pagesOf({ ...range, revision, only: "keys" }, (query) =>

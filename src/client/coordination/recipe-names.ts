@@ -21,7 +21,7 @@ export interface RecipePart {
 export interface Offer {
   /** The worker's option `value`. */
   readonly value: string;
-  /** The partitions that it can run. The list is empty while the worker leaves. */
+  /** The partitions that it can run. */
   readonly partitions: readonly string[];
 }
 

@@ -5,6 +5,7 @@ import type { AcquireOptions } from "./acquire.ts";
 import { type Caller, callers, runAsCaller } from "./callers.ts";
 import { type HoldState, LifeCycle } from "./life-cycle.ts";
 import type { Lock } from "./lock.ts";
+import { queueName } from "./one-limit.ts";
 import { readQueue } from "./queue.ts";
 
 /** The scope of a function under a lock. It is fenced by that lock, and ends when the function must stop. */
@@ -102,8 +103,9 @@ export class Term<V = unknown> extends LifeCycle implements Caller {
 
   async blocksOthers(): Promise<boolean> {
     if (!this.isRunning) return false;
-    const found = await readQueue(this.#scope.raw, this.name, {}).catch(() => null);
-    return found !== null && found.queue.length > 1;
+    const { limit = 1 } = this.#options;
+    const found = await readQueue(this.#scope.raw, queueName(this.name, limit), { count: limit + 1 }).catch(() => null);
+    return found !== null && found.queue.length > limit;
   }
 
   warnStillRunning(consequence: string): void {

@@ -10,7 +10,9 @@ declare const member: Awaited<ReturnType<typeof import("synod/embedded").startMe
 
 it("the TypeScript snippets compile", async () => {
   // test/client/guide.long.test.ts compiles the client's guide, with the libraries that it uses.
-  const blocks = BLOCKS.filter(({ page, language }) => language === "ts" && page !== "docs/how-to/client.md");
+  const blocks = BLOCKS.filter(
+    ({ page, language }) => language === "ts" && !/how-to\/(client|spread-work)\.md/.test(page),
+  );
   expect(blocks).not.toEqual([]);
   await inTemporaryFolder(async (folder) => {
     mkdirSync(join(folder, "node_modules"));

@@ -1,0 +1,59 @@
+/** A worker, as the assignment sees it. */
+export interface Candidate<Id> {
+  readonly id: Id;
+  /** The partitions that it can run. Their order does not matter. */
+  readonly partitions: readonly string[];
+}
+
+interface Share<Id> {
+  readonly id: Id;
+  readonly listed: ReadonlySet<string>;
+  /** Those that the worker already runs come first, so they move last. */
+  readonly assigned: string[];
+}
+
+/**
+ * Gives each listed partition to one worker that lists it. The result depends only on the arguments, so workers that
+ * read the same revision agree. Ties go by the order of `workers`.
+ *
+ * A partition leaves its owner only for a worker that has at least two fewer. With equal lists, counts then differ by
+ * at most one, and no such assignment moves fewer partitions.
+ */
+export function assign<Id>(
+  workers: readonly Candidate<Id>[],
+  owners: ReadonlyMap<string, Id | null>,
+): Map<Id, string[]> {
+  const shares = workers.map(({ id, partitions }): Share<Id> => ({ id, listed: new Set(partitions), assigned: [] }));
+  const free: { readonly partition: string; readonly able: readonly Share<Id>[] }[] = [];
+  for (const partition of [...new Set(workers.flatMap(({ partitions }) => partitions))].sort()) {
+    const able = shares.filter(({ listed }) => listed.has(partition));
+    const owner = able.find(({ id }) => id === owners.get(partition));
+    if (owner === undefined) free.push({ partition, able });
+    else owner.assigned.push(partition);
+  }
+  // Partitions that many workers list come last, where they can fill the gaps.
+  for (const { partition, able } of free.sort((left, right) => left.able.length - right.able.length))
+    able.reduce((least, share) => (surplus(share, least) < 0 ? share : least)).assigned.push(partition);
+  // Each move lowers the sum of the squared counts, so this ends.
+  while (moveOne(shares));
+  return new Map(shares.map(({ id, assigned }) => [id, assigned]));
+}
+
+/** Moves a partition from the busiest worker that can hand one over. Returns false if none can. */
+function moveOne<Id>(shares: readonly Share<Id>[]): boolean {
+  const ascending = shares.toSorted(surplus);
+  for (const giver of ascending.toReversed()) {
+    for (const taker of ascending) {
+      if (surplus(giver, taker) < 2) break;
+      const index = giver.assigned.findLastIndex((partition) => taker.listed.has(partition));
+      if (index === -1) continue;
+      taker.assigned.push(...giver.assigned.splice(index, 1));
+      return true;
+    }
+  }
+  return false;
+}
+
+function surplus<Id>(share: Share<Id>, other: Share<Id>): number {
+  return share.assigned.length - other.assigned.length;
+}

@@ -1,0 +1,89 @@
+import { rangeOf } from "../../api/bytes.ts";
+import type { SynodError } from "../../base/errors/synod-error.ts";
+import type { LeaseId, RangeItem } from "../../state/records.ts";
+import type { RawClient } from "../raw-client.ts";
+import { untilSuccess } from "../until-success.ts";
+import { pagesOf } from "../values/pages.ts";
+import { LiveChanges } from "../watches/live-changes.ts";
+import { assign } from "./assignment.ts";
+import { lockNameOf } from "./contender-keys.ts";
+import type { Lock } from "./lock.ts";
+import { offerOf, type PartKind, partOf, partPrefix } from "./recipe-names.ts";
+
+/**
+ * The workers that share the partitions of one name, as one of them sees them.
+ *
+ * Each worker computes the assignment from the keys as they were at the last change of a worker's key. So all agree
+ * without a leader, and the handovers that follow cannot start another round.
+ */
+export class Group {
+  readonly #raw: RawClient;
+  readonly #name: string;
+  readonly #signal: AbortSignal;
+
+  constructor(raw: RawClient, name: string, signal: AbortSignal) {
+    this.#raw = raw;
+    this.#name = name;
+    this.#signal = signal;
+  }
+
+  /** Reports a worker's share now, and after each join and leave, until the signal is aborted. Waits out any outage. */
+  follow(worker: Lock, offer: string, onShare: (partitions: readonly string[]) => void): Promise<void> {
+    const { clock, events, watchHost } = this.#raw.calls;
+    const signal = this.#signal;
+    let round: number | null = worker.token;
+    return untilSuccess({ clock, signal, onRetry: events.warn }, async () => {
+      round ??= await this.#beginRound(worker, offer);
+      const workers = rangeOf({ prefix: partPrefix(this.#name, "worker") });
+      const request = { ...workers, from: { revision: round, skip: 0 }, previous: false };
+      try {
+        for await (const parts of new LiveChanges(watchHost, request, () => true, signal).parts()) {
+          const last = parts.findLast(({ changes }) => changes.length > 0);
+          if (last === undefined) continue;
+          round = last.revision;
+          const share = (await this.#sharesAt(round)).get(worker.lease.id);
+          // The worker's key is gone. Its functions must hear of a loss, not of a handover.
+          if (share === undefined) await worker.check();
+          else if (!signal.aborted) onShare(share);
+        }
+      } catch (error) {
+        if ((error as SynodError).code === "SYNOD_ERR_COMPACTED") round = null;
+        throw error;
+      }
+    });
+  }
+
+  /** A worker that cannot read the last round rewrites its key. Resolves with a revision that is not after that. */
+  async #beginRound(worker: Lock, offer: string): Promise<number> {
+    const signal = this.#signal;
+    const { revision } = await this.#raw.range({ key: worker.key }, { limit: 1, only: "count", signal });
+    await worker.proclaim(offer, { signal });
+    return revision + 1;
+  }
+
+  async #sharesAt(revision: number): Promise<Map<LeaseId, string[]>> {
+    const [workers, locks] = await Promise.all([this.#read("worker", revision), this.#read("partition", revision)]);
+    // A partition with a waiter is already on its way, so it costs nothing to send it elsewhere.
+    const owners = new Map<string, LeaseId | null>();
+    for (const { id, lease } of locks) owners.set(id, owners.has(id) ? null : lease);
+    const candidates = workers
+      .sort((left, right) => left.createRevision - right.createRevision)
+      .map(({ lease, value }) => ({
+        id: lease,
+        partitions: offerOf(new TextDecoder().decode(value))?.partitions ?? [],
+      }));
+    return assign(candidates, owners);
+  }
+
+  async #read(kind: PartKind, revision: number): Promise<(RangeItem & { readonly id: string })[]> {
+    const range = { ...rangeOf({ prefix: partPrefix(this.#name, kind) }), revision };
+    const found = [];
+    for await (const { items } of pagesOf(range, (query) => this.#raw.read(query, { signal: this.#signal }))) {
+      for (const item of items) {
+        const part = partOf(lockNameOf(item.key, item.lease));
+        if (part?.name === this.#name) found.push({ ...item, id: part.id });
+      }
+    }
+    return found;
+  }
+}

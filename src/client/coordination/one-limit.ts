@@ -1,0 +1,33 @@
+import type { Condition } from "../../api/transaction-request.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { keyFromText } from "../../state/key.ts";
+import { keysWithPrefix } from "../../state/key-range.ts";
+import { partName, partPrefix } from "./recipe-names.ts";
+
+// All who use a name at one time must agree on how many may hold it. Each limit has a queue of its own, and a contender
+// joins only while the other queues are empty. A plain lock has the limit 1.
+
+export function queueName(name: string, limit: number): string {
+  return limit === 1 ? name : partName(name, "limit", limit);
+}
+
+/** These conditions hold if no semaphore of this name has another limit. */
+export function noOtherSemaphore(name: string, limit: number): Condition<never, never>[] {
+  const prefix = partPrefix(name, "limit");
+  if (limit === 1) return [{ prefix, exists: false }];
+  const all = keysWithPrefix(keyFromText(prefix));
+  const own = keysWithPrefix(keyFromText(`${queueName(name, limit)}/`));
+  return [
+    { start: all.start, end: own.start, exists: false },
+    { start: own.end, end: all.end, exists: false },
+  ];
+}
+
+export function otherLimit(name: string, limit: number): SynodError {
+  const wanted = limit === 1 ? "a plain lock" : `a semaphore with the limit ${limit}`;
+  return new SynodError(
+    "SYNOD_ERR_OTHER_LIMIT",
+    `This call takes ${JSON.stringify(name)} as ${wanted}, but others use it with another limit. ` +
+      "Nothing was changed. Use their limit, which `synod locks` shows, or another name.",
+  );
+}

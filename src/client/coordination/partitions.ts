@@ -1,0 +1,105 @@
+import { randomUUID } from "node:crypto";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { backOffMs } from "../../base/time/back-off.ts";
+import { pause } from "../../base/time/clock.ts";
+import type { LeaseId } from "../../state/records.ts";
+import type { ElectionOptions } from "../options.ts";
+import type { Scope } from "../scope.ts";
+import { EitherSignal } from "../signals.ts";
+import { Group } from "./group.ts";
+import { defaultValue, whileLeading } from "./hold.ts";
+import type { KeptLease } from "./kept-lease.ts";
+import { type Offer, partName } from "./recipe-names.ts";
+import type { Work } from "./term.ts";
+
+/** The pause before a function that has ended early runs again. A run that outlasts the longest pause resets it. */
+const BACK_OFF = { firstMs: 200, mostMs: 30_000 };
+
+interface Run {
+  readonly stop: EitherSignal;
+  readonly done: Promise<void>;
+}
+
+/**
+ * One call of `sharePartitions`. The worker is in its group while it holds a lock of its own, whose lease also carries
+ * the locks of its partitions. Only those locks keep two owners apart. The group just decides who asks for which.
+ */
+export class PartitionWorker<V> {
+  readonly #scope: Scope<V>;
+  readonly #name: string;
+  readonly #workOn: (partition: string) => Work<V, unknown>;
+  readonly #options: ElectionOptions & { readonly value: string };
+  /** The latest run of each partition, until it has drained. */
+  readonly #runs = new Map<string, Run>();
+
+  constructor(
+    scope: Scope<V>,
+    name: string,
+    workOn: (partition: string) => Work<V, unknown>,
+    options: ElectionOptions,
+  ) {
+    this.#scope = scope;
+    this.#name = name;
+    this.#workOn = workOn;
+    this.#options = { ...options, value: options.value ?? defaultValue() };
+  }
+
+  /** Joins the group, and again after each loss. Settles when it has left and all its functions have returned. */
+  async share(partitions: readonly string[]): Promise<void> {
+    const offer = JSON.stringify({ value: this.#options.value, partitions } satisfies Offer);
+    // This does not wait for the drains. So the worker leaves or rejoins at once, however slow one partition is.
+    const takePart: Work<V, void> = (worker, { raw, namespace, ended }) =>
+      new Group(raw, namespace.prefix + this.#name, ended)
+        .follow(worker, offer, (share) => this.#runOnly(new Set(share), worker.lease))
+        .finally(() => this.#runOnly(new Set(), worker.lease));
+    try {
+      const name = partName(this.#name, "worker", randomUUID());
+      await whileLeading(this.#scope, name, takePart, { ...this.#options, value: offer });
+    } finally {
+      await Promise.all(Array.from(this.#runs.values(), ({ done }) => done));
+    }
+  }
+
+  #runOnly(share: ReadonlySet<string>, lease: KeptLease): void {
+    for (const [partition, { stop }] of this.#runs) if (!share.has(partition)) stop.abort();
+    for (const partition of share) {
+      const earlier = this.#runs.get(partition);
+      if (earlier?.stop.signal.aborted === false) continue;
+      const stop = new EitherSignal(this.#scope.ended, this.#options.signal, lease.closing);
+      const run = async (): Promise<void> => {
+        // A function that has lost its lock may still run.
+        await earlier?.done;
+        await this.#keepRunning(partition, lease.id, stop.signal);
+        if (this.#runs.get(partition)?.stop === stop) this.#runs.delete(partition);
+      };
+      this.#runs.set(partition, { stop, done: run() });
+    }
+  }
+
+  /** Never rejects. If an error ended the worker, one bad partition would move on and end all the others too. */
+  async #keepRunning(partition: string, lease: LeaseId, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#scope.raw.calls;
+    const name = partName(this.#name, "partition", partition);
+    let failures = 0;
+    while (!signal.aborted) {
+      const startMs = clock.nowMs();
+      try {
+        await whileLeading(this.#scope, name, this.#workOn(partition), { value: this.#options.value, lease, signal });
+        if (!signal.aborted) this.#warn(partition, "Its function must not return before its signal is aborted.");
+      } catch (cause) {
+        this.#warn(partition, cause instanceof Error ? cause.message : "Its function has thrown.", { cause });
+      }
+      failures = clock.nowMs() - startMs > BACK_OFF.mostMs ? 1 : failures + 1;
+      await pause(clock, backOffMs(BACK_OFF, failures, clock.random()), signal);
+    }
+  }
+
+  #warn(partition: string, why: string, more: { readonly cause?: unknown } = {}): void {
+    const name = this.#scope.namespace.prefix + this.#name;
+    const message = `The partition ${JSON.stringify(partition)} of ${JSON.stringify(name)} has stopped, and will start again. ${why}`;
+    const key = partName(name, "partition", partition);
+    this.#scope.raw.calls.events.warn(
+      Object.assign(new SynodError("SYNOD_ERR_PARTITION_STOPPED", message), { key }, more),
+    );
+  }
+}

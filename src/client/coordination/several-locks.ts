@@ -1,0 +1,67 @@
+import type { SynodError } from "../../base/errors/synod-error.ts";
+import type { WithLeaseId } from "../option-checks.ts";
+import type { LockOptions } from "../options.ts";
+import type { Scope } from "../scope.ts";
+import { type LockHandle, lockHandle } from "./handles.ts";
+import { withLock } from "./hold.ts";
+import type { Work } from "./term.ts";
+
+/** Several locks that this process holds. If one is lost, the signal is aborted and the state is `lost`. */
+export interface LocksHandle<Name extends string = string> extends Pick<LockHandle, "signal" | "state" | "confirm"> {
+  /** The fencing token of each lock. */
+  readonly tokens: Readonly<Record<Name, number>>;
+  /** The guard of each lock, for `client.fenced`. */
+  readonly guards: Readonly<Record<Name, LockHandle["guard"]>>;
+}
+
+type Taken = readonly (readonly [name: string, handle: LockHandle])[];
+
+/**
+ * Takes locks one inside the other, on the lease of the first. Every caller takes them in the order of their names, so
+ * no callers can wait for each other in a circle.
+ */
+export async function withLocks<V, T>(
+  scope: Scope<V>,
+  names: readonly string[],
+  work: (locks: LocksHandle, fenced: Scope<V>) => T | Promise<T>,
+  options: WithLeaseId<LockOptions>,
+): Promise<T> {
+  const { clock } = scope.raw.calls;
+  const sorted = names.toSorted();
+  const endMs = clock.nowMs() + (options.waitMs ?? Infinity);
+  let hasStarted = false;
+  const takeNext = (outer: Scope<V>, taken: Taken, borrowed: Pick<typeof options, "lease"> = {}): T | Promise<T> => {
+    const name = sorted[taken.length];
+    if (name === undefined) {
+      hasStarted = true;
+      return work(locksHandle(taken, outer.ended), outer);
+    }
+    const inside: Work<V, T> = (lock, fenced) =>
+      takeNext(fenced, [...taken, [name, lockHandle(lock, fenced)]], { lease: lock.lease.id });
+    const wait = endMs === Infinity ? {} : { waitMs: Math.max(0, endMs - clock.nowMs()) };
+    return withLock(outer, name, inside, { ...options, ...borrowed, ...wait });
+  };
+  for (;;) {
+    try {
+      return await takeNext(scope, []);
+    } catch (error) {
+      if (hasStarted) throw error;
+      for (const signal of [scope.ended, options.signal]) signal?.throwIfAborted();
+      // As with one lock, a loss during the wait only costs the place in the queue.
+      if (options.lease !== undefined || (error as SynodError).code !== "SYNOD_ERR_LOCK_LOST") throw error;
+    }
+  }
+}
+
+function locksHandle(taken: Taken, signal: AbortSignal): LocksHandle {
+  const handles = taken.map(([, handle]) => handle);
+  return {
+    signal,
+    get state() {
+      return handles.some(({ state }) => state === "lost") ? "lost" : (handles.at(-1) as LockHandle).state;
+    },
+    tokens: Object.fromEntries(taken.map(([name, { token }]) => [name, token])),
+    guards: Object.fromEntries(taken.map(([name, { guard }]) => [name, guard])),
+    confirm: async () => void (await Promise.all(handles.map((handle) => handle.confirm()))),
+  };
+}

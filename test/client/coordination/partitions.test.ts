@@ -1,0 +1,166 @@
+import { expect, it, vi } from "vitest";
+import { systemClock } from "../../../src/base/system/system-clock.ts";
+import { untilAborted } from "../../../src/client/signals.ts";
+import { SynodError } from "../../../src/index.ts";
+import { FakeService } from "../../server/http/fake-service.ts";
+import { eventually, startApi } from "../../server/http/fixture.ts";
+import { start } from "../start.ts";
+import { Crew, namesUpTo } from "./crew.ts";
+
+const TWELVE = namesUpTo(12);
+
+/** The worker `a` runs all partitions. */
+async function startAlone(partitions = TWELVE) {
+  const [started, crew] = [await start(), new Crew()];
+  const call = crew.join("a", started.client, partitions);
+  await crew.reaches({ a: partitions.length });
+  return { ...started, crew, call };
+}
+
+it("moves only the share of a worker that joins or leaves, with one lease for each call", async () => {
+  const { client, connect, crew, warnings } = await startAlone();
+  const stop = new AbortController();
+  const second = crew.join("b", client, TWELVE.toReversed(), { signal: stop.signal });
+  await crew.reaches({ a: 6, b: 6 });
+  void crew.join("c", connect(), [...TWELVE, ...TWELVE]);
+  await crew.reaches({ a: 4, b: 4, c: 4 });
+  expect((await client.leases()).leases).toHaveLength(3);
+  stop.abort();
+  await second;
+  await crew.reaches({ a: 6, c: 6 });
+  expect(crew.starts).toHaveLength(12 + 6 + 4 + 4);
+  expect(client.keptLeases).toHaveLength(1);
+  expect(warnings).toEqual([]);
+});
+
+it("hands over each partition of a closing worker as it drains", async () => {
+  const { client, connect, crew, call, warnings } = await startAlone();
+  const other = connect();
+  void crew.join("b", other, TWELVE);
+  await crew.reaches({ a: 6, b: 6 });
+  const [slow, finish] = [crew.held("p0"), crew.delayDrain("p0")];
+  const closed = client.close();
+  await crew.reaches({ b: 11 });
+  expect(slow.state).toBe("draining");
+  await slow.client.put("offset", "7");
+  expect(await Promise.race([call, closed, "open"])).toBe("open");
+  finish();
+  await Promise.all([call, closed, crew.reaches({ b: 12 })]);
+  expect(crew.held("p0").token).toBeGreaterThan(slow.token);
+  await expect(other.fenced(slow.guard).put("offset", "8")).rejects.toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" });
+  expect((await other.leases()).leases).toHaveLength(1);
+  expect(warnings).toEqual([]);
+});
+
+it("takes a partition back if its next owner leaves during the drain", async () => {
+  const { connect, crew } = await startAlone();
+  const [other, finish] = [connect(), crew.delayDrain("p9")];
+  void crew.join("b", other, TWELVE);
+  await crew.reaches({ a: 6, b: 5 });
+  await other.close();
+  await crew.reaches({ a: 11 });
+  finish();
+  await crew.reaches({ a: 12 });
+});
+
+it("serves different lists, and keeps a spare worker idle until it is needed", async () => {
+  const { client, connect, crew } = await startAlone(["old", "both"]);
+  void crew.join("b", connect(), ["both", "new", "newer"]);
+  await crew.reaches({ a: 2, b: 2 });
+  await client.close();
+  await crew.reaches({ b: 3 });
+  const third = connect();
+  void crew.join("c", third, ["both"]);
+  await crew.reaches({ b: 2, c: 1 });
+  void crew.join("d", connect(), ["both"]);
+  await eventually(async () => (await third.leases()).leases.length === 3, "the spare worker has a lease");
+  await third.close();
+  await crew.reaches({ b: 2, d: 1 });
+});
+
+it("keeps odd names, namespaces and plain locks apart", async () => {
+  const odd = ["a", "a/b", "a%2Fb", "/", "x/~synod-worker/y", "__proto__", "é\n", "1"];
+  const { client, connect, crew } = await startAlone(odd);
+  void crew.join("b", connect(), odd);
+  const neighbors = new Crew();
+  void neighbors.join("c", client.namespace("mail/"), odd);
+  await Promise.all([crew.reaches({ a: 4, b: 4 }), neighbors.reaches({ c: 8 })]);
+  expect(crew.starts).toHaveLength(8 + 4);
+  for (const name of ["mail", "mail/a", "mail/1"]) await client.withLock(name, () => {}, { waitMs: 0 });
+});
+
+it.each(["returns", "throws"])("warns of a function that %s, and runs it again after growing pauses", async (end) => {
+  const { client, warnings } = await start();
+  const [times, cause] = [[] as number[], new Error("Bad message.")];
+  let healthyRuns = 0;
+  void client.sharePartitions("mail", ["bad", "good"], async ({ partition, signal }) => {
+    if (partition === "good") healthyRuns += 1;
+    if (partition === "good" || times.push(performance.now()) === 3) await untilAborted(signal);
+    else if (end === "throws") throw cause;
+  });
+  await eventually(() => times.length === 3, "the third run");
+  expect(Math.max(...times) - Math.min(...times)).toBeGreaterThan(295);
+  const warning = { code: "SYNOD_ERR_PARTITION_STOPPED", ...(end === "throws" && { cause }) };
+  expect(warnings).toMatchObject([warning, warning]);
+  expect(healthyRuns).toBe(1);
+});
+
+it("rejoins after a lost lease, and a function that runs on blocks only its partition", async () => {
+  const { client, crew, warnings } = await startAlone();
+  const [stale, finish] = [crew.held("p0"), crew.delayDrain("p0")];
+  await client.revokeLease(client.keptLeases[0] as string);
+  await untilAborted(stale.signal);
+  expect(stale.state).toBe("lost");
+  await eventually(() => crew.starts.length === 12 + 11, "the others run again");
+  await expect(stale.client.put("offset", "1")).rejects.toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" });
+  finish();
+  await crew.reaches({ a: 12 });
+  expect(warnings.map(({ code }) => code)).not.toContain("SYNOD_ERR_PARTITION_STOPPED");
+});
+
+it("takes a partition again after somebody has deleted its key", async () => {
+  const { client, crew } = await startAlone();
+  await client.delete(crew.held("p3").guard.key);
+  await expect.poll(() => crew.starts.slice(12)).toEqual(["p3"]);
+});
+
+it("catches up with a join that was compacted while it was cut off", async () => {
+  const { api, service, port, connect, crew } = await startAlone();
+  const other = connect({ endpoints: [(await startApi({}, service)).endpoint] });
+  await api.close();
+  void crew.join("b", other, [...TWELVE, "x", "y"]);
+  await crew.reaches({ a: 12, b: 2 });
+  await other.compact((await other.put("later", "")).revision);
+  await startApi({}, service, port);
+  await crew.reaches({ a: 7, b: 7 });
+  expect(crew.starts).toHaveLength(12 + 7);
+});
+
+it("starts again in another cluster", async () => {
+  const [{ api, port, connect }, crew] = [await start(), new Crew()];
+  // This clock shortens the search for the old cluster.
+  const clock = { ...systemClock, nowMs: () => systemClock.nowMs() * 10 };
+  void crew.join("a", connect({ clock, timeoutMs: 600_000 }), TWELVE);
+  await crew.reaches({ a: 12 });
+  await api.close();
+  await startApi({}, Object.assign(new FakeService(), { cluster: "b".repeat(32) }), port);
+  await eventually(() => crew.starts.length === 24, "all run again");
+  await crew.held("p0").client.put("offset", "1");
+});
+
+it("rejects and leaves the group if a quota keeps it from watching the others", async () => {
+  const { client, service } = await start();
+  vi.spyOn(service, "watch").mockImplementation(() => {
+    throw new SynodError("SYNOD_ERR_QUOTA");
+  });
+  await expect(new Crew().join("a", client, TWELVE)).rejects.toMatchObject({ code: "SYNOD_ERR_QUOTA" });
+  expect((await client.leases()).leases).toEqual([]);
+});
+
+it("refuses a bad list", async () => {
+  const { client } = await start();
+  for (const list of [[], [""], [1], "abc", 12, ["x".repeat(201)], namesUpTo(1_025)]) {
+    const call = client.sharePartitions("mail", list as string[], () => {});
+    await expect(call).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_REQUEST" });
+  }
+});
