@@ -1,7 +1,6 @@
-import { hostname } from "node:os";
 import { Command, Option } from "commander";
 import type { Coordination } from "../client/coordination/coordination.ts";
-import { whileLeading } from "../client/coordination/hold.ts";
+import { processName, whileLeading } from "../client/coordination/hold.ts";
 import type { Leader } from "../client/coordination/leader.ts";
 import type { Lock } from "../client/coordination/lock.ts";
 import type { Work } from "../client/coordination/term.ts";
@@ -39,8 +38,8 @@ export function electCommand(): Command {
     .option("--ttl <seconds>", "time after which another process can lead if the leader dies", parsePeriod, 10)
     .addOption(
       new Option("--value <text>", "value that identifies this process to others while it leads").default(
-        hostname(),
-        "the host name",
+        processName(),
+        "the host name and the process id",
       ),
     )
     .option("--listen <host:port>", "serve the leader, the fencing token and the time left at GET /", parseAddress)

@@ -1,12 +1,14 @@
 import { Command } from "commander";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { withLock } from "../client/coordination/hold.ts";
+import { LastTick } from "../client/coordination/last-tick.ts";
 import type { Lock } from "../client/coordination/lock.ts";
+import type { HeldScope } from "../client/coordination/term.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { type Contest, EXIT, LOCK_EXIT_HELP, refuseOwnLock, runContest } from "./run/contest.ts";
-import { findSuccess, recordSuccess, reserveLease } from "./run/past-success.ts";
 import { type Outcome, runWhileHeld } from "./run/run-while-held.ts";
 import { requireSeparator } from "./run/separator.ts";
+import { printable } from "./table.ts";
 import { parsePeriod, parseSeconds, toMs } from "./values.ts";
 
 interface LockFlags extends EndpointFlags {
@@ -50,12 +52,15 @@ async function runLocked(
   command: readonly string[],
   flags: LockFlags,
 ): Promise<number> {
-  const { ttl, wait } = flags;
+  const { ttl, wait, onceIn } = flags;
+  const period = onceIn === undefined ? null : { at: Date.now(), lengthMs: toMs(onceIn) };
   if (wait === undefined) await refuseOwnLock(contest, name);
   const waitMs = wait === undefined ? {} : { waitMs: wait === false ? 0 : toMs(wait) };
   // A command that has exited under the lock keeps its exit code, even if the lock is lost right after that.
   let outcome = null as Outcome;
-  const work = async (lock: Lock): Promise<Outcome> => (outcome = await runUnlessDone(contest, lock, command, flags));
+  const work = async (lock: Lock, scope: HeldScope<string>): Promise<void> => {
+    outcome = await (period === null ? runWhileHeld(lock, command) : runOnce(lock, scope, command, period));
+  };
   try {
     await withLock(contest.scope, name, work, { ttlMs: toMs(ttl), signal: contest.stop, ...waitMs });
   } catch (error) {
@@ -70,23 +75,32 @@ async function runLocked(
   return outcome ?? EXIT.lost;
 }
 
-async function runUnlessDone(
-  contest: Contest,
+/** Runs the command as a tick, unless the job has succeeded within `lengthMs` before the call `at`, or since. */
+async function runOnce(
   lock: Lock,
+  scope: HeldScope<string>,
   command: readonly string[],
-  { ttl, onceIn }: LockFlags,
+  { at, lengthMs }: { readonly at: number; readonly lengthMs: number },
 ): Promise<Outcome> {
-  const { scope, stop } = contest;
-  const earlier = onceIn === undefined ? null : await findSuccess(scope.raw, lock.name);
-  await using reserved = onceIn === undefined || earlier !== null ? null : await reserveLease(contest, toMs(ttl));
-  // `runWhileHeld` forwards only the signals that arrive after it has started the command.
-  stop.throwIfAborted();
-  if (earlier !== null) {
+  const record = new LastTick(lock, scope);
+  const last = await record.read(lengthMs);
+  if (last?.outcome === "success" && at - last.savedAt < lengthMs) {
+    const earlier = printable(`on ${last.by} at ${new Date(last.savedAt).toISOString()}`);
     process.stderr.write(`synod: nothing to do. The command already succeeded ${earlier}.\n`);
     return 0;
   }
-  const code = await runWhileHeld(lock, command);
-  await reserved?.end();
-  if (code === 0 && onceIn !== undefined) await recordSuccess(scope.raw, lock, toMs(onceIn));
+  let code = null as Outcome;
+  try {
+    await record.run({ at, attempt: 1 }, async () => {
+      code = await runWhileHeld(lock, command);
+      if (code === 0) return "success";
+      return code === null || scope.ended.aborted ? "unknown" : "failure";
+    });
+  } catch (error) {
+    if (code === null) throw error;
+    process.stderr.write(
+      `synod: the end of the command could not be recorded, so it may run again. ${String(error)}\n`,
+    );
+  }
   return code;
 }

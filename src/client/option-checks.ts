@@ -232,4 +232,7 @@ export const partitions = setOf(shortText(MAX_PARTITION_BYTES), MAX_PARTITIONS);
 const date = matching<Date>("a valid Date", (value) => Number.isFinite((value as Partial<Date> | null)?.getTime?.()));
 /** A shorter period is more likely a number of seconds. Every replica would then run every tick. */
 const period = integerFrom(1_000);
-export const tick = object<TickOptions>({ ...ELECTION, everyMs: period, at: optional(date) }, ["everyMs"]);
+export const tick = object<TickOptions>(
+  { ...ELECTION, everyMs: period, at: optional(date), catchUp: optional(boolean) },
+  ["everyMs"],
+);

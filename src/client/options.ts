@@ -131,7 +131,7 @@ export interface LeaseOptions extends SignalOption {
 
 /** The signal ends the wait. Later it drains the function as `close` does, which keeps the lock until it returns. */
 export interface ElectionOptions extends LeaseOptions {
-  /** Shown to others by `leader` and `synod locks`, for example an address. Default: the host name. */
+  /** Shown to others by `leader` and `synod locks`, for example an address. Default: `host[pid]`. */
   readonly value?: string;
 }
 
@@ -158,4 +158,10 @@ export interface TickOptions extends ElectionOptions {
   readonly everyMs: number;
   /** When the tick was due, if your scheduler tells you. Default: now. */
   readonly at?: Date;
+  /**
+   * Also runs stale ticks, in order. Up to 100 wait in one process, and further calls fail with `SYNOD_ERR_BUSY`. A
+   * tick is stale once this process has called for a later one, or if it has waited more than `everyMs` for an earlier
+   * run. Default: false.
+   */
+  readonly catchUp?: boolean;
 }

@@ -352,7 +352,8 @@ export class Client<Value = string> {
   /**
    * Call this in every replica at each tick of a schedule. One of them runs `work` and resolves with true. The others
    * wait, and resolve with false. If the runner dies or loses the lock, another repeats the tick. If `work` throws an
-   * error of its own, the call rejects and the tick is over. Up to 100 ticks wait in one process.
+   * error of its own, the call rejects and the tick is over. A stale tick is skipped with a warning, and resolves with
+   * false.
    */
   oncePerTick(name: string, work: (tick: Tick<Value>) => unknown, options: TickOptions): Promise<boolean> {
     return traceCall(this.#scope, arguments, 3, (scope) => {

@@ -44,7 +44,7 @@ class Replicas extends Load {
     this.#repeat(() => this.#call(client));
     this.#repeat(() => {
       const job = ({ at }: { at: Date }): unknown => this.ticks.push(at.getTime() / 1_000);
-      return client.oncePerTick("job", job, { everyMs: 1_000, at: new Date(1_000 * tick++) });
+      return client.oncePerTick("job", job, { everyMs: 1_000, at: new Date(1_000 * tick++), catchUp: true });
     });
   }
 

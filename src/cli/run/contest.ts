@@ -1,7 +1,6 @@
 import { RawClient } from "../../client/raw-client.ts";
 import { closeScope, rootScope, type Scope } from "../../client/scope.ts";
 import { reportOnce } from "../connect.ts";
-import type { SynodError } from "../../base/errors/synod-error.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import { reportFailure } from "../failure.ts";
@@ -38,15 +37,18 @@ Exit codes:
 ${COMMAND_EXITS}`;
 
 /** These warnings are news each time. */
-const LOSSES = new Set(["SYNOD_ERR_LOCK_LOST", "SYNOD_ERR_KEY_TAKEN", "SYNOD_ERR_STILL_RUNNING"]);
+const NEWS = new Set([
+  "SYNOD_ERR_LOCK_LOST",
+  "SYNOD_ERR_KEY_TAKEN",
+  "SYNOD_ERR_STILL_RUNNING",
+  "SYNOD_ERR_TICK_SKIPPED",
+]);
 
 /** These commands work below `SynodClient`, because their watchdog needs the exact times of a lease. */
 export interface Contest {
   readonly scope: Scope<string>;
   /** Aborted when this process is asked to stop. */
   readonly stop: AbortSignal;
-  /** For calls that retry: reports each kind of error once. */
-  readonly onRetry: (error: SynodError) => void;
 }
 
 /** Runs `work` with a client, and exits with the code that `work` returns. */
@@ -63,10 +65,10 @@ export async function runContest(
     const scope = cleanUp.adopt(rootScope(new RawClient({ endpoints: clientEndpoints(endpoint) })), closeScope);
     const onRetry = reportOnce();
     scope.raw.calls.events.on("warning", (warning) => {
-      if (LOSSES.has(warning.code)) process.stderr.write(`synod: ${warning.code}: ${warning.message}\n`);
+      if (NEWS.has(warning.code)) process.stderr.write(`synod: ${warning.code}: ${warning.message}\n`);
       else onRetry(warning);
     });
-    process.exitCode = await work({ scope, stop: stop.signal, onRetry });
+    process.exitCode = await work({ scope, stop: stop.signal });
   } catch (error) {
     process.exitCode = stop.signal.aborted ? exitCodeOf(stop.signal.reason as StopSignal) : fail(error);
   } finally {

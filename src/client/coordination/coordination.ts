@@ -18,6 +18,8 @@ const RELEASE_MS = 2_000;
 /** Locks, registrations and the leases behind them, for one client. */
 export class Coordination {
   readonly holdings: Holdings;
+  /** For each job, the open calls of `oncePerTick`. They listen for the times of later ones. */
+  readonly ticks = new Map<string, Set<(at: number) => void>>();
   readonly #context: LeaseContext;
 
   /** `onRetry` hears of each error that is waited out. */

@@ -12,9 +12,9 @@ const AGAIN_MS = 100;
 
 let host: string | undefined;
 
-/** What others see of a holder that has set no value. */
-export function defaultValue(): string {
-  return (host ??= hostname());
+/** The default value of a lock, such as `web-1[4711]`. The process id tells two processes on one host apart. */
+export function processName(): string {
+  return `${(host ??= hostname())}[${process.pid}]`;
 }
 
 /** Runs `work` once under a lock. Rejects with `SYNOD_ERR_LOCK_LOST` if the lock did not last until it returned. */
@@ -60,7 +60,7 @@ export async function whileLeading<V, T>(
 }
 
 function newTerm<V>(scope: Scope<V>, name: string, options: WithLeaseId<TermOptions>): Term<V> {
-  const { lease, value = defaultValue(), ...rest } = options;
+  const { lease, value = processName(), ...rest } = options;
   const fullName = scope.namespace.prefix + name;
   if (scope.guards.some(({ key }) => keyText(key).replace(/\/[^/]*$/, "") === fullName))
     throw badRequest(`This client is fenced by the lock ${JSON.stringify(name)}, so it would wait for itself.`);

@@ -7,7 +7,7 @@ import type { ElectionOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal } from "../signals.ts";
 import { Group } from "./group.ts";
-import { defaultValue, whileLeading } from "./hold.ts";
+import { processName, whileLeading } from "./hold.ts";
 import type { KeptLease } from "./kept-lease.ts";
 import { type Offer, partName } from "./recipe-names.ts";
 import type { Work } from "./term.ts";
@@ -41,7 +41,7 @@ export class PartitionWorker<V> {
     this.#scope = scope;
     this.#name = name;
     this.#workOn = workOn;
-    this.#options = { ...options, value: options.value ?? defaultValue() };
+    this.#options = { ...options, value: options.value ?? processName() };
   }
 
   /** Joins the group, and again after each loss. Settles when it has left and all its functions have returned. */

@@ -139,7 +139,7 @@ describe("a mistake in any place of any argument is refused", () => {
       withSemaphore: [["semaphore", work, { ...kept, value: "v", waitMs: 60_000, limit: 2 }]],
       sharePartitions: [["group", ["a"], work, { ...kept, value: "v", signal: AbortSignal.abort() }]],
       whileLeading: [["election", work, { ...kept, value: "v" }]],
-      oncePerTick: [["job", work, { ...kept, value: "v", everyMs: 1_000, at: new Date() }]],
+      oncePerTick: [["job", work, { ...kept, value: "v", everyMs: 1_000, at: new Date(), catchUp: true }]],
       leader: [["election", call]],
       watchLeader: [["election", { signal }]],
       register: [["key", "v", kept]],

@@ -2,6 +2,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import type { Consistency, Query, QueryResult, WriteOutcome } from "../../../src/api/service.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { encodeOwner } from "../../../src/state/owners/owner.ts";
+import { start } from "../../client/start.ts";
 import { FakeService } from "../../server/http/fake-service.ts";
 import { startApi } from "../../server/http/fixture.ts";
 import { Program } from "../dev/harness.ts";
@@ -19,12 +20,13 @@ class Interrupting extends FakeService {
   }
 }
 
-/** Writes as an identity whose rule has `maxLeases`. */
+/** Writes as an identity whose rule has `maxBytes`, and allows one lease. */
 class Limited extends FakeService {
-  maxLeases = 1;
+  maxBytes = 1;
 
   override write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
-    const owner = encodeOwner({ name: "cron", confined: true, maxLeases: this.maxLeases, quotas: [] });
+    const quotas = [{ prefix: Buffer.from("job."), maxBytes: this.maxBytes }];
+    const owner = encodeOwner({ name: "cron", confined: true, maxLeases: 1, quotas });
     super.write(Buffer.concat([owner, command]), done);
   }
 }
@@ -54,20 +56,39 @@ describe("synod lock", () => {
     expect({ code: await program.ended, output: program.output }).toEqual({ code: 0, output: "ran\n" });
   });
 
-  it("does not start the command if --once-in would have no lease to record its success", async () => {
+  it("does not start the command if --once-in would have no room to record its success", async () => {
     const service = new Limited();
     const { url } = await startApi({}, service);
     const refused = lock(url, "--once-in", "60");
-    expect([await refused.ended, refused.output]).toEqual([
-      125,
-      expect.stringMatching(/^SYNOD_ERR_QUOTA: .*second lease/),
-    ]);
+    expect([await refused.ended, refused.output]).toEqual([125, expect.stringMatching(/^SYNOD_ERR_QUOTA: /)]);
     expect(service.state.counts.leases).toBe(0);
-    service.maxLeases = 2;
+    service.maxBytes = 1_000;
     for (const output of [/^ran\n$/, /already succeeded/]) {
       const program = lock(url, "--once-in", "60");
       expect([await program.ended, program.output]).toEqual([0, expect.stringMatching(output)]);
     }
+  });
+
+  it("shares the record of a job with oncePerTick, and takes over after a failure", async () => {
+    const { url, client } = await start();
+    const tick = (job = () => {}, at = new Date()) => client.oncePerTick("job", job, { everyMs: 3_600_000, at });
+    const printed = async (): Promise<string> => {
+      const program = lock(url, "--once-in", "3600");
+      expect(await program.ended).toBe(0);
+      return program.output;
+    };
+    await expect(tick(() => expect.fail("a bug"), new Date(0))).rejects.toThrow("a bug");
+    expect([await printed(), await tick()]).toEqual(["ran\n", false]);
+    await client.delete("job.last-tick~synod");
+    expect([await tick(), await printed()]).toEqual([true, expect.stringContaining(`[${process.pid}] at`)]);
+    await client
+      .json<object>()
+      .put(
+        "job.last-tick~synod",
+        { at: 0, attempt: 1, outcome: "success", savedAt: Date.now() - 3_600_000 },
+        { ownKeys: true },
+      );
+    expect(await printed()).toBe("ran\n");
   });
 
   it("does not start the command after a SIGTERM that arrives while --once-in looks for an earlier run", async () => {

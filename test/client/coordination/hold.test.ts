@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { untilAborted } from "../../../src/client/signals.ts";
 import type { HeldLock, SynodClient, Tick } from "../../../src/index.ts";
 import { holdLock } from "../../support/hold-lock.ts";
@@ -132,7 +132,7 @@ describe("oncePerTick", () => {
     const job = (tick: Tick): unknown => ran.push(Math.round(tick.at.getTime() / 60_000));
     const calls = [-1, 0, 9].flatMap((skew) => {
       const replica = connect();
-      return [60, 120, 180].map((second) => replica.oncePerTick("job", job, at(second + skew)));
+      return [60, 120, 180].map((second) => replica.oncePerTick("job", job, { ...at(second + skew), catchUp: true }));
     });
     expect([(await Promise.all(calls)).filter(Boolean).length, ran]).toEqual([3, [1, 2, 3]]);
   });
@@ -145,6 +145,40 @@ describe("oncePerTick", () => {
     const ran: string[] = [];
     await client.oncePerTick("job", (tick) => ran.push(nameOf(tick)), at(120));
     expect(ran).toEqual(["60#2", "120#1"]);
+  });
+
+  it("runs only the latest of the ticks that came during a slow run, however many they are", async () => {
+    const { client, connect, warnings } = await start();
+    const ran: string[] = [];
+    const calls: Promise<boolean>[] = [];
+    const replicas = [client, connect()];
+    const slow = async (): Promise<void> => {
+      for (let minute = 2; minute <= 150; minute++) {
+        for (const each of replicas)
+          calls.push(each.oncePerTick("job", (tick) => ran.push(nameOf(tick)), at(60 * minute)));
+        await client.status();
+      }
+    };
+    expect(await client.oncePerTick("job", slow, at(60))).toBe(true);
+    expect([(await Promise.all(calls)).filter(Boolean).length, ran]).toEqual([1, ["9000#1"]]);
+    expect(warnings.filter(({ code }) => code === "SYNOD_ERR_TICK_SKIPPED")).toHaveLength(2 * 148);
+  });
+
+  it.for([
+    [50_000, false, true],
+    [70_000, false, false],
+    [70_000, true, true],
+  ] as const)("after %i ms behind another run, with catchUp %s, resolves with %s", async ([waitMs, catchUp, runs]) => {
+    const { client, connect } = await start();
+    vi.setSystemTime(Date.now());
+    onTestFinished(() => void vi.useRealTimers());
+    let waiting: Promise<boolean> | undefined;
+    const slow = (): void => {
+      waiting = connect().oncePerTick("job", () => {}, { ...at(120), catchUp, ...LONG });
+      vi.setSystemTime(Date.now() + waitMs);
+    };
+    await client.oncePerTick("job", slow, { ...at(60), ...LONG });
+    expect(await waiting).toBe(runs);
   });
 
   it("does not repeat a tick that threw, and gives up on one that is always interrupted", async () => {

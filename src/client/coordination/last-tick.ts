@@ -1,0 +1,85 @@
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { keyFromText } from "../../state/key.ts";
+import { getQuery } from "../../state/queries.ts";
+import { NO_LEASE } from "../../state/records.ts";
+import { ownKey } from "../own-keys.ts";
+import { untilSuccess } from "../until-success.ts";
+import { jsonFormat } from "../values/format.ts";
+import { processName } from "./hold.ts";
+import type { Lock } from "./lock.ts";
+import type { HeldScope } from "./term.ts";
+
+/** One run of a job. All times are in milliseconds since 1970. */
+export interface Attempt {
+  readonly at: number;
+  readonly attempt: number;
+}
+
+/** These words have one length. So a quota that admits the start of a run also admits its end. */
+const OUTCOMES = ["unknown", "success", "failure"] as const;
+
+export interface TickRecord extends Attempt {
+  /** It stays unknown if the run is interrupted. */
+  readonly outcome: (typeof OUTCOMES)[number];
+  readonly savedAt: number;
+  readonly by: string;
+}
+
+const RECORD = jsonFormat<TickRecord>({
+  "~standard": {
+    validate(value) {
+      const { at, attempt, savedAt, outcome } = (value ?? {}) as TickRecord;
+      const fits = [at, attempt, savedAt].every(Number.isFinite) && OUTCOMES.includes(outcome);
+      return fits ? { value } : { issues: [{ message: "it is no tick" }] };
+    },
+  },
+});
+
+/** The record of a job's last run, for the holder of its lock. `oncePerTick` and `synod lock --once-in` share it. */
+export class LastTick {
+  readonly #lock: Lock;
+  readonly #scope: HeldScope<unknown>;
+  readonly #key: string;
+
+  constructor(lock: Lock, scope: HeldScope<unknown>) {
+    this.#lock = lock;
+    this.#scope = scope;
+    // Under `name/`, etcd's clients would take it for a holder that never leaves.
+    this.#key = ownKey(`${lock.name}.last-tick`);
+  }
+
+  /** Null if the job has never run. Warns if the record is more than `periodMs` ahead of this machine's clock. */
+  async read(periodMs: number): Promise<TickRecord | null> {
+    const { raw, term } = this.#scope;
+    const [item] = (await raw.read(getQuery(keyFromText(this.#key)), { signal: term.stop.signal })).items;
+    if (item === undefined) return null;
+    const last = RECORD.decode(item.value, this.#key);
+    if (last.at > Date.now() + periodMs) {
+      const problem = `lies in the future, so earlier ticks are skipped. Check the clocks, and delete the key ${this.#key}`;
+      raw.calls.events.warn(skippedTick(this.#lock.name, last.at, problem));
+    }
+    return last;
+  }
+
+  /** Records the start of a run, runs it, and records its outcome. If `job` throws, that outcome stays unknown. */
+  async run({ at, attempt }: Attempt, job: () => Promise<TickRecord["outcome"]>): Promise<void> {
+    const { raw, guards, ended, term } = this.#scope;
+    const save = (outcome: TickRecord["outcome"]): Promise<unknown> => {
+      const value = RECORD.encode({ at, attempt, outcome, savedAt: Date.now(), by: processName() }, "tick");
+      return untilSuccess({ clock: raw.calls.clock, signal: this.#lock.lost, onRetry: raw.calls.events.warn }, () =>
+        raw.put(this.#key, value, { lease: NO_LEASE, guards }),
+      );
+    };
+    term.stop.signal.throwIfAborted();
+    await save("unknown");
+    await this.#lock.confirm();
+    ended.throwIfAborted();
+    await save(await job());
+  }
+}
+
+/** The warning about a tick that does not run. */
+export function skippedTick(name: string, at: number, problem: string): SynodError {
+  const message = `The tick of ${new Date(at).toISOString()} of the job ${JSON.stringify(name)} ${problem}.`;
+  return Object.assign(new SynodError("SYNOD_ERR_TICK_SKIPPED", message), { key: name });
+}
