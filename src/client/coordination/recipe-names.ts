@@ -17,7 +17,7 @@ export interface RecipePart {
   readonly id: string;
 }
 
-/** What a worker tells the others, as JSON. */
+/** The value of a worker's key, as JSON. */
 export interface Offer {
   /** The worker's option `value`. */
   readonly value: string;

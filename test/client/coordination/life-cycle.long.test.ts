@@ -12,7 +12,8 @@ const STAGES = ["waiting", "holding", "draining after signal", "draining after c
 const EVENTS = ["returns", "throws", "signal", "close()", "limit", "lost lease", "outage", "other cluster"] as const;
 type Stage = (typeof STAGES)[number];
 type Event = (typeof EVENTS)[number];
-type Call = (client: SynodClient, work: (lock: HeldLock) => unknown, options: LeaseOptions) => Promise<unknown>;
+type Held = Pick<HeldLock, "state" | "signal" | "client" | "guard">;
+type Call = (client: SynodClient, work: (lock: Held) => unknown, options: LeaseOptions) => Promise<unknown>;
 
 const HOUR_MS = 3_600_000;
 const STOPS: readonly Event[] = ["signal", "close()", "limit"];
@@ -21,6 +22,13 @@ const LOSSES: readonly Event[] = ["limit", "lost lease", "other cluster"];
 /** Each call, and its column in the guide. */
 const CALLS: Readonly<Record<string, readonly [string, Call]>> = {
   withLock: ["withLock", (client, work, options) => client.withLock("a", work, options)],
+  withLocks: [
+    "withLock",
+    (client, work, options) =>
+      client.withLocks(["b", "a"], (held) => work(Object.assign(held, { guard: held.guards.b })), options),
+  ],
+  withSemaphore: ["withLock", (client, work, options) => client.withSemaphore("a", work, { ...options, limit: 2 })],
+  sharePartitions: ["sharePartitions", (client, work, options) => client.sharePartitions("a", ["p"], work, options)],
   whileLeading: ["whileLeading", (client, work, options) => client.whileLeading("a", work, options)],
   oncePerTick: [
     "oncePerTick",
@@ -97,8 +105,8 @@ class World {
 
 /** A function that ignores its signal, and runs until `end`. */
 function job() {
-  const [started, ended] = [Promise.withResolvers<HeldLock>(), Promise.withResolvers<void>()];
-  const work = (lock: HeldLock): Promise<void> => {
+  const [started, ended] = [Promise.withResolvers<Held>(), Promise.withResolvers<void>()];
+  const work = (lock: Held): Promise<void> => {
     started.resolve(lock);
     return ended.promise;
   };
@@ -120,6 +128,11 @@ async function whileWaiting(world: World, call: Call, event: Event): Promise<str
   const [first, second] = [job(), job()];
   void resultOf(call(world.rival, first.work, { ttlMs: HOUR_MS }));
   await first.started;
+  if (call === CALLS["withSemaphore"]?.[1]) {
+    const lastPlace = job();
+    void resultOf(call(world.rival, lastPlace.work, { ttlMs: HOUR_MS }));
+    await lastPlace.started;
+  }
   const { keys } = world.member.service.state.counts;
   const result = resultOf(call(world.client, second.work, world.options));
   await expect.poll(() => world.member.service.state.counts.keys).toBeGreaterThan(keys);
@@ -142,7 +155,9 @@ async function whileRunning(world: World, name: string, stage: Stage, event: Eve
     await expect.poll(() => lock.state).toBe(state);
     expect(lock.signal.aborted).toBe(state === "lost" || (state === "draining" && name !== "oncePerTick"));
     expect(world.warnings.includes("SYNOD_ERR_LOCK_LOST")).toBe(state === "lost");
-    expect(world.client.isLeading(lock.guard.key.replace(/\/[^/]*$/, ""))).toBe(state === "holding");
+    expect(world.client.isLeading(lock.guard.key.replace(/(\/~synod-limit\/2)?\/[^/]*$/, ""))).toBe(
+      state === "holding",
+    );
     if (state !== "lost") await lock.client.put("fenced", "");
   };
   const [before = "", cause] = stage.split(" after ");
