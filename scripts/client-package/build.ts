@@ -26,6 +26,8 @@ const MANIFEST = {
   types: "./index.d.ts",
   exports: {
     ".": {
+      // Bundlers take this one for `require` too, so their output can be an ES module.
+      module: "./index.mjs",
       require: { types: "./index.d.ts", default: "./index.cjs" },
       types: "./index.d.mts",
       default: "./index.mjs",
@@ -45,7 +47,7 @@ export function packClient(destination: string): Promise<string> {
     await writeCode(cwd);
     await writeTypes(cwd);
     await writeFile(join(cwd, "package.json"), `${JSON.stringify(MANIFEST, null, 2)}\n`);
-    await copyFile(join(import.meta.dirname, "README.md"), join(cwd, "README.md"));
+    for (const name of ["README.md", "ws.cjs"]) await copyFile(join(import.meta.dirname, name), join(cwd, name));
     await copyFile(join(ROOT, "LICENSE"), join(cwd, "LICENSE"));
     await mkdir(destination, { recursive: true });
     await run("npm", ["pack", "--pack-destination", destination], { cwd });
@@ -54,7 +56,7 @@ export function packClient(destination: string): Promise<string> {
 }
 
 async function writeCode(outDir: string): Promise<void> {
-  const paths = { ws: WS_ALIAS };
+  const paths = { ws: "./ws.cjs" };
   await build({
     root: ROOT,
     configFile: false,

@@ -12,6 +12,7 @@ import { readJson } from "../local/write-json.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { KeyFlags } from "./options.ts";
 import { DEFAULT_DEV_FOLDER } from "./values.ts";
+import { patience, SLOWEST_CONNECTION_MS } from "../client/patience.ts";
 
 interface ClusterFile {
   readonly manager: string;
@@ -73,7 +74,7 @@ function localKeyFolder(endpoint: string | undefined): string | undefined {
   return goesThere ? keyFolder : undefined;
 }
 
-/** How long a member may take to respond, in milliseconds. */
+/** How long a member may take to respond on a fast link, in milliseconds. */
 const PROBE_MS = 2_000;
 /** How long to wait for one member's response before also trying the next. */
 const PATIENCE_MS = 200;
@@ -110,10 +111,12 @@ export function clientEndpoints(given: string | undefined): readonly string[] {
  */
 export async function chooseAmong(urls: readonly string[]): Promise<string | null> {
   const chosen = new AbortController();
+  const others = patience(PROBE_MS);
   const asked: Promise<boolean | null>[] = [];
   try {
     for (const url of urls) {
-      const answer = isReady(url, chosen.signal);
+      const answer = isReady(url, AbortSignal.any([chosen.signal, others.signal]));
+      void answer.then((ready) => ready !== null && others.answered());
       asked.push(answer);
       if ((await Promise.race([answer, pause(PATIENCE_MS, null, { ref: false })])) === true) return url;
     }
@@ -133,14 +136,14 @@ async function firstParticipating(urls: readonly string[]): Promise<string | nul
 }
 
 async function participates(url: string): Promise<boolean> {
-  const status = await fetchStatus(url, PROBE_MS);
+  const status = await fetchStatus(url, SLOWEST_CONNECTION_MS);
   return status !== null && status.cluster !== null && status.fenced === null && status.role !== "removed";
 }
 
 /** Null if there is no response. */
 async function isReady(url: string, signal: AbortSignal): Promise<boolean | null> {
   try {
-    const either = AbortSignal.any([signal, AbortSignal.timeout(PROBE_MS)]);
+    const either = AbortSignal.any([signal, AbortSignal.timeout(SLOWEST_CONNECTION_MS)]);
     const response = await quickFetch(new URL("/readyz", url).href, { signal: either });
     await readBody(response);
     return response.status === 200;

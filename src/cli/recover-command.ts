@@ -14,10 +14,9 @@ import { requireDurableFolders } from "../base/system/platform.ts";
 import { withProgress } from "./progress.ts";
 import { parseMemberAddress } from "./values.ts";
 import { growth, type NewMember, peersOption } from "./backup/new-member.ts";
+import { SLOWEST_CONNECTION_MS } from "../client/patience.ts";
 
 const ANSWER = "recover";
-/** For a member's status or readiness: four round trips and no sync. */
-const ASK_MS = 2_000;
 
 interface RecoverFlags extends Pick<NewMember, "peers"> {
   readonly data: string;
@@ -103,14 +102,17 @@ async function signOfService(
   { name, address }: MemberInfo,
   via?: Fetch,
 ): Promise<string | null> {
-  const status = await fetchStatus(`http://${address}`, ASK_MS, via && { fetch: via });
+  const timeoutMs = SLOWEST_CONNECTION_MS;
+  const url = new URL(`http://${address}/readyz`);
+  // Secure members show their status only to known callers, but their readiness to everybody.
+  const [status, response] = await Promise.all([
+    fetchStatus(url.origin, timeoutMs, via && { fetch: via }),
+    exchange({ method: "GET", url, timeoutMs, fetch: via ?? fetch }).catch(() => null),
+  ]);
   if (status !== null) {
     const isLed = status.cluster === cluster && ![null, member].includes(status.leader);
     return isLed ? `${status.name} says that ${status.leader} leads the old cluster.` : null;
   }
-  // Secure members show their status only to known callers, but their readiness to everybody.
-  const url = new URL(`http://${address}/readyz`);
-  const response = await exchange({ method: "GET", url, timeoutMs: ASK_MS, fetch: via ?? fetch }).catch(() => null);
   if (response === null) return null;
   if (response.body.includes('"ready":true'))
     return `${name} at ${address} is ready, so its cluster still has a quorum.`;

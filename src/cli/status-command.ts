@@ -10,10 +10,9 @@ import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { explainOldCopies } from "../api/old-copies.ts";
 import { formatPeers } from "../server/founding/peer-list.ts";
 import { formatTable } from "./table.ts";
+import { connectLimitMs, SLOWEST_CONNECTION_MS } from "../client/patience.ts";
 
-/** For the status of the first member: four round trips and no sync. */
-const FIRST_MS = 5_000;
-/** Timeout for querying each of the other members. A paused member must not delay the table. */
+/** Timeout for querying each of the other members on a fast link. A paused member must not delay the table. */
 const OTHERS_MS = 1_500;
 const HEAD = ["MEMBER", "ROLE", "LEADER", "BALLOT", "CHOSEN", "APPLIED", "REVISION", "LINKS", "RTT", "SYNC", "ADDRESS"];
 
@@ -26,12 +25,14 @@ export function statusCommand(): Command {
 
 async function showStatus(flags: EndpointFlags & { readonly json?: true }): Promise<void> {
   const endpoint = await chooseEndpoint(flags.endpoint);
-  const client = new MemberClient(endpoint, { timeoutMs: FIRST_MS });
+  const client = new MemberClient(endpoint, { timeoutMs: SLOWEST_CONNECTION_MS });
+  const startMs = performance.now();
   const status = await client.status();
   if (flags.json === true) return void process.stdout.write(`${JSON.stringify(status, null, 2)}\n`);
   const others = await askPeers(
     status.peers,
     clientEndpoints(flags.endpoint).filter((url) => url !== endpoint),
+    connectLimitMs(OTHERS_MS, performance.now() - startMs),
   );
   const reports = others.some(({ peer, found }) => found === null && peer.link === "up")
     ? await client.members().catch(() => null)
@@ -81,8 +82,9 @@ function listNote(status: Status | null): string {
 async function askPeers(
   peers: readonly PeerStatus[],
   endpoints: readonly string[],
+  timeoutMs: number,
 ): Promise<readonly { readonly peer: PeerStatus; readonly found: Status | null }[]> {
-  const ask = (urls: readonly string[]) => Promise.all(urls.map((url) => fetchStatus(url, OTHERS_MS)));
+  const ask = (urls: readonly string[]) => Promise.all(urls.map((url) => fetchStatus(url, timeoutMs)));
   const answers = await ask(endpoints);
   const answerOf = ({ id }: PeerStatus): Status | null => answers.find((answer) => answer?.id === id) ?? null;
   const missing = peers.filter((peer) => answerOf(peer) === null).map(({ address }) => `http://${address}`);

@@ -8,7 +8,7 @@ import { endpointUrl, splitEndpoints } from "./endpoint.ts";
 import { isDenial } from "./open-socket.ts";
 import { Aborted, type Answer, Operation, type Work } from "./operation.ts";
 import { refusalError } from "../api/refusal.ts";
-import { MAX_WATCHES } from "../api/protocol.ts";
+import { MAX_OUTSTANDING, MAX_WATCHES } from "../api/protocol.ts";
 import { Events } from "./events.ts";
 import { LinkedQueue } from "./linked-queue.ts";
 import type { CallOptions, ClientOptions } from "./options.ts";
@@ -22,8 +22,12 @@ import { backOffMs } from "../base/time/back-off.ts";
 /** The deadline of a whole call. Attempts have none, so a slow attempt is never repeated. */
 const DEFAULT_TIMEOUT_MS = 10_000;
 const DEFAULT_OUTSTANDING = 1024;
-/** Lower than the per-connection limit, because a connection may still hold requests from calls that timed out. */
-export const MAX_CALLS = 4000;
+/** Lower than a member's limit for one connection, which leaves room for renewals. */
+export const MOST_OUTSTANDING = 4000;
+/** A renewal travels behind at most this much of other writes, and one more. That takes 3.4 s at 20 Mbit/s. */
+const OUTSTANDING_BYTES = 8 * 1024 * 1024;
+/** The limit on open calls, including those that wait their turn. */
+export const MAX_CALLS = 100_000;
 /** The pause after an attempt has failed. */
 const BACK_OFF = { firstMs: 10, mostMs: 250 };
 /** How long a client that closes waits for responses. Its sent requests can still take effect. */
@@ -31,8 +35,10 @@ const CLOSE_GRACE_MS = 1000;
 /** The cluster ends idle sessions, and the next write would fail. So a session is replaced after this rest. */
 const SESSION_REST_MS = 60_000;
 
-/** These writes have their own limit. A burst of calls must not cost locks, and many locks must not fail calls. */
-const RESERVED: ReadonlySet<string> = new Set(["renewLease", "revokeLease"]);
+/** These writes skip the queue and have their own limit, because a burst of calls must not cost locks. */
+function isReserved(work: Work): boolean {
+  return work.op === "write" && (work.write.type === "renewLease" || work.write.type === "revokeLease");
+}
 
 /** Errors that mean this member is not serving requests right now, although another member might. */
 const MEMBER_ERRORS: ReadonlySet<string> = new Set([
@@ -57,6 +63,12 @@ const TROUBLE: ReadonlySet<string> = new Set([
 /** So does a call that is given up after this time without a response. An earlier end says nothing about them. */
 const UNANSWERED_MS = 100;
 
+/** The options of a call that is one step of a method. */
+export interface StepOptions extends CallOptions {
+  /** An earlier step has waited in the queue, and this one must follow it soon. */
+  readonly hadTurn?: boolean;
+}
+
 /**
  * Manages a client's calls. Each call is sent to one member, and resent to the next member if the connection breaks or
  * the member is not serving. This continues until the call gets a response or times out.
@@ -70,11 +82,16 @@ export class Calls {
   troubleMs = Number.NEGATIVE_INFINITY;
   readonly #connector: Connector;
   readonly #timeoutMs: number;
-  readonly #room: { readonly limit: number; used: number };
+  readonly #maxOutstanding: number;
+  readonly #room = { limit: MAX_CALLS, used: 0 };
   /** A client can have as many locks as watches, and `close` releases them all at once. */
   readonly #leaseRoom = { limit: MAX_WATCHES, used: 0 };
   readonly #operations = new LinkedQueue<Operation>();
   /** Operations to send as soon as there is a connection. */
+  readonly #urgent = new LinkedQueue<Operation>();
+  /** Operations that pause before a retry. They keep their room, or a long queue would undo the back-off. */
+  readonly #pausing = new Set<Operation>();
+  /** Operations that wait for room on the connection. */
   readonly #waiting = new LinkedQueue<Operation>();
   /** Writes that are waiting for a sequence number, which requires a session with room in its window. */
   readonly #unnumbered = new LinkedQueue<Operation>();
@@ -96,7 +113,7 @@ export class Calls {
     if (endpoints.length === 0) throw badRequest("Give the client at least one endpoint, or set SYNOD_ENDPOINT.");
     this.clock = options.clock ?? systemClock;
     this.#timeoutMs = options.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    this.#room = { limit: options.maxOutstanding ?? DEFAULT_OUTSTANDING, used: 0 };
+    this.#maxOutstanding = options.maxOutstanding ?? DEFAULT_OUTSTANDING;
     this.events.on("disconnected", () => this.#troubled());
     this.watchHost = this.#watchHost();
     this.#connector = new Connector(endpoints.map(endpointUrl), options.clock ?? backgroundClock, {
@@ -132,7 +149,8 @@ export class Calls {
 
   /** Fails everything that waits for a connection, because a timeout would hide the cause. */
   #denied(error: SynodError): void {
-    for (const operation of [...this.#waiting.toArray(), ...this.#unnumbered.toArray()]) operation.deny(error);
+    for (const queue of [this.#urgent, this.#waiting, this.#unnumbered])
+      for (const operation of queue.toArray()) operation.deny(error);
     const subscriptions = [...this.#unconnected];
     this.#unconnected.clear();
     for (const subscription of subscriptions) subscription.deny(error);
@@ -154,7 +172,8 @@ export class Calls {
 
   #closeSession(): void {
     if (this.#session === null) return;
-    this.#connector.current?.write(encodeCommand({ type: "closeSession", session: this.#session.id }), () => {});
+    const command = encodeCommand({ type: "closeSession", session: this.#session.id });
+    this.#connector.current?.write(command, () => this.#pumpLater());
     this.#session = null;
   }
 
@@ -172,21 +191,23 @@ export class Calls {
   }
 
   /** Resolves with the response. Rejects with a `SynodError`, or with the signal's reason. */
-  run(work: Work, { timeoutMs, signal }: CallOptions): Promise<Answer> {
+  run(work: Work, { timeoutMs = this.#timeoutMs, signal, hadTurn = false }: StepOptions): Promise<Answer> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       if (this.#closed !== null) return reject(new SynodError("SYNOD_ERR_CLOSED"));
-      const room = work.op === "write" && RESERVED.has(work.write.type) ? this.#leaseRoom : this.#room;
+      const room = isReserved(work) ? this.#leaseRoom : this.#room;
       if (room.used >= room.limit)
         return reject(new SynodError("SYNOD_ERR_BUSY", `This client already has ${room.limit} calls in progress.`));
       const operation = new Operation(work, (outcome) => {
         room.used -= 1;
         place.leave();
+        if (operation.failures > 0) this.#pausing.delete(operation);
         stopListening?.();
         if (outcome instanceof SynodError) reject(outcome);
         else if (outcome instanceof Aborted) reject(outcome.reason);
         else resolve(outcome);
       });
+      operation.hadTurn = hadTurn;
       room.used += 1;
       const place = this.#operations.add(operation);
       const startMs = signal === undefined ? 0 : this.clock.nowMs();
@@ -195,9 +216,11 @@ export class Calls {
         onAbort(signal, () => {
           if (this.clock.nowMs() - startMs >= UNANSWERED_MS) this.#troubled();
           operation.abort(signal.reason, "The call was aborted.");
-          this.#pump();
+          this.#pumpLater();
         });
-      this.#add(operation, timeoutMs ?? this.#timeoutMs);
+      operation.cancelDeadline = this.clock.schedule(timeoutMs, () => this.#timedOut(operation, timeoutMs));
+      operation.waitIn(operation.wantsSequence ? this.#unnumbered : isReserved(work) ? this.#urgent : this.#waiting);
+      this.#pump();
     });
   }
 
@@ -235,15 +258,19 @@ export class Calls {
     };
   }
 
-  #add(operation: Operation, timeoutMs: number): void {
-    operation.cancelDeadline = this.clock.schedule(timeoutMs, () => {
-      if (timeoutMs >= UNANSWERED_MS) this.#troubled();
-      const failure = this.#connector.current === null ? ` Not connected: ${this.#connector.lastFailure}.` : "";
-      operation.settle(operation.abandonError(`No response within ${timeoutMs} ms.${failure}`));
-      this.#pump();
-    });
-    operation.waitIn(operation.wantsSequence ? this.#unnumbered : this.#waiting);
-    this.#pump();
+  #timedOut(operation: Operation, timeoutMs: number): void {
+    if (timeoutMs >= UNANSWERED_MS) this.#troubled();
+    const connection = this.#connector.current;
+    if (connection !== null && operation.isUntried && !this.#openingSession)
+      operation.attemptFailed(new SynodError("SYNOD_ERR_BUSY", "The call waited behind other calls of this client."));
+    const failure = connection === null ? ` Not connected: ${this.#connector.lastFailure}.` : "";
+    operation.settle(operation.abandonError(`No response within ${timeoutMs} ms.${failure}`));
+    this.#pumpLater();
+  }
+
+  /** The calls of a burst often end together. Sending the next one at once would only make its outcome unknown. */
+  #pumpLater(): void {
+    systemClock.defer(() => this.#pump());
   }
 
   /** Sends everything that can be sent now. */
@@ -255,10 +282,15 @@ export class Calls {
       this.#unconnected.delete(subscription);
       subscription.attach(connection);
     }
-    while (this.#waiting.first !== null) {
-      const operation = this.#waiting.shift() as Operation;
+    while (connection.outstanding < MAX_OUTSTANDING) {
+      const operation = this.#urgent.shift() ?? (this.#hasRoom(connection) ? this.#waiting.shift() : null);
+      if (operation === null) return;
       operation.send(connection, (outcome) => this.#ended(operation, connection, outcome));
     }
+  }
+
+  #hasRoom({ outstanding, outstandingBytes }: ClientConnection): boolean {
+    return outstanding + this.#pausing.size < this.#maxOutstanding && outstandingBytes < OUTSTANDING_BYTES;
   }
 
   /** Assigns sequence numbers to as many writes as the session has room for. Opens a session if there is none. */
@@ -309,7 +341,7 @@ export class Calls {
     } else {
       this.#attemptFailed(operation, connection, error);
     }
-    if (this.#unnumbered.first !== null) this.#pump();
+    if ((this.#unnumbered.first ?? this.#waiting.first ?? this.#urgent.first) !== null) this.#pump();
   }
 
   #attemptFailed(operation: Operation, connection: ClientConnection, error: SynodError): void {
@@ -321,8 +353,10 @@ export class Calls {
     if (error.code === "SYNOD_ERR_FORBIDDEN") return operation.deny(error);
     if (!mayRepeat(operation, error)) return operation.settle(error);
     const delayMs = backOffMs(BACK_OFF, operation.failures, this.clock.random());
+    this.#pausing.add(operation);
     operation.cancelRetry = this.clock.schedule(delayMs, () => {
-      operation.waitIn(this.#waiting);
+      this.#pausing.delete(operation);
+      operation.waitIn(isReserved(operation.work) ? this.#urgent : this.#waiting);
       this.#pump();
     });
   }

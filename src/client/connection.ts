@@ -4,6 +4,7 @@ import WebSocket from "ws";
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
+import { backgroundClock, systemClock } from "../base/system/system-clock.ts";
 import type { Result } from "../state/results.ts";
 import { chooseCredentials, type Credentials } from "../security/credentials/credentials.ts";
 import { CLUSTER_HEADER, READY_HEADER } from "../api/other-cluster.ts";
@@ -28,7 +29,7 @@ import type { ChangeBatch, HistoryPosition } from "../api/watch-types.ts";
 const FULL_BATCH_BYTES = 256 * 1024;
 const BATCH_BYTES = 4096;
 /** For TCP, TLS and the upgrade: three round trips and no sync. */
-const DEFAULT_HANDSHAKE_TIMEOUT_MS = 2000;
+export const DEFAULT_HANDSHAKE_TIMEOUT_MS = 2000;
 /** A ping may stay unanswered for this many probes. With only one, finding a silent member could take twice as long. */
 export const PROBES_PER_PING = 5;
 /** The map of requests is copied after this many requests more than it holds, so a copy costs each request little. */
@@ -43,7 +44,7 @@ export type ReadCallback = (outcome: QueryResult | SynodError) => void;
 export type StatusCallback = (outcome: Status | SynodError) => void;
 
 type Pending = (
-  | { readonly op: "write"; readonly done: WriteCallback }
+  | { readonly op: "write"; readonly done: WriteCallback; readonly bytes: number }
   | { readonly op: "read"; readonly done: ReadCallback }
   | { readonly op: "status"; readonly done: StatusCallback }
 ) & { readonly batch: number };
@@ -84,8 +85,10 @@ export class ClientConnection {
   readonly url: string;
   readonly #socket: WebSocket;
   readonly #events: ConnectionEvents;
+  readonly #cancelTimeout: () => void;
   #pending = new Map<number, Pending>();
   #sinceCopy = 0;
+  #outstandingBytes = 0;
   /** The watches that the member knows of; null for those that this side has ended. */
   readonly #watches = new Map<number, WatchEvents | null>();
   #batch = new ByteWriter(BATCH_BYTES);
@@ -107,7 +110,7 @@ export class ClientConnection {
 
   /** `url` is a WebSocket URL from `endpointUrl`. Requests may be made before the connection is open. */
   constructor(url: string, events: ConnectionEvents = {}, options: ConnectionOptions = {}) {
-    const { handshakeTimeoutMs, credentials, cluster = null } = options;
+    const { handshakeTimeoutMs = DEFAULT_HANDSHAKE_TIMEOUT_MS, credentials, cluster = null } = options;
     this.url = url;
     this.#events = events;
     this.#socket = openSocket(url, chooseCredentials(credentials), {
@@ -115,9 +118,12 @@ export class ClientConnection {
       perMessageDeflate: false,
       maxPayload: MAX_REPLY_BYTES,
       generateMask: leaveUnmasked,
-      handshakeTimeout: handshakeTimeoutMs ?? DEFAULT_HANDSHAKE_TIMEOUT_MS,
     });
+    this.#cancelTimeout = backgroundClock.schedule(handshakeTimeoutMs, () =>
+      this.cut(`no connection within ${handshakeTimeoutMs} ms`),
+    );
     this.#socket.on("open", () => {
+      this.#cancelTimeout();
       this.#flush();
       this.#events.onOpen?.();
     });
@@ -131,7 +137,7 @@ export class ClientConnection {
       this.#reason = error.message.replace(/\.$/, "");
       if (isDenial(error)) this.#denial = error;
     });
-    this.#socket.on("close", (code, reason) => this.#ended(code, reason.toString()));
+    this.#socket.once("close", (code, reason) => this.#ended(code, reason.toString()));
   }
 
   /** Set if the connection did not open because of the credentials or the access rules. */
@@ -153,11 +159,18 @@ export class ClientConnection {
     return this.#pending.size;
   }
 
+  /** The size of the writes without a response. */
+  get outstandingBytes(): number {
+    return this.#outstandingBytes;
+  }
+
   /** `command` is encoded by src/state/commands.ts. It is copied. */
   write(command: Uint8Array, done: WriteCallback): void {
     const refusal = this.#refusal();
     if (refusal !== null) return done(refusal);
-    writeWriteRequest(this.#batch, this.#add({ op: "write", done, batch: this.#batchNumber }), command);
+    const bytes = command.length;
+    this.#outstandingBytes += bytes;
+    writeWriteRequest(this.#batch, this.#add({ op: "write", done, bytes, batch: this.#batchNumber }), command);
     this.#schedule();
   }
 
@@ -182,10 +195,7 @@ export class ClientConnection {
    */
   watch(options: WatchOptions, events: WatchEvents): () => void {
     const refusal = this.#refusal();
-    if (refusal !== null) {
-      const refused = setImmediate(() => events.ended(refusal));
-      return () => clearImmediate(refused);
-    }
+    if (refusal !== null) return systemClock.schedule(0, () => events.ended(refusal));
     const id = this.#nextId();
     this.#watches.set(id, events);
     writeWatchRequest(this.#batch, id, options);
@@ -202,14 +212,14 @@ export class ClientConnection {
 
   /**
    * Detects a member that has vanished without closing the connection. Call this at regular intervals. With requests or
-   * watches open it sends a ping, and drops the connection if no byte has arrived after `PROBES_PER_PING` calls. On a
-   * slow link, a large reply and the pong behind it can take longer than that.
+   * watches open it sends a ping, and drops the connection if no byte has arrived after `patience` calls. On a slow
+   * link, a large reply and the pong behind it can take longer than that.
    */
-  probe(): void {
+  probe(patience = PROBES_PER_PING): void {
     if (!this.isOpen) return;
     const { bytesRead } = this.#stream as Socket;
     this.#probesSincePing += 1;
-    const isDue = this.#probesSincePing >= PROBES_PER_PING;
+    const isDue = this.#probesSincePing >= patience;
     if (bytesRead === this.#pingedAtBytes) {
       if (isDue) this.cut("the member stopped responding");
     } else if (this.#pending.size > 0 || (this.#watches.size > 0 && isDue)) {
@@ -236,6 +246,11 @@ export class ClientConnection {
   /** Closes at once, without waiting for responses. */
   cut(reason: string): void {
     this.#reason = reason;
+    if (this.#socket.readyState === WebSocket.CONNECTING) {
+      // `ws` would report its own reason, through `process.nextTick`, which Jest's fake timers hold back.
+      this.#socket.removeAllListeners("error").on("error", () => {});
+      systemClock.defer(() => this.#socket.emit("close", NORMAL, ""));
+    }
     // A reply that has arrived already may come from a cluster that the client has just left.
     this.#socket.removeAllListeners("message").terminate();
   }
@@ -272,7 +287,7 @@ export class ClientConnection {
     if (this.#batch.length >= FULL_BATCH_BYTES) this.#flush();
     if (this.#flushScheduled) return;
     this.#flushScheduled = true;
-    setImmediate(() => {
+    systemClock.defer(() => {
       this.#flushScheduled = false;
       this.#flush();
     });
@@ -310,6 +325,7 @@ export class ClientConnection {
     if (pending === undefined) throw new DecodeError(`no request has the id ${reply.id}`);
     if (!answers(reply, pending)) throw new DecodeError(`a ${pending.op} was answered with a ${reply.type}`);
     this.#pending.delete(reply.id);
+    if (pending.op === "write") this.#outstandingBytes -= pending.bytes;
     pending.done(outcomeOf(reply) as never);
   }
 
@@ -333,11 +349,14 @@ export class ClientConnection {
   }
 
   #closeIfDone(): void {
-    if (this.#retired && this.#pending.size === 0) this.#socket.close(NORMAL);
+    if (!this.#retired || this.#pending.size > 0) return;
+    if (this.#socket.readyState === WebSocket.CONNECTING) this.cut(this.#reason);
+    else this.#socket.close(NORMAL);
   }
 
   #ended(code: number, reason: string): void {
     this.#closed = true;
+    this.#cancelTimeout();
     if (reason !== "" && this.#stopping === null) this.#reason = `closed with code ${code}: ${reason}`;
     const lost = [...this.#pending.values()];
     this.#pending.clear();

@@ -1,15 +1,17 @@
 import { ClusterChoice } from "./cluster-choice.ts";
-import { ClientConnection, PROBES_PER_PING } from "./connection.ts";
+import { ClientConnection, DEFAULT_HANDSHAKE_TIMEOUT_MS, PROBES_PER_PING } from "./connection.ts";
 import type { Clock } from "../base/time/clock.ts";
 import type { Events } from "./events.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { Credentials } from "../security/credentials/credentials.ts";
-import { backOffMs } from "../base/time/back-off.ts";
+import { backOffMs, nextLimitMs } from "../base/time/back-off.ts";
+import { connectLimitMs } from "./patience.ts";
 
-/** The pause after a connection has failed. */
+/** The pause after a connection has failed. If all endpoints are slow, it grows with their limits. */
 const BACK_OFF = { firstMs: 20, mostMs: 500 };
-/** A member has a second to send any byte after a ping. That takes one round trip and no sync. */
-export const PROBE_INTERVAL_MS = 1000 / PROBES_PER_PING;
+/** How long a member may stay silent after a ping. That takes one round trip, so a slow handshake raises the limit. */
+const SILENCE = { firstMs: 1_000, mostMs: 4_000 };
+export const PROBE_INTERVAL_MS = SILENCE.firstMs / PROBES_PER_PING;
 /**
  * How long to wait for one endpoint before trying the next in parallel. A name may still resolve to an address that is
  * no longer in use.
@@ -58,7 +60,11 @@ export class Connector {
   #attempts = 0;
   /** The connection in use. It may have just closed. */
   #chosen: ClientConnection | null = null;
-  readonly #opening = new Set<ClientConnection>();
+  /** The attempts in progress, each with the index of its endpoint. */
+  readonly #opening = new Map<ClientConnection, { readonly index: number; readonly startMs: number }>();
+  /** How long the next attempt at each endpoint may take. */
+  readonly #limitsMs: number[];
+  #silenceMs = SILENCE.firstMs;
   /** Cancels the timer for the next attempt to connect. */
   #cancelDelay: () => void = () => {};
   #cancelProbe: () => void;
@@ -69,6 +75,7 @@ export class Connector {
   constructor(urls: readonly string[], clock: Clock, owner: ConnectorOwner) {
     this.#owner = owner;
     this.#urls = urls;
+    this.#limitsMs = urls.map(() => DEFAULT_HANDSHAKE_TIMEOUT_MS);
     this.#cluster = new ClusterChoice(urls.length);
     this.lastFailure = `${urls[0]}: still connecting`;
     this.#clock = clock;
@@ -120,35 +127,49 @@ export class Connector {
       this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
       return;
     }
-    const url = this.#urls[this.#next % this.#urls.length] as string;
-    this.#next += 1;
+    // Each endpoint gets one attempt at a time, so that a silent one cannot crowd out the others.
+    const busy = Array.from(this.#opening.values(), ({ index }) => index);
+    if (busy.length === this.#urls.length) return;
+    while (busy.includes(this.#next % this.#urls.length)) this.#next += 1;
+    const index = this.#next++ % this.#urls.length;
+    const handshakeTimeoutMs = this.#limitsMs[index] as number;
     this.#cluster.attempted();
     const connection: ClientConnection = new ClientConnection(
-      url,
+      this.#urls[index] as string,
       {
         onOpen: () => this.#opened(connection),
         onClose: (reason) => this.#lost(connection, reason),
       },
-      { credentials: this.#owner.credentials, cluster: this.#cluster.id },
+      { credentials: this.#owner.credentials, cluster: this.#cluster.id, handshakeTimeoutMs },
     );
-    this.#opening.add(connection);
+    this.#opening.set(connection, { index, startMs: this.#clock.nowMs() });
     this.#all.add(connection);
     this.#cancelDelay();
     if (this.#opening.size < this.#urls.length)
       this.#cancelDelay = this.#clock.schedule(HEDGE_AFTER_MS, () => this.#connect());
   }
 
+  /** Returns how long the attempt took, or null if it had ended before. */
+  #endAttempt(connection: ClientConnection): number | null {
+    const attempt = this.#opening.get(connection);
+    if (attempt === undefined) return null;
+    this.#opening.delete(connection);
+    const tookMs = this.#clock.nowMs() - attempt.startMs;
+    this.#limitsMs[attempt.index] = connectLimitMs(DEFAULT_HANDSHAKE_TIMEOUT_MS, tookMs);
+    return tookMs;
+  }
+
   #opened(connection: ClientConnection): void {
     if (!this.#cluster.takes(connection.greeting))
       return connection.cut("the member does not serve this client's cluster");
-    this.#opening.delete(connection);
+    this.#silenceMs = nextLimitMs(SILENCE, this.#endAttempt(connection) ?? 0);
     if (this.#closed) return;
     this.#cancelDelay();
     this.#denials = 0;
     this.#wasAdmitted = true;
     this.#chosen = connection;
     connection.unref();
-    const slower = [...this.#opening];
+    const slower = [...this.#opening.keys()];
     this.#opening.clear();
     for (const other of slower) other.cut("another member answered first");
     this.#isDown = false;
@@ -171,12 +192,13 @@ export class Connector {
   /** Fails over without delay when a working connection breaks. Backs off only while no member is serving requests. */
   #delayMs(): number {
     if (this.#attempts === 0 && this.#urls.length > 1) return 0;
-    return backOffMs(BACK_OFF, this.#attempts + 1, this.#clock.random());
+    const slowness = Math.min(...this.#limitsMs) / DEFAULT_HANDSHAKE_TIMEOUT_MS;
+    return slowness * backOffMs(BACK_OFF, this.#attempts + 1, this.#clock.random());
   }
 
   #lost(connection: ClientConnection, reason: string): void {
     this.#all.delete(connection);
-    const wasOpening = this.#opening.delete(connection);
+    const wasOpening = this.#endAttempt(connection) !== null;
     const wasChosen = connection === this.#chosen;
     if (wasOpening || wasChosen) {
       this.lastFailure = `${connection.url}: ${reason}`;
@@ -204,16 +226,17 @@ export class Connector {
   }
 
   /**
-   * If the token worked before, its renewal may just be late. Watches and locks ride this out like any other outage.
+   * If the token worked before, its renewal may just be late. A proxy that worked before may soon be mended. Watches
+   * and locks ride this out like any other outage.
    */
   #denied(error: SynodError): void {
-    if (this.#wasAdmitted && error.code === "SYNOD_ERR_UNAUTHENTICATED") return;
+    if (this.#wasAdmitted && ["SYNOD_ERR_UNAUTHENTICATED", "SYNOD_ERR_NO_UPGRADE"].includes(error.code)) return;
     this.#denials += 1;
     if (this.#denials >= this.#urls.length + EXTRA_DENIALS) this.#owner.onDenied(error);
   }
 
   #probe(): void {
-    for (const connection of this.#all) connection.probe();
+    for (const connection of this.#all) connection.probe(this.#silenceMs / PROBE_INTERVAL_MS);
     if (this.current === null && this.#owner.isNeeded() && (this.#waitedMs += PROBE_INTERVAL_MS) === WARN_AFTER_MS) {
       const message = `No member of the synod cluster answers. The client keeps trying. ${this.lastFailure}.`;
       this.#owner.events.warn(new SynodError("SYNOD_ERR_UNREACHABLE", message));

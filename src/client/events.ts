@@ -1,5 +1,6 @@
 import type { SynodError } from "../base/errors/synod-error.ts";
 import type { Cancel } from "../base/time/clock.ts";
+import { backgroundClock, soon } from "../base/system/system-clock.ts";
 
 /** The events of a client, and what their listeners get. */
 export interface ClientEvents {
@@ -40,7 +41,7 @@ export class Events {
 
   /** A listener may throw or close the client, so it never runs in the middle of the client's own work. */
   emit<Name extends keyof ClientEvents>(name: Name, event: ClientEvents[Name]): void {
-    for (const listener of this.#listeners[name]) queueMicrotask(() => listener(event));
+    for (const listener of this.#listeners[name]) soon(() => listener(event));
   }
 
   readonly warn = (error: SynodError): void => {
@@ -48,7 +49,7 @@ export class Events {
     const subject = `${error.code} ${error.key ?? error.details?.["cluster"]}`;
     if (this.#printed.has(subject) || this.#printed.size >= MAX_PRINTED) return;
     this.#printed.add(subject);
-    setTimeout(() => this.#printed.delete(subject), QUIET_MS).unref();
+    backgroundClock.schedule(QUIET_MS, () => this.#printed.delete(subject));
     process.emitWarning(error.message, { type: "SynodWarning", code: error.code });
   };
 }

@@ -28,31 +28,34 @@ class Link<T> implements Place {
  * After one full collection, that chain carries every later item into the old generation, which costs much CPU time.
  */
 export class LinkedQueue<T extends object> {
-  readonly #ends = new Link<T | null>(null);
+  readonly #ahead = new Link<T | null>(null);
+  readonly #others = new Link<T | null>(null);
 
-  /** The oldest item, or null if the queue is empty. */
+  /** The next item, or null if the queue is empty. */
   get first(): T | null {
-    return this.#ends.next.item;
+    return this.#ahead.next.item ?? this.#others.next.item;
   }
 
-  add(item: T): Place {
+  /** Items that go ahead come before all others. Each group keeps its order of arrival. */
+  add(item: T, goesAhead = false): Place {
     const link = new Link<T | null>(item);
-    link.previous = this.#ends.previous;
-    link.next = this.#ends;
+    link.next = goesAhead ? this.#ahead : this.#others;
+    link.previous = link.next.previous;
     link.previous.next = link.next.previous = link;
     return link;
   }
 
-  /** Removes and returns the oldest item. */
+  /** Removes and returns the next item. */
   shift(): T | null {
-    const link = this.#ends.next;
+    const link = this.#ahead.next.item === null ? this.#others.next : this.#ahead.next;
     link.leave();
     return link.item;
   }
 
   toArray(): T[] {
     const items: T[] = [];
-    for (let link = this.#ends.next; link.item !== null; link = link.next) items.push(link.item);
+    for (const ends of [this.#ahead, this.#others])
+      for (let link = ends.next; link.item !== null; link = link.next) items.push(link.item);
     return items;
   }
 }

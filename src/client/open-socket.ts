@@ -8,7 +8,7 @@ import type { AnyCredentials } from "../security/credentials/credentials.ts";
 import { dial } from "../security/credentials/dial.ts";
 import { answeredError } from "../api/calls/http-call.ts";
 
-type SocketOptions = WebSocket.ClientOptions & { readonly handshakeTimeout: number };
+type SocketOptions = WebSocket.ClientOptions;
 
 const ACCESS_STATUSES: ReadonlySet<number | undefined> = new Set([401, 403, 426]);
 const MAX_REFUSAL_BYTES = 16 * 1024;
@@ -37,12 +37,7 @@ function openWith(url: string, credentials: AnyCredentials, options: SocketOptio
   };
   const createConnection = (_options: unknown, done: typeof connected): void => void (connected = done);
   const finishRequest = (request: ClientRequest, webSocket: WebSocket): void => {
-    const late = setTimeout(() => fail(request, new Error("the handshake timed out")), options.handshakeTimeout);
-    webSocket.once("open", () => clearTimeout(late));
-    webSocket.once("close", () => {
-      clearTimeout(late);
-      closed.abort();
-    });
+    webSocket.once("close", () => closed.abort());
     dial(new URL(url), credentials, closed.signal)
       .then(({ socket, headers }) => {
         if (request.destroyed) return void socket.destroy();
@@ -74,7 +69,7 @@ async function refusalOf(url: string, response: IncomingMessage): Promise<Error>
   return answeredError(new URL(url), status, body);
 }
 
-/** Whether the error says that the client's credentials or rights are insufficient. */
+/** Whether the error says that the client's credentials, its rights or its proxy keep it out. */
 export function isDenial(error: unknown): error is SynodError {
   return error instanceof SynodError && ACCESS_STATUSES.has(error.kind.status);
 }

@@ -40,6 +40,8 @@ export class Operation {
   #lastError: SynodError | null = null;
   /** Number of failed attempts. */
   failures = 0;
+  /** Whether it goes ahead of the operations that wait for their first turn. */
+  hadTurn = false;
   /** These functions cancel the operation's timers. */
   cancelDeadline: () => void = () => {};
   cancelRetry: () => void = () => {};
@@ -53,6 +55,10 @@ export class Operation {
 
   get settled(): boolean {
     return this.#settled;
+  }
+
+  get isUntried(): boolean {
+    return !this.#sending && this.failures === 0;
   }
 
   get session(): Session | null {
@@ -87,7 +93,7 @@ export class Operation {
   /** An operation waits in at most one queue, and leaves it when it ends. */
   waitIn(queue: LinkedQueue<Operation>): void {
     this.#place?.leave();
-    this.#place = queue.add(this);
+    this.#place = queue.add(this, this.hadTurn);
   }
 
   /** Takes the session's next sequence number. All attempts use the same one. */
@@ -101,6 +107,7 @@ export class Operation {
 
   send(connection: ClientConnection, done: (outcome: Answer | SynodError) => void): void {
     this.#sending = true;
+    this.hadTurn = true;
     const ended = (outcome: Answer | SynodError): void => {
       this.#sending = false;
       done(outcome);

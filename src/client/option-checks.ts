@@ -25,7 +25,7 @@ import { type CheckedSelection, SELECTION } from "../api/selection.ts";
 import type { LeaseId } from "../api/types.ts";
 import { isKey } from "../security/cluster-key/key.ts";
 import type { Credentials, KeyCredentials, TokenCredentials } from "../security/credentials/credentials.ts";
-import { MAX_CALLS } from "./calls.ts";
+import { MOST_OUTSTANDING } from "./calls.ts";
 import type {
   CallOptions,
   ClientOptions,
@@ -90,7 +90,7 @@ export const client = object<ClientOptions>({
   endpoints: listOf(text),
   credentials: optional(credentials),
   timeoutMs: milliseconds,
-  maxOutstanding: optional(integerFrom(1, MAX_CALLS)),
+  maxOutstanding: optional(integerFrom(1, MOST_OUTSTANDING)),
   clock: optional(matching<Clock>("a clock", (value) => typeof (value as Clock | null)?.schedule === "function")),
 });
 

@@ -16,7 +16,10 @@ export interface ClientOptions {
   readonly credentials?: Credentials | false | undefined;
   /** Timeout for a call, including retries. Default: 10 s. */
   readonly timeoutMs?: number;
-  /** Limit on concurrent calls. Further calls fail with `SYNOD_ERR_BUSY`. Default: 1,024, at most 4,000. */
+  /**
+   * How many calls the client sends before it waits for a response. Default: 1,024, at most 4,000. Further calls wait
+   * their turn, within their timeouts. With 100,000 open calls, the next one fails with `SYNOD_ERR_BUSY`.
+   */
   readonly maxOutstanding?: number;
   /** @internal */
   readonly clock?: Clock;

@@ -17,12 +17,12 @@ import { getQuery } from "../state/queries.ts";
 import type { Change } from "../state/records.ts";
 import type { Result } from "../state/results.ts";
 import type { Transaction } from "../state/transactions/transaction.ts";
-import { Calls } from "./calls.ts";
+import { Calls, type StepOptions } from "./calls.ts";
 import type { CoordinationClient, RawRangeOptions } from "./coordination/coordination-client.ts";
 import type { CallOptions, ClientOptions, ReadOptions, WriteOptions } from "./options.ts";
 import { LiveChanges } from "./watches/live-changes.ts";
 
-interface RawWriteOptions extends WriteOptions {
+interface RawWriteOptions extends WriteOptions, StepOptions {
   /** The write happens only while all these locks are held. */
   readonly guards?: readonly LockGuard[];
 }

@@ -3,6 +3,7 @@ import { refuseSurplus } from "../base/input/checks.ts";
 import { MAX_KEY_BYTES } from "../state/limits.ts";
 import { type Scope, scopeOfCall } from "./scope.ts";
 import { keyText } from "./values/key-text.ts";
+import { systemClock } from "../base/system/system-clock.ts";
 
 /** These errors pass unchanged through an outer call, such as `withLock`. */
 const traced = new WeakSet<SynodError>();
@@ -62,7 +63,7 @@ const budget = { second: 0, left: 0 };
 
 /** Capturing a stack costs as much as a whole call. Beyond this budget, an error names only callers that await it. */
 function mayCapture(): boolean {
-  const second = Math.floor(Date.now() / 1_000);
+  const second = Math.floor(systemClock.nowMs() / 1_000);
   if (second !== budget.second) Object.assign(budget, { second, left: STACKS_PER_SECOND });
   return budget.left-- > 0;
 }

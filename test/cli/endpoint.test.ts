@@ -37,8 +37,8 @@ it("waits for each silent member only once", async () => {
   let asked = 0;
   const silent = await serve(() => (asked += 1));
   const follower = await serving(false);
-  expect(await Promise.all([chooseAmong([silent, follower]), chooseAmong([NOBODY, silent])])).toEqual([follower, null]);
-  expect(asked).toBe(2);
+  expect(await chooseAmong([silent, follower])).toBe(follower);
+  expect(asked).toBe(1);
 });
 
 it("does not wait for a member that is silent if another one is ready", async () => {

@@ -197,25 +197,6 @@ describe("a client", () => {
     expect(await client.put("a", "1")).toEqual({ revision: 2 });
   });
 
-  it("refuses calls above its limit", async () => {
-    const { endpoint, service } = await startApi();
-    const client = clientOf([endpoint], { maxOutstanding: 2 });
-    await openSession(client);
-    service.holding = true;
-    const calls = [client.put("a", "1"), client.put("b", "1")];
-    expect(await codeOf(client.put("c", "1"))).toBe("SYNOD_ERR_BUSY");
-    await eventually(() => service.heldCount === 2, "both calls arrive");
-    service.release();
-    await Promise.all(calls);
-    expect(await client.put("c", "1")).toEqual({ revision: 4 });
-  });
-
-  it("does not count renewals against its limit", async () => {
-    const client = clientOf([(await startApi()).endpoint], { maxOutstanding: 1 });
-    const { id } = await client.grantLease({ ttlMs: 60_000 });
-    expect(await Promise.all([client.renewLease(id), client.get("a")])).toEqual([{ id, ttlMs: 60_000 }, null]);
-  });
-
   it("retries what was certainly not executed", async () => {
     const { endpoint, service } = await startApi();
     service.refuse = (request) => (request >= 2 && request <= 4 ? new SynodError("SYNOD_ERR_BUSY") : null);

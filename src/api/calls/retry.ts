@@ -1,8 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { SynodError } from "../../base/errors/synod-error.ts";
+import { backOffMs } from "../../base/time/back-off.ts";
 
 /** The pause after an attempt has ended, so slow attempts never overlap. */
-const BACK_OFF_MS = 100;
+const BACK_OFF = { firstMs: 50, mostMs: 1_000 };
 
 export interface RetryOptions {
   /** How long to keep retrying, in milliseconds. */
@@ -29,7 +30,7 @@ export async function retry<T>(
 ): Promise<T> {
   const untilMs = performance.now() + forMs;
   let unknown: SynodError | null = null;
-  for (;;) {
+  for (let failures = 1; ; failures++) {
     try {
       return await attempt();
     } catch (error) {
@@ -42,7 +43,7 @@ export async function retry<T>(
       }
       const unknownOnly = onOutcomeUnknown !== undefined;
       if (performance.now() >= untilMs || (unknownOnly && unknown === null)) throw unknown ?? error;
-      await pause(BACK_OFF_MS);
+      await pause(backOffMs(BACK_OFF, failures, Math.random()));
     }
   }
 }

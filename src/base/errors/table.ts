@@ -128,6 +128,10 @@ export const ERRORS = {
     426,
     "This cluster requires TLS. Use https:// with the cluster's CA and a token. For the CLI and the client library, set SYNOD_CREDENTIALS to a folder with ca.crt and token.",
   ),
+  SYNOD_ERR_NO_UPGRADE: final(
+    426,
+    "A proxy has dropped the Upgrade header of this WebSocket request. Let the proxy pass the headers Upgrade and Connection over HTTP/1.1, or let it forward plain TCP.",
+  ),
   SYNOD_ERR_UNAUTHENTICATED: final(
     401,
     "This request needs a valid token. Nothing was changed. For the CLI and the client library, set SYNOD_CREDENTIALS to a folder with ca.crt and token.",

@@ -100,7 +100,8 @@ export class NameLookup {
 function asSocketOption(find: (host: string) => Promise<readonly string[]>): LookupFunction {
   return async (host, { all }, callback) => {
     const addresses = await find(host).catch((error: unknown) => error as Error);
-    if (addresses instanceof Error) return callback(addresses, "");
+    // In Jest's sandbox, the errors of Node.js are no instances of `Error`.
+    if ("message" in addresses) return callback(addresses, "");
     const found = addresses.map((address) => ({ address, family: isIP(address) }));
     if (all === true) callback(null, found);
     else callback(null, found[0]?.address ?? "", found[0]?.family);

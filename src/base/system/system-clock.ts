@@ -1,4 +1,20 @@
+import { performance } from "node:perf_hooks";
+import timers from "node:timers";
 import type { Clock, EventLoop } from "../time/clock.ts";
+
+/**
+ * Members and leases live in real time, so the fake timers of a user's tests must not reach this clock. Jest and Vitest
+ * replace the globals. Vitest can also replace the functions of `node:timers`, and its fakes point to the originals.
+ */
+function real<Name extends keyof typeof timers>(name: Name): (typeof timers)[Name] {
+  return Reflect.get(timers[name] as object, "clock")?.[`_${name}`] ?? timers[name];
+}
+
+const [setTimeout, clearTimeout] = [real("setTimeout"), real("clearTimeout")];
+const [setInterval, clearInterval] = [real("setInterval"), real("clearInterval")];
+const setImmediate = real("setImmediate");
+/** No module exports `Date`, but the clone of a fake date has the real class. */
+const { now: realNow } = structuredClone(new Date()).constructor as DateConstructor;
 
 /** The longest delay of a Node.js timer, almost 25 days. A longer one would fire at once. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
@@ -18,7 +34,7 @@ function startTimer(delayMs: number, callback: () => void, keepsAlive = true): (
 /** The machine's time, timers and random numbers. */
 export const systemClock: Clock & EventLoop = {
   nowMs: () => performance.now(),
-  wallMs: () => Date.now(),
+  wallMs: realNow,
   random: () => Math.random(),
   schedule: startTimer,
   defer: (task) => void setImmediate(task),
@@ -37,4 +53,9 @@ export const backgroundClock: Clock = {
 /** Keeps the process alive until the returned function is called. */
 export function keepProcessAlive(): () => void {
   return startTimer(Infinity, () => {});
+}
+
+/** Runs `task` as a microtask. Jest's fake timers replace `queueMicrotask`, but no promise. */
+export function soon(task: () => void): void {
+  void Promise.resolve().then(task);
 }

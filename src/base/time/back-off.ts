@@ -12,3 +12,11 @@ export function backOffMs({ firstMs, mostMs }: BackOffBounds, failures: number, 
   const fullMs = Math.min(mostMs, firstMs * 2 ** Math.min(failures - 1, 30));
   return fullMs * (1 - random / 2);
 }
+
+/**
+ * A time limit that follows the link: twice as long as the last attempt took, within the bounds. So it doubles after a
+ * timeout. Under a fixed limit, every attempt on a slightly slower link would fail.
+ */
+export function nextLimitMs({ firstMs, mostMs }: BackOffBounds, tookMs: number): number {
+  return Math.min(mostMs, Math.max(firstMs, Math.ceil(2 * tookMs)));
+}

@@ -4,6 +4,7 @@ import { EventOrder } from "./event-order.ts";
 import { followStream } from "../../client/admin/event-stream.ts";
 import type { LiveNodes, LocalNode } from "../../local/local-node.ts";
 import { fetchStatus } from "../../api/calls/member-client.ts";
+import { connectLimitMs } from "../../client/patience.ts";
 
 const REFRESH_MS = 1_000;
 /** A node that does not respond in time is shown without numbers, so that a paused one does not stall the view. */
@@ -15,8 +16,8 @@ export class DevFollower {
   readonly #onStatus: () => void;
   readonly #order: EventOrder;
   readonly #closing = new AbortController();
-  /** By name: the latest status, and the boot that reported it. */
-  readonly #statuses = new Map<string, { readonly boot: string; readonly status: Status | null }>();
+  /** By name: the latest status, the boot that reported it, and how long the request took. */
+  readonly #statuses = new Map<string, Readonly<{ boot: string; status: Status | null; tookMs: number }>>();
   /** By name: the boot whose event stream is open. A restarted node needs a new stream. */
   readonly #followed = new Map<string, string>();
   /** By name: the id of the last event, from which a broken stream resumes. */
@@ -63,10 +64,12 @@ export class DevFollower {
   async #ask(node: LocalNode): Promise<void> {
     if (this.#asking.has(node.name)) return;
     this.#asking.add(node.name);
-    const status = await fetchStatus(node.url, STATUS_TIMEOUT_MS, { signal: this.#closing.signal });
+    const limitMs = connectLimitMs(STATUS_TIMEOUT_MS, this.#statuses.get(node.name)?.tookMs ?? 0);
+    const startMs = performance.now();
+    const status = await fetchStatus(node.url, limitMs, { signal: this.#closing.signal });
     this.#asking.delete(node.name);
     if (this.#closing.signal.aborted) return;
-    this.#statuses.set(node.name, { boot: bootOf(node), status });
+    this.#statuses.set(node.name, { boot: bootOf(node), status, tookMs: performance.now() - startMs });
     this.#onStatus();
   }
 

@@ -1,11 +1,10 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { send } from "../../api/calls/http-call.ts";
 import type { ClientLoad } from "../../api/types.ts";
+import { SLOWEST_CONNECTION_MS } from "../../client/patience.ts";
 
 /** The time between the two samples from which the rates follow. */
 export const SAMPLE_SECONDS = 2;
-/** For one sample: four round trips and no sync. */
-const CALL_MS = 5_000;
 const MAX_ATTEMPTS = 20;
 
 interface MemberLoad {
@@ -37,7 +36,7 @@ export async function loadOf(endpoint: string): Promise<MemberLoad> {
 }
 
 async function ask(endpoint: string): Promise<MemberLoad> {
-  const { body } = await send({ method: "GET", url: new URL("/v1/usage", endpoint), timeoutMs: CALL_MS });
+  const { body } = await send({ method: "GET", url: new URL("/v1/usage", endpoint), timeoutMs: SLOWEST_CONNECTION_MS });
   return JSON.parse(body.toString("utf8")) as MemberLoad;
 }
 

@@ -3,8 +3,10 @@ import type { MemberEntry, Status } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Cluster, Coverage, Member } from "../../console/answers.ts";
 import { describeHealth } from "./describe-health.ts";
+import { patience, SLOWEST_CONNECTION_MS } from "../../client/patience.ts";
+import { orAborted } from "../../client/signals.ts";
 
-/** A slower member is shown without numbers, so that a paused one does not stall the view. */
+/** On a fast link, a slower member is shown without numbers, so that a paused one does not stall the view. */
 const CALL_MS = 3_000;
 
 /** The process of a member. */
@@ -15,7 +17,7 @@ export interface Node {
 }
 
 export function memberAt(url: string): MemberClient {
-  return new MemberClient(url, { timeoutMs: CALL_MS });
+  return new MemberClient(url, { timeoutMs: SLOWEST_CONNECTION_MS });
 }
 
 /** Asks each running member. Throws if none answers, and then prefers an error that a member sent. */
@@ -24,7 +26,10 @@ export async function askAll<T>(
   ask: (url: string) => Promise<T>,
 ): Promise<Coverage & { readonly answers: T[] }> {
   const running = nodes.filter(({ state }) => state === "running");
-  const outcomes = await Promise.allSettled(running.map(({ url }) => ask(url)));
+  const { signal, answered } = patience(CALL_MS);
+  const asked = running.map(({ url }) => orAborted(ask(url), signal));
+  void Promise.any(asked).then(answered, () => {});
+  const outcomes = await Promise.allSettled(asked);
   const answers = outcomes.flatMap((outcome) => (outcome.status === "fulfilled" ? [outcome.value] : []));
   if (answers.length === 0) throw whyNobody(outcomes.map((outcome) => (outcome as PromiseRejectedResult).reason));
   const silent = nodes.filter((node) => outcomes[running.indexOf(node)]?.status !== "fulfilled");

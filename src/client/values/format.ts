@@ -1,3 +1,4 @@
+import { types } from "node:util";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Check, isPlainObject, text, wrong } from "../../base/input/checks.ts";
 import { keyToText } from "../../state/key.ts";
@@ -136,7 +137,7 @@ function stringify(value: unknown, path: string): string {
 function refuseLoss(this: object, name: string, value: unknown): unknown {
   if (typeof value === "string" || Number.isFinite(value) || isPlainObject(value)) return value;
   if (value === undefined && !Array.isArray(this)) return value;
-  if (value === null && Reflect.get(this, name) instanceof Date) throw new Error("it has an invalid Date");
+  if (value === null && types.isDate(Reflect.get(this, name))) throw new Error("it has an invalid Date");
   const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
   if (["Boolean", "Null", "Array", "Object"].includes(kind)) return value;
   const what = typeof value === "number" || value === undefined ? String(value) : `of the type ${kind}`;

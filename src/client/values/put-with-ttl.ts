@@ -10,7 +10,7 @@ import type { Scope } from "../scope.ts";
 const RANDOM_BYTES = 4;
 const RANDOM_BITS = BigInt(8 * RANDOM_BYTES);
 /** If a clean-up fails, the lease ends by itself. */
-const CLEAN_UP = { timeoutMs: 1_000 };
+const CLEAN_UP = { timeoutMs: 1_000, hadTurn: true };
 
 /**
  * Writes a key under a new lease. A key that is written again and again must not use up the cluster's leases. So the id
@@ -31,7 +31,7 @@ export async function putWithTtl(
     const transaction = { compares, success: [{ ...getQuery(key), only: "keys" } as const, ...success], failure };
     await raw.grantLease({ ttlMs, id: lease }, left());
     try {
-      const result = await raw.execute(transaction, { ...left(), guards });
+      const result = await raw.execute(transaction, { ...left(), guards, hadTurn: true });
       const written = resultOfWrite(
         put,
         { ...result, results: result.results.slice(-1) },

@@ -6,6 +6,7 @@ import { BYTES } from "../values/format.ts";
 import { CatchUp } from "./catch-up.ts";
 import type { Change } from "./change.ts";
 import { Watch, type WatchedRevision } from "./watch.ts";
+import { soon } from "../../base/system/system-clock.ts";
 
 /**
  * A local map from whole keys to values. It always holds the keys of its range exactly as they were at `revision`, so
@@ -149,7 +150,7 @@ class MirrorMap<V> extends Map<string, V> implements Mirror<V> {
     const keys = [...this.#heldBack.keys()];
     this.#heldBack.clear();
     // A listener that throws must not stop the mirror.
-    if (keys.length > 0) for (const listener of this.#listeners) queueMicrotask(() => listener(keys));
+    if (keys.length > 0) for (const listener of this.#listeners) soon(() => listener(keys));
   }
 
   #decode(change: Change<Uint8Array>): V | typeof DELETED {

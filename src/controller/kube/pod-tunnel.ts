@@ -1,40 +1,45 @@
 import { type KubeConfig, PortForward } from "@kubernetes/client-node";
 import { once } from "node:events";
-import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { type AddressInfo, createServer, type Socket } from "node:net";
+import { PassThrough, type Readable, type Writable } from "node:stream";
+import type WebSocket from "ws";
+import { backgroundClock } from "../../base/system/system-clock.ts";
+import { backOffMs } from "../../base/time/back-off.ts";
+
+/** The pause between port-forwards while they fail. All callers share it, so together they cannot flood the server. */
+const BACK_OFF = { firstMs: 50, mostMs: 1_000 };
+
+/** Settles when the port-forward has ended. `left` is aborted when the caller has left. */
+type Forward = (input: Readable, output: Writable, left: AbortSignal) => Promise<void>;
 
 /**
  * A local port that is forwarded to a pod, as with `kubectl port-forward`: through the API server, with the permissions
  * of the kubeconfig's user.
  */
 export class PodTunnel {
-  readonly #server: Server;
+  readonly #server = createServer((socket) => this.#accept(socket));
+  readonly #forward: Forward;
   readonly #sockets = new Set<Socket>();
+  /** The callers that wait for the pause to end, and what they have sent. */
+  readonly #waiting = new Map<Socket, Readable>();
+  #failures = 0;
+  #cancelPause: (() => void) | null = null;
 
   static async open(config: KubeConfig, namespace: string, pod: string, port: number): Promise<PodTunnel> {
-    const tunnel = new PodTunnel((socket) => {
-      new PortForward(config).portForward(namespace, pod, [port], socket, null, socket).then(
-        (found) => {
-          const upstream = typeof found === "function" ? found() : found;
-          upstream?.once("close", () => socket.end());
-          // Without this, the connection to the API server would stay open for a minute, and keep the process alive.
-          if (socket.closed) upstream?.terminate();
-          else socket.once("close", () => upstream?.terminate());
-        },
-        // The pod may be gone, or the user may lack permission. The caller sees the connection close.
-        () => void socket.destroy(),
-      );
+    const tunnel = new PodTunnel(async (input, output, signal) => {
+      // Without the signal, a busy API server would collect the attempts that their callers have given up.
+      const abortable = Object.create(config) as KubeConfig;
+      abortable.applyToHTTPSOptions = (options) => config.applyToHTTPSOptions(Object.assign(options, { signal }));
+      const forward = new PortForward(abortable);
+      const upstream = (await forward.portForward(namespace, pod, [port], output, null, input)) as WebSocket;
+      await once(upstream, "close", { signal }).finally(() => upstream.terminate());
     });
-    tunnel.#server.listen(0, "127.0.0.1");
-    await once(tunnel.#server, "listening");
+    await once(tunnel.#server.listen(0, "127.0.0.1"), "listening");
     return tunnel;
   }
 
-  private constructor(connect: (socket: Socket) => void) {
-    this.#server = createServer((socket) => {
-      this.#sockets.add(socket);
-      socket.on("error", () => {}).on("close", () => this.#sockets.delete(socket));
-      connect(socket);
-    });
+  private constructor(forward: Forward) {
+    this.#forward = forward;
   }
 
   get url(): string {
@@ -44,5 +49,46 @@ export class PodTunnel {
   close(): void {
     this.#server.close();
     for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #accept(socket: Socket): void {
+    this.#sockets.add(socket);
+    socket.on("error", () => {});
+    socket.on("close", () => {
+      this.#sockets.delete(socket);
+      this.#waiting.delete(socket);
+    });
+    // A socket that nobody reads would not notice that its caller has left.
+    this.#waiting.set(socket, socket.pipe(new PassThrough()));
+    if (this.#cancelPause === null) this.#admit();
+  }
+
+  #admit(): void {
+    this.#cancelPause?.();
+    this.#cancelPause = null;
+    for (const [socket, input] of this.#waiting) {
+      this.#waiting.delete(socket);
+      void this.#connect(socket, input);
+      if (this.#failures === 0) continue;
+      const pauseMs = backOffMs(BACK_OFF, this.#failures, backgroundClock.random());
+      this.#cancelPause = backgroundClock.schedule(pauseMs, () => this.#admit());
+      return;
+    }
+  }
+
+  async #connect(socket: Socket, input: Readable): Promise<void> {
+    const left = new AbortController();
+    socket.once("close", () => left.abort());
+    const output = new PassThrough().on("error", () => {});
+    output.pipe(socket);
+    output.once("data", () => {
+      this.#failures = 0;
+      this.#admit();
+    });
+    // The pod may be gone, or the user may lack permission. The caller sees the connection close.
+    await this.#forward(input, output, left.signal).catch(() => {});
+    if (output.readableDidRead || !socket.readable) return void output.end();
+    this.#failures += 1;
+    for (const caller of [socket, ...this.#waiting.keys()]) caller.destroy();
   }
 }

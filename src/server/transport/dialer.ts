@@ -4,12 +4,12 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { peerUrl } from "./address.ts";
 import type { Cancel, Timers } from "../../base/time/clock.ts";
 import type { TransportLimits } from "./limits.ts";
-import { backOffMs } from "../../base/time/back-off.ts";
+import { backOffMs, nextLimitMs } from "../../base/time/back-off.ts";
 
 /** The socket errors that mean that the other side does not speak TLS. The second one occurs during a write. */
 const NOT_TLS: ReadonlySet<string | undefined> = new Set(["ERR_SSL_WRONG_VERSION_NUMBER", "EPROTO"]);
 
-const MAX_TIMEOUT_DOUBLINGS = 2;
+const MAX_TIMEOUT_FACTOR = 4;
 /** Members never start at the same moment, so the first few failures are no news. */
 const QUIET_FAILURES = 5;
 
@@ -38,8 +38,8 @@ export class Dialer {
   /** The number of the current attempt. Events from earlier attempts are ignored. */
   #attempt = 0;
   #failures = 0;
-  /** How many attempts ran out of time since a dial last succeeded. */
-  #timeouts = 0;
+  /** The limit of the last attempt that ran out of time. 0 if a dial has succeeded since. */
+  #ranOutMs = 0;
   #connecting: WebSocket | null = null;
   #dialling = false;
   #address: string | null = null;
@@ -69,8 +69,10 @@ export class Dialer {
     this.#dialling = true;
     const attempt = this.#attempt;
     const { clock, limits } = this.#options;
-    this.#cancelTimer = clock.schedule(limits.dialTimeoutMs * 2 ** this.#timeouts, () => {
-      this.#timeouts = Math.min(this.#timeouts + 1, MAX_TIMEOUT_DOUBLINGS);
+    const bounds = { firstMs: limits.dialTimeoutMs, mostMs: MAX_TIMEOUT_FACTOR * limits.dialTimeoutMs };
+    const limitMs = nextLimitMs(bounds, this.#ranOutMs);
+    this.#cancelTimer = clock.schedule(limitMs, () => {
+      this.#ranOutMs = limitMs;
       this.failed("the peer or the name server does not answer");
     });
     this.#resolve().then(
@@ -82,7 +84,7 @@ export class Dialer {
   /** The dial or its handshake has failed. Dials again later. */
   failed(cause: string): void {
     this.dialLater();
-    if (this.#failures > QUIET_FAILURES || this.#timeouts > 0) this.#options.unreachable?.(cause);
+    if (this.#failures > QUIET_FAILURES || this.#ranOutMs > 0) this.#options.unreachable?.(cause);
   }
 
   /** Dials after a delay that doubles with every call. */
@@ -137,7 +139,7 @@ export class Dialer {
   #opened(attempt: number, ws: WebSocket, socket: Socket | null): void {
     if (attempt !== this.#attempt || socket === null) return ws.terminate();
     this.#connecting = null;
-    this.#timeouts = 0;
+    this.#ranOutMs = 0;
     this.stop();
     this.#options.opened(ws, socket);
   }

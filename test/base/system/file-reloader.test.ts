@@ -1,6 +1,8 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { reloadFiles } from "../../../src/base/system/file-reloader.ts";
 
+vi.mock("node:timers", () => import("../../support/global-timers.ts"));
+
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 

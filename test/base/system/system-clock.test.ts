@@ -1,6 +1,10 @@
 import { afterEach, beforeEach, expect, it, vi, describe } from "vitest";
 import { systemClock } from "../../../src/base/system/system-clock.ts";
 
+// The clock ignores fake timers. These mocks lead it back to them.
+vi.mock("node:perf_hooks", () => ({ performance: { now: () => performance.now() } }));
+vi.mock("node:timers", () => import("../../support/global-timers.ts"));
+
 const DAY_MS = 24 * 3_600_000;
 
 beforeEach(() => void vi.useFakeTimers());

@@ -8,7 +8,7 @@ const OTHER_CLUSTERS =
   /\/(run-members|membership|replace-etcd|etcd-(discovery|migration)|kubernetes.*|chaos|monitoring|nodes|operations|platforms)\.md$/;
 /** A block that needs more than the local cluster. */
 const NEEDS_MORE =
-  /kubectl|helm |docker |--kubernetes|s3:\/\/|https:\/\/|10\.0\.\d\.\d:(7400|2380)|…|from "(?!synod(-client)?")/;
+  /kubectl|helm |docker |--kubernetes|s3:\/\/|https:\/\/|10\.0\.\d\.\d:(7400|2380)|…|from "(?!synod(-client)?"|node:timers)/;
 /** The test has already started the cluster, and does not install Traefik. */
 const LEFT_OUT = /^(npm install|traefik )/;
 

@@ -10,6 +10,7 @@ const LASTING = [
   { command: /elect .*--listen/, shows: /shows the leader/ },
   { command: /elect .*worker\.sh/, shows: /sends the invoices/ },
   { command: /elect .*I lead/, shows: /I lead/ },
+  { command: /whileLeading.*sends invoice/s, shows: /sends invoice 1/ },
   { command: /register instances/, shows: /10\.0\.0\.1/, probe: "synod kv get instances/1" },
   { command: /watch instances/, shows: /instances\/new/, probe: "synod kv put instances/new 1" },
   { command: /watch.*config/, shows: /config\/new/, probe: "synod kv put config/new 1" },
