@@ -214,7 +214,8 @@ export class Calls {
       const stopListening =
         signal &&
         onAbort(signal, () => {
-          if (this.clock.nowMs() - startMs >= UNANSWERED_MS) this.#troubled();
+          // With a `SynodError`, the client itself has lost interest, as when it releases a lock.
+          if (!(signal.reason instanceof SynodError) && this.clock.nowMs() - startMs >= UNANSWERED_MS) this.#troubled();
           operation.abort(signal.reason, "The call was aborted.");
           this.#pumpLater();
         });

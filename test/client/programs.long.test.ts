@@ -20,6 +20,24 @@ function run(body: string, endpoints = cluster.endpoints): Promise<{ stdout: str
 }
 
 describe.concurrent("a program", () => {
+  it("keeps its lock after close() for longer than the TTL", async () => {
+    const output = await run(`await synod.withLock("drains", async ({ client }) => {
+      void synod.close();
+      await pause(7000);
+      await client.put("drains/after", "");
+    }, { ttlMs: 4000 })`);
+    expect(output).toEqual({ stdout: "", stderr: "" });
+  });
+
+  it("closes its test cluster although a function never returns", async () => {
+    const own = await startCluster();
+    own.client.on("warning", () => {});
+    const { promise: started, resolve } = Promise.withResolvers<AbortSignal>();
+    void own.client.withLock("hangs", ({ signal }) => new Promise(() => resolve(signal)));
+    await started.then(() => own.close());
+    expect((await started).aborted).toBe(true);
+  });
+
   it("ends without close(), whatever it has used", async () => {
     const output = await run(`await synod.update("a", () => "1");
       (await synod.mirror("a")).close();

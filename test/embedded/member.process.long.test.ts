@@ -171,3 +171,17 @@ it("a member leaves its application's process as it was, prints nothing, and let
   );
   expect([await program.ended, program.output]).toEqual([0, "still here\n"]);
 });
+
+it("a member that is closed inside a lock serves that function to its end, and then stops", async () => {
+  const { optionsOf } = await plan("a");
+  const program = application(
+    optionsOf("a"),
+    `const member = await start();
+    await member.client.withLock("job", async ({ client }) => {
+      await member.close();
+      await client.put("last", "words");
+      console.log("written");
+    });`,
+  );
+  expect([await program.ended, program.output]).toEqual([0, "written\n"]);
+});

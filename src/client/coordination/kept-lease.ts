@@ -23,6 +23,11 @@ const REPEAT_AFTER = 1 / 6;
 /** After a pause, a renewal must confirm the lease within this fraction of the TTL. */
 const CONFIRM_WITHIN = 1 / 5;
 
+/** One error for all locks: capturing a stack takes longer than taking a free lock. */
+export const RELEASED = new SynodError(
+  "SYNOD_ERR_LOCK_LOST",
+  "The lock was released, because its function has returned.",
+);
 const NOT_RENEWED = "No renewal of the lease was acknowledged in time.";
 
 /** Timeout for the call that ends a lease, in milliseconds. If the call fails, the lease ends by itself. */
@@ -255,7 +260,7 @@ export class KeptLease implements AsyncDisposable {
   #stop(): void {
     this.#over = true;
     this.#context.leases.delete(this.id);
-    this.#renewals?.abort();
+    this.#renewals?.abort(RELEASED);
     for (const step of this.#cleanUp.splice(0)) step();
     this.#cancelLoss();
     this.#cancelRenewal();

@@ -5,7 +5,7 @@ import type { CallOptions } from "../options.ts";
 import { onAbort } from "../signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import { giveUp, type Place } from "./acquire.ts";
-import type { KeptLease, LeaseContext } from "./kept-lease.ts";
+import { type KeptLease, type LeaseContext, RELEASED } from "./kept-lease.ts";
 
 /** A holder begins to watch its own key after this time. Most locks are released earlier, and save that work. */
 const WATCH_AFTER_MS = 50;
@@ -124,7 +124,7 @@ export class Lock implements AsyncDisposable {
     const { clock, onRetry } = this.#context;
     const over = new AbortController();
     const { signal } = over;
-    this.#cleanUp.push(() => over.abort());
+    this.#cleanUp.push(() => over.abort(RELEASED));
     try {
       await untilSuccess({ clock, signal }, () => this.#place.contender.untilGone(signal));
       this.#gone();

@@ -1,8 +1,9 @@
-import { SynodError } from "../../base/errors/synod-error.ts";
+import type { SynodError } from "../../base/errors/synod-error.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal, onAbort } from "../signals.ts";
 import type { AcquireOptions } from "./acquire.ts";
 import { type Caller, callers, runAsCaller } from "./callers.ts";
+import { RELEASED } from "./kept-lease.ts";
 import { type HoldState, LifeCycle } from "./life-cycle.ts";
 import type { Lock } from "./lock.ts";
 import { queueName } from "./one-limit.ts";
@@ -18,8 +19,6 @@ export interface TermOptions extends AcquireOptions {
   readonly mayFinish?: boolean;
 }
 
-/** One error for all locks: capturing a stack takes longer than taking a free lock. */
-const RELEASED = new SynodError("SYNOD_ERR_LOCK_LOST", "The lock was released, because its function has returned.");
 /** The time until the first warning of a function that outlives its lock, or of a possible deadlock. */
 const WARN_AFTER_MS = 2_000;
 /** After a function has failed, a healthy cluster answers a read within this time. */
