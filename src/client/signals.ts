@@ -1,6 +1,9 @@
 import type { Cancel } from "../base/time/clock.ts";
 
 const listeners = new WeakMap<AbortSignal, Set<() => void>>();
+/** The signal of an `EitherSignal` carries its listeners. A lock has several such signals, and events are slow. */
+const DIRECT = Symbol("listeners");
+type Signal = AbortSignal & { [DIRECT]?: Set<() => void> };
 
 /**
  * Calls `listener` when the signal is aborted, or at once if it already is. Thousands of calls may share a signal. They
@@ -11,6 +14,8 @@ export function onAbort(signal: AbortSignal, listener: () => void): Cancel {
     listener();
     return () => {};
   }
+  const direct = (signal as Signal)[DIRECT]?.add(listener);
+  if (direct !== undefined) return () => void direct.delete(listener);
   const all = listeners.get(signal) ?? new Set();
   if (all.size === 0) {
     listeners.set(signal, all);
@@ -46,8 +51,10 @@ export function orAborted<T>(promise: Promise<T>, signal: AbortSignal | undefine
 export class EitherSignal {
   readonly #controller = new AbortController();
   readonly #links: Cancel[] = [];
+  readonly #listeners = new Set<() => void>();
 
   constructor(...sources: readonly (AbortSignal | undefined)[]) {
+    (this.signal as Signal)[DIRECT] = this.#listeners;
     for (const source of sources) {
       if (source !== undefined && !this.signal.aborted)
         this.#links.push(onAbort(source, () => this.abort(source.reason)));
@@ -59,8 +66,10 @@ export class EitherSignal {
   }
 
   abort(reason?: unknown): void {
+    if (this.signal.aborted) return;
     this.end();
     this.#controller.abort(reason);
+    for (const listener of this.#listeners) listener();
   }
 
   /** Detaches from the sources, so that they no longer abort this signal. */

@@ -2,7 +2,7 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import type { LeaseId } from "../../state/records.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import type { LeaseOptions } from "../options.ts";
-import { onAbort } from "../signals.ts";
+import { EitherSignal, onAbort } from "../signals.ts";
 import { ContenderKeys } from "./contender-keys.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import type { PauseDetector } from "./pause-detector.ts";
@@ -66,7 +66,7 @@ export class KeptLease implements AsyncDisposable {
   readonly keys = new ContenderKeys();
   readonly #context: LeaseContext;
   readonly #renewWhile: () => boolean | Promise<boolean>;
-  readonly #lost = new AbortController();
+  readonly #lost = new EitherSignal();
   readonly #closing = new AbortController();
   /** Called after each acknowledged renewal, and when the lease is over. */
   readonly #listeners = new Set<() => void>();

@@ -1,5 +1,5 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { EitherSignal, onAbort } from "../signals.ts";
+import { EitherSignal } from "../signals.ts";
 import type { Holdings } from "./holdings.ts";
 
 /**
@@ -37,10 +37,11 @@ export class LifeCycle {
     this.stop = new EitherSignal(...stops);
     this.#holdings = holdings;
     this.#forget = holdings.begin();
-    onAbort(this.stop.signal, () => this.#enter("draining"));
   }
 
   get state(): HoldState {
+    // A listener could come too late: the function's own listeners on that signal may ask for the state.
+    if (this.stop.signal.aborted) this.#enter("draining");
     return this.#state;
   }
 

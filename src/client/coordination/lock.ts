@@ -2,7 +2,7 @@ import { keyOf } from "../../api/bytes.ts";
 import type { LockGuard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { CallOptions } from "../options.ts";
-import { onAbort } from "../signals.ts";
+import { EitherSignal, onAbort } from "../signals.ts";
 import { untilSuccess } from "../until-success.ts";
 import { giveUp, type Place } from "./acquire.ts";
 import { type KeptLease, type LeaseContext, RELEASED } from "./kept-lease.ts";
@@ -20,7 +20,7 @@ export class Lock implements AsyncDisposable {
   readonly name: string;
   readonly #context: LeaseContext;
   readonly #place: Place;
-  readonly #lost = new AbortController();
+  readonly #lost = new EitherSignal();
   readonly #cleanUp: (() => void)[] = [];
   #released: Promise<void> | null = null;
   #deleted = false;
