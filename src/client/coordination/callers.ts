@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 
-/** What the rest of a client knows of a `Term`. */
+/** The parts of a `Term` that the rest of a client uses. */
 export interface Caller {
   readonly name: string;
   readonly stop: { readonly signal: AbortSignal };

@@ -32,7 +32,7 @@ export class Term<V = unknown> extends LifeCycle implements Caller {
   readonly mayFinish: boolean;
   isRunning = false;
   waitingCallers: readonly Caller[] = [];
-  /** What has kept the function from succeeding, unless that was an error of its own. */
+  /** The cause of a failure. It is null for an error of the function itself. */
   interruption: "stop" | "loss" | "trouble" | null = null;
   readonly #scope: Scope<V>;
   readonly #options: AcquireOptions;

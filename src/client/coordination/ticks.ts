@@ -2,7 +2,7 @@ import type { TickOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal } from "../signals.ts";
 import { whileLeading } from "./hold.ts";
-import { type Attempt, LastTick, skippedTick } from "./last-tick.ts";
+import { type Attempt, LastTick, skippedTick, type TickRecord } from "./last-tick.ts";
 import type { Lock } from "./lock.ts";
 import type { HeldScope } from "./term.ts";
 
@@ -61,6 +61,8 @@ class Tick<V> {
   readonly #schedule: Schedule;
   readonly #calledAt = Date.now();
   readonly #overtaken = new AbortController();
+  /** A run that ended under its lock, but an outage kept this process from recording that. */
+  #unrecorded: Pick<TickRecord, "at" | "attempt" | "outcome"> | null = null;
 
   constructor(job: Job<V>, schedule: Schedule) {
     this.#job = job;
@@ -95,7 +97,9 @@ class Tick<V> {
     const last = await record.read(everyMs);
     if (last?.outcome === "unknown") {
       const problem = `was interrupted ${MAX_ATTEMPTS} times, so nobody runs it again`;
-      if (last.attempt < MAX_ATTEMPTS) await run({ at: last.at, attempt: last.attempt + 1 });
+      const own = this.#unrecorded;
+      if (own?.at === last.at && own.attempt === last.attempt) await record.run(own, async () => own.outcome);
+      else if (last.attempt < MAX_ATTEMPTS) await run({ at: last.at, attempt: last.attempt + 1 });
       else scope.raw.calls.events.warn(skippedTick(lock.name, last.at, problem));
     }
     if (last !== null && !this.#isLater(at, last.at)) return;
@@ -118,7 +122,9 @@ class Tick<V> {
   async #run(record: LastTick, lock: Lock, scope: HeldScope<V>, attempt: Attempt): Promise<void> {
     const { ended, term } = scope;
     const errors: unknown[] = [];
-    await record.run(attempt, async () => {
+    let endedUnderLock = false;
+    const outcome = (): TickRecord["outcome"] => (errors.length === 0 ? "success" : "failure");
+    const job = async (): Promise<TickRecord["outcome"]> => {
       try {
         await this.#job(lock, scope, attempt);
       } catch (error) {
@@ -128,7 +134,13 @@ class Tick<V> {
       }
       // A job that was told to stop may have returned half-way.
       ended.throwIfAborted();
-      return errors.length === 0 ? "success" : "failure";
+      endedUnderLock = lock.held;
+      return outcome();
+    };
+    await record.run(attempt, job).catch((error: unknown) => {
+      // A lock that somebody has deleted has no grace, and may have been gone before the job ended.
+      if (!endedUnderLock || !lock.lost.aborted || lock.graceMs === 0) throw error;
+      this.#unrecorded = { ...attempt, outcome: outcome() };
     });
     this.ran = true;
     this.errors.push(...errors);

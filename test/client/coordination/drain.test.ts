@@ -1,8 +1,10 @@
 import { AsyncResource } from "node:async_hooks";
 import { describe, expect, it, vi } from "vitest";
 import { systemClock } from "../../../src/base/system/system-clock.ts";
+import { leaseId } from "../../../src/client/option-checks.ts";
 import { untilAborted } from "../../../src/client/signals.ts";
 import { type HeldLock, type SynodClient, SynodError } from "../../../src/index.ts";
+import { encodeCommand } from "../../../src/state/commands.ts";
 import { holdLock } from "../../support/hold-lock.ts";
 import { start } from "../start.ts";
 
@@ -203,6 +205,22 @@ describe.each<[string, (client: SynodClient, work: () => unknown) => Promise<unk
     await result;
     expect(work).toHaveBeenCalledTimes(2);
   });
+});
+
+it("a tick that returned in an outage is recorded afterward, although its lease was lost", async () => {
+  const { client: other, connect, service } = await start();
+  const clock = hastyClock();
+  const work = vi.fn<() => unknown>().mockImplementationOnce(() => {
+    service.refuse = () => new SynodError("SYNOD_ERR_NO_LEADER");
+  });
+  const client = connect({ clock });
+  const ran = client.oncePerTick("a", work, HOURLY);
+  await expect.poll(() => work).toHaveBeenCalled();
+  const [lease = ""] = client.keptLeases;
+  clock.fire(LONG.ttlMs / 2, LONG.ttlMs);
+  service.refuse = () => null;
+  service.write(encodeCommand({ type: "revokeLease", id: leaseId(lease, "id"), retry: { kind: "none" } }), () => {});
+  expect([await ran, await other.oncePerTick("a", work, HOURLY), work.mock.calls.length]).toEqual([true, false, 1]);
 });
 
 describe("a warning", () => {

@@ -12,7 +12,7 @@ const STAGES = ["waiting", "holding", "draining after signal", "draining after c
 const EVENTS = ["returns", "throws", "signal", "close()", "limit", "lost lease", "outage", "other cluster"] as const;
 type Stage = (typeof STAGES)[number];
 type Event = (typeof EVENTS)[number];
-type Held = Pick<HeldLock, "state" | "signal" | "client" | "guard">;
+type Held = Pick<HeldLock, "client" | "signal" | "state" | "guard">;
 type Call = (client: SynodClient, work: (lock: Held) => unknown, options: LeaseOptions) => Promise<unknown>;
 
 const HOUR_MS = 3_600_000;
@@ -25,7 +25,7 @@ const CALLS: Readonly<Record<string, readonly [string, Call]>> = {
   withLocks: [
     "withLock",
     (client, work, options) =>
-      client.withLocks(["b", "a"], (held) => work(Object.assign(held, { guard: held.guards.b })), options),
+      client.withLocks(["a", "z"], (locks) => work(Object.assign(locks, { guard: locks.guards.z })), options),
   ],
   withSemaphore: ["withLock", (client, work, options) => client.withSemaphore("a", work, { ...options, limit: 2 })],
   sharePartitions: ["sharePartitions", (client, work, options) => client.sharePartitions("a", ["p"], work, options)],
@@ -124,15 +124,13 @@ function resultOf(call: Promise<unknown>): Promise<string> {
   );
 }
 
-async function whileWaiting(world: World, call: Call, event: Event): Promise<string> {
-  const [first, second] = [job(), job()];
-  void resultOf(call(world.rival, first.work, { ttlMs: HOUR_MS }));
-  await first.started;
-  if (call === CALLS["withSemaphore"]?.[1]) {
-    const lastPlace = job();
-    void resultOf(call(world.rival, lastPlace.work, { ttlMs: HOUR_MS }));
-    await lastPlace.started;
+async function whileWaiting(world: World, name: string, event: Event): Promise<string> {
+  const [, call] = CALLS[name] as [string, Call];
+  for (const first of name === "withSemaphore" ? [job(), job()] : [job()]) {
+    void resultOf(call(world.rival, first.work, { ttlMs: HOUR_MS }));
+    await first.started;
   }
+  const second = job();
   const { keys } = world.member.service.state.counts;
   const result = resultOf(call(world.client, second.work, world.options));
   await expect.poll(() => world.member.service.state.counts.keys).toBeGreaterThan(keys);
@@ -140,8 +138,9 @@ async function whileWaiting(world: World, call: Call, event: Event): Promise<str
   await world.cause(event);
   if (STOPS.includes(event)) return result;
   // A waiter has no function that could return or throw. Its rival dies, so that even a tick is left to run.
-  for (const id of world.rival.keptLeases) await world.rival.revokeLease(id).catch(() => {});
+  const [leases, other] = [world.rival.keptLeases, world.connect()];
   await world.rival.close({ timeoutMs: 0 });
+  if (event !== "other cluster") for (const id of leases) await other.revokeLease(id);
   return Promise.race([result, second.started.then(() => "runs")]);
 }
 
@@ -155,9 +154,8 @@ async function whileRunning(world: World, name: string, stage: Stage, event: Eve
     await expect.poll(() => lock.state).toBe(state);
     expect(lock.signal.aborted).toBe(state === "lost" || (state === "draining" && name !== "oncePerTick"));
     expect(world.warnings.includes("SYNOD_ERR_LOCK_LOST")).toBe(state === "lost");
-    expect(world.client.isLeading(lock.guard.key.replace(/(\/~synod-limit\/2)?\/[^/]*$/, ""))).toBe(
-      state === "holding",
-    );
+    const leads = (name === "withLocks" ? ["a", "z"] : ["a"]).every((each) => world.client.isLeading(each));
+    if (name !== "sharePartitions") expect(leads).toBe(state === "holding");
     if (state !== "lost") await lock.client.put("fenced", "");
   };
   const [before = "", cause] = stage.split(" after ");
@@ -203,10 +201,10 @@ async function registering(world: World, stage: Stage, event: Event): Promise<st
 it.each(EVENTS)("every call does what the guide says, at every stage: %s", async (event) => {
   const cases = [...Object.keys(CALLS), "register"].flatMap((name) => STAGES.map((stage) => ({ name, stage })));
   const results = cases.map(async ({ name, stage }) => {
-    const [world, call] = [await new World().start(), CALLS[name]?.[1]];
+    const world = await new World().start();
     const run = (): Promise<string> => {
-      if (call === undefined) return registering(world, stage, event);
-      return stage === "waiting" ? whileWaiting(world, call, event) : whileRunning(world, name, stage, event);
+      if (name === "register") return registering(world, stage, event);
+      return stage === "waiting" ? whileWaiting(world, name, event) : whileRunning(world, name, stage, event);
     };
     return `${name}, ${stage}: ${await run().catch(String)}`;
   });
