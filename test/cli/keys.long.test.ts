@@ -1,11 +1,13 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { hostname } from "node:os";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
 import { MAX_VALUE_BYTES } from "../../src/api/numbers.ts";
 import type { Entry } from "../../src/index.ts";
 import { startCluster } from "../../src/testing/index.ts";
+import { holdRecipes } from "../console/recipes.ts";
 import { holdLock } from "../support/hold-lock.ts";
 import { MAIN } from "../support/paths.ts";
 import { kv, runSynod } from "./run-synod.ts";
@@ -126,7 +128,32 @@ it("synod kv lists, exports and imports synod's own keys, but puts no data there
   expect(await printed("del", "--prefix", "job")).toContain("deleted 1 key");
   await kv(url, ["import"], exported);
   expect(await tick()).toBe(false);
-  expect((await kv(url, ["put", "a/1~synod", "data"])).code).toBe(2);
+  for (const command of [["kv", "put"], ["register"]])
+    expect((await runSynod(url, [...command, "a/1~synod", "data"])).errors).toMatch(
+      /^SYNOD_ERR_BAD_REQUEST.*leave it out/,
+    );
+});
+
+it("synod locks shows semaphores, partitions and several locks, and tells two processes apart", async () => {
+  await holdRecipes(client, 2, 1);
+  const { output } = await runSynod(url, ["lock", "work/z", "--", process.execPath, MAIN, "locks", "work/"]);
+  const rows = String(output)
+    .trim()
+    .split("\n")
+    .slice(1)
+    .map((line) => line.split(/ {2,}/).toSpliced(3, 2).join("|").replace(`${hostname()}[${process.pid}]`, "me"));
+  expect(rows).toEqual([
+    "work/a|lock, with work/b|holds|me",
+    "work/b|lock, with work/a|holds|me",
+    "work/orders|partition 0|holds|worker-0",
+    "work/orders|partition 1|holds|worker-0",
+    "work/orders|worker|holds|worker-0",
+    "work/pool|semaphore of 2|holds|me",
+    "work/pool|semaphore of 2|holds|me",
+    "work/pool|semaphore of 2|waits|me",
+    expect.stringContaining(`work/z|lock|holds|${hostname()}[`),
+  ]);
+  expect((await client.range("work/")).count).toBe(0);
 });
 
 it("synod locks shows holders and waiters in their order, and no other keys", async () => {

@@ -18,6 +18,7 @@ import { holdLock } from "../support/hold-lock.ts";
 import { ROOT } from "../support/paths.ts";
 import { fill } from "./fill.ts";
 import { bytes, HOSTILE_KEYS } from "./hostile.ts";
+import { holdRecipes } from "./recipes.ts";
 
 const WIDE = { width: 1280, height: 900 };
 const HOUR_MS = 3_600_000;
@@ -167,6 +168,16 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
       await link(page, "Locks").click();
       await shows(page, /0 waiters.*holds\s+ben/s);
       await (await ben).release();
+      expect(errors).toEqual([]);
+    });
+
+    it("shows a semaphore, several locks, and 256 partitions by their workers", async () => {
+      await holdRecipes(client, 256, 4);
+      const { page, errors } = await open(cluster.consoleLink, WIDE);
+      await link(page, "Locks").click();
+      await shows(page, /holds with work\/b.*semaphore: 2 of 2 taken 1 waiter/s);
+      await shows(page, /256 partitions 4 workers(.*worker-\d\s+64\s){4}/s);
+      await expectAccessible(page);
       expect(errors).toEqual([]);
     });
 

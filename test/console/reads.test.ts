@@ -6,6 +6,7 @@ import { MAX_SCANNED } from "../../src/cli/inspect/leases.ts";
 import { readLocks } from "../../src/cli/inspect/locks.ts";
 import { BUDGET, Reader } from "../../src/cli/inspect/reader.ts";
 import { readWatches } from "../../src/cli/inspect/watches.ts";
+import { partName } from "../../src/client/coordination/recipe-names.ts";
 import { RawClient } from "../../src/client/raw-client.ts";
 import { merge, UNREAD } from "../../src/console/tree.ts";
 import { startCluster } from "../../src/testing/index.ts";
@@ -132,4 +133,19 @@ it("a member counts all watches, lists the first ones, and forgets those that en
   await expect.poll(listed).toEqual([{ count: 300, listed: 256, first }]);
   stop.abort();
   await expect.poll(listed).toEqual([]);
+});
+
+it("a group shows who waits for a partition, and which partitions have no owner", async () => {
+  for (const id of ["c1", "c2"]) {
+    await contend(partName("orders", "partition", "eu/1"), id);
+    await client
+      .json()
+      .put(`${partName("orders", "worker", id)}/${id}`, { value: id, partitions: ["eu/1", "us"] }, { lease: id });
+  }
+  const workers = [
+    { value: "c1", owned: ["eu/1"], awaited: [] },
+    { value: "c2", owned: [], awaited: ["eu/1"] },
+  ];
+  expect(await readLocks(readerOf(""), "orders")).toMatchObject({ locks: [], groups: [{ workers, unowned: ["us"] }] });
+  expect((await readLocks(readerOf(""), "orders/~synod-w")).groups).toMatchObject([{ unowned: [] }]);
 });

@@ -131,7 +131,11 @@ interface ContenderProps {
 }
 
 function Who({ name, of: { key, value } }: ContenderProps) {
-  return <a href={linkTo({ view: "keys", prefix: `${name}/`, key })}>{value ? <Bytes of={value} /> : "see its key"}</a>;
+  return (
+    <a class="wraps" href={linkTo({ view: "keys", prefix: `${name}/`, key })}>
+      {value ? <Bytes of={value} /> : "see its key"}
+    </a>
+  );
 }
 
 function LeaseLink({ name, of: { lease } }: ContenderProps) {
@@ -144,7 +148,7 @@ function LeaseLink({ name, of: { lease } }: ContenderProps) {
 
 function Names({ of: names }: { readonly of: readonly string[] }) {
   return (
-    <span class="names">
+    <span class="wraps">
       {names.map((name, index) => (
         <>
           {index > 0 && ", "}
