@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { writable } from "../client/own-keys.ts";
 import { untilAborted } from "../client/signals.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { type Contest, runContest } from "./run/contest.ts";
@@ -39,6 +40,7 @@ async function register(
   { key, value, command }: { readonly key: string; readonly value: string; readonly command: readonly string[] },
   { ttl, health }: RegisterFlags,
 ): Promise<number> {
+  writable(Buffer.from(key));
   const renewWhile = health === undefined ? {} : { renewWhile: healthCheck(health, toMs(ttl)) };
   // `stop` unregisters at once, so that the command gets no new requests while it finishes the ones in flight.
   const options = { ttlMs: toMs(ttl), signal: stop, ended: scope.ended, ...renewWhile };

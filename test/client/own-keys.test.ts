@@ -1,5 +1,5 @@
 import { Readable } from "node:stream";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { type Client, type Page, SynodError, type Watch } from "../../src/index.ts";
 import { holdLock } from "../support/hold-lock.ts";
 import { start } from "./start.ts";
@@ -17,7 +17,8 @@ async function crowded() {
   const lock = await holdLock(client, "jobs/0", { ttlMs: HOUR_MS });
   for (const key of DATA) await client.put(key, "1");
   await client.oncePerTick("jobs/1", () => {}, { everyMs: HOUR_MS });
-  for (const name of ["jobs/2", "jobs/3"]) await holdLock(client, name, { lease });
+  const locks = [lock, await holdLock(client, "jobs/2", { lease }), await holdLock(client, "jobs/3", { lease })];
+  onTestFinished(async () => void (await Promise.allSettled(locks.map(({ release }) => release()))));
   return { ...started, lock, lease, revision: started.service.state.revision };
 }
 

@@ -167,6 +167,7 @@ describe.skipIf(!HAS_BROWSER)("the console", () => {
       await run("sh", ["-c", command], { cwd: scratch.folder() });
       await link(page, "Locks").click();
       await shows(page, /0 waiters.*holds\s+ben/s);
+      await expect(anna.release()).rejects.toMatchObject({ code: "SYNOD_ERR_LOCK_LOST" });
       await (await ben).release();
       expect(errors).toEqual([]);
     });
