@@ -56,6 +56,7 @@ class World {
   readonly options = { ttlMs: HOUR_MS, signal: this.stop.signal };
   readonly warnings: string[] = [];
   readonly #sockets: Socket[] = [];
+  readonly #clients: SynodClient[] = [];
   client!: SynodClient;
   rival!: SynodClient;
   member!: Running;
@@ -76,8 +77,13 @@ class World {
   connect(endpoint = this.member.endpoint): SynodClient {
     const client = new SynodClient({ endpoints: [endpoint], timeoutMs: HOUR_MS });
     client.on("warning", () => {});
-    onTestFinished(() => client.close({ timeoutMs: 0 }));
+    this.#clients.push(client);
     return client;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#clients.map((client) => client.close({ timeoutMs: 0 })));
+    for (const socket of this.#sockets) socket.destroy();
   }
 
   async cause(event: Event): Promise<void> {
@@ -201,7 +207,7 @@ async function registering(world: World, stage: Stage, event: Event): Promise<st
 it.each(EVENTS)("every call does what the guide says, at every stage: %s", async (event) => {
   const cases = [...Object.keys(CALLS), "register"].flatMap((name) => STAGES.map((stage) => ({ name, stage })));
   const results = cases.map(async ({ name, stage }) => {
-    const world = await new World().start();
+    await using world = await new World().start();
     const run = (): Promise<string> => {
       if (name === "register") return registering(world, stage, event);
       return stage === "waiting" ? whileWaiting(world, name, event) : whileRunning(world, name, stage, event);
