@@ -1,4 +1,4 @@
-import { randomBytes } from "node:crypto";
+import { randomBytes, randomInt } from "node:crypto";
 import type { LeaseId } from "./types.ts";
 
 /** A random positive 63-bit id. Two calls return the same one with a chance of about 1 in 10^19. */
@@ -7,7 +7,7 @@ export function randomLeaseId(): LeaseId {
   return id === 0n ? 1n : id;
 }
 
-/** A random number from 0 to 2^48 - 1, used to detect a retried grant. */
+/** A random number below 2^48, used to detect a retried grant. */
 export function randomNonce(): number {
-  return randomBytes(6).readUIntLE(0, 6);
+  return randomInt(2 ** 48 - 1);
 }

@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from "node:crypto";
+import { createHash, randomInt } from "node:crypto";
 import { resultOfWrite, transactionOf } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { getQuery } from "../../state/queries.ts";
@@ -7,8 +7,7 @@ import type { WriteOptions } from "../options.ts";
 import type { RawClient } from "../raw-client.ts";
 import type { Scope } from "../scope.ts";
 
-const RANDOM_BYTES = 4;
-const RANDOM_BITS = BigInt(8 * RANDOM_BYTES);
+const RANDOM_BITS = 32n;
 /** If a clean-up fails, the lease ends by itself. */
 const CLEAN_UP = { timeoutMs: 1_000, hadTurn: true };
 
@@ -25,7 +24,7 @@ export async function putWithTtl(
   const { prevRevision = null } = options;
   const left = raw.calls.deadline(options);
   for (;;) {
-    const lease = (mark << RANDOM_BITS) | BigInt(randomBytes(RANDOM_BYTES).readUInt32BE());
+    const lease = (mark << RANDOM_BITS) | BigInt(randomInt(2 ** Number(RANDOM_BITS)));
     const put = { type: "put", key, value, lease } as const;
     const { compares, success, failure } = transactionOf(put, prevRevision);
     const transaction = { compares, success: [{ ...getQuery(key), only: "keys" } as const, ...success], failure };
