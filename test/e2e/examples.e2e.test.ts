@@ -1,8 +1,9 @@
-import { mkdtemp, mkdir, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { commandsOf, REPOSITORY } from "../examples/commands.ts";
+import { FLAWLESS } from "../examples/witness.ts";
 import { IMAGE } from "./support/images.ts";
 import { Release } from "./support/release.ts";
 import { scene } from "./support/scene.ts";
@@ -31,12 +32,13 @@ describe("the examples, as their pages say", () => {
   afterAll(() => rm(folder, { recursive: true }));
 
   /** Applies an example with the image under test, and deletes it afterwards. */
-  const withExample = async (name: string, body: () => Promise<void>): Promise<void> => {
+  const withExample = async (name: string, body: () => Promise<void>, patches: object[] = []): Promise<void> => {
     const { place } = here();
     const path = join(folder, name);
     const kustomization = {
       resources: [relative(path, join(REPOSITORY, "examples", name))],
       images: [{ name: "synod", newTag: IMAGE.split(":")[1] }],
+      patches,
     };
     await mkdir(path);
     await writeFile(join(path, "kustomization.yaml"), JSON.stringify(kustomization));
@@ -62,7 +64,7 @@ describe("the examples, as their pages say", () => {
   };
 
   /** Sends a signal to all processes of a container, without any warning from Kubernetes. */
-  const signal = (name: "KILL" | "STOP" | "CONT", pod: string, container = "main"): Promise<string> =>
+  const signal = (name: "KILL" | "STOP" | "CONT" | "USR2", pod: string, container = "main"): Promise<string> =>
     here().place.kubectl("exec", pod, "-c", container, "--", "sh", "-c", `kill -s ${name} -- -1`);
 
   /** Runs a command of an example's page. */
@@ -101,6 +103,42 @@ describe("the examples, as their pages say", () => {
       const counts = (await lines(label)).map(countIn).filter((count) => count > 0);
       expect(Math.min(...counts)).toBeGreaterThan(countIn(next));
     });
+  });
+
+  /** Runs the witness in a pod like those of the example, and resolves with its URL. */
+  const startWitness = async (): Promise<string> => {
+    const { place } = here();
+    const files = ["witness.ts", "witness-main.ts"].map((name) => `--from-file=${REPOSITORY}/test/examples/${name}`);
+    await place.kubectl("create", "configmap", "witness", ...files);
+    const manifest = (await readFile(join(REPOSITORY, "examples/share-work/deployment.yaml"), "utf8"))
+      .replaceAll("share-work", "witness")
+      .replace("replicas: 3", "replicas: 1")
+      .replace("main.ts", "witness-main.ts")
+      .replace(/image: .*/, `image: ${IMAGE}`);
+    await writeFile(join(folder, "witness.yaml"), manifest);
+    await place.kubectl("apply", "-f", join(folder, "witness.yaml"));
+    await place.kubectl("rollout", "status", "deploy/witness");
+    const { pod } = await untilPrinted("app=witness", "that it listens", ({ text }) => text.includes("listens"));
+    return `http://${await place.kubectl("get", "pod", pod, "-o", "jsonpath={.status.podIP}")}:8080`;
+  };
+
+  test("share-work: 20 rolling restarts repeat no job and lose none", { timeout: 1_200_000 }, async () => {
+    const { place } = here();
+    const value = { name: "RECEIVER", value: await startWitness() };
+    const patch = JSON.stringify([{ op: "add", path: "/spec/template/spec/containers/0/env/-", value }]);
+    const restartOften = async (): Promise<void> => {
+      await place.kubectl("rollout", "status", "deploy/share-work");
+      for (let round = 0; round < 20; round++) {
+        await place.kubectl("rollout", "restart", "deploy/share-work");
+        await place.kubectl("rollout", "status", "deploy/share-work");
+      }
+      await signal("USR2", "deploy/witness");
+      const { text } = await untilPrinted("app=witness", "its verdict", ({ text }) => text.startsWith("{"));
+      console.log(text);
+      const many = expect.toSatisfy((count: number) => count > 40);
+      expect(JSON.parse(text)).toMatchObject({ ...FLAWLESS, replicas: many, reports: many });
+    };
+    await withExample("share-work", restartOften, [{ target: { kind: "Deployment" }, patch }]);
   });
 
   test("run-once: one of three pods makes the backup", () =>

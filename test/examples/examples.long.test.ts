@@ -113,6 +113,12 @@ it("scheduled-job: another replica repeats the tick of one that died", async () 
   await type(only("scheduled-job")).says(new RegExp(`${/report of \S+/.exec(first.output)?.[0]} attempt 2`));
 });
 
+it("share-work: a replica delivers a job", async () => {
+  const [start = "", put = ""] = commandsOf("share-work");
+  expect(await type(put).ended).toBe(0);
+  await type(start).says(/delivers jobs\/a\/1/);
+});
+
 it("run-once: one of three processes makes the backup", async () => {
   const started = [1, 2, 3].map(() => type(only("run-once")));
   expect(await Promise.all(started.map(({ ended }) => ended))).toEqual([0, 0, 0]);

@@ -8,6 +8,8 @@ import { Program } from "../cli/dev/harness.ts";
 import { serve } from "../support/serve.ts";
 
 const TOOLS = ["esbuild@0.28.2", "jest@30.5.2", "vitest@5.1.1", "next@16.5.0", "react@19.3.1", "react-dom@19.3.1"];
+/** npm downloads and unpacks hundreds of packages. */
+const INSTALL_MS = 900_000;
 const IMPORT = 'import { SynodClient } from "synod-client";';
 const REQUIRE = 'const { SynodClient } = require("synod-client");';
 /** `ws` would hand a long message to its optional addon. */
@@ -33,7 +35,7 @@ beforeAll(async () => {
   const tarball = await run("npm", ["run", "-s", "pack:client", cwd], { cwd: ROOT });
   write("package.json", "{}");
   await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", tarball, ...TOOLS], { cwd });
-});
+}, INSTALL_MS);
 afterAll(async () => {
   await cluster.close();
   rmSync(cwd, { recursive: true });
