@@ -42,8 +42,7 @@ export function* readRange(
   let found: RangeItem[] = [];
   let total = 0;
   let bytes = 0;
-  // With a low limit, skipping many of synod's own keys would take a step for every few of them.
-  for (const page of readPages(store, query.dataOnly ? { ...range, limit: store.keysPerStep } : range, first)) {
+  for (const page of readPages(store, range, first)) {
     const passing = keptBy(query, filter === undefined ? page : page.filter((item) => passes(item, filter)));
     total += passing.length;
     bytes += sizeOf(passing);
@@ -77,11 +76,16 @@ function readPage(store: KeyStore, query: PageQuery): Page {
   return { items, next: more ? keyAfter((items.at(-1) as RangeItem).key) : pause };
 }
 
-/** The records of a range in key order, at most `limit` at a time. `first` is the first page. */
+/**
+ * The records of a range in key order. `first` is the first page, and the later ones double in size. So a read that
+ * skips many keys takes few steps, and one that skips few keys reads few others.
+ */
 function* readPages(store: KeyStore, query: PageQuery, first: Page): Generator<readonly RangeItem[], void, undefined> {
-  for (let page = first; ; page = readPage(store, { ...query, start: page.next })) {
+  let { limit } = query;
+  for (let page = first; ; page = readPage(store, { ...query, limit, start: page.next })) {
     yield page.items;
     if (page.next === null) return;
+    limit = Math.min(store.keysPerStep, 2 * limit);
   }
 }
 

@@ -5,6 +5,7 @@ import { keyFromText } from "../../src/state/key.ts";
 import { keysWithPrefix, oneKey } from "../../src/state/key-range.ts";
 import { NO_LEASE, type RangeQuery } from "../../src/state/records.ts";
 import { KeyTree } from "../../src/state/store/key-tree.ts";
+import { Versions } from "../../src/state/store/versions.ts";
 import type { Compare, Operation, Transaction } from "../../src/state/transactions/transaction.ts";
 import { FULL_WEIGHT, LIGHT_WEIGHT } from "../../src/state/transactions/weight.ts";
 import { bytesOfSnapshot, del, Machine, put, restore } from "./helpers.ts";
@@ -118,6 +119,23 @@ describe("the budget", () => {
       const outcomes = [...skipping(10), ...skipping(11)].map((each) => machine.apply(encode(each)).type);
       expect(outcomes).toEqual([...times(3, "transaction"), ...times(3, "refused")]);
     }
+  });
+
+  it("counts the own keys that earlier steps have put", () => {
+    const outcome = (ending: string): string => {
+      const puts = times(500, MARK).map((step, index) => ({ ...step, key: keyFromText(`small/${index}${ending}`) }));
+      return new Machine().apply(encode(steps([...puts, ...times(500, range({ dataOnly: true }))]))).type;
+    };
+    expect(["", "~synod"].map(outcome)).toEqual(["transaction", "refused"]);
+  });
+
+  it("holds for a short read that skips one own key, because that reads few others", () => {
+    const machine = filled();
+    machine.apply(put("small/0/1~synod", "1"));
+    const reads = vi.spyOn(Versions.prototype, "item");
+    onTestFinished(() => reads.mockRestore());
+    expect(machine.apply(encode(steps([range({ dataOnly: true })])))).toMatchObject({ results: [{ more: true }] });
+    expect(reads.mock.calls.length).toBeLessThan(10);
   });
 
   it("does not depend on how much compacted history a member has freed", () => {

@@ -1,6 +1,6 @@
 import { LIMITS } from "../../base/errors/limits.ts";
 import { isOneKey, type KeyRange } from "../key-range.ts";
-import type { DataRange } from "../own-keys.ts";
+import { type DataRange, isOwnKey } from "../own-keys.ts";
 import { sizeOf } from "../read-range.ts";
 import type { RangeQuery } from "../records.ts";
 import { weightOfKey } from "../steps.ts";
@@ -41,11 +41,13 @@ const FREE: Cost = Object.freeze({ scannedKeys: 0, copiedBytes: 0 });
 export function costOf(store: KeyStore, transaction: Transaction, precision: "exact" | "estimate"): Cost {
   let steps = 0;
   let sortedValues = 0;
+  let ownKeysPut = 0;
   const visited = ({ start, end }: KeyRange): number => store.count({ start, end });
   // A step also sees the keys that earlier steps have put.
   const keysIn = (range: KeyRange): number => visited(range) + (steps ||= countOperations(transaction));
 
-  const ofSkipped = (range: DataRange): number => store.countLeftOut(range) * weightOfBounds(range);
+  const ofSkipped = (range: DataRange): number =>
+    range.dataOnly ? (store.countLeftOut(range) + ownKeysPut) * weightOfBounds(range) : 0;
   const ofCompare = (compare: Compare): number => {
     if (isOneKey(compare)) return 0;
     const comparedBytes = compare.target === "value" ? compare.operand.length : 0;
@@ -72,6 +74,7 @@ export function costOf(store: KeyStore, transaction: Transaction, precision: "ex
     if (step.type === "transaction") return ofTransaction(step);
     if (step.type === "range") return { scannedKeys: ofRange(step), copiedBytes: 0 };
     if (step.type === "delete" && step.dataOnly) return { scannedKeys: ofSkipped(step), copiedBytes: 0 };
+    if (step.type === "put" && isOwnKey(step.key)) ownKeysPut += 1;
     if (step.type === "delete" || step.value !== null) return FREE;
     return { scannedKeys: 0, copiedBytes: store.get(step.key)?.value.length ?? 0 };
   };
