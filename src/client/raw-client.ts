@@ -35,6 +35,8 @@ type Of<Union, Type> = Union & { readonly type: Type };
  */
 export class RawClient implements CoordinationClient {
   readonly calls: Calls;
+  /** When the cluster last refused a write because of a lost lock, on the monotonic clock. */
+  fencedOutMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ClientOptions) {
     this.calls = new Calls(options);
@@ -74,10 +76,13 @@ export class RawClient implements CoordinationClient {
   async execute(unguarded: Transaction, options: RawWriteOptions): Promise<Of<Result, "transaction">> {
     const { guards = [] } = options;
     const transaction = guards.reduce(guardTransaction, unguarded);
-    return guards.reduce(
-      resultOfGuarded,
-      await this.write({ type: "transaction", transaction }, "transaction", options),
-    );
+    const result = await this.write({ type: "transaction", transaction }, "transaction", options);
+    try {
+      return guards.reduce(resultOfGuarded, result);
+    } catch (error) {
+      this.fencedOutMs = this.calls.clock.nowMs();
+      throw error;
+    }
   }
 
   transaction(request: RawRequest, options: RawWriteOptions = {}): Promise<Of<Result, "transaction">> {

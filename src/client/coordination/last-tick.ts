@@ -1,3 +1,4 @@
+import type { Bytes } from "../../api/bytes.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { keyFromText } from "../../state/key.ts";
 import { getQuery } from "../../state/queries.ts";
@@ -40,6 +41,8 @@ export class LastTick {
   readonly #lock: Lock;
   readonly #scope: HeldScope<unknown>;
   readonly #key: string;
+  /** The records of the current run: its start, and then its end. */
+  #records: Bytes[] = [];
 
   constructor(lock: Lock, scope: HeldScope<unknown>) {
     this.#lock = lock;
@@ -66,15 +69,29 @@ export class LastTick {
     const { raw, guards, ended, term } = this.#scope;
     const save = (outcome: TickRecord["outcome"]): Promise<unknown> => {
       const value = RECORD.encode({ at, attempt, outcome, savedAt: Date.now(), by: processName() }, "tick");
+      this.#records.push(value);
       return untilSuccess({ clock: raw.calls.clock, signal: this.#lock.lost, onRetry: raw.calls.events.warn }, () =>
         raw.put(this.#key, value, { lease: NO_LEASE, guards }),
       );
     };
     term.stop.signal.throwIfAborted();
+    this.#records = [];
     await save("unknown");
     await this.#lock.confirm();
     ended.throwIfAborted();
     await save(await job());
+  }
+
+  /**
+   * Records the outcome that `run` could not, unless another run has begun. Waits out any outage, and never rejects. It
+   * needs no lock, because another process could get that first and repeat the job.
+   */
+  async saveLate(signal: AbortSignal): Promise<void> {
+    const { raw } = this.#scope;
+    const [start, end] = this.#records as [Bytes, Bytes];
+    await untilSuccess({ clock: raw.calls.clock, signal }, () =>
+      raw.transaction({ if: [{ key: this.#key, value: start }], then: [{ put: this.#key, value: end }] }, { signal }),
+    ).catch((error: SynodError) => signal.aborted || raw.calls.events.warn(error));
   }
 }
 

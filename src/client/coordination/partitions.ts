@@ -85,18 +85,20 @@ export class PartitionWorker<V> {
       const startMs = clock.nowMs();
       try {
         await whileLeading(this.#scope, name, this.#workOn(partition), { value: this.#options.value, lease, signal });
-        if (!signal.aborted) this.#warn(partition, "Its function must not return before its signal is aborted.");
+        if (!signal.aborted)
+          this.#warn(partition, signal, "Its function must not return before its signal is aborted.");
       } catch (cause) {
-        this.#warn(partition, cause instanceof Error ? cause.message : "Its function has thrown.", { cause });
+        this.#warn(partition, signal, cause instanceof Error ? cause.message : "Its function has thrown.", { cause });
       }
       failures = clock.nowMs() - startMs > BACK_OFF.mostMs ? 1 : failures + 1;
       await pause(clock, backOffMs(BACK_OFF, failures, clock.random()), signal);
     }
   }
 
-  #warn(partition: string, why: string, more: { readonly cause?: unknown } = {}): void {
+  #warn(partition: string, signal: AbortSignal, why: string, more: { readonly cause?: unknown } = {}): void {
     const name = this.#scope.namespace.prefix + this.#name;
-    const message = `The partition ${JSON.stringify(partition)} of ${JSON.stringify(name)} has stopped, and will start again. ${why}`;
+    const event = signal.aborted ? "has failed while it drained" : "has stopped, and will start again";
+    const message = `The partition ${JSON.stringify(partition)} of ${JSON.stringify(name)} ${event}. ${why}`;
     const key = partName(name, "partition", partition);
     this.#scope.raw.calls.events.warn(
       Object.assign(new SynodError("SYNOD_ERR_PARTITION_STOPPED", message), { key }, more),

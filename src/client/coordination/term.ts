@@ -161,6 +161,8 @@ export class Term<V = unknown> extends LifeCycle implements Caller {
       const { signal: ended } = this.mayFinish ? over : this.stop;
       const fenced = { ...scope, guards: [...scope.guards, lock.guard], ended, over: over.signal, term: this };
       const result = await this.#call(() => work(lock, fenced));
+      // Work that has caught the refusal of a write can return before the news of the loss arrives.
+      if (scope.raw.fencedOutMs >= this.#startMs) await lock.check({ timeoutMs: PROBE_MS });
       // Work that blocked the event loop has not heard of a loss yet.
       await lock.confirm();
       return result;

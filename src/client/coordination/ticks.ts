@@ -1,6 +1,6 @@
 import type { TickOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
-import { EitherSignal } from "../signals.ts";
+import { EitherSignal, orAborted } from "../signals.ts";
 import { whileLeading } from "./hold.ts";
 import { type Attempt, LastTick, skippedTick, type TickRecord } from "./last-tick.ts";
 import type { Lock } from "./lock.ts";
@@ -61,8 +61,9 @@ class Tick<V> {
   readonly #schedule: Schedule;
   readonly #calledAt = Date.now();
   readonly #overtaken = new AbortController();
-  /** A run that ended under its lock, but an outage kept this process from recording that. */
-  #unrecorded: Pick<TickRecord, "at" | "attempt" | "outcome"> | null = null;
+  readonly #left = new AbortController();
+  /** Pending while an outage keeps this process from recording a run that ended under its lock. */
+  #recorded = Promise.resolve();
 
   constructor(job: Job<V>, schedule: Schedule) {
     this.#job = job;
@@ -84,6 +85,7 @@ class Tick<V> {
     };
     jobs.set(name, open.add(hear));
     return () => {
+      this.#left.abort();
       open.delete(hear);
       if (open.size === 0) jobs.delete(name);
     };
@@ -94,12 +96,11 @@ class Tick<V> {
     const { at, everyMs, catchUp } = this.#schedule;
     const record = new LastTick(lock, scope);
     const run = (attempt: Attempt): Promise<void> => this.#run(record, lock, scope, attempt);
+    await orAborted(this.#recorded, scope.term.stop.signal);
     const last = await record.read(everyMs);
     if (last?.outcome === "unknown") {
       const problem = `was interrupted ${MAX_ATTEMPTS} times, so nobody runs it again`;
-      const own = this.#unrecorded;
-      if (own?.at === last.at && own.attempt === last.attempt) await record.run(own, async () => own.outcome);
-      else if (last.attempt < MAX_ATTEMPTS) await run({ at: last.at, attempt: last.attempt + 1 });
+      if (last.attempt < MAX_ATTEMPTS) await run({ at: last.at, attempt: last.attempt + 1 });
       else scope.raw.calls.events.warn(skippedTick(lock.name, last.at, problem));
     }
     if (last !== null && !this.#isLater(at, last.at)) return;
@@ -123,7 +124,6 @@ class Tick<V> {
     const { ended, term } = scope;
     const errors: unknown[] = [];
     let endedUnderLock = false;
-    const outcome = (): TickRecord["outcome"] => (errors.length === 0 ? "success" : "failure");
     const job = async (): Promise<TickRecord["outcome"]> => {
       try {
         await this.#job(lock, scope, attempt);
@@ -135,12 +135,12 @@ class Tick<V> {
       // A job that was told to stop may have returned half-way.
       ended.throwIfAborted();
       endedUnderLock = lock.held;
-      return outcome();
+      return errors.length === 0 ? "success" : "failure";
     };
     await record.run(attempt, job).catch((error: unknown) => {
       // A lock that somebody has deleted has no grace, and may have been gone before the job ended.
       if (!endedUnderLock || !lock.lost.aborted || lock.graceMs === 0) throw error;
-      this.#unrecorded = { ...attempt, outcome: outcome() };
+      this.#recorded = record.saveLate(this.#left.signal);
     });
     this.ran = true;
     this.errors.push(...errors);

@@ -1,10 +1,9 @@
 import { AsyncResource } from "node:async_hooks";
 import { describe, expect, it, vi } from "vitest";
 import { systemClock } from "../../../src/base/system/system-clock.ts";
-import { leaseId } from "../../../src/client/option-checks.ts";
 import { untilAborted } from "../../../src/client/signals.ts";
 import { type HeldLock, type SynodClient, SynodError } from "../../../src/index.ts";
-import { encodeCommand } from "../../../src/state/commands.ts";
+import { startApi } from "../../server/http/fixture.ts";
 import { holdLock } from "../../support/hold-lock.ts";
 import { start } from "../start.ts";
 
@@ -207,20 +206,40 @@ describe.each<[string, (client: SynodClient, work: () => unknown) => Promise<unk
   });
 });
 
-it("a tick that returned in an outage is recorded afterward, although its lease was lost", async () => {
-  const { client: other, connect, service } = await start();
-  const clock = hastyClock();
-  const work = vi.fn<() => unknown>().mockImplementationOnce(() => {
-    service.refuse = () => new SynodError("SYNOD_ERR_NO_LEADER");
+describe("a tick that returned in an outage, and then lost its lease", () => {
+  const RECORD = "a.last-tick~synod";
+
+  /** Another process gets the lock before the runner is back. */
+  async function cutOffRunner() {
+    const { connect, service, api, port } = await start();
+    const other = connect({ endpoints: [(await startApi({}, service)).endpoint] });
+    const clock = hastyClock();
+    const client = connect({ clock });
+    const tick = await running((work) => client.oncePerTick("a", work, HOURLY));
+    const [lease = ""] = client.keptLeases;
+    await api.close();
+    const ran = tick.end();
+    await other.status();
+    clock.fire(LONG.ttlMs / 2, LONG.ttlMs);
+    await other.revokeLease(lease);
+    return { other, ran, comeBack: () => startApi({}, service, port) };
+  }
+
+  it("is recorded before its process gets the lock again", async () => {
+    const { other, ran, comeBack } = await cutOffRunner();
+    const next = await holdLock(other, "a", LONG);
+    await comeBack();
+    await expect.poll(async () => (await other.get(RECORD))?.value, { timeout: 10_000 }).toContain("success");
+    await next.release();
+    expect([await ran, await other.oncePerTick("a", () => {}, HOURLY)]).toEqual([true, false]);
   });
-  const client = connect({ clock });
-  const ran = client.oncePerTick("a", work, HOURLY);
-  await expect.poll(() => work).toHaveBeenCalled();
-  const [lease = ""] = client.keptLeases;
-  clock.fire(LONG.ttlMs / 2, LONG.ttlMs);
-  service.refuse = () => null;
-  service.write(encodeCommand({ type: "revokeLease", id: leaseId(lease, "id"), retry: { kind: "none" } }), () => {});
-  expect([await ran, await other.oncePerTick("a", work, HOURLY), work.mock.calls.length]).toEqual([true, false, 1]);
+
+  it("leaves the record of a later run alone", async () => {
+    const { other, ran, comeBack } = await cutOffRunner();
+    await other.oncePerTick("a", () => {}, HOURLY);
+    await Promise.all([comeBack(), ran]);
+    expect((await other.json().get(RECORD))?.value).toMatchObject({ attempt: 2 });
+  });
 });
 
 describe("a warning", () => {

@@ -50,6 +50,12 @@ describe("withLock", () => {
     await expect(outer.release()).rejects.toMatchObject({ ...LOST, key: "outer" });
   });
 
+  it("rejects after a loss, although its function has caught the refusal", async () => {
+    const { client } = await start();
+    const work = (lock: HeldLock): unknown => Promise.allSettled([depose(client, lock), lock.client.put("b", "")]);
+    await expect(client.withLock("a", work, LONG)).rejects.toMatchObject(LOST);
+  });
+
   it("ends what its client began when the function returns", async () => {
     const { client, service } = await start();
     await client.withLock("a", (lock) =>
@@ -100,6 +106,7 @@ describe("whileLeading", () => {
     ["returns", ({ signal }) => untilAborted(signal)],
     ["throws an AbortError", forever],
     ["is refused a write", ({ client }) => client.put("a", "")],
+    ["catches a refused write", ({ client }) => client.put("a", "").catch(() => {})],
     ["leaves a watch", ({ client }) => client.watch("a")[Symbol.asyncIterator]().next()],
   ])("campaigns again after a loss, when its function %s", async (_, afterLoss) => {
     const { client, warnings } = await start();

@@ -105,6 +105,17 @@ it.each(["returns", "throws"])("warns of a function that %s, and runs it again a
   expect(healthyRuns).toBe(1);
 });
 
+it("promises no new start for a function that throws while it drains", async () => {
+  const { client, warnings } = await start();
+  const stop = new AbortController();
+  const fail = (): never => {
+    stop.abort();
+    throw new Error("No flush.");
+  };
+  await client.sharePartitions("mail", ["eu"], fail, { signal: stop.signal });
+  expect(warnings).toMatchObject([{ message: 'The partition "eu" of "mail" has failed while it drained. No flush.' }]);
+});
+
 it("rejoins after a lost lease, and a function that runs on blocks only its partition", async () => {
   const { client, crew, warnings } = await startAlone();
   const [stale, finish] = [crew.held("p0"), crew.delayDrain("p0")];
