@@ -55,7 +55,7 @@ describe.runIf(process.platform === "linux")("on a terminal", () => {
     await using client = new SynodClient({ endpoints: [url] });
     await terminal.says(/(job \d+\s+){4}/);
     const [synod = Number.NaN] = pidsOf(terminal, "synod");
-    if (fault === "a loss") await client.delete({ prefix: "job/" });
+    if (fault === "a loss") await client.delete({ prefix: "job/" }, { ownKeys: true });
     else process.kill(synod, fault);
     await expect.poll(() => pidsOf(terminal, "job").filter(isAlive)).toEqual([]);
     if (fault === "SIGSTOP") process.kill(synod, "SIGCONT");
