@@ -17,6 +17,7 @@ spec:
           # This image has Node.js and the package `synod`. Your own image needs both, and your program.
           image: synod:0.1.0
           command: [tini, --, node, example/main.ts]
+          resources: { requests: { cpu: 200m } }
           env:
             - { name: SYNOD_ENDPOINT, value: "https://synod:7400" }
             - { name: SYNOD_CREDENTIALS, value: /var/run/synod }

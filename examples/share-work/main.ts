@@ -2,7 +2,7 @@ import { hostname } from "node:os";
 import { SynodClient, type Tick } from "synod";
 
 const PARTITIONS = ["a", "b", "c", "d", "e", "f"];
-const REPORT_MS = 2_000;
+const REPORT_MS = 10_000;
 const { RECEIVER } = process.env;
 const replica = `${hostname()}-${process.pid}`;
 
@@ -25,10 +25,15 @@ async function report({ client, at, token }: Tick): Promise<void> {
 /** Ticks at the same moments in all replicas, as a cron library would. */
 function scheduleReport(afterMs: number): void {
   const atMs = afterMs - (afterMs % REPORT_MS) + REPORT_MS;
-  setTimeout(() => {
-    scheduleReport(Math.max(atMs, Date.now()));
-    synod.oncePerTick("report", report, { everyMs: REPORT_MS, at: new Date(atMs) }).catch(console.error);
-  }, atMs - Date.now()).unref();
+  setTimeout(
+    () => {
+      scheduleReport(atMs);
+      synod
+        .oncePerTick("report", report, { everyMs: REPORT_MS, at: new Date(atMs), catchUp: true })
+        .catch(console.error);
+    },
+    Math.max(0, atMs - Date.now()),
+  ).unref();
 }
 
 scheduleReport(Date.now());

@@ -135,8 +135,8 @@ describe("the examples, as their pages say", () => {
       await signal("USR2", "deploy/witness");
       const { text } = await untilPrinted("app=witness", "its verdict", ({ text }) => text.startsWith("{"));
       console.log(text);
-      const many = expect.toSatisfy((count: number) => count > 40);
-      expect(JSON.parse(text)).toMatchObject({ ...FLAWLESS, replicas: many, reports: many });
+      const over = (least: number) => expect.toSatisfy((count: number) => count > least);
+      expect(JSON.parse(text)).toMatchObject({ ...FLAWLESS, replicas: over(40), reports: over(10) });
     };
     await withExample("share-work", restartOften, [{ target: { kind: "Deployment" }, patch }]);
   });

@@ -10,9 +10,9 @@ export interface Delivery {
   readonly token: number;
 }
 
-const REPORT_MS = 2_000;
+const REPORT_MS = 10_000;
 /** The partitions are busy most of the time, and a report runs for a third of it. So restarts meet running jobs. */
-const WORK_MS = { job: 100, report: 700 };
+const WORK_MS = { job: 100, report: 3_000 };
 const PUT_EVERY_MS = 20;
 
 /** The receiver for examples/share-work. It judges by the requests that it gets, and asks synod nothing. */
