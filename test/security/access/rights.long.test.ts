@@ -220,7 +220,7 @@ describe("a client with the prefix locks/", () => {
 
   it("can take and hand over a lock under its prefix", async () => {
     const first = await holdLock(cluster.client(secret("locks")), "locks/job");
-    expect((await cluster.client(secret("locks")).range("locks/job/", { ownKeys: true })).count).toBe(0);
+    expect((await cluster.client(secret("locks")).range("locks/job/")).count).toBe(0);
     const second = holdLock(cluster.client(secret("locks")), "locks/job");
     await first.release();
     await (await second).release();
