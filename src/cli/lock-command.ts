@@ -82,8 +82,8 @@ async function runOnce(
   command: readonly string[],
   { at, lengthMs }: { readonly at: number; readonly lengthMs: number },
 ): Promise<Outcome> {
-  const record = new LastTick(lock, scope);
-  const last = await record.read(lengthMs);
+  const record = new LastTick(lock, scope, lengthMs);
+  const last = await record.read();
   if (last?.outcome === "success" && at - last.savedAt < lengthMs) {
     const earlier = printable(`on ${last.by} at ${new Date(last.savedAt).toISOString()}`);
     process.stderr.write(`synod: nothing to do. The command already succeeded ${earlier}.\n`);

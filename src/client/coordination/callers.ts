@@ -16,6 +16,7 @@ export interface Caller {
 
 const storage = new AsyncLocalStorage<readonly Caller[]>();
 let running = 0;
+let signalsAreOutside = false;
 
 /**
  * The running functions that led to the current call, the outermost first. A timer or a listener inherits them from the
@@ -27,6 +28,7 @@ export function callers(): readonly Caller[] {
 
 /** Runs the function of a term, which then counts among the `callers` of all that it starts. */
 export async function runAsCaller<T>(term: Caller, work: () => T | Promise<T>): Promise<T> {
+  if (!signalsAreOutside) keepSignalsOutside();
   running += 1;
   try {
     return await storage.run([...callers(), term], work);
@@ -34,4 +36,20 @@ export async function runAsCaller<T>(term: Caller, work: () => T | Promise<T>): 
     // Before Node.js 24, an enabled storage slows down every promise of the process.
     if (--running === 0) storage.disable();
   }
+}
+
+/**
+ * All handlers of a signal would inherit the callers of the first `process.on`, and their `close` would not wait for
+ * those. Node.js subscribes to a signal in its own listener for `newListener`, so these two hide the callers from it.
+ */
+function keepSignalsOutside(): void {
+  signalsAreOutside = true;
+  let hidden: readonly Caller[] | undefined;
+  process.prependListener("newListener", () => {
+    hidden = storage.getStore();
+    if (hidden !== undefined) storage.enterWith([]);
+  });
+  process.on("newListener", () => {
+    if (hidden !== undefined) storage.enterWith(hidden);
+  });
 }

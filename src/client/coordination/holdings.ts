@@ -21,6 +21,7 @@ export class Holdings {
   /** The functions that have called `close`. */
   readonly #closers = new Set<Caller>();
   #ticks = 0;
+  #delays = 0;
   // The stages, in their order.
   readonly #closing = new AbortController();
   readonly #ticksOver = new AbortController();
@@ -77,6 +78,15 @@ export class Holdings {
     this.#running.delete(term);
     if (term.mayFinish) this.#ticks -= 1;
     if (this.closing.aborted) this.#advance();
+  }
+
+  /** Makes a drain wait for `step` as it waits for a function. The step must not reject. */
+  delayDrain(step: Promise<void>): void {
+    this.#delays += 1;
+    void step.finally(() => {
+      this.#delays -= 1;
+      if (this.closing.aborted) this.#advance();
+    });
   }
 
   /** Takes no new work. Resolves when all functions have returned, or at the limit. */
@@ -141,6 +151,6 @@ export class Holdings {
 
   #advance(): void {
     if (this.#ticks === 0) this.#ticksOver.abort(this.closing.reason);
-    if (this.#running.size === 0) this.#drained.abort(this.closing.reason);
+    if (this.#running.size + this.#delays === 0) this.#drained.abort(this.closing.reason);
   }
 }

@@ -24,13 +24,38 @@ export interface TickRecord extends Attempt {
   readonly outcome: (typeof OUTCOMES)[number];
   readonly savedAt: number;
   readonly by: string;
+  /** The series of ticks that have begun, the oldest first. A tick between two of them has never run. */
+  readonly begun: readonly Series[];
+}
+
+/** The times of the first and the last of some ticks that follow each other. */
+type Series = readonly [first: number, last: number];
+
+/** Beyond this, the oldest gap is closed, and its ticks count as begun. */
+const MAX_SERIES = 16;
+
+/** Each scheduler fires by its own clock, so the times of one tick are close even if the clocks are not. */
+export function isLater(at: number, other: number, periodMs: number): boolean {
+  return at - other > periodMs / 2;
+}
+
+function withTick(begun: readonly Series[], at: number, periodMs: number): Series[] {
+  const merged: [number, number][] = [];
+  for (const [first, last] of [...begun, [at, at] as const].sort(([a], [b]) => a - b)) {
+    const previous = merged.at(-1);
+    if (previous === undefined || isLater(first, previous[1] + periodMs, periodMs)) merged.push([first, last]);
+    else previous[1] = Math.max(previous[1], last);
+  }
+  return merged.slice(-MAX_SERIES).map(([first, last], i) => [i === 0 && merged.length > MAX_SERIES ? 0 : first, last]);
 }
 
 const RECORD = jsonFormat<TickRecord>({
   "~standard": {
     validate(value) {
-      const { at, attempt, savedAt, outcome } = (value ?? {}) as TickRecord;
-      const fits = [at, attempt, savedAt].every(Number.isFinite) && OUTCOMES.includes(outcome);
+      const { at, attempt, savedAt, outcome, begun } = (value ?? {}) as TickRecord;
+      const hasSeries = Array.isArray(begun) && begun.every(Array.isArray);
+      const fits =
+        hasSeries && [at, attempt, savedAt, ...begun.flat()].every(Number.isFinite) && OUTCOMES.includes(outcome);
       return fits ? { value } : { issues: [{ message: "it is no tick" }] };
     },
   },
@@ -41,34 +66,49 @@ export class LastTick {
   readonly #lock: Lock;
   readonly #scope: HeldScope<unknown>;
   readonly #key: string;
+  readonly #periodMs: number;
+  #begun: readonly Series[] = [];
   /** The records of the current run: its start, and then its end. */
   #records: Bytes[] = [];
 
-  constructor(lock: Lock, scope: HeldScope<unknown>) {
+  constructor(lock: Lock, scope: HeldScope<unknown>, periodMs: number) {
+    this.#periodMs = periodMs;
     this.#lock = lock;
     this.#scope = scope;
     // Under `name/`, etcd's clients would take it for a holder that never leaves.
     this.#key = ownKey(`${lock.name}.last-tick`);
   }
 
-  /** Null if the job has never run. Warns if the record is more than `periodMs` ahead of this machine's clock. */
-  async read(periodMs: number): Promise<TickRecord | null> {
+  /** Null if the job has never run. Warns if the record is more than a period ahead of this machine's clock. */
+  async read(): Promise<TickRecord | null> {
     const { raw, term } = this.#scope;
     const [item] = (await raw.read(getQuery(keyFromText(this.#key)), { signal: term.stop.signal })).items;
     if (item === undefined) return null;
     const last = RECORD.decode(item.value, this.#key);
-    if (last.at > Date.now() + periodMs) {
+    this.#begun = last.begun;
+    if (last.at > Date.now() + this.#periodMs) {
       const problem = `lies in the future, so earlier ticks are skipped. Check the clocks, and delete the key ${this.#key}`;
       raw.calls.events.warn(skippedTick(this.#lock.name, last.at, problem));
     }
     return last;
   }
 
+  hasBegun(at: number): boolean {
+    return this.#begun.some(
+      ([first, last]) => !isLater(first, at, this.#periodMs) && !isLater(at, last, this.#periodMs),
+    );
+  }
+
+  hasBegunAfter(at: number): boolean {
+    return this.#begun.some(([first]) => first > at);
+  }
+
   /** Records the start of a run, runs it, and records its outcome. If `job` throws, that outcome stays unknown. */
   async run({ at, attempt }: Attempt, job: () => Promise<TickRecord["outcome"]>): Promise<void> {
     const { raw, guards, ended, term } = this.#scope;
+    const begun = (this.#begun = withTick(this.#begun, at, this.#periodMs));
     const save = (outcome: TickRecord["outcome"]): Promise<unknown> => {
-      const value = RECORD.encode({ at, attempt, outcome, savedAt: Date.now(), by: processName() }, "tick");
+      const value = RECORD.encode({ at, attempt, outcome, savedAt: Date.now(), by: processName(), begun }, "tick");
       this.#records.push(value);
       return untilSuccess({ clock: raw.calls.clock, signal: this.#lock.lost, onRetry: raw.calls.events.warn }, () =>
         raw.put(this.#key, value, { lease: NO_LEASE, guards }),
@@ -87,11 +127,14 @@ export class LastTick {
    * needs no lock, because another process could get that first and repeat the job.
    */
   async saveLate(signal: AbortSignal): Promise<void> {
-    const { raw } = this.#scope;
+    const { raw, term } = this.#scope;
     const [start, end] = this.#records as [Bytes, Bytes];
     await untilSuccess({ clock: raw.calls.clock, signal }, () =>
       raw.transaction({ if: [{ key: this.#key, value: start }], then: [{ put: this.#key, value: end }] }, { signal }),
-    ).catch((error: SynodError) => signal.aborted || raw.calls.events.warn(error));
+    ).catch((cause: unknown) => {
+      const message = `The end of the job ${JSON.stringify(this.#lock.name)} could not be recorded, so it may run again.`;
+      term.warn("SYNOD_ERR_UNREACHABLE", message, { cause });
+    });
   }
 }
 

@@ -1,8 +1,9 @@
+import { atMost } from "../../base/time/clock.ts";
 import type { TickOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal, orAborted } from "../signals.ts";
 import { whileLeading } from "./hold.ts";
-import { type Attempt, LastTick, skippedTick, type TickRecord } from "./last-tick.ts";
+import { type Attempt, isLater, LastTick, skippedTick, type TickRecord } from "./last-tick.ts";
 import type { Lock } from "./lock.ts";
 import type { HeldScope } from "./term.ts";
 
@@ -12,6 +13,8 @@ export type Job<V> = (lock: Lock, scope: HeldScope<V>, tick: Attempt) => unknown
 const MAX_ATTEMPTS = 5;
 /** With `catchUp`, ticks pile up during an outage, and behind a job that takes longer than its period. */
 const MAX_WAITING = 100;
+/** How long a call that was told to stop still tries to record a finished run. Kubernetes gives a pod 30 s. */
+const RECORD_MS = 20_000;
 
 /** Waits for the job's lock, and runs the tick unless another process has. Resolves with whether this one ran it. */
 export async function oncePerTick<V>(
@@ -39,6 +42,7 @@ export async function oncePerTick<V>(
     if (!hasTurn && tick.overtaken.aborted) tick.warnStale(scope, fullName);
     else if (!scope.ended.aborted && options.signal?.aborted !== true) throw error;
   } finally {
+    if (tick.lateRecord !== null) await atMost(scope.raw.calls.clock, RECORD_MS, tick.lateRecord);
     stop.end();
     leave();
   }
@@ -63,7 +67,7 @@ class Tick<V> {
   readonly #overtaken = new AbortController();
   readonly #left = new AbortController();
   /** Pending while an outage keeps this process from recording a run that ended under its lock. */
-  #recorded = Promise.resolve();
+  lateRecord: Promise<void> | null = null;
 
   constructor(job: Job<V>, schedule: Schedule) {
     this.#job = job;
@@ -77,11 +81,11 @@ class Tick<V> {
 
   /** Tells the job's open ticks of this one, and hears of later ones until the returned function is called. */
   join(jobs: Scope<V>["coordination"]["ticks"], name: string): () => void {
-    const { at, catchUp } = this.#schedule;
+    const { at, everyMs, catchUp } = this.#schedule;
     const open = jobs.get(name) ?? new Set();
     for (const tell of open) tell(at);
     const hear = (other: number): void => {
-      if (!catchUp && this.#isLater(other, at)) this.#overtaken.abort();
+      if (!catchUp && isLater(other, at, everyMs)) this.#overtaken.abort();
     };
     jobs.set(name, open.add(hear));
     return () => {
@@ -91,33 +95,29 @@ class Tick<V> {
     };
   }
 
-  /** Repeats a tick that its process left unfinished, and then runs this one if it is later and not stale. */
+  /** Repeats a tick that its process left unfinished, and then runs this one unless it has begun or is stale. */
   async runIfDue(lock: Lock, scope: HeldScope<V>): Promise<void> {
     const { at, everyMs, catchUp } = this.#schedule;
-    const record = new LastTick(lock, scope);
+    const record = new LastTick(lock, scope, everyMs);
     const run = (attempt: Attempt): Promise<void> => this.#run(record, lock, scope, attempt);
-    await orAborted(this.#recorded, scope.term.stop.signal);
-    const last = await record.read(everyMs);
+    if (this.lateRecord !== null) await orAborted(this.lateRecord, scope.term.stop.signal);
+    const last = await record.read();
     if (last?.outcome === "unknown") {
       const problem = `was interrupted ${MAX_ATTEMPTS} times, so nobody runs it again`;
       if (last.attempt < MAX_ATTEMPTS) await run({ at: last.at, attempt: last.attempt + 1 });
       else scope.raw.calls.events.warn(skippedTick(lock.name, last.at, problem));
     }
-    if (last !== null && !this.#isLater(at, last.at)) return;
+    if (record.hasBegun(at)) return;
     // A scheduler that waits for each call sends no later tick. Each such replica would add a stale run to a slow one.
     const blockedMs = Math.min(last?.savedAt ?? 0, Date.now()) - this.#calledAt;
-    if (this.overtaken.aborted || (!catchUp && blockedMs > everyMs)) this.warnStale(scope, lock.name);
+    const isStale = this.overtaken.aborted || record.hasBegunAfter(at) || blockedMs > everyMs;
+    if (isStale && !catchUp) this.warnStale(scope, lock.name);
     else await run({ at, attempt: 1 });
   }
 
   warnStale({ raw }: Scope<V>, name: string): void {
     const problem = "is stale, so this process skips it. To run late ticks too, pass catchUp";
     raw.calls.events.warn(skippedTick(name, this.#schedule.at, problem));
-  }
-
-  /** Each scheduler fires by its own clock, so the times of one tick are close even if the clocks are not. */
-  #isLater(at: number, other: number): boolean {
-    return at - other > this.#schedule.everyMs / 2;
   }
 
   async #run(record: LastTick, lock: Lock, scope: HeldScope<V>, attempt: Attempt): Promise<void> {
@@ -140,7 +140,8 @@ class Tick<V> {
     await record.run(attempt, job).catch((error: unknown) => {
       // A lock that somebody has deleted has no grace, and may have been gone before the job ended.
       if (!endedUnderLock || !lock.lost.aborted || lock.graceMs === 0) throw error;
-      this.#recorded = record.saveLate(this.#left.signal);
+      this.lateRecord = record.saveLate(this.#left.signal);
+      scope.coordination.holdings.delayDrain(this.lateRecord);
     });
     this.ran = true;
     this.errors.push(...errors);

@@ -85,7 +85,7 @@ describe("synod lock", () => {
       .json<object>()
       .put(
         "job.last-tick~synod",
-        { at: 0, attempt: 1, outcome: "success", savedAt: Date.now() - 3_600_000 },
+        { at: 0, attempt: 1, outcome: "success", savedAt: Date.now() - 3_600_000, begun: [[0, 0]] },
         { ownKeys: true },
       );
     expect(await printed()).toBe("ran\n");

@@ -154,6 +154,22 @@ describe("close() inside a function", () => {
     await closed.then(own.end);
   });
 
+  it("waits for a slow function if it comes from a signal handler that this function installed", async () => {
+    const { client: other, connect } = await start();
+    const clock = hastyClock();
+    const client = connect({ clock });
+    const leader = await running((work) => client.whileLeading("a", work, LONG));
+    const stateAfterClose = Promise.withResolvers<string>();
+    const handler = (): void => stateAfterClose.resolve(client.close().then(() => leader.lock.state));
+    leader.inside(() => process.once("SIGUSR2", handler));
+    process.kill(process.pid, "SIGUSR2");
+    await untilAborted(leader.lock.signal);
+    clock.fire(1_000);
+    await other.status();
+    await leader.end();
+    expect(await stateAfterClose.promise).toBe("released");
+  });
+
   it("waits for the release if it comes from a timer of a function that obeys its signal", async () => {
     const { client } = await start();
     const leader = await running((work) => client.whileLeading("a", work, LONG));
@@ -211,7 +227,7 @@ describe("a tick that returned in an outage, and then lost its lease", () => {
 
   /** Another process gets the lock before the runner is back. */
   async function cutOffRunner() {
-    const { connect, service, api, port } = await start();
+    const { connect, service, api, port, warnings } = await start();
     const other = connect({ endpoints: [(await startApi({}, service)).endpoint] });
     const clock = hastyClock();
     const client = connect({ clock });
@@ -222,7 +238,7 @@ describe("a tick that returned in an outage, and then lost its lease", () => {
     await other.status();
     clock.fire(LONG.ttlMs / 2, LONG.ttlMs);
     await other.revokeLease(lease);
-    return { other, ran, comeBack: () => startApi({}, service, port) };
+    return { client, clock, warnings, other, ran, comeBack: () => startApi({}, service, port) };
   }
 
   it("is recorded before its process gets the lock again", async () => {
@@ -232,6 +248,26 @@ describe("a tick that returned in an outage, and then lost its lease", () => {
     await expect.poll(async () => (await other.get(RECORD))?.value, { timeout: 10_000 }).toContain("success");
     await next.release();
     expect([await ran, await other.oncePerTick("a", () => {}, HOURLY)]).toEqual([true, false]);
+  });
+
+  it("is recorded although its client is closing", async () => {
+    const { client, clock, other, ran, comeBack } = await cutOffRunner();
+    const closed = client.close();
+    await other.status();
+    clock.fire(2_000);
+    await Promise.all([comeBack(), closed]);
+    expect([await ran, await other.oncePerTick("a", () => {}, HOURLY)]).toEqual([true, false]);
+  });
+
+  it.each([{}, { timeoutMs: 0 }])("lets close(%o) end with a warning if the outage lasts", async (limit) => {
+    const { client, clock, warnings, ran } = await cutOffRunner();
+    const closed = client.close(limit);
+    const warningsLater = (): string => {
+      if (limit.timeoutMs === undefined) clock.fire(1_000, 20_000);
+      return warnings.join();
+    };
+    await expect.poll(warningsLater).toContain("may run again");
+    await Promise.all([ran, closed]);
   });
 
   it("leaves the record of a later run alone", async () => {

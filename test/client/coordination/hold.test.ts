@@ -144,6 +144,24 @@ describe("oncePerTick", () => {
     expect([(await Promise.all(calls)).filter(Boolean).length, ran]).toEqual([3, [1, 2, 3]]);
   });
 
+  it.for([
+    [true, [5, 3, 1, 4, 2, 6], 0],
+    [false, [5, 6], 8],
+  ] as const)("with catchUp %s, runs or reports each tick that was overtaken", async ([catchUp, runs, reports]) => {
+    const { client, warnings } = await start();
+    const ran: number[] = [];
+    for (const minute of [5, 3, 1, 3, 4, 2, 1, 2, 4, 5, 6])
+      await client.oncePerTick("job", () => ran.push(minute), { ...at(60 * minute), catchUp });
+    expect([ran, warnings.length]).toEqual([runs, reports]);
+  });
+
+  it("remembers a bounded number of gaps, and repeats no tick that it has forgotten", async () => {
+    const { client } = await start();
+    const runs = (minute: number) => client.oncePerTick("job", () => {}, { ...at(60 * minute), catchUp: true });
+    for (let minute = 2; minute <= 40; minute += 2) await runs(minute);
+    expect([await runs(2), await runs(9), await runs(11)]).toEqual([false, false, true]);
+  });
+
   it("repeats the tick of a replica that stopped, before a later one", async () => {
     const { client, connect } = await start();
     const stopping = connect();
