@@ -4,7 +4,7 @@ import { defineConfig, type OxlintOverride } from "oxlint";
 
 const BASICS = "base/codec base/errors";
 const TIME = "base/time base/system";
-const FAIRNESS = "base/ledger base/scheduler";
+const FAIRNESS = "net/ledger net/scheduler";
 const KEYS = "security/cluster-key security/credentials";
 const RULES = "security/access security/certificates";
 
@@ -17,61 +17,63 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "base/errors": "",
   "base/time": "",
   "base/input": "base/errors",
-  "base/scheduler": "base/errors",
+  "net/scheduler": "base/errors",
   "base/system": "base/errors base/time",
-  "base/ledger": "base/errors base/system",
+  "net/ledger": "base/errors base/system",
   paxos: "base/codec",
-  state: BASICS,
-  storage: `${BASICS} ${TIME} base/input paxos`,
+  store: BASICS,
+  "engine/storage": `${BASICS} ${TIME} base/input paxos`,
   "security/certificates": "base/errors base/system",
   "security/cluster-key": "base/errors",
   "security/credentials": "base/errors base/system security/cluster-key",
-  "security/access": `${BASICS} base/input base/scheduler state security/certificates security/cluster-key`,
-  "storage/backup": `${BASICS} base/input base/time paxos state storage security/access`,
-  api: `${BASICS} base/input base/scheduler paxos state storage security/access`,
-  "api/calls": `base/errors base/time paxos storage ${KEYS} api`,
-  member: `${BASICS} base/time paxos state storage api`,
-  "server/metrics": "base/codec base/errors paxos state",
-  "server/transport": `${BASICS} ${TIME} base/ledger paxos security/cluster-key`,
-  "server/grpc": `base/errors ${TIME} ${FAIRNESS}`,
-  "server/gate": `${BASICS} base/scheduler paxos state storage ${RULES} security/cluster-key api`,
-  "server/http": `${BASICS} ${FAIRNESS} base/input base/system paxos state storage security/certificates
+  "security/access": `${BASICS} base/input net/scheduler store security/certificates security/cluster-key`,
+  "store/backup": `${BASICS} base/input base/time paxos store engine/storage security/access`,
+  api: `${BASICS} base/input net/scheduler paxos store engine/storage security/access`,
+  "api/calls": `base/errors base/time paxos engine/storage ${KEYS} api`,
+  "engine/member": `${BASICS} base/time paxos store engine/storage api`,
+  "server/metrics": "base/codec base/errors paxos store",
+  "engine/transport": `${BASICS} ${TIME} net/ledger paxos security/cluster-key`,
+  "net/grpc": `base/errors ${TIME} ${FAIRNESS}`,
+  "server/gate": `${BASICS} net/scheduler paxos store engine/storage ${RULES} security/cluster-key api`,
+  "server/http": `${BASICS} ${FAIRNESS} base/input base/system paxos store engine/storage security/certificates
     security/cluster-key api server/gate`,
-  "server/founding": "base/errors base/input base/system paxos storage api",
-  "server/membership": "base/errors base/system paxos state storage api api/calls member server/founding",
-  "server/etcd/snapshot": `${BASICS} state`,
-  "server/etcd": `${BASICS} ${FAIRNESS} base/input base/system state security/certificates api server/grpc
-    paxos server/metrics server/http server/membership server/etcd/snapshot`,
-  "server/health": "base/errors base/ledger paxos state storage api api/calls member server/metrics server/transport",
-  "server/peer-port": "base/errors security/certificates security/credentials",
-  "server/service": `base/errors ${FAIRNESS} paxos state storage storage/backup security/access security/cluster-key
-    api api/calls member server/metrics server/transport server/http server/health server/membership`,
-  "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos state storage ${KEYS} ${RULES} api api/calls member
-    server/transport server/gate server/http server/etcd server/health server/founding server/membership
-    server/service server/peer-port`,
-  "server/recovery": `${BASICS} base/input base/system paxos state storage storage/backup api api/calls member
-    server/founding server/process`,
-  client: `${BASICS} ${TIME} base/input paxos state ${KEYS} api api/calls`,
-  local: `base/errors base/system storage ${KEYS} ${RULES} api api/calls server/process client`,
-  controller: `base/errors ${TIME} base/ledger paxos ${KEYS} ${RULES} api api/calls client`,
+  "engine/founding": "base/errors base/input base/system paxos engine/storage api",
+  "engine/membership": "base/errors base/system paxos store engine/storage api api/calls engine/member engine/founding",
+  "etcd/snapshot": `${BASICS} store`,
+  etcd: `${BASICS} ${FAIRNESS} base/input base/system store security/certificates api net/grpc
+    paxos server/metrics server/http engine/membership etcd/snapshot`,
+  "server/health":
+    "base/errors net/ledger paxos store engine/storage api api/calls engine/member server/metrics engine/transport",
+  "etcd/peer-port": "base/errors security/certificates security/credentials",
+  "server/service": `base/errors ${FAIRNESS} paxos store engine/storage store/backup security/access security/cluster-key
+    api api/calls engine/member server/metrics engine/transport server/http server/health engine/membership`,
+  "server/process": `${BASICS} ${TIME} ${FAIRNESS} base/input paxos store engine/storage ${KEYS} ${RULES} api api/calls engine/member
+    engine/transport server/gate server/http etcd server/health engine/founding engine/membership
+    server/service etcd/peer-port`,
+  "server/recovery": `${BASICS} base/input base/system paxos store engine/storage store/backup api api/calls engine/member
+    engine/founding server/process`,
+  client: `${BASICS} ${TIME} base/input paxos store ${KEYS} api api/calls`,
+  local: `base/errors base/system engine/storage ${KEYS} ${RULES} api api/calls server/process client`,
+  controller: `base/errors ${TIME} net/ledger paxos ${KEYS} ${RULES} api api/calls client`,
   "simulation/linearizability": "base/codec",
   "simulation/scenario": "base/codec paxos",
-  "simulation/simulator": `${BASICS} base/time paxos state storage storage/backup api member server/transport
-    server/founding server/membership server/recovery server/service simulation/scenario simulation/linearizability`,
+  "simulation/simulator": `${BASICS} base/time paxos store engine/storage store/backup api engine/member engine/transport
+    engine/founding engine/membership server/recovery server/service simulation/scenario simulation/linearizability`,
   page: "base/codec paxos simulation/scenario",
   console: "",
-  "cli/inspect": "base/errors state api api/calls client console",
-  "cli/import": `${BASICS} base/input state server/grpc server/etcd server/etcd/snapshot`,
-  "cli/dev": `base/errors base/input base/ledger state storage ${KEYS} ${RULES} api api/calls server/http
+  "cli/inspect": "base/errors store api api/calls client console",
+  "etcd/import": `${BASICS} base/input store net/grpc etcd etcd/snapshot`,
+  "cli/dev": `base/errors base/input net/ledger store engine/storage ${KEYS} ${RULES} api api/calls server/http
     server/process client local page console cli/inspect`,
-  "cli/etcd": `base/errors base/input base/system paxos storage ${KEYS} ${RULES} server/etcd server/founding
-    api/calls server/grpc server/process server/recovery cli/import`,
-  embedded: "base/errors base/input base/system security/cluster-key member server/founding server/process client",
-  testing: `base/errors base/input base/system paxos storage api api/calls server/process client
+  "etcd/command": `base/errors base/input base/system paxos engine/storage ${KEYS} ${RULES} etcd engine/founding
+    api/calls net/grpc server/process server/recovery etcd/import`,
+  embedded:
+    "base/errors base/input base/system security/cluster-key engine/member engine/founding server/process client",
+  testing: `base/errors base/input base/system paxos engine/storage api api/calls server/process client
     local`,
-  cli: `base/errors ${TIME} base/input base/ledger paxos storage storage/backup ${KEYS} security/access api api/calls
-    server/http server/etcd/snapshot server/founding server/health server/process server/recovery client controller
-    member server/peer-port local simulation/linearizability console cli/inspect cli/import cli/dev cli/etcd`,
+  cli: `base/errors ${TIME} base/input net/ledger paxos engine/storage store/backup ${KEYS} security/access api api/calls
+    server/http etcd/snapshot engine/founding server/health server/process server/recovery client controller
+    engine/member etcd/peer-port local simulation/linearizability console cli/inspect etcd/import cli/dev etcd/command`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */
@@ -104,13 +106,14 @@ const BANS: Readonly<Record<string, Ban>> = {
   "base/time": PURE,
   paxos: PURE,
   // All packages but sorted-btree, by its first letters.
-  state: { ...PURE, imports: "^([^.s]|s[^o])" },
-  member: {
+  store: { ...PURE, imports: "^([^.s]|s[^o])" },
+  "store/backup": { message: "Backups are files, and no part of the replicated state." },
+  "engine/member": {
     message: "A member is deterministic: its clock, randomness, disk and links come from `MemberParts`.",
     imports: `${ANY_PACKAGE}|/storage/(disk/|open)|/api/(random-ids|cluster-id)`,
     globals: IMPURE,
   },
-  "server/founding": {
+  "engine/founding": {
     message: "The simulator runs this code: time and calls come from `JoinerParts`.",
     globals: IMPURE,
   },

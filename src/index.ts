@@ -37,7 +37,7 @@ export type { ClientEvents } from "./client/events.ts";
 export type { Credentials, KeyCredentials, TokenCredentials } from "./security/credentials/credentials.ts";
 export { type ErrorBody, SynodError } from "./base/errors/synod-error.ts";
 export { type ErrorCode, type ErrorKind, ERRORS } from "./base/errors/table.ts";
-export type { Ancestor, Origin } from "./storage/folder/origin.ts";
+export type { Ancestor, Origin } from "./engine/storage/folder/origin.ts";
 export type {
   Consistency,
   FoundingStatus,

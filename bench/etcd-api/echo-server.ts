@@ -1,8 +1,8 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { type Call, type CallListener, Code } from "../../src/server/grpc/call.ts";
-import { GrpcServer } from "../../src/server/grpc/server.ts";
-import { Ledger } from "../../src/base/ledger/ledger.ts";
+import { type Call, type CallListener, Code } from "../../src/net/grpc/call.ts";
+import { GrpcServer } from "../../src/net/grpc/server.ts";
+import { Ledger } from "../../src/net/ledger/ledger.ts";
 
 const EMPTY = new Uint8Array();
 /** A TTL of 100 s. Without one, the client reports that its lease is gone. */

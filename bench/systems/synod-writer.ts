@@ -1,7 +1,7 @@
 import { ClientConnection } from "../../src/client/connection.ts";
 import { endpointUrl } from "../../src/client/endpoint.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
-import { encodeCommand } from "../../src/state/commands.ts";
+import { encodeCommand } from "../../src/store/commands.ts";
 import type { Writer } from "./system.ts";
 
 const encoder = new TextEncoder();

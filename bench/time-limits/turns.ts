@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { until } from "../../test/process/cluster.ts";
 import { SeparateMembers } from "../../test/process/separate-members.ts";
-import { Gateway } from "../../test/server/etcd/gateway.ts";
+import { Gateway } from "../../test/etcd/gateway.ts";
 import { CATALOGUE, type Costly, fillForCatalogue, sendCostly, WATCHED_KEY } from "../../test/stress/catalogue.ts";
 import type { Timed } from "./timed.ts";
 

@@ -1,5 +1,5 @@
 import { ControllerMetrics } from "../../src/controller/metrics.ts";
-import { EtcdMetrics } from "../../src/server/etcd/metrics/etcd-metrics.ts";
+import { EtcdMetrics } from "../../src/etcd/metrics/etcd-metrics.ts";
 import { MemberMetrics } from "../../src/server/metrics/metrics.ts";
 import { peer, SAMPLE } from "../../test/server/metrics/sample.ts";
 

@@ -29,10 +29,10 @@ export const CI_SUITES: readonly Suite[] = [
   long(
     "units",
     "controller/{reconcile/*,plan/{lost-volumes,member-states}}",
-    "member/{memory/*,watches/*,health/member-health,slow-cluster}",
+    "engine/member/{memory/*,watches/*,health/member-health,slow-cluster}",
     "simulation/{plants/patches,simulator/{lifetime,full-disk-and-partition}}",
-    "{base/input,client/coordination,server/recovery,state,state/owners}/*",
-    "{cli/keys,page/recording,server/peer-port/routes}",
+    "{base/input,client/coordination,server/recovery,store,store/owners}/*",
+    "{cli/keys,page/recording,etcd/peer-port/routes}",
   ),
   long("faults", "process/{faults,sync-order,missing-sync,membership}"),
   long("page", "page/{page,live}"),

@@ -11,9 +11,9 @@ import {
   wrong,
 } from "../base/input/checks.ts";
 import { objectSchema, type Schema } from "../base/input/schema.ts";
-import { keyFromText } from "../state/key.ts";
-import { ALL_KEYS, compareKeys, type KeyRange, keysWithPrefix, oneKey, TO_THE_END } from "../state/key-range.ts";
-import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../state/limits.ts";
+import { keyFromText } from "../store/key.ts";
+import { ALL_KEYS, compareKeys, type KeyRange, keysWithPrefix, oneKey, TO_THE_END } from "../store/key-range.ts";
+import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../store/limits.ts";
 
 /** Text is encoded as UTF-8. */
 export type Bytes = string | Uint8Array;

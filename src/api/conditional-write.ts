@@ -1,10 +1,10 @@
 import { type Bytes, keyCheck } from "./bytes.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { type Check, integerFrom, matching, object } from "../base/input/checks.ts";
-import { oneKey } from "../state/key-range.ts";
-import { type LeaseId, NO_LEASE } from "../state/records.ts";
-import type { Result } from "../state/results.ts";
-import type { Compare, OperationResult, Transaction, TransactionResult } from "../state/transactions/transaction.ts";
+import { oneKey } from "../store/key-range.ts";
+import { type LeaseId, NO_LEASE } from "../store/records.ts";
+import type { Result } from "../store/results.ts";
+import type { Compare, OperationResult, Transaction, TransactionResult } from "../store/transactions/transaction.ts";
 import type { Write } from "./types.ts";
 
 /**

@@ -1,11 +1,11 @@
 import { atLimit } from "../base/errors/limit-reached.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { described, integer, matching } from "../base/input/checks.ts";
-import { MAX_TTL_MS, MIN_TTL_MS } from "../state/commands.ts";
+import { MAX_TTL_MS, MIN_TTL_MS } from "../store/commands.ts";
 import type { LeaseId } from "./types.ts";
 
-export { MAX_TTL_MS, MIN_TTL_MS } from "../state/commands.ts";
-export { MAX_VALUE_BYTES } from "../state/limits.ts";
+export { MAX_TTL_MS, MIN_TTL_MS } from "../store/commands.ts";
+export { MAX_VALUE_BYTES } from "../store/limits.ts";
 
 export const leaseId = matching<LeaseId>(
   "the id of a lease: a 64-bit bigint, as grantLease returns it",

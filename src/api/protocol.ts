@@ -1,7 +1,7 @@
 import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import { LIMITS } from "../base/errors/limits.ts";
-import type { Query } from "../state/queries.ts";
+import type { Query } from "../store/queries.ts";
 import { readQuery, writeQuery } from "./query-codec.ts";
 import type { Consistency } from "./types.ts";
 import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-messages.ts";
@@ -12,7 +12,7 @@ import { readWatchOptions, type WatchOptions, writeWatchOptions } from "./watch-
  * any order. Integers are little-endian, `bytes` and `text` follow a u32 length, and u53 takes eight bytes.
  *
  *     request   op u8, id u32 (not 0), then by op:
- *       write   command bytes, as src/state/commands.ts encodes them
+ *       write   command bytes, as src/store/commands.ts encodes them
  *       read    local u8, query as in query-codec.ts
  *       status  nothing
  *

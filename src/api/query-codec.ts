@@ -1,17 +1,17 @@
 import { type ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
-import type { LeaseStatus, Query, QueryResult } from "../state/queries.ts";
-import { readRangeQuery, readRangeResult, writeRangeQuery, writeRangeResult } from "../state/record-codec.ts";
+import type { LeaseStatus, Query, QueryResult } from "../store/queries.ts";
+import { readRangeQuery, readRangeResult, writeRangeQuery, writeRangeResult } from "../store/record-codec.ts";
 
 /*
  * Queries and their results in the client protocol.
  *
  *     query    kind u8, then by kind:
- *       range    as src/state/record-codec.ts encodes it
+ *       range    as src/store/record-codec.ts encodes it
  *       lease    id i64, keys u8
  *       leases   nothing
  *     result   kind u8, then by kind:
- *       range    as src/state/record-codec.ts encodes it
+ *       range    as src/store/record-codec.ts encodes it
  *       lease    revision u53, found u8, status if found, more u8, keys u32, key bytes each
  *       leases   revision u53, more u8, count u32, status each
  *     status   id i64, ttl u53, remaining u53, both in milliseconds

@@ -1,5 +1,5 @@
 import { SynodError } from "../base/errors/synod-error.ts";
-import type { Result } from "../state/results.ts";
+import type { Result } from "../store/results.ts";
 
 /** The error for a command that the state machine refused. */
 export function refusalError({ code, revision }: Result & { readonly type: "refused" }): SynodError {

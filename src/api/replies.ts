@@ -2,8 +2,8 @@ import { type ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { ERRORS, type ErrorCode } from "../base/errors/table.ts";
-import { readResult, type Result, writeResult } from "../state/results.ts";
-import type { QueryResult } from "../state/queries.ts";
+import { readResult, type Result, writeResult } from "../store/results.ts";
+import type { QueryResult } from "../store/queries.ts";
 import { readQueryResult, writeQueryResult } from "./query-codec.ts";
 import type { Status } from "./types.ts";
 import { readChanges, readPosition, writePosition } from "./watch-messages.ts";
@@ -11,7 +11,7 @@ import type { ChangeBatch, HistoryPosition } from "./watch-types.ts";
 
 /*
  *     reply     kind u8, id u32, then by kind:
- *       result  as src/state/results.ts encodes it
+ *       result  as src/store/results.ts encodes it
  *       read    as query-codec.ts encodes it
  *       status  JSON text
  *       error   code text, message text, retryable u8, outcomeUnknown u8, details JSON text (empty: none)

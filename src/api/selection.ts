@@ -1,5 +1,5 @@
 import { boolean, type Check, type Fields, integer, mapped, object, oneOf, optional } from "../base/input/checks.ts";
-import type { RangeOrder, RangeQuery, RevisionFilter } from "../state/records.ts";
+import type { RangeOrder, RangeQuery, RevisionFilter } from "../store/records.ts";
 
 /** Which keys of a range a read returns, and in which order. */
 export interface Selection {

@@ -14,10 +14,10 @@ import type {
 import type { ChangeBatch, HistoryPosition, WatchQuery } from "./watch-types.ts";
 import type { SynodError } from "../base/errors/synod-error.ts";
 import type { MemberId } from "../paxos/ids.ts";
-import type { Job } from "../base/scheduler/job.ts";
-import type { FrozenKeyspace } from "../state/keyspace.ts";
-import type { Result } from "../state/results.ts";
-import type { BootstrapRecord } from "../storage/interface.ts";
+import type { Job } from "../net/scheduler/job.ts";
+import type { FrozenKeyspace } from "../store/keyspace.ts";
+import type { Result } from "../store/results.ts";
+import type { BootstrapRecord } from "../engine/storage/interface.ts";
 
 export type {
   Consistency,
@@ -38,7 +38,7 @@ export type {
   Status,
   UnreachablePeer,
 } from "./types.ts";
-import type { Fork } from "../state/alarms.ts";
+import type { Fork } from "../store/alarms.ts";
 
 /** The result of a write, or an error. If the error has `outcomeUnknown`, the write may have taken effect. */
 export type WriteOutcome = Result | SynodError;
@@ -107,7 +107,7 @@ export interface WatchReader {
   ended(error: SynodError): void;
 }
 
-/** See src/storage/backup/backup-format.ts for the format. Each chunk is valid only until the iterator advances. */
+/** See src/store/backup/backup-format.ts for the format. Each chunk is valid only until the iterator advances. */
 export interface Backup {
   readonly bytes: Iterable<Uint8Array>;
   /** The same keys and leases, for other formats. Call `checkMemory` periodically while you read them. */

@@ -16,10 +16,10 @@ import {
   wrong,
 } from "../base/input/checks.ts";
 import { objectSchema, reference, type Schema } from "../base/input/schema.ts";
-import { ALL_KEYS, compareKeys, isToTheEnd, type KeyRange, oneKey } from "../state/key-range.ts";
-import { NO_LEASE } from "../state/records.ts";
-import { checkTotals } from "../state/transactions/check.ts";
-import type { Compare, Operation, Transaction } from "../state/transactions/transaction.ts";
+import { ALL_KEYS, compareKeys, isToTheEnd, type KeyRange, oneKey } from "../store/key-range.ts";
+import { NO_LEASE } from "../store/records.ts";
+import { checkTotals } from "../store/transactions/check.ts";
+import type { Compare, Operation, Transaction } from "../store/transactions/transaction.ts";
 import {
   type Bytes,
   bytesOf,

@@ -1,14 +1,14 @@
 import type { MemberId } from "../paxos/ids.ts";
 import type { Role } from "../paxos/interface.ts";
 import type { SecurityStatus } from "../security/access/status.ts";
-import type { Command, RetryToken } from "../state/commands.ts";
-import type { Origin } from "../storage/folder/origin.ts";
+import type { Command, RetryToken } from "../store/commands.ts";
+import type { Origin } from "../engine/storage/folder/origin.ts";
 
 /** A `local` read returns the state of the member that responds, which can be stale. A `linearizable` read never is. */
 export type Consistency = "linearizable" | "local";
 
-export type { LeaseStatus, Query, QueryResult } from "../state/queries.ts";
-export type { Change, KeyRecord, LeaseId, RangeItem, RangeQuery, RangeResult } from "../state/records.ts";
+export type { LeaseStatus, Query, QueryResult } from "../store/queries.ts";
+export type { Change, KeyRecord, LeaseId, RangeItem, RangeQuery, RangeResult } from "../store/records.ts";
 export type { Role };
 
 /** The state of a member's link to a peer. */

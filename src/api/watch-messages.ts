@@ -1,7 +1,7 @@
 import type { ByteReader } from "../base/codec/byte-reader.ts";
 import type { ByteWriter } from "../base/codec/byte-writer.ts";
-import { readRecord, writeRecord } from "../state/record-codec.ts";
-import type { Change } from "../state/records.ts";
+import { readRecord, writeRecord } from "../store/record-codec.ts";
+import type { Change } from "../store/records.ts";
 import type { ChangeBatch, HistoryPosition, WatchQuery } from "./watch-types.ts";
 
 /*

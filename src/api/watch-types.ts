@@ -1,5 +1,5 @@
-import type { KeyRange } from "../state/key-range.ts";
-import type { Change } from "../state/records.ts";
+import type { KeyRange } from "../store/key-range.ts";
+import type { Change } from "../store/records.ts";
 
 /**
  * A place in the history of the store, between two changes. Everything before it belongs to revisions below `revision`,

@@ -1,13 +1,13 @@
 import { resolve } from "node:path";
 import { drawClusterId } from "../api/cluster-id.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { credentialsOf } from "./import/etcd-credentials.ts";
-import { Follower } from "./import/follower.ts";
-import { type EtcdSnapshot, readSnapshotFile } from "../server/etcd/snapshot/read-snapshot.ts";
+import { credentialsOf } from "../etcd/import/etcd-credentials.ts";
+import { Follower } from "../etcd/import/follower.ts";
+import { type EtcdSnapshot, readSnapshotFile } from "../etcd/snapshot/read-snapshot.ts";
 import { requireFreeFolder } from "../server/recovery/empty-folder.ts";
-import { NodeFileSystem } from "../storage/disk/file-system.ts";
+import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
-import { writing } from "../storage/backup/local-files.ts";
+import { writing } from "../store/backup/local-files.ts";
 import { writeDataFolder } from "./long-steps.ts";
 import { byteCounter, withProgress } from "./progress.ts";
 import { count } from "./table.ts";

@@ -5,7 +5,7 @@ import { endOnSignalsAsProcess1, ignoreUserSignals } from "./run/signals.ts";
 async function main(): Promise<void> {
   // Programs ask this before they start each member, so it does not wait for the whole command line to load.
   if (process.argv.slice(2).join(" ") === "etcd --version")
-    return (await import("./etcd/print-version.ts")).printVersion();
+    return (await import("../etcd/command/print-version.ts")).printVersion();
   // A restart would hide that an argument is not UTF-8.
   if (["node", "etcd"].includes(process.argv[2] ?? "") && hasReadableArguments(process.argv))
     (await import("../server/process/size-heap.ts")).sizeHeap();

@@ -8,7 +8,7 @@ import { completionCommand } from "./completion-command.ts";
 import { controllerCommand } from "./controller-command.ts";
 import { devCommand } from "./dev-command.ts";
 import { electCommand } from "./elect-command.ts";
-import { etcdCommand } from "./etcd/etcd-command.ts";
+import { etcdCommand } from "../etcd/command/etcd-command.ts";
 import { importCommand } from "./import-command.ts";
 import { kvCommand } from "./kv-command.ts";
 import { leaseCommand } from "./lease-command.ts";

@@ -9,7 +9,8 @@ import { rootCommand } from "./root-command.ts";
 /** These commands start sooner without the code of the others, and a member stays smaller. */
 async function loadProgram(name: string | undefined, signal: AbortSignal): Promise<Command> {
   if (name === "node") return rootCommand({ [name]: [(await import("./node-command.ts")).nodeCommand()] });
-  if (name === "etcd") return rootCommand({ [name]: [(await import("./etcd/etcd-command.ts")).etcdCommand()] });
+  if (name === "etcd")
+    return rootCommand({ [name]: [(await import("../etcd/command/etcd-command.ts")).etcdCommand()] });
   if (name === "kv") return rootCommand({ [name]: [(await import("./kv-command.ts")).kvCommand()] }, signal);
   if (name === "--version" || name === "-V") return rootCommand({});
   return (await import("./program.ts")).buildProgram(signal);

@@ -8,7 +8,7 @@ import { chooseEndpoint, clientEndpoints } from "./endpoint.ts";
 import { describeHealth } from "./inspect/describe-health.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { explainOldCopies } from "../api/old-copies.ts";
-import { formatPeers } from "../server/founding/peer-list.ts";
+import { formatPeers } from "../engine/founding/peer-list.ts";
 import { formatTable } from "./table.ts";
 import { connectLimitMs, SLOWEST_CONNECTION_MS } from "../client/patience.ts";
 

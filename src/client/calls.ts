@@ -1,6 +1,6 @@
 import { SynodError } from "../base/errors/synod-error.ts";
 import { badRequest } from "../base/input/checks.ts";
-import { encodeCommand } from "../state/commands.ts";
+import { encodeCommand } from "../store/commands.ts";
 import type { ClientConnection } from "./connection.ts";
 import { Connector } from "./connector.ts";
 import { chooseCredentials, type Credentials, endpointsIn } from "../security/credentials/credentials.ts";

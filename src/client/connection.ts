@@ -5,7 +5,7 @@ import { ByteReader, DecodeError } from "../base/codec/byte-reader.ts";
 import { ByteWriter } from "../base/codec/byte-writer.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { backgroundClock, systemClock } from "../base/system/system-clock.ts";
-import type { Result } from "../state/results.ts";
+import type { Result } from "../store/results.ts";
 import { chooseCredentials, type Credentials } from "../security/credentials/credentials.ts";
 import { CLUSTER_HEADER, READY_HEADER } from "../api/other-cluster.ts";
 import type { Greeting } from "./cluster-choice.ts";
@@ -164,7 +164,7 @@ export class ClientConnection {
     return this.#outstandingBytes;
   }
 
-  /** `command` is encoded by src/state/commands.ts. It is copied. */
+  /** `command` is encoded by src/store/commands.ts. It is copied. */
   write(command: Uint8Array, done: WriteCallback): void {
     const refusal = this.#refusal();
     if (refusal !== null) return done(refusal);

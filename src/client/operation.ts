@@ -1,8 +1,8 @@
 import { SynodError } from "../base/errors/synod-error.ts";
-import { COMMANDS } from "../state/command-table.ts";
-import { type Command, encodeCommand, type RetryToken } from "../state/commands.ts";
-import type { Result } from "../state/results.ts";
-import { countOperations } from "../state/transactions/check.ts";
+import { COMMANDS } from "../store/command-table.ts";
+import { type Command, encodeCommand, type RetryToken } from "../store/commands.ts";
+import type { Result } from "../store/results.ts";
+import { countOperations } from "../store/transactions/check.ts";
 import type { ClientConnection } from "./connection.ts";
 import type { LinkedQueue, Place } from "./linked-queue.ts";
 import type { Session } from "./session.ts";

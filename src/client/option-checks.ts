@@ -16,7 +16,7 @@ import {
   text,
   wrong,
 } from "../base/input/checks.ts";
-import { MAX_IDEMPOTENCY_KEY_BYTES } from "../state/limits.ts";
+import { MAX_IDEMPOTENCY_KEY_BYTES } from "../store/limits.ts";
 import { guardCheck } from "../api/conditional-write.ts";
 import { leaseFromText } from "../api/lease-text.ts";
 import { ttl } from "../api/numbers.ts";

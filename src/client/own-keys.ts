@@ -1,6 +1,6 @@
 import { badRequest } from "../base/input/checks.ts";
-import { isOneKey, type KeyRange } from "../state/key-range.ts";
-import { type DataRange, isOwnKey, OWN_MARK } from "../state/own-keys.ts";
+import { isOneKey, type KeyRange } from "../store/key-range.ts";
+import { type DataRange, isOwnKey, OWN_MARK } from "../store/own-keys.ts";
 import type { OwnKeysOption } from "./options.ts";
 
 export { isOwnKey };

@@ -1,6 +1,6 @@
 import { SynodError } from "../base/errors/synod-error.ts";
 import { refuseSurplus } from "../base/input/checks.ts";
-import { MAX_KEY_BYTES } from "../state/limits.ts";
+import { MAX_KEY_BYTES } from "../store/limits.ts";
 import { type Scope, scopeOfCall } from "./scope.ts";
 import { keyText } from "./values/key-text.ts";
 import { systemClock } from "../base/system/system-clock.ts";

@@ -2,8 +2,8 @@ import type { ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { listenError, listenOptions } from "../base/system/host-port.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { createCountedServer } from "../base/ledger/http-server.ts";
-import { Ledger, SMALL_SERVER_BYTES } from "../base/ledger/ledger.ts";
+import { createCountedServer } from "../net/ledger/http-server.ts";
+import { Ledger, SMALL_SERVER_BYTES } from "../net/ledger/ledger.ts";
 
 export interface HealthServerOptions {
   readonly host: string;

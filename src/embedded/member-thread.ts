@@ -1,7 +1,7 @@
 import { Worker } from "node:worker_threads";
 import { fromErrorBody } from "../base/errors/error-body.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { planHeap } from "../member/memory/memory-plan.ts";
+import { planHeap } from "../engine/member/memory/memory-plan.ts";
 import type { Report } from "./messages.ts";
 
 const MIB = 1024 * 1024;

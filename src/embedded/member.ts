@@ -4,7 +4,7 @@ import { requireMemberPlatform } from "../base/system/platform.ts";
 import { SynodClient } from "../client/client.ts";
 import type { CloseOptions } from "../client/options.ts";
 import { parseKeys } from "../security/cluster-key/key.ts";
-import { parsePeers } from "../server/founding/peer-list.ts";
+import { parsePeers } from "../engine/founding/peer-list.ts";
 import { MemberThread } from "./member-thread.ts";
 import { checkOptions, type MemberOptions } from "./options.ts";
 

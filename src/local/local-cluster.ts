@@ -2,7 +2,7 @@ import { readKeyFolder } from "../security/cluster-key/key-folder.ts";
 import { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { asSentence, SynodError } from "../base/errors/synod-error.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
-import { requireKnownFormat } from "../storage/folder/identity-file.ts";
+import { requireKnownFormat } from "../engine/storage/folder/identity-file.ts";
 import { credentialsIn, openKeyFolder, secureKeyFolder } from "./dev-credentials.ts";
 import { DevFolder, type DevNode, type DevSettings, MAX_NODES } from "./dev-folder.ts";
 import type { LocalNode } from "./local-node.ts";
@@ -11,8 +11,8 @@ import { joinCluster, leaveCluster, type MembershipTask } from "./membership.ts"
 import { NodeProcesses, type NodeProcessesOptions } from "./node-processes.ts";
 import { claimPorts, findPorts, HOST } from "./ports.ts";
 import { writeJson } from "./write-json.ts";
-import { NodeFileSystem } from "../storage/disk/file-system.ts";
-import { keptForkError, readFence } from "../storage/folder/fence-file.ts";
+import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
+import { keptForkError, readFence } from "../engine/storage/folder/fence-file.ts";
 
 export interface LocalClusterOptions extends NodeProcessesOptions {
   /** The number of nodes, 1 to 9. Default: the size of the existing cluster in the folder, or 5. */

@@ -1,6 +1,6 @@
 import { readdirSync, rmdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { isMemberFile, isMemberFolder } from "../storage/folder/folder-layout.ts";
+import { isMemberFile, isMemberFolder } from "../engine/storage/folder/folder-layout.ts";
 
 /** Whether `folder` holds a member's data, or exists but is not a folder. */
 export function hasMemberFiles(folder: string): boolean {

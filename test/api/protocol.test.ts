@@ -18,7 +18,7 @@ import {
 import { ByteReader, DecodeError } from "../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
-import { errorCode, query, queryResult, result } from "../state/arbitraries.ts";
+import { errorCode, query, queryResult, result } from "../store/arbitraries.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 
 const bytes = fc.uint8Array({ maxLength: 40 });

@@ -12,7 +12,9 @@ const UNREPORTED = {
 };
 
 it("every limit is reported somewhere in the source, or has a reason why not", () => {
-  const source = globSync(join(import.meta.dirname, "../../src/{api,base,member,security,server,state}/**/*.ts"))
+  const source = globSync(
+    join(import.meta.dirname, "../../src/{api,base,engine,etcd,net,security,server,store}/**/*.ts"),
+  )
     .map((file) => readFileSync(file, "utf8"))
     .join("");
   const reports = source.match(/(atLimit|limitReached|limits\.report|exceededLimit|Turns|toBytes)\(\s*.*/g)?.join();

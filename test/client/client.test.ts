@@ -6,7 +6,7 @@ import { Session } from "../../src/client/session.ts";
 import type { Clock } from "../../src/base/time/clock.ts";
 import { PROBE_INTERVAL_MS } from "../../src/client/connector.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
-import { encodeCommand } from "../../src/state/commands.ts";
+import { encodeCommand } from "../../src/store/commands.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 import { eventually, startApi } from "../server/http/fixture.ts";
 

@@ -6,9 +6,9 @@ import { parseUrl } from "../../src/cli/values.ts";
 import { endpointUrl } from "../../src/client/endpoint.ts";
 import { MAX_OUTSTANDING } from "../../src/api/protocol.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
-import { encodeCommand } from "../../src/state/commands.ts";
+import { encodeCommand } from "../../src/store/commands.ts";
 import { eventually, startApi } from "../server/http/fixture.ts";
-import { getQuery } from "../../src/state/queries.ts";
+import { getQuery } from "../../src/store/queries.ts";
 
 const PUT = encodeCommand({
   type: "put",

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { describe, it } from "vitest";
-import { Machine } from "../cli/etcd/machine.ts";
+import { Machine } from "../etcd/command/machine.ts";
 import { hasNetworks } from "../support/own-network.ts";
 import { ROOT } from "../support/paths.ts";
 

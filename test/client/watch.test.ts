@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { type ClientOptions, SynodClient } from "../../src/client/client.ts";
 import type { Change } from "../../src/client/watches/change.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
-import { keysWithPrefix } from "../../src/state/key-range.ts";
+import { keysWithPrefix } from "../../src/store/key-range.ts";
 import { FakeService } from "../server/http/fake-service.ts";
 import { eventually, startApi } from "../server/http/fixture.ts";
 

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../storage/backup/s3-server.ts";
+import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../store/backup/s3-server.ts";
 import { IMAGE } from "./support/images.ts";
 import { REPOSITORY } from "./support/repository.ts";
 import { Keys } from "./support/keys.ts";

@@ -8,7 +8,7 @@ import { OWN_ARCHITECTURE } from "../../scripts/release/image.ts";
 import { tryChart, tryPackages } from "../../scripts/release/install.ts";
 import { chartFile, imageFile, packageFile, type Plan } from "../../scripts/release/plan.ts";
 import { findTool } from "../../scripts/tools/path.ts";
-import { tryEtcdImage } from "../cli/etcd/try-image.ts";
+import { tryEtcdImage } from "../etcd/command/try-image.ts";
 import { hasNetworks } from "../support/own-network.ts";
 import { testCluster } from "./cluster/chosen.ts";
 import { SLOW } from "./cluster/test-cluster.ts";

@@ -11,7 +11,7 @@ import { type Member, type MemberOptions, startMember } from "../../src/embedded
 import { parseKeys } from "../../src/security/cluster-key/key.ts";
 import { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
 import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
-import { LOCK_FILE } from "../../src/storage/folder/folder-layout.ts";
+import { LOCK_FILE } from "../../src/engine/storage/folder/folder-layout.ts";
 import { Program, Scratch } from "../cli/dev/harness.ts";
 import { ROOT } from "../support/paths.ts";
 

@@ -8,8 +8,8 @@ import { instrumented, type Mutant, mutantsOf, mutated } from "./mutants.ts";
 // `npm run mutants`. See docs/contributing/mutants.md.
 
 const ROOT = resolve(import.meta.dirname, "../..");
-const SOURCES = "src/{paxos,storage}/**/*.ts";
-const NEAR_TESTS = ["test/paxos/", "test/storage/", "test/simulation/scenario/scenarios"];
+const SOURCES = "src/{paxos,engine/storage}/**/*.ts";
+const NEAR_TESTS = ["test/paxos/", "test/engine/storage/", "test/simulation/scenario/scenarios"];
 /** A mutant gets the cheapest tests that reach it, until they have cost this much. */
 const TESTS_CPU_MS = 3_000;
 /** Tests that cost this many times as much as without the mutant are in an endless loop. */

@@ -1,10 +1,10 @@
 import { connect } from "node:http2";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
-import { encode, messageType } from "../../src/server/etcd/proto/schema.ts";
-import { Gateway } from "../server/etcd/gateway.ts";
-import { GrpcClient } from "../server/etcd/grpc-client.ts";
-import { message, open } from "../server/grpc/test-server.ts";
+import { encode, messageType } from "../../src/etcd/proto/schema.ts";
+import { Gateway } from "../etcd/gateway.ts";
+import { GrpcClient } from "../etcd/grpc-client.ts";
+import { message, open } from "../net/grpc/test-server.ts";
 import { until } from "./cluster.ts";
 import { call, metric, put } from "./http.ts";
 import { SeparateMembers } from "./separate-members.ts";

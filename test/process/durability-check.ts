@@ -1,12 +1,12 @@
 import { basename } from "node:path";
-import { decodePeerMessage, type PeerMessage } from "../../src/member/peers/peer-messages.ts";
+import { decodePeerMessage, type PeerMessage } from "../../src/engine/member/peers/peer-messages.ts";
 import { ballotsEqual } from "../../src/paxos/ballot.ts";
 import type { MemberId } from "../../src/paxos/ids.ts";
 import type { Message } from "../../src/paxos/messages.ts";
-import { DEFAULT_LIMITS } from "../../src/server/transport/limits.ts";
-import { MessageAssembler } from "../../src/server/transport/message-assembler.ts";
-import { SWAP_FILE } from "../../src/storage/folder/folder-layout.ts";
-import { entrySlot } from "../../src/storage/log/log-summary.ts";
+import { DEFAULT_LIMITS } from "../../src/engine/transport/limits.ts";
+import { MessageAssembler } from "../../src/engine/transport/message-assembler.ts";
+import { SWAP_FILE } from "../../src/engine/storage/folder/folder-layout.ts";
+import { entrySlot } from "../../src/engine/storage/log/log-summary.ts";
 import { type DurableRecord, durableRecords, promises } from "./durable-records.ts";
 import { answeredRevisions, type Sent, sentStreams, webSocketMessages } from "./sent-stream.ts";
 import type { SystemCall } from "./strace.ts";

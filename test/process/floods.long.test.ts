@@ -1,9 +1,9 @@
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { FrameType, PREFACE } from "../../src/server/grpc/http2/frames.ts";
+import { FrameType, PREFACE } from "../../src/net/grpc/http2/frames.ts";
 import { FILES, SecureCluster } from "../security/access/secure-cluster.ts";
-import { frame, repeat, request } from "../server/grpc/raw-client.ts";
+import { frame, repeat, request } from "../net/grpc/raw-client.ts";
 
 const MEMORY_MIB = 320;
 const HOST = "HTTP/1.1\r\nHost: localhost\r\n";

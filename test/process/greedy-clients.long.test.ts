@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
 import { writeReadRequest } from "../../src/api/protocol.ts";
 import { ByteWriter } from "../../src/base/codec/byte-writer.ts";
-import { getQuery } from "../../src/state/queries.ts";
+import { getQuery } from "../../src/store/queries.ts";
 import { withCluster } from "./cluster.ts";
 import { put } from "./http.ts";
 import { peakMib } from "../cli/dev/harness.ts";

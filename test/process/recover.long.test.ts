@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { NodeFileSystem } from "../../src/storage/disk/file-system.ts";
-import { saveFence } from "../../src/storage/folder/fence-file.ts";
+import { NodeFileSystem } from "../../src/engine/storage/disk/file-system.ts";
+import { saveFence } from "../../src/engine/storage/folder/fence-file.ts";
 import { Program } from "../cli/dev/harness.ts";
 import { until, withCluster } from "./cluster.ts";
 import { call, get, put } from "./http.ts";

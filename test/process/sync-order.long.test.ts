@@ -1,7 +1,7 @@
 import { join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { MemberId } from "../../src/paxos/ids.ts";
-import { DiskThread } from "../../src/storage/disk/disk-thread.ts";
+import { DiskThread } from "../../src/engine/storage/disk/disk-thread.ts";
 import { Program } from "../cli/dev/harness.ts";
 import { MAIN } from "../support/paths.ts";
 import { fileWith, type TestCluster, withCluster } from "./cluster.ts";

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { GrpcClient } from "../server/etcd/grpc-client.ts";
+import { GrpcClient } from "../etcd/grpc-client.ts";
 import { fillForCatalogue } from "../stress/catalogue.ts";
 import { SeparateMembers } from "./separate-members.ts";
 

@@ -1,14 +1,14 @@
 import { once } from "node:events";
 import { expect, it, onTestFinished } from "vitest";
 import { WebSocket } from "ws";
-import { encodePeerMessage } from "../../src/member/peers/peer-messages.ts";
+import { encodePeerMessage } from "../../src/engine/member/peers/peer-messages.ts";
 import { memberId, type MemberId, slot } from "../../src/paxos/ids.ts";
 import type { Message } from "../../src/paxos/messages.ts";
-import { encodeHello } from "../../src/server/transport/hello.ts";
-import { SendQueue } from "../../src/server/transport/send-queue.ts";
+import { encodeHello } from "../../src/engine/transport/hello.ts";
+import { SendQueue } from "../../src/engine/transport/send-queue.ts";
 import { type TestCluster, withCluster } from "./cluster.ts";
 import { get, put } from "./http.ts";
-import { EMPTY_HISTORY } from "../member/forks/report.ts";
+import { EMPTY_HISTORY } from "../engine/member/forks/report.ts";
 
 const UNAUTHENTICATED = memberId("f".repeat(32));
 const MAX = Number.MAX_SAFE_INTEGER;

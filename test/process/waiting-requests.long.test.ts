@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { LIMITS } from "../../src/base/errors/limits.ts";
 import { SynodClient } from "../../src/client/client.ts";
-import { GrpcClient } from "../server/etcd/grpc-client.ts";
+import { GrpcClient } from "../etcd/grpc-client.ts";
 import { SeparateMembers } from "./separate-members.ts";
 
 /** One more than a page holds. */

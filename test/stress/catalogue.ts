@@ -1,8 +1,8 @@
 // The requests that are known to be costly. The benchmarks of neighbours and of time limits send them.
 import { writeReadRequest, writeStatusRequest, writeWatchRequest } from "../../src/api/protocol.ts";
-import { keysWithPrefix } from "../../src/state/key-range.ts";
-import { getQuery, type Query } from "../../src/state/queries.ts";
-import { Gateway } from "../server/etcd/gateway.ts";
+import { keysWithPrefix } from "../../src/store/key-range.ts";
+import { getQuery, type Query } from "../../src/store/queries.ts";
+import { Gateway } from "../etcd/gateway.ts";
 import { type Burst, type Effect, sendBurst } from "./attack.ts";
 import { GATEWAY_BODIES, HTTP_BODIES } from "./costly-bodies.ts";
 import type { Prepared } from "./door.ts";

@@ -1,8 +1,8 @@
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
-import type { Method } from "../../src/server/etcd/method.ts";
-import { METHODS } from "../../src/server/etcd/router.ts";
-import { encode } from "../../src/server/etcd/proto/schema.ts";
-import { frame } from "../server/etcd/grpc-client.ts";
+import type { Method } from "../../src/etcd/method.ts";
+import { METHODS } from "../../src/etcd/router.ts";
+import { encode } from "../../src/etcd/proto/schema.ts";
+import { frame } from "../etcd/grpc-client.ts";
 import type { Door, Prepared, Visit } from "./door.ts";
 import { etcdTls } from "./etcd-tls.ts";
 import { endOf, nest, prefixOf, type Request, valueOf } from "./grammar.ts";

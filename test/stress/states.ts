@@ -1,7 +1,7 @@
 import type { SynodClient } from "../../src/client/client.ts";
 import type { Step } from "../../src/api/transaction-request.ts";
 import { SynodError } from "../../src/base/errors/synod-error.ts";
-import { MAX_KEY_BYTES } from "../../src/state/limits.ts";
+import { MAX_KEY_BYTES } from "../../src/store/limits.ts";
 
 /** Requests touch only keys with this prefix. */
 export const PREFIX = "stress/keys/";

@@ -1,6 +1,6 @@
 import { slot } from "../../src/paxos/ids.ts";
 import type { startNode } from "../../src/server/process/start.ts";
-import { foundedAt } from "../../src/storage/folder/origin.ts";
+import { foundedAt } from "../../src/engine/storage/folder/origin.ts";
 
 /** Makes a member in this process the only voter of a new cluster. */
 export function bootstrapAlone({ service, url }: Awaited<ReturnType<typeof startNode>>): Promise<unknown> {

@@ -1,5 +1,5 @@
-import { twoStepWriter } from "../../src/storage/disk/two-step-writer.ts";
-import type { FileHandle, FileSystem, OpenMode } from "../../src/storage/interface.ts";
+import { twoStepWriter } from "../../src/engine/storage/disk/two-step-writer.ts";
+import type { FileHandle, FileSystem, OpenMode } from "../../src/engine/storage/interface.ts";
 
 /**
  * Files in memory that can be opened again and again. Writes go to a layer above them, which `reset` discards. Reading

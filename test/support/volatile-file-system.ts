@@ -1,9 +1,9 @@
 import { randomUUID } from "node:crypto";
 import { basename, dirname, join } from "node:path";
-import type { DurableWriter } from "../../src/storage/interface.ts";
-import { twoStepWriter } from "../../src/storage/disk/two-step-writer.ts";
-import { NodeFileSystem } from "../../src/storage/disk/file-system.ts";
-import type { FileHandle, FileSystem, OpenMode } from "../../src/storage/interface.ts";
+import type { DurableWriter } from "../../src/engine/storage/interface.ts";
+import { twoStepWriter } from "../../src/engine/storage/disk/two-step-writer.ts";
+import { NodeFileSystem } from "../../src/engine/storage/disk/file-system.ts";
+import type { FileHandle, FileSystem, OpenMode } from "../../src/engine/storage/interface.ts";
 
 /** Files whose creation is not synced yet have names with this prefix, which listings omit. */
 const STAGED_PREFIX = ".unsynced-";

@@ -13,7 +13,7 @@ import type {
   UnreachablePeer,
   ResetOptions,
 } from "../types.ts";
-import type { Origin } from "../../storage/folder/origin.ts";
+import type { Origin } from "../../engine/storage/folder/origin.ts";
 
 /** How long a member waits for the status of a peer. That takes a few round trips and no sync. */
 export const QUESTION_MS = 5_000;

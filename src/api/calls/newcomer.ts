@@ -3,7 +3,7 @@ import { MemberClient } from "./member-client.ts";
 import type { MemberIdentity } from "../types.ts";
 import { asSentence, SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberId } from "../../paxos/ids.ts";
-import type { BootstrapRecord } from "../../storage/interface.ts";
+import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { askIdentity, attempt, requireStateVersion } from "./attempt.ts";
 
 /** Timeout for each call to the new member, in milliseconds. */

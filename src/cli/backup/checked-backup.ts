@@ -1,12 +1,12 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { readBackup } from "../../storage/backup/backup-location.ts";
-import type { ReadBackup } from "../../storage/backup/backup-reader.ts";
-import type { BackupStore } from "../../storage/backup/backup-store.ts";
-import { writeParts, writing } from "../../storage/backup/local-files.ts";
+import { readBackup } from "../../store/backup/backup-location.ts";
+import type { ReadBackup } from "../../store/backup/backup-reader.ts";
+import type { BackupStore } from "../../store/backup/backup-store.ts";
+import { writeParts, writing } from "../../store/backup/local-files.ts";
 import type { CheckedBackup } from "../../server/recovery/verify-backup.ts";
-import { NodeFileSystem } from "../../storage/disk/file-system.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { countBytes, withProgress } from "../progress.ts";
 
 export interface ScratchFlags {

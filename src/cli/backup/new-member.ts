@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { formatPeers, parsePeers, type Peer } from "../../server/founding/peer-list.ts";
+import { formatPeers, parsePeers, type Peer } from "../../engine/founding/peer-list.ts";
 import { parseMemberAddress, parseMemberName } from "../values.ts";
 
 /** The member whose folder a restore or an import writes. */

@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { basename, dirname, resolve } from "node:path";
-import { openStore } from "../../storage/backup/backup-location.ts";
-import { writeParts } from "../../storage/backup/local-files.ts";
+import { openStore } from "../../store/backup/backup-location.ts";
+import { writeParts } from "../../store/backup/local-files.ts";
 import { importEtcd } from "../import-etcd.ts";
 import type { NewMember } from "./new-member.ts";
 

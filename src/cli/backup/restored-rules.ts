@@ -3,11 +3,11 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { ACCESS_FILE } from "../../security/access/access-file.ts";
-import type { BackupFacts } from "../../storage/backup/backup-format.ts";
-import { writing } from "../../storage/backup/local-files.ts";
+import type { BackupFacts } from "../../store/backup/backup-format.ts";
+import { writing } from "../../store/backup/local-files.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { NodeFileSystem } from "../../storage/disk/file-system.ts";
-import { replaceFile } from "../../storage/disk/replace-file.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import { replaceFile } from "../../engine/storage/disk/replace-file.ts";
 
 /** Kubernetes truncates a longer termination message. */
 const MAX_MESSAGE_BYTES = 4_096;

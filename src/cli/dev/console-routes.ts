@@ -9,7 +9,7 @@ import { readBuiltFile } from "../../server/http/page.ts";
 import { anyBytes, decimal } from "../../server/http/parameters.ts";
 import { queryOf } from "../../server/http/request-fields.ts";
 import type { Given } from "../../server/http/routes.ts";
-import { MAX_KEY_BYTES } from "../../state/limits.ts";
+import { MAX_KEY_BYTES } from "../../store/limits.ts";
 import { Elections } from "../inspect/elections.ts";
 import { readLevel, readSpace } from "../inspect/folders.ts";
 import { readHistory, readValue } from "../inspect/history.ts";

@@ -5,8 +5,8 @@ import { refuseUnrouted, sendError, toSynodError } from "../../server/http/http-
 import { isCrossOrigin } from "../../server/http/request-fields.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
-import { createCountedServer } from "../../base/ledger/http-server.ts";
-import { Ledger, SMALL_SERVER_BYTES } from "../../base/ledger/ledger.ts";
+import { createCountedServer } from "../../net/ledger/http-server.ts";
+import { Ledger, SMALL_SERVER_BYTES } from "../../net/ledger/ledger.ts";
 import { addConsoleRoutes, type ConsoleOptions } from "./console-routes.ts";
 import { LinkToken } from "./link-token.ts";
 import { LivePage, type LivePageOptions } from "./live-page.ts";

@@ -1,8 +1,8 @@
 import type { RangeItem, RangeQuery } from "../../api/types.ts";
 import { quotaBytesOf } from "../../base/errors/limits.ts";
 import type { Child, Level, Size, Space } from "../../console/answers.ts";
-import { type ByteString, bytesOf, byteStringOf } from "../../state/key.ts";
-import { keyAfter } from "../../state/key-range.ts";
+import { type ByteString, bytesOf, byteStringOf } from "../../store/key.ts";
+import { keyAfter } from "../../store/key-range.ts";
 import { type Reader, under } from "./reader.ts";
 
 const SLASH = 0x2f;

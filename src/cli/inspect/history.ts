@@ -1,8 +1,8 @@
 import { leaseToText } from "../../api/lease-text.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { History, Version, Versions } from "../../console/answers.ts";
-import { oneKey } from "../../state/key-range.ts";
-import { NO_LEASE } from "../../state/records.ts";
+import { oneKey } from "../../store/key-range.ts";
+import { NO_LEASE } from "../../store/records.ts";
 import type { Reader } from "./reader.ts";
 
 const MAX_VERSIONS = 12;

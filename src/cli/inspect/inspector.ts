@@ -1,6 +1,6 @@
 import type { CallerRights } from "../../api/types.ts";
 import { RawClient } from "../../client/raw-client.ts";
-import { byteStringOf, keyFromText } from "../../state/key.ts";
+import { byteStringOf, keyFromText } from "../../store/key.ts";
 import { memberAt, type Node, whyNobody } from "./members.ts";
 import { Reader, type Source } from "./reader.ts";
 

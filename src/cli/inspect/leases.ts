@@ -1,9 +1,9 @@
 import { leaseToText } from "../../api/lease-text.ts";
 import type { LeaseId, LeaseStatus, RangeItem } from "../../api/types.ts";
 import type { Lease, LeaseKeys, Leases } from "../../console/answers.ts";
-import { type ByteString, byteStringOf } from "../../state/key.ts";
-import { rangeAfter } from "../../state/key-range.ts";
-import { NO_LEASE } from "../../state/records.ts";
+import { type ByteString, byteStringOf } from "../../store/key.ts";
+import { rangeAfter } from "../../store/key-range.ts";
+import { NO_LEASE } from "../../store/records.ts";
 import { BUDGET, type Reader, under } from "./reader.ts";
 
 /** A search for leases skips no folder among this many keys. */

@@ -1,9 +1,9 @@
 import type { Query, QueryResult, RangeQuery, RangeResult } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { RawClient } from "../../client/raw-client.ts";
-import { type ByteString, bytesOf } from "../../state/key.ts";
-import { type KeyRange, keysWithPrefix } from "../../state/key-range.ts";
-import { sizeOf } from "../../state/read-range.ts";
+import { type ByteString, bytesOf } from "../../store/key.ts";
+import { type KeyRange, keysWithPrefix } from "../../store/key-range.ts";
+import { sizeOf } from "../../store/read-range.ts";
 
 /** A request of the console starts no further batch of reads after this much. */
 export const BUDGET = { reads: 1_500, bytes: 8 * 2 ** 20 };

@@ -1,5 +1,5 @@
 import type { Answers, WatchedRange } from "../../console/answers.ts";
-import { byteStringOf } from "../../state/key.ts";
+import { byteStringOf } from "../../store/key.ts";
 import { askAll, memberAt, type Node } from "./members.ts";
 import { under } from "./reader.ts";
 

@@ -1,5 +1,5 @@
-import { readFolder } from "../../member/disk/read-folder.ts";
-import { NodeFileSystem } from "../../storage/disk/file-system.ts";
+import { readFolder } from "../../engine/member/disk/read-folder.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
 import { count } from "../table.ts";
 import { finishExport, writeExport } from "./export.ts";
 import { pairLine } from "./export-file.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { badRequest } from "../../base/input/checks.ts";
 import { keyText } from "../../client/values/key-text.ts";
-import { reading, writing } from "../../storage/backup/local-files.ts";
+import { reading, writing } from "../../store/backup/local-files.ts";
 import { connect } from "../connect.ts";
 import { clientEndpoints } from "../endpoint.ts";
 import { reportPartialFailure } from "../failure.ts";

@@ -3,7 +3,7 @@ import { createReadStream } from "node:fs";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { anyObject, badRequest } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
-import { reading } from "../../storage/backup/local-files.ts";
+import { reading } from "../../store/backup/local-files.ts";
 import { CONDITION_FAILED } from "../failure.ts";
 import { count, printableJson } from "../table.ts";
 import { callForJson, guardOf, type WriteFlags } from "./calls.ts";

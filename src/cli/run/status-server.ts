@@ -1,7 +1,7 @@
 import type { AddressInfo } from "node:net";
 import { listenError, listenOptions, parseListen } from "../../base/system/host-port.ts";
-import { createCountedServer } from "../../base/ledger/http-server.ts";
-import { Ledger, SMALL_SERVER_BYTES } from "../../base/ledger/ledger.ts";
+import { createCountedServer } from "../../net/ledger/http-server.ts";
+import { Ledger, SMALL_SERVER_BYTES } from "../../net/ledger/ledger.ts";
 
 /** Responds to `GET /` with JSON. Rejects with `SYNOD_ERR_BAD_REQUEST` if it cannot listen on `address`. */
 export async function serveStatus(

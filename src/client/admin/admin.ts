@@ -7,7 +7,7 @@ import { type ChangeOptions, MemberClient } from "../../api/calls/member-client.
 import { membersNamed } from "../../api/members-named.ts";
 import { type RetryOptions, retry } from "../../api/calls/retry.ts";
 import type { MemberEntry, Members, ResetOptions } from "../../api/types.ts";
-import type { Fork } from "../../state/alarms.ts";
+import type { Fork } from "../../store/alarms.ts";
 
 /** Longer than a member itself spends on a change: finding the leader, and giving a new member the bootstrap record. */
 const CALL_MS = 35_000;

@@ -1,6 +1,6 @@
 import { leaseToText } from "../../api/lease-text.ts";
-import { keyToText } from "../../state/key.ts";
-import { type LeaseId, NO_LEASE } from "../../state/records.ts";
+import { keyToText } from "../../store/key.ts";
+import { type LeaseId, NO_LEASE } from "../../store/records.ts";
 import { ownKey } from "../own-keys.ts";
 
 /**

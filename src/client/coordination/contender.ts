@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { keyOf } from "../../api/bytes.ts";
-import type { TransactionResult } from "../../state/transactions/transaction.ts";
+import type { TransactionResult } from "../../store/transactions/transaction.ts";
 import { leaseToText } from "../../api/lease-text.ts";
 import type { CoordinationClient } from "./coordination-client.ts";
 import { keyText } from "../values/key-text.ts";

@@ -2,8 +2,8 @@ import type { Bytes, RangeName } from "../../api/bytes.ts";
 import type { LockGuard } from "../../api/conditional-write.ts";
 import type { RawRequest } from "../../api/transaction-request.ts";
 import type { KeyRecord, LeaseId, RangeQuery, RangeResult } from "../../api/types.ts";
-import type { Change } from "../../state/records.ts";
-import type { TransactionResult } from "../../state/transactions/transaction.ts";
+import type { Change } from "../../store/records.ts";
+import type { TransactionResult } from "../../store/transactions/transaction.ts";
 import type { CallOptions, ReadOptions, WriteOptions } from "../options.ts";
 
 export type RawRangeOptions = Pick<RangeQuery, "limit" | "only" | "filter" | "order"> & ReadOptions;

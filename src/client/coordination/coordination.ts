@@ -1,7 +1,7 @@
 import type { Bytes } from "../../api/bytes.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { atMost, type Clock } from "../../base/time/clock.ts";
-import type { LeaseId } from "../../state/records.ts";
+import type { LeaseId } from "../../store/records.ts";
 import type { CallOptions, LeaseOptions } from "../options.ts";
 import { acquire, type AcquireOptions } from "./acquire.ts";
 import type { CoordinationClient } from "./coordination-client.ts";

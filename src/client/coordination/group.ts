@@ -1,6 +1,6 @@
 import { rangeOf } from "../../api/bytes.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
-import type { LeaseId, RangeItem } from "../../state/records.ts";
+import type { LeaseId, RangeItem } from "../../store/records.ts";
 import type { RawClient } from "../raw-client.ts";
 import { untilSuccess } from "../until-success.ts";
 import { pagesOf } from "../values/pages.ts";

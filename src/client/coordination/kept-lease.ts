@@ -1,5 +1,5 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { LeaseId } from "../../state/records.ts";
+import type { LeaseId } from "../../store/records.ts";
 import type { Clock } from "../../base/time/clock.ts";
 import type { LeaseOptions } from "../options.ts";
 import { EitherSignal, onAbort } from "../signals.ts";

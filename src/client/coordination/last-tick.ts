@@ -1,8 +1,8 @@
 import type { Bytes } from "../../api/bytes.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { keyFromText } from "../../state/key.ts";
-import { getQuery } from "../../state/queries.ts";
-import { NO_LEASE } from "../../state/records.ts";
+import { keyFromText } from "../../store/key.ts";
+import { getQuery } from "../../store/queries.ts";
+import { NO_LEASE } from "../../store/records.ts";
 import { ownKey } from "../own-keys.ts";
 import { untilSuccess } from "../until-success.ts";
 import { jsonFormat } from "../values/format.ts";

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { backOffMs } from "../../base/time/back-off.ts";
 import { pause } from "../../base/time/clock.ts";
-import type { LeaseId } from "../../state/records.ts";
+import type { LeaseId } from "../../store/records.ts";
 import type { ElectionOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";
 import { EitherSignal } from "../signals.ts";

@@ -1,6 +1,6 @@
-import { keyFromText } from "../../state/key.ts";
-import type { KeyRange } from "../../state/key-range.ts";
-import type { RangeItem } from "../../state/records.ts";
+import { keyFromText } from "../../store/key.ts";
+import type { KeyRange } from "../../store/key-range.ts";
+import type { RangeItem } from "../../store/records.ts";
 import type { ReadOptions } from "../options.ts";
 import { pagesOf } from "../values/pages.ts";
 import { lockNameOf } from "./contender-keys.ts";

@@ -2,7 +2,7 @@ import { type Bytes, keyOf, valueOf } from "../../api/bytes.ts";
 import type { LockGuard } from "../../api/conditional-write.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { pause } from "../../base/time/clock.ts";
-import { type LeaseId, NO_LEASE } from "../../state/records.ts";
+import { type LeaseId, NO_LEASE } from "../../store/records.ts";
 import type { LeaseOptions, WriteOptions } from "../options.ts";
 import { EitherSignal, onAbort } from "../signals.ts";
 import { untilSuccess } from "../until-success.ts";

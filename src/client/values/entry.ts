@@ -1,5 +1,5 @@
 import { leaseFromText, leaseToText } from "../../api/lease-text.ts";
-import { type KeyRecord, type LeaseId, NO_LEASE, type RangeItem, type RangeResult } from "../../state/records.ts";
+import { type KeyRecord, type LeaseId, NO_LEASE, type RangeItem, type RangeResult } from "../../store/records.ts";
 import type { Format } from "./format.ts";
 import type { Namespace } from "./namespace.ts";
 

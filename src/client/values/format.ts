@@ -1,7 +1,7 @@
 import { types } from "node:util";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { type Check, isPlainObject, text, wrong } from "../../base/input/checks.ts";
-import { keyToText } from "../../state/key.ts";
+import { keyToText } from "../../store/key.ts";
 
 /** The part of a Standard Schema that synod uses. The schemas of zod, valibot and ArkType fit it. */
 export interface Schema<Value> {

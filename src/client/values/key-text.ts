@@ -1,7 +1,7 @@
 import { bytesOf } from "../../api/bytes.ts";
 import type { Check } from "../../base/input/checks.ts";
-import { keyToText } from "../../state/key.ts";
-import { MAX_KEY_BYTES } from "../../state/limits.ts";
+import { keyToText } from "../../store/key.ts";
+import { MAX_KEY_BYTES } from "../../store/limits.ts";
 
 // Other clients can write keys that are not UTF-8. In such a key, each byte from 0x80 becomes a lone surrogate, as in
 // Python's file names. So every key has a string of its own, with which it can be read and deleted.

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { keyOf, rangeFields, rangeOfFields } from "../../api/bytes.ts";
 import { isPlainObject, object } from "../../base/input/checks.ts";
-import { keyFromText } from "../../state/key.ts";
-import { isOneKey, isToTheEnd, type KeyRange, keysWithPrefix, oneKey } from "../../state/key-range.ts";
-import type { DataRange } from "../../state/own-keys.ts";
-import type { Operation, Transaction } from "../../state/transactions/transaction.ts";
+import { keyFromText } from "../../store/key.ts";
+import { isOneKey, isToTheEnd, type KeyRange, keysWithPrefix, oneKey } from "../../store/key-range.ts";
+import type { DataRange } from "../../store/own-keys.ts";
+import type { Operation, Transaction } from "../../store/transactions/transaction.ts";
 import type { OwnKeysOption, WriteOptions } from "../options.ts";
 import { visible, writable } from "../own-keys.ts";
 import { keyBytes, keyText } from "./key-text.ts";

@@ -1,6 +1,6 @@
 import { MAX_RANGE_LIMIT } from "../../api/protocol.ts";
-import { rangeAfter } from "../../state/key-range.ts";
-import type { RangeQuery, RangeResult } from "../../state/records.ts";
+import { rangeAfter } from "../../store/key-range.ts";
+import type { RangeQuery, RangeResult } from "../../store/records.ts";
 
 /** Reads a whole range as it was at one moment. Every page has the revision of that moment. */
 export async function* pagesOf(

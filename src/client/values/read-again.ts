@@ -1,12 +1,12 @@
 import { MAX_RANGE_LIMIT } from "../../api/protocol.ts";
-import { includesKey, type KeyRange, oneKey } from "../../state/key-range.ts";
-import type { RangeQuery, RangeResult } from "../../state/records.ts";
+import { includesKey, type KeyRange, oneKey } from "../../store/key-range.ts";
+import type { RangeQuery, RangeResult } from "../../store/records.ts";
 import type {
   Operation,
   OperationResult,
   Transaction,
   TransactionResult,
-} from "../../state/transactions/transaction.ts";
+} from "../../store/transactions/transaction.ts";
 
 type Read = (query: RangeQuery & { readonly type: "range" }) => Promise<RangeResult>;
 

@@ -1,7 +1,7 @@
 import { type CheckedTransaction, transactionCheck } from "../../api/transaction-request.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Check } from "../../base/input/checks.ts";
-import type { Operation, Transaction, TransactionResult as RawResult } from "../../state/transactions/transaction.ts";
+import type { Operation, Transaction, TransactionResult as RawResult } from "../../store/transactions/transaction.ts";
 import { leaseId } from "../option-checks.ts";
 import type { WriteOptions } from "../options.ts";
 import type { Scope } from "../scope.ts";

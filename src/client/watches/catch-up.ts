@@ -1,5 +1,5 @@
 import { MAX_WATCHES } from "../../api/protocol.ts";
-import type { KeyRange } from "../../state/key-range.ts";
+import type { KeyRange } from "../../store/key-range.ts";
 import type { Scope } from "../scope.ts";
 import { untilSuccess } from "../until-success.ts";
 import type { Continuity } from "./live-changes.ts";

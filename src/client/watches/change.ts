@@ -1,4 +1,4 @@
-import type { Change as RawChange } from "../../state/records.ts";
+import type { Change as RawChange } from "../../store/records.ts";
 import { type Entry, entryOf, type View } from "../values/entry.ts";
 
 /**

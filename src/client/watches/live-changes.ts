@@ -1,7 +1,7 @@
 import type { WatchOptions } from "../../api/watch-messages.ts";
 import { type ChangeBatch, type RevisionChanges, revisionsOf } from "../../api/watch-types.ts";
-import { type DataRange, keptBy } from "../../state/own-keys.ts";
-import type { Change } from "../../state/records.ts";
+import { type DataRange, keptBy } from "../../store/own-keys.ts";
+import type { Change } from "../../store/records.ts";
 import { onAbort } from "../signals.ts";
 import { Subscription, type SubscriptionEvents, type WatchHost } from "./subscription.ts";
 

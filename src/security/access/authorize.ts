@@ -1,7 +1,7 @@
-import type { Command } from "../../state/commands.ts";
-import { type KeyRange, oneKey } from "../../state/key-range.ts";
-import type { Query } from "../../state/queries.ts";
-import type { Operation, Transaction } from "../../state/transactions/transaction.ts";
+import type { Command } from "../../store/commands.ts";
+import { type KeyRange, oneKey } from "../../store/key-range.ts";
+import type { Query } from "../../store/queries.ts";
+import type { Operation, Transaction } from "../../store/transactions/transaction.ts";
 import type { Rights } from "./rights.ts";
 
 /** A denied action. `action` completes "X may not …". `key` is a key that the caller sent. */

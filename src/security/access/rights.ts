@@ -5,8 +5,8 @@ import {
   isToTheEnd,
   type KeyRange,
   keysWithPrefix,
-} from "../../state/key-range.ts";
-import type { ByteQuota } from "../../state/owners/owner.ts";
+} from "../../store/key-range.ts";
+import type { ByteQuota } from "../../store/owners/owner.ts";
 import type { Right, RuleLimits } from "./access-file.ts";
 
 interface Grant extends RuleLimits {

@@ -2,7 +2,7 @@ import type { Caller, Need } from "./access-control.ts";
 import type { Service } from "../../api/service.ts";
 import type { CallerRights, ClientLoad, OpenWatches } from "../../api/types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { Lane } from "../../base/scheduler/lane.ts";
+import { Lane } from "../../net/scheduler/lane.ts";
 import type { AuditEntry, AuditLog } from "./audit-log.ts";
 import { type Authority, AuthorizedService } from "./authorized-service.ts";
 import type { Denial } from "../../security/access/authorize.ts";

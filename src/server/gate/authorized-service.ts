@@ -22,18 +22,18 @@ import type {
 } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { MemberId } from "../../paxos/ids.ts";
-import type { Job } from "../../base/scheduler/job.ts";
-import { COMMANDS, hasIdempotencyKey, traitsOf } from "../../state/command-table.ts";
-import { decodeCommand } from "../../state/commands.ts";
-import { oneKey } from "../../state/key-range.ts";
-import { encodeOwner } from "../../state/owners/owner.ts";
-import { withoutCaller } from "../../state/users/caller.ts";
-import type { BootstrapRecord } from "../../storage/interface.ts";
+import type { Job } from "../../net/scheduler/job.ts";
+import { COMMANDS, hasIdempotencyKey, traitsOf } from "../../store/command-table.ts";
+import { decodeCommand } from "../../store/commands.ts";
+import { oneKey } from "../../store/key-range.ts";
+import { encodeOwner } from "../../store/owners/owner.ts";
+import { withoutCaller } from "../../store/users/caller.ts";
+import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { type Denial, authorizeCommand, authorizeQuery, authorizeRange } from "../../security/access/authorize.ts";
 import type { LoadTable } from "./load-table.ts";
 import type { WatchTable } from "./watch-table.ts";
 import type { KeySet, Rights } from "../../security/access/rights.ts";
-import type { Fork } from "../../state/alarms.ts";
+import type { Fork } from "../../store/alarms.ts";
 
 /** What `AuthorizedService` needs to know about its caller. */
 export interface Authority extends Omit<Caller, "service" | "identity"> {

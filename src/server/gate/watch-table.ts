@@ -1,6 +1,6 @@
 import type { OpenWatches } from "../../api/types.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
-import type { KeyRange } from "../../state/key-range.ts";
+import type { KeyRange } from "../../store/key-range.ts";
 
 const MAX_LISTED = LIMITS.listedWatches.value;
 /** Longer bounds are cut off, so that a list stays below 1 MiB. */

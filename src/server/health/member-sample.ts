@@ -1,14 +1,14 @@
-import type { Ledger } from "../../base/ledger/ledger.ts";
+import type { Ledger } from "../../net/ledger/ledger.ts";
 import type { MemberSample, PeerSample } from "../metrics/sample.ts";
 import { allMembers, type Configuration, quorumSize } from "../../paxos/configuration.ts";
 import type { Latency } from "../../paxos/interface.ts";
 import type { MemberProgress } from "../../paxos/leader.ts";
-import type { Fence } from "../../storage/folder/fence-file.ts";
-import type { MemberFolder } from "../../storage/interface.ts";
-import type { LinkStatus } from "../transport/link-status.ts";
-import type { Member } from "../../member/member.ts";
-import { NO_ENTRIES } from "../../state/all-tables.ts";
-import { type Problem, works } from "../../member/health/verdict.ts";
+import type { Fence } from "../../engine/storage/folder/fence-file.ts";
+import type { MemberFolder } from "../../engine/storage/interface.ts";
+import type { LinkStatus } from "../../engine/transport/link-status.ts";
+import type { Member } from "../../engine/member/member.ts";
+import { NO_ENTRIES } from "../../store/all-tables.ts";
+import { type Problem, works } from "../../engine/member/health/verdict.ts";
 
 /** `member` is null before the bootstrap, and when the folder is fenced. */
 export interface SampleSources {

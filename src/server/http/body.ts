@@ -1,7 +1,7 @@
 import type { Readable } from "node:stream";
 import { atLimit } from "../../base/errors/limit-reached.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { MAX_VALUE_BYTES } from "../../state/limits.ts";
+import { MAX_VALUE_BYTES } from "../../store/limits.ts";
 
 /**
  * How much of an oversized body is still read, in bytes. Many clients read the response only after they have sent the

@@ -13,9 +13,9 @@ import {
 import { ID_PATTERN, type MemberId, NAME_PATTERN, NAME_RULE, slot } from "../../paxos/ids.ts";
 import { MAX_MEMBERS, MAX_REMOVED, type MemberInfo } from "../../paxos/configuration.ts";
 import type { PeerAddress } from "../../api/service.ts";
-import type { BootstrapRecord } from "../../storage/interface.ts";
+import type { BootstrapRecord } from "../../engine/storage/interface.ts";
 import { readAddress } from "./request-fields.ts";
-import { type Origin, readId, readOrigin } from "../../storage/folder/origin.ts";
+import { type Origin, readId, readOrigin } from "../../engine/storage/folder/origin.ts";
 
 export const readMemberId = textLike<MemberId>(ID_PATTERN, "32 lowercase hex digits");
 

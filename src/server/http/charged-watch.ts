@@ -1,10 +1,10 @@
 import type { ChangeBatch, HistoryPosition } from "../../api/watch-types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { Account } from "../../base/ledger/ledger.ts";
+import type { Account } from "../../net/ledger/ledger.ts";
 import type { Service, Watch, WatchReader, WatchRequest } from "../../api/service.ts";
 
 /**
- * A watch on a range of its own, with its entry in the index. test/base/ledger/watch-cost.process.long.test.ts measures
+ * A watch on a range of its own, with its entry in the index. test/net/ledger/watch-cost.process.long.test.ts measures
  * it.
  */
 const WATCH_BYTES = 3_840;

@@ -15,12 +15,12 @@ import {
   writeWatchingReply,
 } from "../../api/replies.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { type Account, CHUNK_BYTES } from "../../base/ledger/ledger.ts";
-import { Job } from "../../base/scheduler/job.ts";
-import { type Lane, SMALL_REQUEST_BYTES } from "../../base/scheduler/lane.ts";
-import { isClientCommand } from "../../state/command-table.ts";
-import { validateCommand } from "../../state/commands.ts";
-import { checkRange } from "../../state/transactions/check.ts";
+import { type Account, CHUNK_BYTES } from "../../net/ledger/ledger.ts";
+import { Job } from "../../net/scheduler/job.ts";
+import { type Lane, SMALL_REQUEST_BYTES } from "../../net/scheduler/lane.ts";
+import { isClientCommand } from "../../store/command-table.ts";
+import { validateCommand } from "../../store/commands.ts";
+import { checkRange } from "../../store/transactions/check.ts";
 import { LinkWatches, type WatchOutput } from "./link-watches.ts";
 import { answerBytes, checkQuery } from "./query-bounds.ts";
 import type { QueryResult, Service, WriteOutcome } from "../../api/service.ts";

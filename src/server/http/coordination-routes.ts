@@ -9,10 +9,10 @@ import { type CheckedTransaction, transactionCheck } from "../../api/transaction
 import { LIMITS } from "../../base/errors/limits.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { about, described, integer, object } from "../../base/input/checks.ts";
-import { type Command, encodeCommand, type RetryToken, validateCommand } from "../../state/commands.ts";
-import type { LeaseStatus } from "../../state/queries.ts";
-import type { LeaseId } from "../../state/records.ts";
-import type { Result } from "../../state/results.ts";
+import { type Command, encodeCommand, type RetryToken, validateCommand } from "../../store/commands.ts";
+import type { LeaseStatus } from "../../store/queries.ts";
+import type { LeaseId } from "../../store/records.ts";
+import type { Result } from "../../store/results.ts";
 import { sendError } from "./http-errors.ts";
 import { JSON_NOTATION, noFields, readLeaseId } from "./json-body.ts";
 import * as responses from "./openapi/key-responses.ts";

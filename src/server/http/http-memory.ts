@@ -1,6 +1,6 @@
 import type { FastifyInstance } from "fastify";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { Account, Ledger } from "../../base/ledger/ledger.ts";
+import type { Account, Ledger } from "../../net/ledger/ledger.ts";
 
 declare module "fastify" {
   interface FastifyRequest {

@@ -14,10 +14,10 @@ import {
   wrong,
 } from "../../base/input/checks.ts";
 import { parseJsonInSteps } from "../../base/input/json.ts";
-import { SMALL_REQUEST_BYTES } from "../../base/scheduler/lane.ts";
-import { keyFromText } from "../../state/key.ts";
-import type { LeaseId } from "../../state/records.ts";
-import { finish, type Steps } from "../../state/steps.ts";
+import { SMALL_REQUEST_BYTES } from "../../net/scheduler/lane.ts";
+import { keyFromText } from "../../store/key.ts";
+import type { LeaseId } from "../../store/records.ts";
+import { finish, type Steps } from "../../store/steps.ts";
 import { parseInTurns } from "./parse-in-turns.ts";
 
 /**

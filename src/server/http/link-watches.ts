@@ -5,8 +5,8 @@ import { badRequest } from "../../base/input/checks.ts";
 import { type WatchOptions, writeChanges } from "../../api/watch-messages.ts";
 import type { ChangeBatch, HistoryPosition } from "../../api/watch-types.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { Account } from "../../base/ledger/ledger.ts";
-import type { Lane } from "../../base/scheduler/lane.ts";
+import type { Account } from "../../net/ledger/ledger.ts";
+import type { Lane } from "../../net/scheduler/lane.ts";
 import { chargedWatch } from "./charged-watch.ts";
 import type { Service, Watch } from "../../api/service.ts";
 

@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { keyOf } from "../../api/bytes.ts";
 import { decodeBase64 } from "../../base/input/base64.ts";
 import { about, type Check, described, integer, mapped, oneOf, text, wrong } from "../../base/input/checks.ts";
-import { MAX_KEY_BYTES } from "../../state/limits.ts";
+import { MAX_KEY_BYTES } from "../../store/limits.ts";
 import { marked } from "./named-cluster.ts";
 
 const DECIMAL = /^(0|[1-9][0-9]{0,15})$/;

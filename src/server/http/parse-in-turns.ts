@@ -1,8 +1,8 @@
 import type { Socket } from "node:net";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { Job } from "../../base/scheduler/job.ts";
-import { laneOf } from "../../base/scheduler/lane.ts";
-import type { Steps } from "../../state/steps.ts";
+import { Job } from "../../net/scheduler/job.ts";
+import { laneOf } from "../../net/scheduler/lane.ts";
+import type { Steps } from "../../store/steps.ts";
 
 /** The bodies of each connection that have not been parsed yet. */
 const waiting = new WeakMap<Socket, Map<Job, unknown>>();

@@ -1,7 +1,7 @@
 import { MAX_RANGE_LIMIT } from "../../api/protocol.ts";
 import { badRequest } from "../../base/input/checks.ts";
-import { isOneKey } from "../../state/key-range.ts";
-import { checkRange } from "../../state/transactions/check.ts";
+import { isOneKey } from "../../store/key-range.ts";
+import { checkRange } from "../../store/transactions/check.ts";
 import type { Query, QueryResult } from "../../api/service.ts";
 
 /** Checks the bounds of a query. Throws `SYNOD_ERR_KEY_LENGTH`, or `SYNOD_ERR_BAD_REQUEST` for an invalid limit. */

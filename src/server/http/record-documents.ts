@@ -1,7 +1,7 @@
 import { leaseToText } from "../../api/lease-text.ts";
-import { keyToText } from "../../state/key.ts";
-import { type KeyRecord, NO_LEASE, type RangeItem, type RangeResult } from "../../state/records.ts";
-import type { OperationResult, TransactionResult } from "../../state/transactions/transaction.ts";
+import { keyToText } from "../../store/key.ts";
+import { type KeyRecord, NO_LEASE, type RangeItem, type RangeResult } from "../../store/records.ts";
+import type { OperationResult, TransactionResult } from "../../store/transactions/transaction.ts";
 import { mark } from "./named-cluster.ts";
 
 /** `cursor` points to the next page. It has the last key in base64url, which needs no escaping in a URL. */

@@ -1,5 +1,5 @@
 import { about, mapped, textLike } from "../../base/input/checks.ts";
-import { MAX_IDEMPOTENCY_KEY_BYTES } from "../../state/limits.ts";
+import { MAX_IDEMPOTENCY_KEY_BYTES } from "../../store/limits.ts";
 
 /** HTTP would drop a space at either end. */
 const PATTERN = new RegExp(`^[!-~]([ -~]{0,${MAX_IDEMPOTENCY_KEY_BYTES - 2}}[!-~])?$`);

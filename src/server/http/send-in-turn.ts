@@ -1,8 +1,8 @@
 import type { FastifyReply } from "fastify";
 import type { Consistency, Query, QueryResult } from "../../api/service.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { Job } from "../../base/scheduler/job.ts";
-import { laneOf } from "../../base/scheduler/lane.ts";
+import { Job } from "../../net/scheduler/job.ts";
+import { laneOf } from "../../net/scheduler/lane.ts";
 import { sendError } from "./http-errors.ts";
 import { noRoom } from "./http-memory.ts";
 import { answerBytes, checkQuery } from "./query-bounds.ts";

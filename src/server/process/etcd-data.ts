@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Logger } from "pino";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { IDENTITY_FILE, NO_ETCD_FILE } from "../../storage/folder/folder-layout.ts";
+import { IDENTITY_FILE, NO_ETCD_FILE } from "../../engine/storage/folder/folder-layout.ts";
 
 /** Where the import goes. A folder beside etcd's could be outside of the container's volume. */
 const IMPORTED = "synod";

@@ -1,6 +1,6 @@
-import { join, LOCK_FILE } from "../../storage/folder/folder-layout.ts";
-import type { FileSystem } from "../../storage/interface.ts";
-import type { MemberClock } from "../../member/member-parts.ts";
+import { join, LOCK_FILE } from "../../engine/storage/folder/folder-layout.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
+import type { MemberClock } from "../../engine/member/member-parts.ts";
 
 /** How often a member checks that its data folder exists. */
 const LOOK_MS = 1_000;

@@ -5,15 +5,15 @@ import type { Fetch } from "../../api/calls/http-call.ts";
 import { MemberClient, QUESTION_MS } from "../../api/calls/member-client.ts";
 import { drawClusterId } from "../../api/cluster-id.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
-import type { FileSystem, MemberFolder } from "../../storage/interface.ts";
-import { Joiner, type PeerCalls } from "../founding/joiner.ts";
-import { ownEntry } from "../founding/peer-list.ts";
+import type { FileSystem, MemberFolder } from "../../engine/storage/interface.ts";
+import { Joiner, type PeerCalls } from "../../engine/founding/joiner.ts";
+import { ownEntry } from "../../engine/founding/peer-list.ts";
 import type { MemberService } from "../service/member-service.ts";
 import type { Settings } from "./settings.ts";
 import { waitReporter } from "./wait-reporter.ts";
-import { DEFAULT_LIMITS } from "../transport/limits.ts";
-import { Gatherer } from "../founding/gatherer.ts";
-import { removeNote, type RestoreNote, saveNote } from "../../storage/folder/restore-note.ts";
+import { DEFAULT_LIMITS } from "../../engine/transport/limits.ts";
+import { Gatherer } from "../../engine/founding/gatherer.ts";
+import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
 
 /** A change takes several syncs. A limit below the peer's own would hide its answer, and report a false failure. */
 const CHANGE_MS = 35_000;

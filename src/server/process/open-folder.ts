@@ -1,9 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Logger } from "pino";
-import { type Fence, fenceOf } from "../../storage/folder/fence-file.ts";
-import { holdFencedFolder } from "../../storage/folder/fenced-folder.ts";
-import type { FileSystem, MemberFolder, Storage, StorageListener } from "../../storage/interface.ts";
-import { openStorage, type StorageOptions } from "../../storage/open.ts";
+import { type Fence, fenceOf } from "../../engine/storage/folder/fence-file.ts";
+import { holdFencedFolder } from "../../engine/storage/folder/fenced-folder.ts";
+import type { FileSystem, MemberFolder, Storage, StorageListener } from "../../engine/storage/interface.ts";
+import { openStorage, type StorageOptions } from "../../engine/storage/open.ts";
 import { openWhenFree } from "./folder-wait.ts";
 import { saveSocketFolder } from "./socket-folder.ts";
 import { systemClock } from "../../base/system/system-clock.ts";

@@ -4,9 +4,9 @@ import { systemClock } from "../../base/system/system-clock.ts";
 import type { Cancel } from "../../base/time/clock.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { ApiOptions } from "../http/server.ts";
-import { reverseLookup } from "../peer-port/certificate-names.ts";
-import type { PeerTls } from "../peer-port/peer-tls.ts";
-import { PEER_ROUTES } from "../peer-port/routes.ts";
+import { reverseLookup } from "../../etcd/peer-port/certificate-names.ts";
+import type { PeerTls } from "../../etcd/peer-port/peer-tls.ts";
+import { PEER_ROUTES } from "../../etcd/peer-port/routes.ts";
 import type { NameLookup } from "../../base/system/name-lookup.ts";
 
 /** Clients can turn on users at any time. This poll only delays a warning. */

@@ -6,20 +6,20 @@ import type { MemberId } from "../../paxos/ids.ts";
 import type { Gate } from "../gate/gate.ts";
 import type { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { directFetch, type Fetch } from "../../security/credentials/fetch-with.ts";
-import type { BootstrapRecord, Identity, Storage } from "../../storage/interface.ts";
+import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/interface.ts";
 import { boundedFetch } from "../../api/calls/bounded-fetch.ts";
-import { peerFetch, unixFetch } from "../peer-port/peer-fetch.ts";
+import { peerFetch, unixFetch } from "../../etcd/peer-port/peer-fetch.ts";
 import type { Settings } from "./settings.ts";
-import type { PeerTls } from "../peer-port/peer-tls.ts";
-import { CLOSE } from "../transport/handshake.ts";
+import type { PeerTls } from "../../etcd/peer-port/peer-tls.ts";
+import { CLOSE } from "../../engine/transport/handshake.ts";
 import type { NameLookup } from "../../base/system/name-lookup.ts";
-import { Transport } from "../transport/transport.ts";
-import type { Member } from "../../member/member.ts";
+import { Transport } from "../../engine/transport/transport.ts";
+import type { Member } from "../../engine/member/member.ts";
 import type { PeerAddresses } from "./peer-addresses.ts";
 import { repeatFilter } from "./repeat-filter.ts";
-import type { PeerCodec } from "../../member/peers/peer-codec.ts";
+import type { PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
-import type { HelloFrame } from "../transport/hello.ts";
+import type { HelloFrame } from "../../engine/transport/hello.ts";
 
 /** Every HTTP call to another member must use this, so that it is as safe as a link. */
 export function fetchForPeers({ keys, peerTls, unixPeers }: Settings, names: NameLookup): Fetch {

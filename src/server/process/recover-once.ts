@@ -1,9 +1,9 @@
 import type { Logger } from "pino";
 import type { Fetch } from "../../api/calls/http-call.ts";
-import { join } from "../../storage/folder/folder-layout.ts";
-import { writeSealed } from "../../storage/folder/sealed-document.ts";
-import type { FileSystem } from "../../storage/interface.ts";
-import type { Peer } from "../founding/peer-list.ts";
+import { join } from "../../engine/storage/folder/folder-layout.ts";
+import { writeSealed } from "../../engine/storage/folder/sealed-document.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
+import type { Peer } from "../../engine/founding/peer-list.ts";
 
 /** This file exists if the last start in its folder had --force-new-cluster. */
 const FLAG_FILE = "force-new-cluster.json";

@@ -1,10 +1,10 @@
 import type { Logger } from "pino";
 import { allMembers } from "../../paxos/configuration.ts";
-import type { StorageListener } from "../../storage/interface.ts";
-import type { Member } from "../../member/member.ts";
-import type { MemberObserver } from "../../member/member-parts.ts";
+import type { StorageListener } from "../../engine/storage/interface.ts";
+import type { Member } from "../../engine/member/member.ts";
+import type { MemberObserver } from "../../engine/member/member-parts.ts";
 import type { MemberService } from "../service/member-service.ts";
-import { separateResults } from "../../member/writes/joined-renewals.ts";
+import { separateResults } from "../../engine/member/writes/joined-renewals.ts";
 
 /** Reports the member's events to the log, the metrics and the event stream. */
 export function memberObserver(service: MemberService, log: Logger): Omit<MemberObserver, "fenced"> {

@@ -2,8 +2,8 @@ import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "pino";
 import type { Fetch } from "../../api/calls/http-call.ts";
 import { systemClock } from "../../base/system/system-clock.ts";
-import { admit, awaitsAdmission } from "../membership/admission.ts";
-import { addressOf, type Listed, type Roster, withEntry } from "../membership/roster.ts";
+import { admit, awaitsAdmission } from "../../engine/membership/admission.ts";
+import { addressOf, type Listed, type Roster, withEntry } from "../../engine/membership/roster.ts";
 import type { MemberService } from "../service/member-service.ts";
 import { waitReporter } from "./wait-reporter.ts";
 

@@ -7,14 +7,14 @@ import { KeyRing } from "../../security/cluster-key/key-ring.ts";
 import { LIMITS } from "../../base/errors/limits.ts";
 import { badRequest } from "../../base/input/checks.ts";
 import { checkEtcdTls } from "./etcd-tls.ts";
-import { PeerTls, type PeerTlsOptions } from "../peer-port/peer-tls.ts";
+import { PeerTls, type PeerTlsOptions } from "../../etcd/peer-port/peer-tls.ts";
 import { tlsPolicy } from "../../security/certificates/tls-policy.ts";
 import { type Place, type PlaceOptions, readPlace } from "./place.ts";
 import { DEFAULT_TIMINGS, type Timings } from "../../paxos/interface.ts";
-import { DEFAULT_KEEP_HISTORY_MS } from "../../member/memory/history-keeper.ts";
-import type { MemoryPlan } from "../../member/memory/memory-plan.ts";
+import { DEFAULT_KEEP_HISTORY_MS } from "../../engine/member/memory/history-keeper.ts";
+import type { MemoryPlan } from "../../engine/member/memory/memory-plan.ts";
 import { MAX_MEMORY_MIB, planProcessMemory } from "./process-memory.ts";
-import { type LoginOptions, type Logins, readLogins } from "../etcd/users/login-options.ts";
+import { type LoginOptions, type Logins, readLogins } from "../../etcd/users/login-options.ts";
 import type { EtcdOptions } from "./etcd-endpoint.ts";
 
 /** The options that need validation, checked and parsed. */

@@ -1,7 +1,7 @@
 import { flushCompileCache } from "node:module";
 import { parseArgs } from "node:util";
 import { heapFlag } from "../../base/system/node-internals.ts";
-import { planHeap } from "../../member/memory/memory-plan.ts";
+import { planHeap } from "../../engine/member/memory/memory-plan.ts";
 import { availableBytes, MAX_MEMORY_MIB } from "./process-memory.ts";
 
 const MIB = 1024 * 1024;

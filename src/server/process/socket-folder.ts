@@ -1,6 +1,6 @@
-import { join, SOCKETS_FILE } from "../../storage/folder/folder-layout.ts";
-import { readSealed, writeSealed } from "../../storage/folder/sealed-document.ts";
-import type { FileSystem } from "../../storage/interface.ts";
+import { join, SOCKETS_FILE } from "../../engine/storage/folder/folder-layout.ts";
+import { readSealed, writeSealed } from "../../engine/storage/folder/sealed-document.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
 
 /** The Unix sockets of peers lie in the member's working folder. A recovery may run elsewhere, and must find them. */
 export async function saveSocketFolder(fileSystem: FileSystem, data: string): Promise<void> {

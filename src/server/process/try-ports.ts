@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname, resolve } from "node:path";
 import { type ListenAddress, listenOn } from "../../base/system/listen.ts";
-import { type ListenerOptions, listenersOf } from "../etcd/port/listeners.ts";
+import { type ListenerOptions, listenersOf } from "../../etcd/port/listeners.ts";
 
 /**
  * Throws `SYNOD_ERR_BAD_REQUEST` if a new member cannot listen, so that it leaves no data folder behind. With an

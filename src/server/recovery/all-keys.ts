@@ -1,7 +1,7 @@
 import { assert } from "../../base/codec/assert.ts";
-import { ALL_KEYS, rangeAfter } from "../../state/key-range.ts";
-import { NO_LEASE, type RangeItem } from "../../state/records.ts";
-import type { StateMachine } from "../../state/state-machine.ts";
+import { ALL_KEYS, rangeAfter } from "../../store/key-range.ts";
+import { NO_LEASE, type RangeItem } from "../../store/records.ts";
+import type { StateMachine } from "../../store/state-machine.ts";
 
 const PAGE_KEYS = 1_000;
 

@@ -1,5 +1,5 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { isDamage } from "../../storage/errors.ts";
+import { isDamage } from "../../engine/storage/errors.ts";
 import {
   BOOTSTRAP_FILE,
   FENCE_FILES,
@@ -11,12 +11,12 @@ import {
   RECOVERED_FOLDER,
   SNAPSHOT_FOLDER,
   SWAP_FILE,
-} from "../../storage/folder/folder-layout.ts";
-import { isResetPending } from "../../storage/folder/folder-swap.ts";
-import { readIdentity } from "../../storage/folder/identity-file.ts";
-import { readProgress } from "../../storage/folder/progress-file.ts";
-import type { FileSystem } from "../../storage/interface.ts";
-import { readLog } from "../../storage/recovery/recover-log.ts";
+} from "../../engine/storage/folder/folder-layout.ts";
+import { isResetPending } from "../../engine/storage/folder/folder-swap.ts";
+import { readIdentity } from "../../engine/storage/folder/identity-file.ts";
+import { readProgress } from "../../engine/storage/folder/progress-file.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
+import { readLog } from "../../engine/storage/recovery/recover-log.ts";
 
 /** The remains of an interrupted restore, and the folder that every new file system starts with. */
 const IGNORED: readonly string[] = [RECOVERED_FOLDER, "lost+found"];

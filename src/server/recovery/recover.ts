@@ -2,15 +2,15 @@ import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
 import type { Slot } from "../../paxos/ids.ts";
-import { join, LOCK_FILE, RECOVERED_FOLDER } from "../../storage/folder/folder-layout.ts";
-import { commitSwap, finishSwap } from "../../storage/folder/folder-swap.ts";
-import { requireKnownFormat } from "../../storage/folder/identity-file.ts";
-import type { FileSystem } from "../../storage/interface.ts";
-import type { StorageOptions } from "../../storage/open.ts";
-import { type FolderContents, readFolder, requireMemberData } from "../../member/disk/read-folder.ts";
+import { join, LOCK_FILE, RECOVERED_FOLDER } from "../../engine/storage/folder/folder-layout.ts";
+import { commitSwap, finishSwap } from "../../engine/storage/folder/folder-swap.ts";
+import { requireKnownFormat } from "../../engine/storage/folder/identity-file.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
+import type { StorageOptions } from "../../engine/storage/open.ts";
+import { type FolderContents, readFolder, requireMemberData } from "../../engine/member/disk/read-folder.ts";
 import { openIdle, writeSoleMember } from "./sole-member.ts";
 import type { Inheritance } from "../../api/begin-cluster.ts";
-import { ownEntry, type Peer } from "../founding/peer-list.ts";
+import { ownEntry, type Peer } from "../../engine/founding/peer-list.ts";
 
 /** Describes what a recovery keeps, and what it may lose (rule 17, learner first). */
 export interface RecoveryPlan extends Pick<FolderContents, "missing" | "fence" | "damage" | "logDamaged"> {

@@ -1,15 +1,15 @@
 import { createHash } from "node:crypto";
-import type { ReadBackup } from "../../storage/backup/backup-reader.ts";
+import type { ReadBackup } from "../../store/backup/backup-reader.ts";
 import { ZERO_BALLOT } from "../../paxos/ballot.ts";
 import { slot } from "../../paxos/ids.ts";
-import { join, LOCK_FILE, RECOVERED_FOLDER, IDENTITY_FILE } from "../../storage/folder/folder-layout.ts";
-import { commitNewContents, commitReset, finishSwap } from "../../storage/folder/folder-swap.ts";
-import type { FileSystem } from "../../storage/interface.ts";
-import type { StorageOptions } from "../../storage/open.ts";
+import { join, LOCK_FILE, RECOVERED_FOLDER, IDENTITY_FILE } from "../../engine/storage/folder/folder-layout.ts";
+import { commitNewContents, commitReset, finishSwap } from "../../engine/storage/folder/folder-swap.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
+import type { StorageOptions } from "../../engine/storage/open.ts";
 import { requireEmptyFolder } from "./empty-folder.ts";
 import { openIdle, writeSoleMember } from "./sole-member.ts";
-import { removeNote, type RestoreNote, saveNote } from "../../storage/folder/restore-note.ts";
-import { formatPeers, type Peer } from "../founding/peer-list.ts";
+import { removeNote, type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
+import { formatPeers, type Peer } from "../../engine/founding/peer-list.ts";
 
 export interface RestoreOptions {
   readonly fileSystem: FileSystem;

@@ -1,13 +1,19 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { Slot } from "../../paxos/ids.ts";
 import type { SnapshotHandle } from "../../paxos/records.ts";
-import type { StateMachine } from "../../state/state-machine.ts";
-import type { FileSystem, Storage, StorageListener } from "../../storage/interface.ts";
-import { isMemberFile, join, LOCK_FILE, LOG_FOLDER, SNAPSHOT_FOLDER } from "../../storage/folder/folder-layout.ts";
-import { emptySubfolder } from "../../storage/folder/folder-swap.ts";
-import { openStorage, type StorageOptions } from "../../storage/open.ts";
+import type { StateMachine } from "../../store/state-machine.ts";
+import type { FileSystem, Storage, StorageListener } from "../../engine/storage/interface.ts";
+import {
+  isMemberFile,
+  join,
+  LOCK_FILE,
+  LOG_FOLDER,
+  SNAPSHOT_FOLDER,
+} from "../../engine/storage/folder/folder-layout.ts";
+import { emptySubfolder } from "../../engine/storage/folder/folder-swap.ts";
+import { openStorage, type StorageOptions } from "../../engine/storage/open.ts";
 import { beginCluster, type Inheritance } from "../../api/begin-cluster.ts";
-import { type RestoreNote, saveNote } from "../../storage/folder/restore-note.ts";
+import { type RestoreNote, saveNote } from "../../engine/storage/folder/restore-note.ts";
 
 export interface SoleMember {
   readonly fileSystem: FileSystem;

@@ -1,10 +1,10 @@
 import { answerBytes, ITEM_OBJECT_BYTES } from "../http/query-bounds.ts";
 import type { SynodError } from "../../base/errors/synod-error.ts";
-import type { Job } from "../../base/scheduler/job.ts";
-import { scheduler } from "../../base/scheduler/scheduler.ts";
-import type { Query, QueryResult } from "../../state/queries.ts";
-import type { StateMachine } from "../../state/state-machine.ts";
-import type { Steps } from "../../state/steps.ts";
+import type { Job } from "../../net/scheduler/job.ts";
+import { scheduler } from "../../net/scheduler/scheduler.ts";
+import type { Query, QueryResult } from "../../store/queries.ts";
+import type { StateMachine } from "../../store/state-machine.ts";
+import type { Steps } from "../../store/steps.ts";
 
 /** Roughly what it takes to encode and send a response, in milliseconds. That often happens after the read's turn. */
 const MS_PER_ANSWER = 0.004;

@@ -1,8 +1,8 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type { Backup } from "../../api/service.ts";
-import { type BackupFacts, backupBytes } from "../../storage/backup/backup-format.ts";
+import { type BackupFacts, backupBytes } from "../../store/backup/backup-format.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { Member } from "../../member/member.ts";
+import type { Member } from "../../engine/member/member.ts";
 
 /** A backup waits for a command that is only partly applied. These are the poll interval and the timeout. */
 const APPLYING_PAUSE_MS = 10;

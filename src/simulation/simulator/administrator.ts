@@ -7,8 +7,8 @@ import type { SeededRandom } from "../scenario/seeded-random.ts";
 import type { Machine } from "./machine.ts";
 import type { SafetyChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
-import type { MemberAnswer } from "../../member/membership/member-request-codec.ts";
-import { foundedAt } from "../../storage/folder/origin.ts";
+import type { MemberAnswer } from "../../engine/member/membership/member-request-codec.ts";
+import { foundedAt } from "../../engine/storage/folder/origin.ts";
 
 export interface AdministratorParts {
   readonly world: World;

@@ -1,5 +1,5 @@
-import type { Member } from "../../member/member.ts";
-import type { Storage } from "../../storage/interface.ts";
+import type { Member } from "../../engine/member/member.ts";
+import type { Storage } from "../../engine/storage/interface.ts";
 import type { MachineDisk } from "./machine-disk.ts";
 import type { MachineChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";

@@ -1,5 +1,5 @@
 import { decodeValue } from "../../paxos/value.ts";
-import { COMMANDS, traitsOf } from "../../state/command-table.ts";
+import { COMMANDS, traitsOf } from "../../store/command-table.ts";
 import type { DecidedLog } from "./coordination/check-journal.ts";
 
 /** The commands of a run, in the order of the log. */

@@ -1,8 +1,8 @@
 import { dirname } from "node:path";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
-import { LOG_FOLDER } from "../../storage/folder/folder-layout.ts";
-import { SECTOR_BYTES, sectorTag } from "../../storage/log/sector.ts";
-import { isBlankSector } from "../../storage/recovery/unwritten-space.ts";
+import { LOG_FOLDER } from "../../engine/storage/folder/folder-layout.ts";
+import { SECTOR_BYTES, sectorTag } from "../../engine/storage/log/sector.ts";
+import { isBlankSector } from "../../engine/storage/recovery/unwritten-space.ts";
 import type { SimulatedDisk } from "./simulated-disk.ts";
 
 /**

@@ -1,5 +1,5 @@
 import type { SeededRandom } from "../scenario/seeded-random.ts";
-import type { FileSystem } from "../../storage/interface.ts";
+import type { FileSystem } from "../../engine/storage/interface.ts";
 import { damageSomething } from "./disk-damage.ts";
 import type { Pause } from "./pause.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";

@@ -1,11 +1,11 @@
 import { InvariantError } from "../../base/codec/assert.ts";
 import { assert } from "../../base/codec/assert.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import { checkNamed } from "../../member/membership/bootstrap-check.ts";
-import { Member } from "../../member/member.ts";
-import type { MemberObserver } from "../../member/member-parts.ts";
-import { LARGE_MEMORY, type MemoryPlan } from "../../member/memory/memory-plan.ts";
-import { PEER_CODEC, type PeerCodec } from "../../member/peers/peer-codec.ts";
+import { checkNamed } from "../../engine/member/membership/bootstrap-check.ts";
+import { Member } from "../../engine/member/member.ts";
+import type { MemberObserver } from "../../engine/member/member-parts.ts";
+import { LARGE_MEMORY, type MemoryPlan } from "../../engine/member/memory/memory-plan.ts";
+import { PEER_CODEC, type PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import {
   HISTORY,
   DISK,
@@ -14,9 +14,9 @@ import {
   HEALTH,
   PAXOS,
   type PeerMessage,
-} from "../../member/peers/peer-messages.ts";
-import { restoreState } from "../../member/apply/restore-state.ts";
-import { SNAPSHOT_PART_BYTES } from "../../member/snapshots/snapshot-server.ts";
+} from "../../engine/member/peers/peer-messages.ts";
+import { restoreState } from "../../engine/member/apply/restore-state.ts";
+import { SNAPSHOT_PART_BYTES } from "../../engine/member/snapshots/snapshot-server.ts";
 import { type MemberId, memberId, NO_MEMBER_ID } from "../../paxos/ids.ts";
 import type { Limits } from "../../paxos/interface.ts";
 import type { Message } from "../../paxos/messages.ts";
@@ -24,11 +24,11 @@ import type { RecoveredState } from "../../paxos/records.ts";
 import { MAX_MEMBER_IDS, memberIdOf, memberNumber } from "../scenario/names.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import { Violation } from "../scenario/violation.ts";
-import type { StateLimits } from "../../state/limits.ts";
-import type { BootstrapRecord, Identity, Storage } from "../../storage/interface.ts";
-import { type Fence, fenceOf } from "../../storage/folder/fence-file.ts";
-import { openStorage } from "../../storage/open.ts";
-import type { Lane } from "../../server/transport/send-queue.ts";
+import type { StateLimits } from "../../store/limits.ts";
+import type { BootstrapRecord, Identity, Storage } from "../../engine/storage/interface.ts";
+import { type Fence, fenceOf } from "../../engine/storage/folder/fence-file.ts";
+import { openStorage } from "../../engine/storage/open.ts";
+import type { Lane } from "../../engine/transport/send-queue.ts";
 import { checkedStorage } from "./checked-storage.ts";
 import { MachineClock } from "./machine-clock.ts";
 import { MachineDisk } from "./machine-disk.ts";

@@ -1,5 +1,5 @@
-import type { Lane } from "../../server/transport/send-queue.ts";
-import { linkVersion } from "../../server/transport/handshake.ts";
+import type { Lane } from "../../engine/transport/send-queue.ts";
+import { linkVersion } from "../../engine/transport/handshake.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import { bytesPerMs, type Climate, FAST_CLIMATE, oneWayMs, periodAt } from "./climate.ts";
 import type { Path } from "./partitions.ts";

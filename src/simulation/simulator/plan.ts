@@ -1,8 +1,8 @@
-import { SNAPSHOT_PART_BYTES } from "../../member/snapshots/snapshot-server.ts";
+import { SNAPSHOT_PART_BYTES } from "../../engine/member/snapshots/snapshot-server.ts";
 import { DEFAULT_LIMITS, type Limits } from "../../paxos/interface.ts";
 import { MAX_SCENARIO_MEMBERS } from "../scenario/names.ts";
 import { SeededRandom } from "../scenario/seeded-random.ts";
-import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../state/limits.ts";
+import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../store/limits.ts";
 import { type Climate, drawClimate, slowestStepMs } from "./climate.ts";
 import type { NetworkFaults } from "./network.ts";
 import { SHAPES, type Shape } from "./partitions.ts";

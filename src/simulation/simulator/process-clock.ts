@@ -1,11 +1,11 @@
-import type { Member } from "../../member/member.ts";
+import type { Member } from "../../engine/member/member.ts";
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import type { MachineClock } from "./machine-clock.ts";
 import type { Pause } from "./pause.ts";
 import { Ticks } from "./ticks.ts";
 import type { World } from "./world.ts";
-import type { MemberClock } from "../../member/member-parts.ts";
+import type { MemberClock } from "../../engine/member/member-parts.ts";
 
 /** The process and its machine, as the clock sees them. */
 export interface ProcessDeps {

@@ -1,7 +1,7 @@
 import { SynodError } from "../../base/errors/synod-error.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
-import { encodeCommand, type RetryToken } from "../../state/commands.ts";
-import type { Result } from "../../state/results.ts";
+import { encodeCommand, type RetryToken } from "../../store/commands.ts";
+import type { Result } from "../../store/results.ts";
 
 export interface SessionWriterDeps {
   readonly random: SeededRandom;

@@ -1,8 +1,8 @@
 import { dirname } from "node:path";
 import { SynodError } from "../../base/errors/synod-error.ts";
-import type { DurableWriter } from "../../storage/interface.ts";
-import { twoStepWriter } from "../../storage/disk/two-step-writer.ts";
-import type { FileHandle, FileSystem, OpenMode } from "../../storage/interface.ts";
+import type { DurableWriter } from "../../engine/storage/interface.ts";
+import { twoStepWriter } from "../../engine/storage/disk/two-step-writer.ts";
+import type { FileHandle, FileSystem, OpenMode } from "../../engine/storage/interface.ts";
 import { SeededRandom } from "../scenario/seeded-random.ts";
 import { SimulatedFile } from "./simulated-file.ts";
 

@@ -1,8 +1,8 @@
 import { checkHistory } from "../linearizability/checker.ts";
-import { MAX_STEP_MS } from "../../member/writes/log-clock.ts";
+import { MAX_STEP_MS } from "../../engine/member/writes/log-clock.ts";
 import { withBounds } from "../../base/codec/bound.ts";
 import { STATE_VERSIONS } from "../../base/codec/formats.ts";
-import { PEER_CODEC, type PeerCodec } from "../../member/peers/peer-codec.ts";
+import { PEER_CODEC, type PeerCodec } from "../../engine/member/peers/peer-codec.ts";
 import { ballotsEqual, ZERO_BALLOT } from "../../paxos/ballot.ts";
 import { allMembers, type MemberInfo } from "../../paxos/configuration.ts";
 import { slot } from "../../paxos/ids.ts";
@@ -10,7 +10,7 @@ import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import { memberNumber, scenarioConfiguration } from "../scenario/names.ts";
 import { SeededRandom } from "../scenario/seeded-random.ts";
 import { Violation } from "../scenario/violation.ts";
-import { StateMachine } from "../../state/state-machine.ts";
+import { StateMachine } from "../../store/state-machine.ts";
 import { Administrator } from "./administrator.ts";
 import { type Bounds, boundsFor } from "./bounds.ts";
 import { clientTrace } from "./client-trace.ts";
@@ -25,7 +25,7 @@ import { NoProgress, NotLinearizable, NotSteady } from "./violations.ts";
 import { SafetyChecker } from "./safety-checker.ts";
 import { runSpell } from "./spells/spell.ts";
 import { type DrainPromises, familyOf, hashText, World } from "./world.ts";
-import { foundedAt } from "../../storage/folder/origin.ts";
+import { foundedAt } from "../../engine/storage/folder/origin.ts";
 
 export interface SimulationOptions {
   readonly seed: number;

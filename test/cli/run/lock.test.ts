@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Consistency, Query, QueryResult, WriteOutcome } from "../../../src/api/service.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import { encodeOwner } from "../../../src/state/owners/owner.ts";
+import { encodeOwner } from "../../../src/store/owners/owner.ts";
 import { start } from "../../client/start.ts";
 import { FakeService } from "../../server/http/fake-service.ts";
 import { startApi } from "../../server/http/fixture.ts";

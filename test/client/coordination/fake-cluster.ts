@@ -6,16 +6,16 @@ import { refusalError } from "../../../src/api/refusal.ts";
 import { buildTransaction, type RawRequest } from "../../../src/api/transaction-request.ts";
 import type { RangeQuery } from "../../../src/api/types.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import { type Command, encodeCommand, type RetryToken } from "../../../src/state/commands.ts";
-import { keyFromText } from "../../../src/state/key.ts";
-import { includesKey, type KeyRange } from "../../../src/state/key-range.ts";
-import { getQuery } from "../../../src/state/queries.ts";
-import type { Change, RangeItem, RangeResult } from "../../../src/state/records.ts";
-import type { Result } from "../../../src/state/results.ts";
-import { StateMachine } from "../../../src/state/state-machine.ts";
-import type { Transaction } from "../../../src/state/transactions/transaction.ts";
+import { type Command, encodeCommand, type RetryToken } from "../../../src/store/commands.ts";
+import { keyFromText } from "../../../src/store/key.ts";
+import { includesKey, type KeyRange } from "../../../src/store/key-range.ts";
+import { getQuery } from "../../../src/store/queries.ts";
+import type { Change, RangeItem, RangeResult } from "../../../src/store/records.ts";
+import type { Result } from "../../../src/store/results.ts";
+import { StateMachine } from "../../../src/store/state-machine.ts";
+import type { Transaction } from "../../../src/store/transactions/transaction.ts";
 import type { ManualClock } from "../../support/manual-clock.ts";
-import { TIME_BALLOT } from "../../state/helpers.ts";
+import { TIME_BALLOT } from "../../store/helpers.ts";
 
 interface Watcher {
   readonly range: KeyRange;

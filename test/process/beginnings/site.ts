@@ -5,7 +5,7 @@ import { SynodClient } from "../../../src/index.ts";
 import type { LocalNode } from "../../../src/local/local-node.ts";
 import { findPorts, HOST } from "../../../src/local/ports.ts";
 import { Program } from "../../cli/dev/harness.ts";
-import { temporaryFolder } from "../../cli/etcd/machine.ts";
+import { temporaryFolder } from "../../etcd/command/machine.ts";
 import { until } from "../cluster.ts";
 import { SYNOD } from "../separate-members.ts";
 

@@ -12,7 +12,7 @@ import { endpointUrl } from "../../../src/client/endpoint.ts";
 import { fetchWith } from "../../../src/security/credentials/fetch-with.ts";
 import { holdLock } from "../../support/hold-lock.ts";
 import type { SynodError } from "../../../src/base/errors/synod-error.ts";
-import { type Command, encodeCommand } from "../../../src/state/commands.ts";
+import { type Command, encodeCommand } from "../../../src/store/commands.ts";
 import { FakeService } from "../../server/http/fake-service.ts";
 import { ca, FILES, secret, SecureCluster } from "./secure-cluster.ts";
 import { MAIN } from "../../support/paths.ts";

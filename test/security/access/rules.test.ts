@@ -13,9 +13,9 @@ import { joinPem } from "../../../src/security/certificates/pem.ts";
 import { loadCredentials } from "../../../src/security/credentials/credentials.ts";
 import { Operation as Call } from "../../../src/client/operation.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import type { Command } from "../../../src/state/commands.ts";
-import { includesKey, oneKey, TO_THE_END } from "../../../src/state/key-range.ts";
-import type { Operation, Transaction } from "../../../src/state/transactions/transaction.ts";
+import type { Command } from "../../../src/store/commands.ts";
+import { includesKey, oneKey, TO_THE_END } from "../../../src/store/key-range.ts";
+import type { Operation, Transaction } from "../../../src/store/transactions/transaction.ts";
 import { AUDIENCE, Issuer, ISSUER, nowS } from "./issuer.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);

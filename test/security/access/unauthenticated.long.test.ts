@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import WebSocket from "ws";
 import { startNode } from "../../../src/server/process/start.ts";
-import { PEER_PATH } from "../../../src/server/transport/address.ts";
+import { PEER_PATH } from "../../../src/engine/transport/address.ts";
 import { rawExchange } from "../../server/http/fixture.ts";
 import { until } from "../../process/cluster.ts";
 import { FILES, SecureCluster } from "./secure-cluster.ts";

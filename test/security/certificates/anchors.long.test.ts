@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, createServer } from "node:tls";
 import { afterAll, expect, onTestFinished, test, vi } from "vitest";
-import { EtcdConnection } from "../../../src/cli/import/etcd-connection.ts";
+import { EtcdConnection } from "../../../src/etcd/import/etcd-connection.ts";
 import { KubeClient } from "../../../src/controller/kube/client.ts";
 import { connectionFromEnvironment } from "../../../src/controller/kube/kube-config.ts";
 import { PodTunnel } from "../../../src/controller/kube/pod-tunnel.ts";
@@ -53,7 +53,7 @@ const CALLERS: Record<string, (url: string) => Promise<unknown>> = {
     onTestFinished(() => tunnel.close());
     return fetch(tunnel.url);
   },
-  "a backup to S3": inProcess("storage/backup/backup-bucket.ts", `new it.BackupBucket("bucket", "").list()`),
+  "a backup to S3": inProcess("store/backup/backup-bucket.ts", `new it.BackupBucket("bucket", "").list()`),
   "--health": inProcess("cli/run/health-check.ts", "it.healthCheck(url, 600_000)()"),
   "a request without credentials": inProcess("security/credentials/fetch-with.ts", "it.defaultFetch()(url, {})"),
   "a client without credentials": inProcess("client/open-socket.ts", "it.openSocket(url, undefined, {})"),

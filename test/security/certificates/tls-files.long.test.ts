@@ -2,10 +2,10 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { credentialsOf } from "../../../src/cli/import/etcd-credentials.ts";
+import { credentialsOf } from "../../../src/etcd/import/etcd-credentials.ts";
 import { revokedSerials } from "../../../src/security/certificates/revocation-list.ts";
 import { readTlsFiles } from "../../../src/security/certificates/tls-settings.ts";
-import { temporaryFolder } from "../../cli/etcd/machine.ts";
+import { temporaryFolder } from "../../etcd/command/machine.ts";
 import { cousin, intermediate, revoke, server } from "../../support/chain.ts";
 
 function folderWith(files: Record<string, string>): string {

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { Gate } from "../../../src/server/gate/gate.ts";
 import { SecurityFiles } from "../../../src/security/access/security-files.ts";
-import { encodeCommand } from "../../../src/state/commands.ts";
-import { ANONYMOUS, withCaller } from "../../../src/state/users/caller.ts";
+import { encodeCommand } from "../../../src/store/commands.ts";
+import { ANONYMOUS, withCaller } from "../../../src/store/users/caller.ts";
 import { FakeService } from "../http/fake-service.ts";
 
 const ignore = (): void => {};

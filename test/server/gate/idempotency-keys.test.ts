@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import type { Service, WriteOutcome } from "../../../src/api/service.ts";
 import { type Authority, AuthorizedService } from "../../../src/server/gate/authorized-service.ts";
 import { Rights } from "../../../src/security/access/rights.ts";
-import { type Command, encodeCommand, type RetryToken } from "../../../src/state/commands.ts";
-import { Machine, put, withKey } from "../../state/helpers.ts";
+import { type Command, encodeCommand, type RetryToken } from "../../../src/store/commands.ts";
+import { Machine, put, withKey } from "../../store/helpers.ts";
 
 const ONE_PREFIX = new Rights([{ prefix: "a", may: "write" }]);
 const KEY = Buffer.from("a");

@@ -5,8 +5,8 @@ import { expect, it, onTestFinished } from "vitest";
 import { Gate } from "../../../src/server/gate/gate.ts";
 import { SecurityFiles } from "../../../src/security/access/security-files.ts";
 import type { WatchReader, WatchRequest } from "../../../src/api/service.ts";
-import { scheduler } from "../../../src/base/scheduler/scheduler.ts";
-import { keysWithPrefix } from "../../../src/state/key-range.ts";
+import { scheduler } from "../../../src/net/scheduler/scheduler.ts";
+import { keysWithPrefix } from "../../../src/store/key-range.ts";
 import { FakeService } from "../http/fake-service.ts";
 
 const WATCHES = 200;

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { Ledger } from "../../../src/base/ledger/ledger.ts";
+import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import { sampleMember, type SampleSources } from "../../../src/server/health/member-sample.ts";
 import type { Configuration } from "../../../src/paxos/configuration.ts";
 import { memberId, type Slot } from "../../../src/paxos/ids.ts";
-import type { LinkStatus } from "../../../src/server/transport/link-status.ts";
+import type { LinkStatus } from "../../../src/engine/transport/link-status.ts";
 
 const SELF = memberId("1".repeat(32));
 const SECOND = memberId("2".repeat(32));

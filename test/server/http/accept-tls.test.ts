@@ -9,7 +9,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { WebSocket } from "ws";
 import { selfSigned } from "../../../src/security/certificates/self-signed.ts";
 import type { ApiOptions } from "../../../src/server/http/server.ts";
-import { Ledger } from "../../../src/base/ledger/ledger.ts";
+import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import { connectionCount, eventually, rawSocket, type Running, startApi } from "./fixture.ts";
 
 const CREDENTIALS = selfSigned();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { Ledger } from "../../../src/base/ledger/ledger.ts";
+import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import { errorOf, eventually, rawExchange, rawSocket, startApi } from "./fixture.ts";
 
 const KIB = 1024;

@@ -12,11 +12,11 @@ import {
 import { readReply, type Reply } from "../../../src/api/replies.ts";
 import { ByteReader } from "../../../src/base/codec/byte-reader.ts";
 import { ByteWriter } from "../../../src/base/codec/byte-writer.ts";
-import { encodeCommand } from "../../../src/state/commands.ts";
+import { encodeCommand } from "../../../src/store/commands.ts";
 import { connectionCount, eventually, startApi } from "./fixture.ts";
-import { keysWithPrefix } from "../../../src/state/key-range.ts";
-import { getQuery } from "../../../src/state/queries.ts";
-import { TIME_BALLOT } from "../../state/helpers.ts";
+import { keysWithPrefix } from "../../../src/store/key-range.ts";
+import { getQuery } from "../../../src/store/queries.ts";
+import { TIME_BALLOT } from "../../store/helpers.ts";
 
 const text = new TextEncoder();
 

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { describe, expect, it, onTestFinished } from "vitest";
 import WebSocket from "ws";
-import { Ledger } from "../../../src/base/ledger/ledger.ts";
+import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import { errorOf, eventually, rawExchange, rawSocket, startApi } from "./fixture.ts";
 
 /** Half of these connections are for clients with a request or a WebSocket. */

@@ -1,7 +1,7 @@
 import { EventHistory } from "../../../src/server/http/event-history.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { SEED } from "../../support/seed.ts";
-import { backupBytes } from "../../../src/storage/backup/backup-format.ts";
+import { backupBytes } from "../../../src/store/backup/backup-format.ts";
 import type {
   Backup,
   Consistency,
@@ -24,14 +24,14 @@ import type {
 } from "../../../src/api/service.ts";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { memberId } from "../../../src/paxos/ids.ts";
-import { type Command, encodeCommand } from "../../../src/state/commands.ts";
-import { oneKey } from "../../../src/state/key-range.ts";
-import { NO_LEASE } from "../../../src/state/records.ts";
-import { StateMachine } from "../../../src/state/state-machine.ts";
-import { WatchHub } from "../../../src/member/watches/watch-hub.ts";
-import type { Operation } from "../../../src/state/transactions/transaction.ts";
-import type { BootstrapRecord } from "../../../src/storage/interface.ts";
-import { factsOf } from "../../storage/backup/facts.ts";
+import { type Command, encodeCommand } from "../../../src/store/commands.ts";
+import { oneKey } from "../../../src/store/key-range.ts";
+import { NO_LEASE } from "../../../src/store/records.ts";
+import { StateMachine } from "../../../src/store/state-machine.ts";
+import { WatchHub } from "../../../src/engine/member/watches/watch-hub.ts";
+import type { Operation } from "../../../src/store/transactions/transaction.ts";
+import type { BootstrapRecord } from "../../../src/engine/storage/interface.ts";
+import { factsOf } from "../../store/backup/facts.ts";
 
 export const MEMBER_ID = memberId("0123456789abcdef0123456789abcdef");
 

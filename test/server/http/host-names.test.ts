@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { HostNames } from "../../../src/server/http/host-names.ts";
-import { PEER_PATH } from "../../../src/server/transport/address.ts";
+import { PEER_PATH } from "../../../src/engine/transport/address.ts";
 import { searchDomainsIn } from "../../../src/base/system/resolver-files.ts";
 import { rawExchange, startApi } from "./fixture.ts";
 

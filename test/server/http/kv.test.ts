@@ -2,7 +2,7 @@ import { request as httpRequest } from "node:http";
 import { once } from "node:events";
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import { encodeCommand } from "../../../src/state/commands.ts";
+import { encodeCommand } from "../../../src/store/commands.ts";
 import { connectionCount, errorOf, eventually, json, rawExchange, rawSocket, startApi } from "./fixture.ts";
 
 const MAX_VALUE_BYTES = 1536 * 1024;

@@ -5,8 +5,8 @@ import { expect, it } from "vitest";
 import { parseInTurns } from "../../../src/server/http/parse-in-turns.ts";
 import { LIMITS } from "../../../src/base/errors/limits.ts";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
-import { laneOf } from "../../../src/base/scheduler/lane.ts";
-import type { Steps } from "../../../src/state/steps.ts";
+import { laneOf } from "../../../src/net/scheduler/lane.ts";
+import type { Steps } from "../../../src/store/steps.ts";
 
 function* endless(): Steps<never> {
   for (;;) yield;

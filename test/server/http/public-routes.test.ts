@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { Ledger } from "../../../src/base/ledger/ledger.ts";
+import { Ledger } from "../../../src/net/ledger/ledger.ts";
 import { rawExchange, startApi } from "./fixture.ts";
 
 it.each(["content-length: 1000", "transfer-encoding: chunked"])(

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from "vitest";
 import WebSocket from "ws";
 import type { ErrorBody } from "../../../src/base/errors/synod-error.ts";
 import { ERRORS } from "../../../src/base/errors/table.ts";
-import { PEER_PATH } from "../../../src/server/transport/address.ts";
+import { PEER_PATH } from "../../../src/engine/transport/address.ts";
 import { errorOf, rawExchange, rawSocket, startApi } from "./fixture.ts";
 
 function handshake(path: string, extra = ""): string {

@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { startNode } from "../../../src/server/process/start.ts";
-import { Transport } from "../../../src/server/transport/transport.ts";
+import { Transport } from "../../../src/engine/transport/transport.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 

@@ -1,4 +1,4 @@
-import type { FileHandle, FileSystem, OpenMode } from "../../../src/storage/interface.ts";
+import type { FileHandle, FileSystem, OpenMode } from "../../../src/engine/storage/interface.ts";
 import type { FlippedFiles } from "../../support/flipped-files.ts";
 
 /** Wraps `files` so that every modifying call fails after the first `calls`, as if the process had crashed. */

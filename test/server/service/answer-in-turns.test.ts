@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import { answerInTurns } from "../../../src/server/service/answer-in-turns.ts";
-import { Job } from "../../../src/base/scheduler/job.ts";
-import { Lane } from "../../../src/base/scheduler/lane.ts";
-import { getQuery } from "../../../src/state/queries.ts";
-import { StateMachine } from "../../../src/state/state-machine.ts";
+import { Job } from "../../../src/net/scheduler/job.ts";
+import { Lane } from "../../../src/net/scheduler/lane.ts";
+import { getQuery } from "../../../src/store/queries.ts";
+import { StateMachine } from "../../../src/store/state-machine.ts";
 
 it("many reads that arrive together yield the event loop, and are answered in order", async () => {
   const lane = new Lane("client");

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { BackupReader } from "../../../src/storage/backup/backup-reader.ts";
+import { BackupReader } from "../../../src/store/backup/backup-reader.ts";
 import { type BackedUp, takeBackup } from "../../../src/server/service/take-backup.ts";
-import { StateMachine } from "../../../src/state/state-machine.ts";
-import { Machine, put } from "../../state/helpers.ts";
-import { ABOUT } from "../../storage/backup/facts.ts";
+import { StateMachine } from "../../../src/store/state-machine.ts";
+import { Machine, put } from "../../store/helpers.ts";
+import { ABOUT } from "../../store/backup/facts.ts";
 
 function memberWith(keys: number): { -readonly [Field in keyof BackedUp]: BackedUp[Field] } & { machine: Machine } {
   const machine = new Machine();

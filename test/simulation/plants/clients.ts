@@ -8,7 +8,7 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "A forwarded write without a retry token is sent again, although it may have arrived.",
     patches: [
       {
-        file: "member/writes/write-router.ts",
+        file: "engine/member/writes/write-router.ts",
         replace: "      if (isSafeToRetry(write.command)) this.#wait(write);",
         by: "      if (write.command.length > 0 || isSafeToRetry(write.command)) this.#wait(write);",
       },
@@ -20,12 +20,12 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "A write with an unknown outcome is reported as not executed.",
     patches: [
       {
-        file: "member/writes/write-router.ts",
+        file: "engine/member/writes/write-router.ts",
         replace: '      else this.#answer(write, new SynodError("SYNOD_ERR_OUTCOME_UNKNOWN"));',
         by: '      else this.#answer(write, new SynodError("SYNOD_ERR_NO_LEADER"));',
       },
       {
-        file: "member/writes/write-router.ts",
+        file: "engine/member/writes/write-router.ts",
         replace: "    const isUncertain = outcome instanceof SynodError && write.maybeExecuted;",
         by: "    const isUncertain = outcome === null && write.maybeExecuted;",
       },
@@ -37,7 +37,7 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "Only refused writes are remembered for their idempotency key.",
     patches: [
       {
-        file: "state/retries/retries.ts",
+        file: "store/retries/retries.ts",
         replace: "if (retry === RETRY_KEY) return",
         by: 'if (retry === RETRY_KEY && result.type !== "refused") return; if (retry === RETRY_KEY) return',
       },
@@ -49,7 +49,7 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "A read that no leader confirms is neither retried nor answered.",
     patches: [
       {
-        file: "member/reads/read-router.ts",
+        file: "engine/member/reads/read-router.ts",
         replace: "      this.#waiting = [...reads, ...this.#waiting];\n      return;",
         by: "      this.#held -= reads.length;\n      return;",
       },
@@ -59,10 +59,10 @@ export const CLIENTS: readonly Plant[] = [
     name: "restored-sessions-lose-their-order",
     rule: "20",
     mistake: "Sessions from a snapshot expire in the order of their ids instead of their last use.",
-    test: "state/retries/exactly-once.test.ts",
+    test: "store/retries/exactly-once.test.ts",
     patches: [
       {
-        file: "state/retries/session-table.ts",
+        file: "store/retries/session-table.ts",
         replace: "[...this.#byId.values()].toSorted((left, right) => left.lastUse - right.lastUse)",
         by: "[...this.#byId.values()]",
       },
@@ -74,7 +74,7 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "Writes are identified by idempotency key and body, so the same key with another body executes.",
     patches: [
       {
-        file: "state/retries/retries.ts",
+        file: "store/retries/retries.ts",
         replace: "return recorded === null ? null : answerRepetition(recorded, body);",
         by: "return recorded?.low !== body.low ? null : answerRepetition(recorded, body);",
       },
@@ -86,7 +86,7 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "A session remembers only the result of its highest sequence number, although lower ones may be retried.",
     patches: [
       {
-        file: "state/retries/session.ts",
+        file: "store/retries/session.ts",
         replace: "return this.#results.get(sequence);",
         by: "return Math.max(...this.#results.keys()) === sequence ? this.#results.get(sequence) : undefined;",
       },
@@ -98,12 +98,12 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "A write under an expired session executes.",
     patches: [
       {
-        file: "state/retries/retries.ts",
+        file: "store/retries/retries.ts",
         replace: '    if (session === null) return refused("SYNOD_ERR_SESSION_EXPIRED");',
         by: "    this.#session = session; if (session === null) return null;",
       },
       {
-        file: "state/retries/retries.ts",
+        file: "store/retries/retries.ts",
         replace: '    assert(this.#session !== null, "a write");',
         by: "    if (this.#session === null) return;",
       },
@@ -115,7 +115,7 @@ export const CLIENTS: readonly Plant[] = [
     mistake: "Log time is the leader's own clock, so a change of leader can end the window of idempotency keys.",
     patches: [
       {
-        file: "member/writes/log-clock.ts",
+        file: "engine/member/writes/log-clock.ts",
         replace: "const timeMs = Math.floor(this.#offsetMs + this.#awakeMs);",
         by: "const timeMs = Math.floor(Math.max(nowMs, this.#offsetMs));",
       },
@@ -132,7 +132,7 @@ export const CLIENTS: readonly Plant[] = [
         by: "    if (value[0] === pending.value[0] || bytesEqual(pending.value, value)) return pending.proposalId;",
       },
       {
-        file: "member/writes/write-router.ts",
+        file: "engine/member/writes/write-router.ts",
         replace: '    assert(results.length === batch.writes.length + batch.prefix, "each command has one result");\n',
         by: "    if (results.length !== batch.writes.length + batch.prefix) return;\n",
       },
@@ -145,7 +145,7 @@ export const CLIENTS: readonly Plant[] = [
       "Each boot numbers its forwarded writes from 1, so the answer to one from an earlier boot matches a later one.",
     patches: [
       {
-        file: "member/writes/write-router.ts",
+        file: "engine/member/writes/write-router.ts",
         replace: "this.#nextId = context.parts.nonceSeed;",
         by: "this.#nextId = 1;",
       },

@@ -8,7 +8,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "A condition on the create revision holds for any revision, so a lock that was lost guards nothing.",
     patches: [
       {
-        file: "state/transactions/compare.ts",
+        file: "store/transactions/compare.ts",
         replace: "const { target, operand, relation } = compare;",
         by: 'const { target, operand, relation } = compare; if (["fencingToken", "createRevision"].includes(target)) return true;',
       },
@@ -20,7 +20,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "A watch whose reader was slow continues after the changes that the reader could not take.",
     patches: [
       {
-        file: "member/watches/scan.ts",
+        file: "engine/member/watches/scan.ts",
         replace: "else this.remove(watcher);",
         by: "else {\n          this.remove(watcher);\n          watcher.position = batch.next;\n        }",
       },
@@ -32,7 +32,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "A watch that resumes on a member that is behind gets changes again that its reader has seen.",
     patches: [
       {
-        file: "member/watches/scan.ts",
+        file: "engine/member/watches/scan.ts",
         replace: "if (waiting !== undefined && !isBefore(this.position, waiting.position)) {",
         by: "if (waiting !== undefined && waiting.position.revision > 0) {",
       },
@@ -44,12 +44,12 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "A member that has not heard from a leader for long keeps its watches, and looks like one that is quiet.",
     patches: [
       {
-        file: "member/watches/member-watches.ts",
+        file: "engine/member/watches/member-watches.ts",
         replace: 'else if (awake.awakeMs - this.#contactMs > electionMs) return new SynodError("SYNOD_ERR_NO_LEADER");',
         by: "",
       },
     ],
-    test: "member/watches/member-watches.test.ts",
+    test: "engine/member/watches/member-watches.test.ts",
   },
   {
     name: "lease-is-judged-by-old-time",
@@ -57,7 +57,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "An entry that renews a lease does not set log time first, so the lease counts from an earlier time.",
     patches: [
       {
-        file: "state/command-table.ts",
+        file: "store/command-table.ts",
         replace: "return code === COMMANDS.grantLease.code || code === COMMANDS.renewLease.code;",
         by: "return code === undefined;",
       },
@@ -69,7 +69,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "Log time moves only with writes, so without any the lease of a dead client never ends.",
     patches: [
       {
-        file: "member/writes/write-router.ts",
+        file: "engine/member/writes/write-router.ts",
         replace: "if (!this.keepsTime || this.#batches.has(this.#timeBatch)) return;",
         by: "if (!this.keepsTime || this.#batches.has(this.#timeBatch) || this.#held === 0) return;",
       },
@@ -81,7 +81,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "A leader that is elected again counts the time since it last led, in which nobody could renew a lease.",
     patches: [
       {
-        file: "member/writes/log-clock.ts",
+        file: "engine/member/writes/log-clock.ts",
         replace: "this.#offsetMs = applied.logTimeMs - this.#awakeMs;",
         by: "if (this.#offsetMs === 0) this.#offsetMs = applied.logTimeMs - this.#awakeMs;",
       },
@@ -91,8 +91,8 @@ export const COORDINATION: readonly Plant[] = [
     name: "time-of-a-deposed-leader-counts",
     rule: "25",
     mistake: "An entry that a deposed leader left behind sets log time after entries of its successor.",
-    patches: [{ file: "state/state-machine.ts", replace: "if (order < 0) return TIME_ADVANCED;", by: "" }],
-    test: "state/leases/leases.test.ts",
+    patches: [{ file: "store/state-machine.ts", replace: "if (order < 0) return TIME_ADVANCED;", by: "" }],
+    test: "store/leases/leases.test.ts",
   },
   {
     name: "lost-lease-refuses-other-renewals",
@@ -100,7 +100,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "Renewals that share a command are all refused if one of their leases has ended.",
     patches: [
       {
-        file: "state/state-machine.ts",
+        file: "store/state-machine.ts",
         replace: "leasesOf(command).map((id) => this.#renewLease(id))",
         by: 'leasesOf(command).map((id, _, ids) => ids.every((each) => this.#tables.leases.has(each)) ? this.#renewLease(id) : refused("SYNOD_ERR_NO_SUCH_LEASE"))',
       },
@@ -112,7 +112,7 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "Renewals that share a command get each other's answers.",
     patches: [
       {
-        file: "member/writes/joined-renewals.ts",
+        file: "engine/member/writes/joined-renewals.ts",
         replace: "writes: [...others, ...renewals]",
         by: "writes: [...others, ...renewals.toReversed()]",
       },
@@ -123,10 +123,10 @@ export const COORDINATION: readonly Plant[] = [
     rule: "25",
     mistake:
       "A leader that has just restarted counts from its old state, and log time stands still until it has caught up.",
-    test: "member/writes/log-clock.test.ts",
+    test: "engine/member/writes/log-clock.test.ts",
     patches: [
       {
-        file: "member/writes/log-clock.ts",
+        file: "engine/member/writes/log-clock.ts",
         replace: "if (aheadMs < 0) this.#offsetMs -= aheadMs;",
         by: "",
       },
@@ -138,11 +138,11 @@ export const COORDINATION: readonly Plant[] = [
     mistake: "The leader raises the state version although members that it has no link to may not understand it.",
     patches: [
       {
-        file: "member/membership/version-upgrade.ts",
+        file: "engine/member/membership/version-upgrade.ts",
         replace: "this.#context.others.map(({ id }) => this.#context.peers.versionOf(id) ?? 0);",
         by: "this.#context.others.map(({ id }) => this.#context.peers.versionOf(id) ?? this.#context.newestVersion);",
       },
     ],
-    test: "member/membership/version-upgrade.test.ts",
+    test: "engine/member/membership/version-upgrade.test.ts",
   },
 ];

@@ -83,15 +83,15 @@ export const DURABILITY: readonly Plant[] = [
     rule: "5b",
     mistake: "A starting member treats everything that it reads as durable, without syncing or rewriting it.",
     patches: [
-      { file: "storage/recovery/recover-log.ts", replace: "    await handle.datasync();\n", by: "" },
-      { file: "storage/recovery/recover-log.ts", replace: "batches, end === null)", by: "batches, false)" },
+      { file: "engine/storage/recovery/recover-log.ts", replace: "    await handle.datasync();\n", by: "" },
+      { file: "engine/storage/recovery/recover-log.ts", replace: "batches, end === null)", by: "batches, false)" },
       {
-        file: "storage/recovery/recover-log.ts",
+        file: "engine/storage/recovery/recover-log.ts",
         replace: "  const kept = tail.offset === 0 ? segments.slice(0, -1) : segments;\n",
         by: "  const kept = segments;\n",
       },
       {
-        file: "storage/recovery/recover-log.ts",
+        file: "engine/storage/recovery/recover-log.ts",
         replace:
           "    synced: tail.synced,\n    carried: tail.records,\n    nextSequence: tail.sequence,\n    nextRecord: tail.firstRecord,\n",
         by: "    synced: { segment: nextSegment - 1, offset: tail.end },\n    carried: [],\n    nextSequence: tail.sequence + 1,\n    nextRecord: tail.firstRecord + tail.records.length,\n",
@@ -104,7 +104,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "After a failed sync the same pages are synced again, although the kernel considers them clean.",
     patches: [
       {
-        file: "storage/log/log-writer.ts",
+        file: "engine/storage/log/log-writer.ts",
         replace: "      if (error !== null) return void retry(error);\n",
         by: `      if (error !== null) {
         return void current.file.datasync().then(() => {
@@ -124,7 +124,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A failed sync counts as successful.",
     patches: [
       {
-        file: "storage/log/log-writer.ts",
+        file: "engine/storage/log/log-writer.ts",
         replace: "      if (error !== null) return onDone(error);\n",
         by: '      if ((error as { code?: string } | null)?.code === "ENOSPC") return onDone(error);\n',
       },
@@ -136,7 +136,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A leader with a full disk refuses growing writes, but does not hand over.",
     patches: [
       {
-        file: "member/health/space-guard.ts",
+        file: "engine/member/health/space-guard.ts",
         replace: "    if (refuses && this.#context.core.leads) this",
         by: "    if (refuses && this.#context.core.leads && !this.#space.full) this",
       },
@@ -148,17 +148,17 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "There is no reserve file for a full disk.",
     patches: [
       {
-        file: "storage/log/segment-allocator.ts",
+        file: "engine/storage/log/segment-allocator.ts",
         replace: "    void this.#inTurn(() => this.#ensureReserve());\n",
         by: "",
       },
       {
-        file: "storage/log/segment-allocator.ts",
+        file: "engine/storage/log/segment-allocator.ts",
         replace: "    await this.#ensureReserve();\n    if (!this.#closed) this.#setFull(!this.#reserveReady);",
         by: "    if (!this.#closed) this.#setFull(false);",
       },
     ],
-    test: "storage/full-disk.test.ts",
+    test: "engine/storage/full-disk.test.ts",
   },
   {
     name: "checksums-are-not-compared",
@@ -166,12 +166,12 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "Members exchange the checksums of their states, but do not compare them.",
     patches: [
       {
-        file: "member/forks/fork-guard.ts",
+        file: "engine/member/forks/fork-guard.ts",
         replace: "      else if (own !== undefined) return slot;",
         by: "",
       },
     ],
-    test: "member/forks/fork-guard.test.ts",
+    test: "engine/member/forks/fork-guard.test.ts",
   },
   {
     name: "snapshot-of-another-moment",
@@ -179,22 +179,22 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A snapshot reads the live state while it is written, but names the slot at which it started.",
     patches: [
       {
-        file: "member/snapshots/snapshot-taker.ts",
+        file: "engine/member/snapshots/snapshot-taker.ts",
         replace: "state.snapshot()",
         by: "{ chunks: function* () { yield* state.snapshot().chunks(); }, release: () => {} } as never",
       },
       {
-        file: "member/apply/restore-state.ts",
+        file: "engine/member/apply/restore-state.ts",
         replace: "    if (state.checksum !== reader.handle.checksum) throw",
         by: "    if (reader.size < 0) throw",
       },
       {
-        file: "state/snapshot-check.ts",
+        file: "store/snapshot-check.ts",
         replace: "if (this.#position?.checksum !== checksum)",
         by: "if (this.#position === null || checksum < 0)",
       },
       {
-        file: "member/apply/applier.ts",
+        file: "engine/member/apply/applier.ts",
         replace:
           '    assert(state.checksum === handle.checksum, "a restored state has the checksum of its snapshot");\n',
         by: "",
@@ -207,13 +207,13 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A batch with a wrong checksum counts as the end of the log.",
     patches: [
       {
-        file: "storage/recovery/segment-scan.ts",
+        file: "engine/storage/recovery/segment-scan.ts",
         replace:
           '    if (read.kind === "bad") throw corrupt(file, offset, read.why);\n    if (read.kind !== "batch") {',
         by: '    if (read.kind === "bad") break;\n    if (read.kind !== "batch") {',
       },
       {
-        file: "storage/recovery/segment-scan.ts",
+        file: "engine/storage/recovery/segment-scan.ts",
         replace: "  if (end !== null && last.end !== end) throw",
         by: "  if (end !== null && last.end > end) throw",
       },
@@ -225,12 +225,12 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A batch with a wrong checksum and nothing behind it counts as never written.",
     patches: [
       {
-        file: "storage/recovery/segment-scan.ts",
+        file: "engine/storage/recovery/segment-scan.ts",
         replace: "import { readRecords }",
         by: 'import { SECTOR_BYTES, sectorTag } from "../log/sector.ts";\nimport { readRecords }',
       },
       {
-        file: "storage/recovery/segment-scan.ts",
+        file: "engine/storage/recovery/segment-scan.ts",
         replace:
           '    if (read.kind === "bad") throw corrupt(file, offset, read.why);\n    if (read.kind !== "batch") {',
         by: '    const rest = bytes.subarray(offset);\n    const tag = sectorTag(bytes, offset);\n    const nothingBehind = rest.every((byte, at) => byte === 0 || sectorTag(rest, at - (at % SECTOR_BYTES)) === tag);\n    if (read.kind === "bad" && end === null && nothingBehind) break;\n    if (read.kind === "bad") throw corrupt(file, offset, read.why);\n    if (read.kind !== "batch") {',
@@ -243,7 +243,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "If a power cut leaves only the later sectors of a batch, the batch counts as damaged.",
     patches: [
       {
-        file: "storage/recovery/unwritten-space.ts",
+        file: "engine/storage/recovery/unwritten-space.ts",
         replace: "    if (bits <= 1) continue;\n",
         by: '    if (bits <= 1) continue;\n    if (at > offset && isZero(bytes, at - SECTOR_BYTES, at)) throw corrupt(file, at, "a sector that was written follows one that was not");\n',
       },
@@ -255,7 +255,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A snapshot is not synced before the log is cut.",
     patches: [
       {
-        file: "storage/disk/replace-file.ts",
+        file: "engine/storage/disk/replace-file.ts",
         replace: "    await file.datasync();\n",
         by: "    if (check === undefined) await file.datasync();\n",
       },
@@ -267,7 +267,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "A snapshot does not contain the used idempotency keys.",
     patches: [
       {
-        file: "state/retries/idempotency-table.ts",
+        file: "store/retries/idempotency-table.ts",
         replace: "const entries = this.#byAge.clone();",
         by: "const entries: OrderedMap<number, IdempotencyEntry> = numberMap();",
       },
@@ -279,7 +279,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "The header of a new segment does not repeat the promise.",
     patches: [
       {
-        file: "storage/log/log-writer.ts",
+        file: "engine/storage/log/log-writer.ts",
         replace: "writeSegmentHeader(writer, { segment, sizeBytes, promised, ownRound,",
         by: "writeSegmentHeader(writer, { segment, sizeBytes, promised: { ...promised, round: 0 }, ownRound: Math.min(ownRound, 0),",
       },
@@ -314,7 +314,7 @@ export const DURABILITY: readonly Plant[] = [
     mistake: "The log is cut before the snapshot that replaces it is written.",
     patches: [
       {
-        file: "storage/folder-storage.ts",
+        file: "engine/storage/folder-storage.ts",
         replace: "      await snapshots.write(handle, chunks);\n",
         by: "      await segments.truncate(handle.slot, log.syncedSegment);\n      await snapshots.write(handle, chunks);\n",
       },

@@ -1,6 +1,6 @@
 import type { Plant } from "./plant.ts";
 
-const FILE = "member/health/member-health.ts";
+const FILE = "engine/member/health/member-health.ts";
 
 /** Rules 9a and 11a: a member that cannot serve must not look as if it could. */
 export const HEALTH: readonly Plant[] = [
@@ -46,7 +46,7 @@ export const HEALTH: readonly Plant[] = [
     mistake: "A member that has just started answers a local read at once.",
     patches: [
       {
-        file: "member/member.ts",
+        file: "engine/member/member.ts",
         replace: "if (refusal !== null || !this.replaying)",
         by: "if (refusal !== null || this.#context.replayThrough >= 0)",
       },

@@ -173,7 +173,11 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "A command that depends on leadership takes effect even after its leader was replaced.",
     patches: [
       ...LED_COMMAND,
-      { file: "member/apply/applier.ts", replace: "isOutdated(command, this.#handle.leaderBallot);", by: "false;" },
+      {
+        file: "engine/member/apply/applier.ts",
+        replace: "isOutdated(command, this.#handle.leaderBallot);",
+        by: "false;",
+      },
     ],
   },
   {
@@ -188,12 +192,12 @@ export const LEADERSHIP: readonly Plant[] = [
         by: "      outbox.apply({ ...{ acceptedAt: entry.ballot }, slot, value: entry.value,",
       },
       {
-        file: "member/apply/applier.ts",
+        file: "engine/member/apply/applier.ts",
         replace: "isOutdated(command, this.#handle.leaderBallot);",
         by: "isOutdated(command, (this.#queue[this.#done] as never as { acceptedAt: Ballot }).acceptedAt);",
       },
       {
-        file: "member/apply/applier.ts",
+        file: "engine/member/apply/applier.ts",
         replace: "      if (!outdated) tookEffect(command, this.#handle.leaderBallot);\n",
         by: "",
       },
@@ -206,12 +210,12 @@ export const LEADERSHIP: readonly Plant[] = [
     patches: [
       ...LED_COMMAND,
       {
-        file: "member/apply/applier.ts",
+        file: "engine/member/apply/applier.ts",
         replace: "    this.#handle = start.snapshot ?? {",
         by: "    this.#handle = start.snapshot !== null ? { ...start.snapshot, leaderBallot: ZERO_BALLOT } : {",
       },
       {
-        file: "member/apply/applier.ts",
+        file: "engine/member/apply/applier.ts",
         replace:
           "    this.#handle = { slot, configuration, configurationSlot, leaderBallot, leaderChanges, epochs, cluster };",
         by: "    this.#handle = { slot, configuration, configurationSlot, leaderBallot: { ...leaderBallot, round: 0 }, leaderChanges, epochs, cluster };",
@@ -273,7 +277,7 @@ export const LEADERSHIP: readonly Plant[] = [
     mistake: "A confirmed read is answered before this member has applied the slots chosen by then.",
     patches: [
       {
-        file: "member/reads/read-router.ts",
+        file: "engine/member/reads/read-router.ts",
         replace: ".slot <= applied) done += 1;",
         by: ".slot <= applied + 1_000_000) done += 1;",
       },

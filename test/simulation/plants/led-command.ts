@@ -4,10 +4,10 @@ import { type Ballot, compareBallots, maxBallot, ZERO_BALLOT } from "../../../sr
 import { readBallot, writeBallot } from "../../../src/paxos/encoding.ts";
 import { ballotName } from "../../../src/simulation/scenario/names.ts";
 import { Violation } from "../../../src/simulation/scenario/violation.ts";
-import { COMMANDS } from "../../../src/state/command-table.ts";
-import { decodeCommand, encodeCommand } from "../../../src/state/commands.ts";
-import { keyFromText, keyToText } from "../../../src/state/key.ts";
-import { refused } from "../../../src/state/results.ts";
+import { COMMANDS } from "../../../src/store/command-table.ts";
+import { decodeCommand, encodeCommand } from "../../../src/store/commands.ts";
+import { keyFromText, keyToText } from "../../../src/store/key.ts";
+import { refused } from "../../../src/store/results.ts";
 
 /**
  * A command that depends on leadership, like the revocation of a lease. The leader issues one now and then and names

@@ -10,22 +10,22 @@ const COMMAND = "../test/simulation/plants/led-command.ts";
  */
 export const LED_COMMAND: readonly Patch[] = [
   {
-    file: "member/member.ts",
+    file: "engine/member/member.ts",
     replace: "export class Member {",
     by: `import { ledCommand } from "../${COMMAND}";\nexport class Member {`,
   },
   {
-    file: "member/member.ts",
+    file: "engine/member/member.ts",
     replace: "this.#sweeper.tick(nowMs);",
     by: "if (this.#sweeper.sweepsAt(nowMs) && this.#context.core.leads && (this.#context.core.timeouts.slowestVoteMs < 50 || nowMs % 10_000 < 3_000)) this.#components.writes.submit(ledCommand(this.#context.core.status().ballot), () => {}); this.#sweeper.tick(nowMs);",
   },
   {
-    file: "member/apply/applier.ts",
+    file: "engine/member/apply/applier.ts",
     replace: "export class Applier {",
     by: `import { isOutdated, OUTDATED, tookEffect } from "../../${COMMAND}";\nexport class Applier {`,
   },
   {
-    file: "member/apply/applier.ts",
+    file: "engine/member/apply/applier.ts",
     replace: "      const result = this.#applyCommand(slot, command, untilMs);\n",
     by: `      const outdated = isOutdated(command, this.#handle.leaderBallot);
       if (!outdated) tookEffect(command, this.#handle.leaderBallot);

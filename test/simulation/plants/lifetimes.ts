@@ -1,8 +1,8 @@
 import type { Plant } from "./plant.ts";
 
-const JOINER = "server/founding/joiner.ts";
-const GUARD = "member/forks/fork-guard.ts";
-const STATE = "state/state-machine.ts";
+const JOINER = "engine/founding/joiner.ts";
+const GUARD = "engine/member/forks/fork-guard.ts";
+const STATE = "store/state-machine.ts";
 const INHERIT = "this.#tables.leases.inherit(this.#logTimeMs);";
 
 /** Beginnings, damage and repair. These bugs run in the simulation of a lifetime. */
@@ -29,7 +29,7 @@ export const LIFETIMES: readonly Plant[] = [
     name: "restore-reuses-numbers",
     rule: "22",
     mistake: "A restored cluster continues with the next revision and the next session id of its state.",
-    patches: [{ file: "state/new-cluster-numbers.ts", replace: "return byClock;", by: "return last + 1;" }],
+    patches: [{ file: "store/new-cluster-numbers.ts", replace: "return byClock;", by: "return last + 1;" }],
   },
   {
     name: "new-cluster-ends-leases",
@@ -72,7 +72,7 @@ export const LIFETIMES: readonly Plant[] = [
     mistake: "The folder of a fork is deleted like that of any fenced member.",
     patches: [
       {
-        file: "server/membership/reset.ts",
+        file: "engine/membership/reset.ts",
         replace: "if (discardFork) return;",
         by: "if (discardFork || fence !== null) return;",
       },
@@ -84,7 +84,7 @@ export const LIFETIMES: readonly Plant[] = [
     mistake: "Members compare their newest epochs, although one of them has not come that far.",
     patches: [
       {
-        file: "member/forks/timeline.ts",
+        file: "engine/member/forks/timeline.ts",
         replace: "Math.min(a.through, b.through)",
         by: "Math.max(a.through, b.through)",
       },
@@ -96,7 +96,7 @@ export const LIFETIMES: readonly Plant[] = [
     mistake: "A log may end below the mark of its synced end.",
     patches: [
       {
-        file: "storage/recovery/recover-log.ts",
+        file: "engine/storage/recovery/recover-log.ts",
         replace: "checkMark(last.source, tail, mark);",
         by: "checkMark(last.source, tail, 0 * mark);",
       },
@@ -108,7 +108,7 @@ export const LIFETIMES: readonly Plant[] = [
     mistake: "A member that finds a damaged file gives up its vote, although its memory is intact.",
     patches: [
       {
-        file: "member/disk/repair.ts",
+        file: "engine/member/disk/repair.ts",
         replace: "parts.observer.damaged?.(error);",
         by: 'this.#fence({ kind: "corrupt", reason: error.message });',
       },

@@ -1,8 +1,8 @@
 import type { Plant } from "./plant.ts";
 
-const FOUNDING = "server/founding/founding.ts";
-const JOINER = "server/founding/joiner.ts";
-const REPLACEMENT = "server/founding/replacement.ts";
+const FOUNDING = "engine/founding/founding.ts";
+const JOINER = "engine/founding/joiner.ts";
+const REPLACEMENT = "engine/founding/replacement.ts";
 /** The calls of former peers would stop such a founding too. */
 const NO_CALLS = {
   file: JOINER,

@@ -64,7 +64,7 @@ export const SPEED: readonly Plant[] = [
         by: "limits.maxMessageBytes",
       },
       {
-        file: "member/snapshots/snapshot-fetch.ts",
+        file: "engine/member/snapshots/snapshot-fetch.ts",
         replace: "this.#written + windowBytes",
         by: "this.#written + Math.min(partBytes, windowBytes)",
       },
@@ -76,7 +76,7 @@ export const SPEED: readonly Plant[] = [
     mistake: "A leader takes no writes while it has to keep its log for a member that catches up.",
     patches: [
       {
-        file: "member/writes/write-router.ts",
+        file: "engine/member/writes/write-router.ts",
         replace: "core.waitsForCatchUp",
         by: "core.waitsForCatchUp || core.laggingThrough !== null",
       },

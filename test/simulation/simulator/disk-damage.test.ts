@@ -3,7 +3,7 @@ import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { damageSomething } from "../../../src/simulation/simulator/disk-damage.ts";
 import { SimulatedDisk } from "../../../src/simulation/simulator/simulated-disk.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
-import { accepted, BOOTSTRAP, Boot } from "../../storage/fixtures.ts";
+import { accepted, BOOTSTRAP, Boot } from "../../engine/storage/fixtures.ts";
 
 const SLOTS = 12;
 const DAMAGES = 3_000;

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import type { Member } from "../../../src/member/member.ts";
-import { PEER_CODEC } from "../../../src/member/peers/peer-codec.ts";
+import type { Member } from "../../../src/engine/member/member.ts";
+import { PEER_CODEC } from "../../../src/engine/member/peers/peer-codec.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
 import { Clients } from "../../../src/simulation/simulator/clients.ts";
@@ -11,8 +11,8 @@ import type { Path } from "../../../src/simulation/simulator/partitions.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
-import { del, put } from "../../state/helpers.ts";
-import { foundedAt } from "../../../src/storage/folder/origin.ts";
+import { del, put } from "../../store/helpers.ts";
+import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
 
 const QUIET = { latencyMs: 0.2, jitterMs: 0.2, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
 const TAKE_ROOM_MS = 50;

@@ -4,7 +4,7 @@ import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts"
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { SessionWriter } from "../../../src/simulation/simulator/session-writer.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
-import { decodeCommand, type RetryToken } from "../../../src/state/commands.ts";
+import { decodeCommand, type RetryToken } from "../../../src/store/commands.ts";
 
 /** With this seed the first session has 31 writes. */
 const LONG_SESSION = 5;

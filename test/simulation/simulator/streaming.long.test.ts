@@ -1,15 +1,15 @@
 import { describe, expect, it } from "vitest";
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
-import type { Member } from "../../../src/member/member.ts";
-import { planMemory } from "../../../src/member/memory/memory-plan.ts";
+import type { Member } from "../../../src/engine/member/member.ts";
+import { planMemory } from "../../../src/engine/member/memory/memory-plan.ts";
 import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
-import { encodeCommand, NO_RETRY } from "../../../src/state/commands.ts";
+import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
 import { parseClimate } from "../../../src/simulation/simulator/climate.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { Machine, type MachineOptions } from "../../../src/simulation/simulator/machine.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
-import { createMachines, LOSSLESS } from "../../member/machines.ts";
+import { createMachines, LOSSLESS } from "../../engine/member/machines.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;

@@ -22,7 +22,7 @@ const FIXED = {
 };
 
 it("every constant of the simulated code that is named like a bound is one, or has a reason not to be", () => {
-  const files = globSync(`${ROOT}/src/{paxos,storage,member,state}/**/*.ts`).filter(
+  const files = globSync(`${ROOT}/src/{paxos,engine/storage,engine/member,store}/**/*.ts`).filter(
     (file) => !file.includes("/storage/backup/"),
   );
   const names = files

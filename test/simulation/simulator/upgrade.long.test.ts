@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, it } from "vitest";
 import { DecodeError } from "../../../src/base/codec/byte-reader.ts";
 import { crc32 } from "../../../src/base/codec/crc32.ts";
-import { PEER_CODEC, type PeerCodec } from "../../../src/member/peers/peer-codec.ts";
+import { PEER_CODEC, type PeerCodec } from "../../../src/engine/member/peers/peer-codec.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { simulate, type SimulationReport } from "../../../src/simulation/simulator/simulation.ts";
 import { addNextVersion, NEXT_VERSION, useNextPut } from "../../support/next-release/next-version.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { COMMANDS } from "../../../src/state/command-table.ts";
+import { COMMANDS } from "../../../src/store/command-table.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
 import { drawPlan } from "../../../src/simulation/simulator/plan.ts";
 import { simulate } from "../../../src/simulation/simulator/simulation.ts";

@@ -14,7 +14,7 @@ import type {
 import { boolean, type Fields, integer, listOf, oneOf, text, titled } from "../../../base/input/checks.ts";
 import { readMemberId } from "../bootstrap-body.ts";
 import { number, orNull, shape } from "./shape.ts";
-import { readOrigin } from "../../../storage/folder/origin.ts";
+import { readOrigin } from "../../../engine/storage/folder/origin.ts";
 
 const MEMBER = { name: text, id: readMemberId, address: text };
 const IDENTITY = { name: text, id: readMemberId, cluster: orNull(text), newestStateVersion: integer };

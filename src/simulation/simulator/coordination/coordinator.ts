@@ -1,11 +1,11 @@
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
-import { type Command, encodeCommand, type RetryToken, NO_RETRY } from "../../../state/commands.ts";
-import { ALL_KEYS, keysWithPrefix, oneKey } from "../../../state/key-range.ts";
-import { keyFromText } from "../../../state/key.ts";
-import type { Query, QueryResult } from "../../../state/queries.ts";
-import { type LeaseId, NO_LEASE, type RangeItem } from "../../../state/records.ts";
-import type { Result } from "../../../state/results.ts";
-import type { Compare, Operation, Transaction } from "../../../state/transactions/transaction.ts";
+import { type Command, encodeCommand, type RetryToken, NO_RETRY } from "../../../store/commands.ts";
+import { ALL_KEYS, keysWithPrefix, oneKey } from "../../../store/key-range.ts";
+import { keyFromText } from "../../../store/key.ts";
+import type { Query, QueryResult } from "../../../store/queries.ts";
+import { type LeaseId, NO_LEASE, type RangeItem } from "../../../store/records.ts";
+import type { Result } from "../../../store/results.ts";
+import type { Compare, Operation, Transaction } from "../../../store/transactions/transaction.ts";
 import type { Journal } from "./journal.ts";
 
 export interface CoordinatorDeps {

@@ -1,6 +1,6 @@
-import type { Query, QueryResult } from "../../../state/queries.ts";
-import type { LeaseId } from "../../../state/records.ts";
-import type { Result } from "../../../state/results.ts";
+import type { Query, QueryResult } from "../../../store/queries.ts";
+import type { LeaseId } from "../../../store/records.ts";
+import type { Result } from "../../../store/results.ts";
 import type { Watched } from "./watcher.ts";
 import { Violation } from "../../scenario/violation.ts";
 

@@ -2,13 +2,13 @@ import { utf8 } from "../../../base/codec/utf8.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import { Violation } from "../../scenario/violation.ts";
-import { encodeCommand, NO_RETRY, type RetryToken } from "../../../state/commands.ts";
-import { ALARM_KINDS } from "../../../state/alarms.ts";
-import { encodeOwner } from "../../../state/owners/owner.ts";
-import type { Result } from "../../../state/results.ts";
-import { withCaller } from "../../../state/users/caller.ts";
-import type { UserChange } from "../../../state/users/user-change.ts";
-import { ROOT } from "../../../state/users/user-table.ts";
+import { encodeCommand, NO_RETRY, type RetryToken } from "../../../store/commands.ts";
+import { ALARM_KINDS } from "../../../store/alarms.ts";
+import { encodeOwner } from "../../../store/owners/owner.ts";
+import type { Result } from "../../../store/results.ts";
+import { withCaller } from "../../../store/users/caller.ts";
+import type { UserChange } from "../../../store/users/user-change.ts";
+import { ROOT } from "../../../store/users/user-table.ts";
 import type { Journal } from "./journal.ts";
 
 export interface TenantDeps {

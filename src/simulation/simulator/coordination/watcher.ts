@@ -1,9 +1,9 @@
 import type { SynodError } from "../../../base/errors/synod-error.ts";
-import type { Member } from "../../../member/member.ts";
+import type { Member } from "../../../engine/member/member.ts";
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
-import { ALL_KEYS, keysWithPrefix } from "../../../state/key-range.ts";
-import { keyFromText } from "../../../state/key.ts";
-import type { Change } from "../../../state/records.ts";
+import { ALL_KEYS, keysWithPrefix } from "../../../store/key-range.ts";
+import { keyFromText } from "../../../store/key.ts";
+import type { Change } from "../../../store/records.ts";
 
 export type WatchRequest = Parameters<Member["watch"]>[0];
 export type WatchReader = Parameters<Member["watch"]>[1];

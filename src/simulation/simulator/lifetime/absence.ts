@@ -1,4 +1,4 @@
-import { PROGRESS_SAVED_MS } from "../../../member/sweeper.ts";
+import { PROGRESS_SAVED_MS } from "../../../engine/member/sweeper.ts";
 import { zeroEndOfLog } from "../disk-damage.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Host } from "./host.ts";

@@ -1,11 +1,11 @@
 import { recoverFolder } from "../../../server/recovery/recover.ts";
 import { restoreBackup } from "../../../server/recovery/restore-backup.ts";
 import { takeBackup } from "../../../server/service/take-backup.ts";
-import type { StateMachine } from "../../../state/state-machine.ts";
-import { BackupReader, type ReadBackup } from "../../../storage/backup/backup-reader.ts";
-import { loadBootstrap } from "../../../storage/folder/bootstrap-file.ts";
-import { loadNote } from "../../../storage/folder/restore-note.ts";
-import type { BootstrapRecord } from "../../../storage/interface.ts";
+import type { StateMachine } from "../../../store/state-machine.ts";
+import { BackupReader, type ReadBackup } from "../../../store/backup/backup-reader.ts";
+import { loadBootstrap } from "../../../engine/storage/folder/bootstrap-file.ts";
+import { loadNote } from "../../../engine/storage/folder/restore-note.ts";
+import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
 import { FOLDER } from "../machine.ts";
 import { SimulatedDisk } from "../simulated-disk.ts";
 import { type Cluster, holds } from "./cluster.ts";

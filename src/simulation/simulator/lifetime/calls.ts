@@ -1,9 +1,9 @@
 import type { Membership } from "../../../api/service.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import type { MembersView } from "../../../member/membership/member-request-codec.ts";
+import type { MembersView } from "../../../engine/member/membership/member-request-codec.ts";
 import { memberId, slot } from "../../../paxos/ids.ts";
-import type { PeerCalls } from "../../../server/founding/joiner.ts";
-import { MembershipService } from "../../../server/membership/membership-service.ts";
+import type { PeerCalls } from "../../../engine/founding/joiner.ts";
+import { MembershipService } from "../../../engine/membership/membership-service.ts";
 import type { Host, Surroundings } from "./host.ts";
 
 const TIMEOUT_MS = 5_000;

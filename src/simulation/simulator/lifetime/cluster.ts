@@ -1,9 +1,9 @@
 import { allMembers, isVoter } from "../../../paxos/configuration.ts";
 import { DEFAULT_LIMITS } from "../../../paxos/interface.ts";
-import { NO_RETRY } from "../../../state/commands.ts";
-import { keyFromText } from "../../../state/key.ts";
-import type { StateMachine } from "../../../state/state-machine.ts";
-import type { BootstrapRecord } from "../../../storage/interface.ts";
+import { NO_RETRY } from "../../../store/commands.ts";
+import { keyFromText } from "../../../store/key.ts";
+import type { StateMachine } from "../../../store/state-machine.ts";
+import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
 import { checkHistory } from "../../linearizability/checker.ts";
 import { describeEvent } from "../../scenario/describe.ts";
 import { Clients } from "../clients.ts";

@@ -1,9 +1,9 @@
 import { guardTransaction } from "../../../api/conditional-write.ts";
 import { otherCluster } from "../../../api/other-cluster.ts";
-import { type Command, NO_RETRY } from "../../../state/commands.ts";
-import { keyFromText } from "../../../state/key.ts";
-import type { Result } from "../../../state/results.ts";
-import type { StateMachine } from "../../../state/state-machine.ts";
+import { type Command, NO_RETRY } from "../../../store/commands.ts";
+import { keyFromText } from "../../../store/key.ts";
+import type { Result } from "../../../store/results.ts";
+import type { StateMachine } from "../../../store/state-machine.ts";
 import { BadInheritance } from "../violations.ts";
 import { type Cluster, holds } from "./cluster.ts";
 import type { Host } from "./host.ts";

@@ -1,5 +1,5 @@
 import { allMembers } from "../../../paxos/configuration.ts";
-import { checkReset } from "../../../server/membership/reset.ts";
+import { checkReset } from "../../../engine/membership/reset.ts";
 import { LastCopyDeleted, NoProgress, WriteVanished } from "../violations.ts";
 import { type Cluster, holds } from "./cluster.ts";
 import type { Host } from "./host.ts";

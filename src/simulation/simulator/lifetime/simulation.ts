@@ -1,4 +1,4 @@
-import type { Peer } from "../../../server/founding/peer-list.ts";
+import type { Peer } from "../../../engine/founding/peer-list.ts";
 import type { SimulationOptions, SimulationReport } from "../simulation.ts";
 import { hashText, World } from "../world.ts";
 import { absence } from "./absence.ts";

@@ -1,8 +1,8 @@
 import type { Membership } from "../../../api/service.ts";
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import { PEER_CODEC } from "../../../member/peers/peer-codec.ts";
-import type { PeerCalls } from "../../../server/founding/joiner.ts";
-import type { BootstrapRecord } from "../../../storage/interface.ts";
+import { PEER_CODEC } from "../../../engine/member/peers/peer-codec.ts";
+import type { PeerCalls } from "../../../engine/founding/joiner.ts";
+import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
 import { MAX_MEMBER_IDS } from "../../scenario/names.ts";
 import { Machine } from "../machine.ts";
 import { Network } from "../network.ts";

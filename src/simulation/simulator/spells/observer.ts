@@ -1,4 +1,4 @@
-import type { Member } from "../../../member/member.ts";
+import type { Member } from "../../../engine/member/member.ts";
 import type { Bounds } from "../bounds.ts";
 import type { Faults } from "../faults.ts";
 import type { Machine } from "../machine.ts";

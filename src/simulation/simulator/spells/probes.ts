@@ -1,6 +1,6 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
-import { encodeCommand, NO_RETRY } from "../../../state/commands.ts";
-import { keyFromText } from "../../../state/key.ts";
+import { encodeCommand, NO_RETRY } from "../../../store/commands.ts";
+import { keyFromText } from "../../../store/key.ts";
 import type { Machine } from "../machine.ts";
 import type { World } from "../world.ts";
 

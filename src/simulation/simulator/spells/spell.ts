@@ -11,7 +11,7 @@ import type { SafetyChecker } from "../safety-checker.ts";
 import { DishonestHealth, OutOfBounds } from "../violations.ts";
 import { Observer, type ObserverParts } from "./observer.ts";
 import { put } from "./probes.ts";
-import type { MemberAnswer } from "../../../member/membership/member-request-codec.ts";
+import type { MemberAnswer } from "../../../engine/member/membership/member-request-codec.ts";
 
 export interface SpellParts extends ObserverParts {
   readonly plan: Plan;

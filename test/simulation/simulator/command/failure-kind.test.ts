@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { valueDigest } from "../../../../src/simulation/scenario/names.ts";
 import { failureKind } from "../../../../src/simulation/simulator/command/failure-kind.ts";
 import { commands } from "../../../paxos/lone-core.ts";
-import { put } from "../../../state/helpers.ts";
+import { put } from "../../../store/helpers.ts";
 
 const violation = (message: string): string => failureKind({ name: "Violation", message });
 

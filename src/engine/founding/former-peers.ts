@@ -1,0 +1,45 @@
+import { allMembers, type Configuration, type MemberInfo } from "../../paxos/configuration.ts";
+import { isClusterId, isMemberName, type MemberId } from "../../paxos/ids.ts";
+import type { BootstrapRecord } from "../storage/interface.ts";
+import { ageMs } from "../storage/folder/origin.ts";
+
+/** After this time, a lone founder has too much to lose. No disk or link changes that. */
+export const PROBATION_MS = 10 * 60_000;
+
+/** A member has dialed this one. It has proved the key or its certificate, if this member requires one. */
+export interface Call {
+  readonly cluster: string;
+  readonly name: string;
+  readonly dialled: MemberId;
+  /** The addresses that the caller's configuration has for the caller, and for the member that it dialed. */
+  readonly from: string;
+  readonly to: string;
+}
+
+/** Whether the caller remembers another member at this address. A stale DNS record can lead strangers here too. */
+export function isFormerPeer({ cluster, name, dialled, to }: Call, self: MemberInfo): boolean {
+  return to === self.address && dialled !== self.id && isClusterId(cluster) && isMemberName(name);
+}
+
+export function describeCaller({ name, cluster }: Call): string {
+  return `${name} of cluster ${cluster}`;
+}
+
+/** Why a running member must stop serving now that a former peer has called. Null if it goes on. */
+export function reasonToStop(
+  call: Call,
+  { cluster, origin }: BootstrapRecord,
+  configuration: Configuration,
+  wallMs: number,
+): string | null {
+  const isStillAlone = allMembers(configuration).length === 1 && configuration.removed.length === 0;
+  const isYoung = Math.abs(ageMs(origin, wallMs)) < PROBATION_MS;
+  // A snapshot of etcd names no cluster, so an import may descend from any caller.
+  const isAncestor = origin.how === "imported" || origin.ancestors.some((one) => one.cluster === call.cluster);
+  if (!isStillAlone || !isYoung || call.cluster === cluster || isAncestor) return null;
+  return (
+    `This member began a second cluster: ${describeCaller(call)} still lists its address. ` +
+    "To return to that cluster, empty this folder, which discards its writes. " +
+    "To keep the new cluster, stop the former peers and this member, and run `synod recover` on this folder."
+  );
+}

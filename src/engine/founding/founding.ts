@@ -1,0 +1,98 @@
+import type { MemberStatus, Status } from "../../api/types.ts";
+import { asSentence } from "../../base/errors/synod-error.ts";
+import { isQuorum } from "../../paxos/configuration.ts";
+import { type MemberId, memberId } from "../../paxos/ids.ts";
+import type { BootstrapRecord } from "../storage/interface.ts";
+import { formatPeers, type Peer } from "./peer-list.ts";
+import { firstRecord } from "../../api/begin-cluster.ts";
+import { readOrigin } from "../storage/folder/origin.ts";
+
+export type Report = Pick<Status, "name" | "id" | "cluster" | "origin" | "fenced" | "founding" | "restoring"> &
+  Partial<Pick<Status, "security" | "configuration" | "leader">>;
+
+/** A listed member with its status. */
+export interface Answer extends Peer {
+  readonly report: Report;
+}
+
+/** The result of asking every listed address once, in the order of the list. */
+export interface Survey {
+  readonly answers: readonly Answer[];
+  /** A sentence for each address where the listed member did not answer. */
+  readonly missing: readonly string[];
+}
+
+export async function survey(peers: readonly Peer[], ask: (address: string) => Promise<Report>): Promise<Survey> {
+  const askOne = async (peer: Peer): Promise<Answer | string> => {
+    try {
+      const report = await ask(peer.address);
+      if (report.name === peer.name) return { ...peer, report };
+      return `The process at ${peer.address} is not named ${peer.name}.`;
+    } catch (error) {
+      return `It cannot ask ${peer.name}: ${asSentence((error as Error).message)}`;
+    }
+  };
+  const results = await Promise.all(peers.map(askOne));
+  return {
+    answers: results.filter((result) => typeof result !== "string"),
+    missing: results.filter((result) => typeof result === "string"),
+  };
+}
+
+/** The founding record of a peer, if it has this id. A name is not enough (rule 13, lost disk, new member). */
+export function recordNaming(self: MemberId, answers: readonly Answer[]): BootstrapRecord | null {
+  for (const { cluster, origin, founding } of answers.map(({ report }) => report)) {
+    const founders = founding?.founders ?? [];
+    if (cluster !== null && founders.some(({ id }) => id === self))
+      return firstRecord(cluster, founders, readOrigin(origin, "origin"));
+  }
+  return null;
+}
+
+export function votersOf(answers: readonly Answer[]): MemberStatus[] {
+  return answers.map(({ name, address, report }) => ({ id: report.id, name, address }));
+}
+
+/** Whether `some` include a quorum of the voters that a peer has reported. */
+export function includesQuorum(some: readonly { readonly id: string }[], reported: readonly MemberStatus[]): boolean {
+  const voters = reported.map((voter) => ({ ...voter, id: memberId(voter.id) }));
+  return isQuorum({ voters, learners: [], removed: [] }, (voter) => some.some(({ id }) => id === voter));
+}
+
+/**
+ * The cluster of these `holders`, if they were founded with another token than this member has. A new
+ * --initial-cluster-token is how etcd's users ask to start over. Members that joined later can have any token.
+ */
+export function abandonedCluster(tokenHash: string | undefined, holders: readonly Answer[]): string | null {
+  const hasOldToken = ({ report: { id, founding } }: Answer): boolean =>
+    founding?.founders.some((founder) => founder.id === id) === true && founding.tokenHash !== tokenHash;
+  return tokenHash === undefined ? null : (holders.find(hasOldToken)?.report.cluster ?? null);
+}
+
+/** Why members without a cluster may not found one. Empty if they may. */
+export function obstacles(peers: readonly Peer[], { answers, missing }: Survey): string[] {
+  const list = formatPeers(peers);
+  const objections = answers.flatMap(({ name, report: { fenced, founding, restoring } }) => {
+    if (fenced !== null) return `${name} is fenced, and may hold data.`;
+    if (restoring !== undefined)
+      return `${name} expects a restored cluster. Run the restore on the member whose name sorts first.`;
+    if (founding === undefined) return `${name} runs without --peers.`;
+    if (founding.existing) return `${name} runs with --existing, which forbids a new cluster.`;
+    if (founding.peers !== list) return `${name} has another list of peers: ${founding.peers}.`;
+    if (founding.calledBy !== undefined)
+      return `${founding.calledBy} remembers a member at the address of ${name}. To start over, stop that cluster, and then restart ${name}.`;
+    return [];
+  });
+  const tokens = new Set(answers.flatMap(({ report: { founding } }) => (founding ? [founding.tokenHash] : [])));
+  if (tokens.size > 1) objections.push("The listed members differ in --initial-cluster-token.");
+  return [...missing, ...objections];
+}
+
+/**
+ * Whether every member has itself found exactly these ids empty. One survey is not enough: a member that answers
+ * "empty" may be saving the record of a founder that has lost its disk since.
+ */
+export function allAgree(answers: readonly Answer[]): boolean {
+  const ids = answers.map(({ report }) => report.id).join();
+  return answers.every(({ report }) => report.founding?.seenEmpty.join() === ids);
+}

@@ -1,0 +1,219 @@
+import type { Membership } from "../../api/service.ts";
+import type { MemberEntry, Status } from "../../api/types.ts";
+import { memberId } from "../../paxos/ids.ts";
+import type { RestoreNote } from "../storage/folder/restore-note.ts";
+import type { BootstrapRecord } from "../storage/interface.ts";
+import { PROBATION_MS } from "./former-peers.ts";
+import { type Answer, includesQuorum, type Report, survey } from "./founding.ts";
+import type { Peer } from "./peer-list.ts";
+import { type Pace, Rounds } from "./rounds.ts";
+
+const ONE_STATE =
+  "Only one member may bring the state. Empty the other folders, and add their members. Or empty all folders, and restore or import with --peers.";
+
+export interface GathererParts extends Pace {
+  readonly note: RestoreNote;
+  readonly record: BootstrapRecord;
+  /** The addresses of the other members that the start command lists. */
+  readonly listed: readonly string[];
+  /** Of this member. */
+  readonly membership: Pick<Membership, "members" | "add" | "promote" | "remove">;
+  own(): Report;
+  ask(address: string): Promise<Report>;
+  /** Starts the member that was held. */
+  begin(): Promise<void>;
+  /** Replaces the note, durably. */
+  save(note: RestoreNote): Promise<void>;
+  /** Deletes the note, durably. */
+  forget(): Promise<void>;
+  /** False once the member was removed, is fenced or stops. */
+  isActive(): boolean;
+  /** Fences this member for good. */
+  stopServing(reason: string): void;
+  /** Milliseconds since 1970. */
+  wallMs(): number;
+}
+
+/**
+ * Grows a cluster that began from a state to the members that its command has listed (rule 17, learner first). It runs
+ * on the member that brings the state. Each round asks for everything again, so a restart resumes.
+ */
+export class Gatherer {
+  readonly #parts: GathererParts;
+  readonly #rounds = new Rounds();
+  /** The members to add. */
+  readonly #others: readonly Peer[];
+  /** The addresses that only the start command lists. They may be gone for good, or have restored their own cluster. */
+  readonly #bystanders: readonly string[];
+  /** The twins that held this member up, by address. A silent one still counts, because it may only be restarting. */
+  readonly #twins = new Map<string, Report>();
+  #releasedAtMs: number | undefined;
+  #done = false;
+
+  constructor(parts: GathererParts) {
+    this.#parts = parts;
+    const { note, record, listed } = parts;
+    this.#others = note.peers.filter(({ name }) => name !== record.configuration.voters[0]?.name);
+    this.#bystanders = listed.filter((address) => !note.peers.some((peer) => peer.address === address));
+    this.#releasedAtMs = note.releasedAtMs;
+  }
+
+  /** The member has never run, and must not start yet. An earlier restore may be serving on the listed members. */
+  get holds(): boolean {
+    return this.#releasedAtMs === undefined && this.#others.length + this.#bystanders.length > 0;
+  }
+
+  /** Null once the member runs, and has nobody left to add. */
+  status(): Pick<Status, "restoring" | "waiting"> | null {
+    if (this.#others.length === 0) return this.holds ? this.#rounds.status : null;
+    return this.#done ? null : { restoring: this.#parts.note.source, ...this.#rounds.status };
+  }
+
+  /** Ends the hold before `run` if nothing objects. The caller then starts the member. `run` reports any failure. */
+  async askOnce(): Promise<void> {
+    if (this.holds) await this.#release(async () => {}).catch(() => {});
+  }
+
+  /** Never rejects. */
+  run(): Promise<void> {
+    return this.#rounds.run(
+      this.#parts,
+      () => !this.#done && this.#parts.isActive(),
+      () => this.#round(),
+    );
+  }
+
+  async #round(): Promise<string | null> {
+    if (this.holds) return this.#release(this.#parts.begin);
+    if (this.#others.length === 0) return this.#watchBystanders();
+    const { members, configuration, pending } = await this.#parts.membership.members();
+    if (pending !== false) return "It needs a leader that has completed the last change of members.";
+    const lacking = this.#others.filter(
+      (peer) => !members.some((one) => one.name === peer.name && one.role === "voter"),
+    );
+    if (lacking.length === 0) return this.#finish();
+    const { answers, missing } = await survey(lacking, this.#parts.ask);
+    const reasons = [...missing];
+    for (const answer of answers) {
+      const learner = members.find((one) => one.name === answer.name);
+      const reason = this.#objection(answer) ?? (await this.#advance(answer, learner, configuration));
+      if (reason === null) return null;
+      reasons.push(reason);
+    }
+    return ["It is adding the listed members.", ...reasons].join(" ");
+  }
+
+  async #finish(): Promise<null> {
+    await this.#parts.forget();
+    this.#done = true;
+    return null;
+  }
+
+  /** Each member listens before it asks. So of two that reach each other, at least one finds the other. */
+  async #release(begin: () => Promise<void>): Promise<string | null> {
+    const { note, record, listed, ask } = this.#parts;
+    const [{ answers, missing }, strangers] = await Promise.all([survey(this.#others, ask), this.#findStrangers()]);
+    const reports = [...answers.map(({ report }) => report), ...strangers];
+    const asked = [...listed, ...[...record.configuration.voters, ...note.peers].map(({ address }) => address)];
+    const matters = (report: Report): boolean => !this.#isOfAncestor(report) || mayServe(report, reports, asked);
+    const rival = strangers.find(matters);
+    if (rival !== undefined)
+      return `It would begin a second cluster: ${describeRival(rival)} ${ONE_STATE} If that cluster is gone for good, restart this member.`;
+    const objections = answers.flatMap((answer) => (matters(answer.report) ? (this.#objection(answer) ?? []) : []));
+    const reasons = [...missing, ...objections];
+    if (reasons.length > 0) return ["Its new cluster needs all listed members once.", ...reasons].join(" ");
+    const releasedAtMs = this.#parts.wallMs();
+    await this.#parts.save({ ...note, releasedAtMs });
+    await begin();
+    this.#twins.clear();
+    this.#releasedAtMs = releasedAtMs;
+    return null;
+  }
+
+  /** A bystander that was out of reach may have begun from a state too. The limits are those of a lone founder. */
+  async #watchBystanders(): Promise<null> {
+    const isYoung = Math.abs(this.#parts.wallMs() - (this.#releasedAtMs ?? 0)) < PROBATION_MS;
+    if (this.#bystanders.length === 0 || !isYoung) return this.#finish();
+    const rival = (await this.#findStrangers()).find((report) => this.#isTwin(report));
+    const { members, removed, pending } = await this.#parts.membership.members();
+    if (members.length + removed.length > 1) return this.#finish();
+    if (rival !== undefined && pending === false)
+      this.#parts.stopServing(`This member began a second cluster: ${describeRival(rival)} ${ONE_STATE}`);
+    return null;
+  }
+
+  /** The bystanders that run in another cluster, under any name. */
+  async #findStrangers(): Promise<Report[]> {
+    const { record } = this.#parts;
+    const reports = await Promise.all(this.#bystanders.map((address) => this.#askBystander(address)));
+    return reports
+      .filter((report) => report !== undefined)
+      .filter(({ cluster, fenced }) => fenced === null && cluster !== null && cluster !== record.cluster);
+  }
+
+  async #askBystander(address: string): Promise<Report | undefined> {
+    const report = await this.#parts.ask(address).catch(() => this.#twins.get(address));
+    if (this.holds && report !== undefined && this.#isTwin(report)) this.#twins.set(address, report);
+    return report;
+  }
+
+  /** Whether this stranger serves a cluster that also began from a state. */
+  #isTwin(report: Report): boolean {
+    return hasLeader(report) && report.origin?.how !== "founded" && !this.#isOfAncestor(report);
+  }
+
+  #isOfAncestor(report: Report): boolean {
+    return this.#parts.record.origin.ancestors.some(({ cluster }) => cluster === report.cluster);
+  }
+
+  /** Why this member must not get the state. */
+  #objection({ name, report }: Answer): string | null {
+    const { note, record } = this.#parts;
+    if (report.fenced !== null) return `${name} is fenced, and may hold data.`;
+    if (report.cluster === record.cluster) return null;
+    if (report.cluster !== null)
+      return `${name} belongs to another cluster, ${report.cluster}. Empty the folders of the cluster that you give up.`;
+    if ((report.restoring ?? note.source) !== note.source)
+      return `${name} expects another backup or another list of peers. Restore the same one everywhere.`;
+    if (isOpen(report) && !isOpen(this.#parts.own()))
+      return `${name} has no access rules. Copy access.json to its key folder.`;
+    return null;
+  }
+
+  /** Takes one step toward a vote for this member, or returns why it cannot. */
+  async #advance(
+    { name, address, report }: Answer,
+    learner: MemberEntry | undefined,
+    plannedFrom: number,
+  ): Promise<string | null> {
+    const { membership } = this.#parts;
+    // A learner with another id has lost its disk.
+    if (learner !== undefined && learner.id !== report.id) await membership.remove(learner.id, { plannedFrom });
+    else if (report.cluster === null) await membership.add({ address, id: memberId(report.id) }, { plannedFrom });
+    else if (learner?.caughtUp === true) await membership.promote(learner.id, { plannedFrom });
+    else return learner === undefined ? `${name} was removed. Empty its folder.` : `${name} is catching up.`;
+    return null;
+  }
+}
+
+/** Whether this member's cluster has a leader, or may elect one. A voter at an address that nobody asked may run. */
+function mayServe(report: Report, reports: readonly Report[], asked: readonly string[]): boolean {
+  const voters = report.configuration?.voters ?? [];
+  const mayRun = [
+    ...reports.filter(({ fenced }) => fenced === null),
+    ...voters.filter(({ address }) => !asked.includes(address)),
+  ];
+  return hasLeader(report) || includesQuorum(mayRun, voters);
+}
+
+function hasLeader({ fenced, leader = null }: Report): boolean {
+  return fenced === null && leader !== null;
+}
+
+function describeRival({ name, cluster }: Report): string {
+  return `the listed member ${name} belongs to cluster ${cluster}.`;
+}
+
+function isOpen({ security }: Report): boolean {
+  return security?.clients === "Open";
+}

@@ -1,0 +1,246 @@
+import type { Members, Status } from "../../api/types.ts";
+import { type Configuration, MAX_MEMBERS, type MemberInfo } from "../../paxos/configuration.ts";
+import type { BootstrapRecord } from "../storage/interface.ts";
+import {
+  abandonedCluster,
+  allAgree,
+  type Answer,
+  obstacles,
+  recordNaming,
+  type Report,
+  survey,
+  type Survey,
+  votersOf,
+} from "./founding.ts";
+import { describeMismatch } from "./mismatch.ts";
+import { formatPeers, type Peer } from "./peer-list.ts";
+import { lastHeard, planReplacement } from "./replacement.ts";
+import { beginCluster } from "../../api/begin-cluster.ts";
+import { type Call, describeCaller, isFormerPeer, reasonToStop } from "./former-peers.ts";
+import { type Pace, Rounds } from "./rounds.ts";
+
+const NO_LEADER =
+  "The cluster exists, but no leader answers. Start its other members. If most of them have lost their data, use synod recover.";
+const NEEDS_RESERVATION =
+  "To join a cluster, it needs `etcdctl member add` with its peer URL, and --initial-cluster-state=existing. If it has lost its data, run `etcdctl member remove` first.";
+const LOST_DATA = "This member has lost its data, and replaces its old self. Check that its folder survives restarts.";
+
+/** The calls to a listed member. Each has a timeout, and proves the cluster key if there is one. */
+export interface PeerCalls {
+  status(): Promise<Report>;
+  members(): Promise<Members>;
+  add(address: string, plan: { id: string; configuration: number }): Promise<unknown>;
+  promote(id: string, plan: { replaces: string; configuration: number }): Promise<unknown>;
+  remove(id: string, plan: { configuration: number }): Promise<unknown>;
+}
+
+export interface JoinerParts extends Pace {
+  readonly self: MemberInfo;
+  /** Sorted by name. The first one writes the founding record. */
+  readonly peers: readonly Peer[];
+  readonly existing: boolean;
+  /** The list serves only to found a cluster. To join one, the member waits until the leader admits it. */
+  readonly onlyFounds?: boolean;
+  readonly tokenHash?: string;
+  readonly hasKey: boolean;
+  /** How long an empty member listens for former peers. */
+  readonly listenMs: number;
+  /** This member's durable bootstrap record. */
+  record(): BootstrapRecord | null;
+  /** Saves the record and starts the member. */
+  accept(record: BootstrapRecord): Promise<void>;
+  /** False once the member votes, was removed, is fenced or stops. */
+  wantsVote(): boolean;
+  call(address: string): PeerCalls;
+  drawClusterId(): string;
+  nowMs(): number;
+  /** Milliseconds since 1970. */
+  wallMs(): number;
+  /** Fences this member for good. */
+  stopServing(reason: string): void;
+  onProgress(level: "info" | "warn", message: string): void;
+}
+
+/**
+ * Makes a listed member a voter: it founds a cluster with its peers, or replaces its old self (rule 13a, founding and
+ * returning). Only the bootstrap record is durable. Each round asks for everything else, so a restart resumes.
+ */
+export class Joiner {
+  readonly #parts: JoinerParts;
+  #seenEmpty: readonly string[] = [];
+  /** A save that failed may still have reached the disk, so the member never turns to another record. */
+  #accepting: BootstrapRecord | null = null;
+  /** The record that answers this request can arrive for as long as the process runs. */
+  #askedToJoin = false;
+  #heardAtMs = new Map<string, number>();
+  /** The former peers that have called this empty member, by address. Only a restart forgets them. */
+  readonly #callers = new Map<string, Call>();
+  /** The calls of this cluster do not count, because a person has asked to start over. */
+  #abandoned: string | null = null;
+  readonly #rounds = new Rounds();
+  #listening: Promise<void> | null = null;
+  #done = false;
+
+  constructor(parts: JoinerParts) {
+    this.#parts = parts;
+  }
+
+  /** Only a running member has a `configuration`. */
+  status(configuration?: Configuration): Pick<Status, "founding" | "waiting" | "mismatch"> {
+    const { self, peers, existing, tokenHash, onlyFounds = false } = this.#parts;
+    const mismatch = configuration === undefined || onlyFounds ? null : describeMismatch(self.id, peers, configuration);
+    const record = this.#parts.record();
+    const founders = record?.configurationSlot === 0 ? record.configuration.voters : [];
+    const [caller] = record === null ? this.calls : [];
+    return {
+      founding: {
+        peers: formatPeers(peers),
+        existing,
+        seenEmpty: this.#seenEmpty,
+        founders,
+        ...(tokenHash && { tokenHash }),
+        ...(caller && { calledBy: describeCaller(caller) }),
+      },
+      ...this.#rounds.status,
+      ...(mismatch === null ? {} : { mismatch }),
+    };
+  }
+
+  /** Never rejects. Rounds must not overlap: `seenEmpty` promises that no older answer is still in use. */
+  async run(): Promise<void> {
+    await this.listen();
+    await this.#rounds.run(
+      this.#parts,
+      () => !this.#done && this.#parts.wantsVote(),
+      () => this.#round(),
+    );
+  }
+
+  /** Gives former peers time to call a member that may found a cluster. The time runs from the first call of this. */
+  async listen(): Promise<void> {
+    const { existing, listenMs } = this.#parts;
+    if (listenMs > 0 && !existing && this.#parts.record() === null)
+      await (this.#listening ??= this.#parts.pause(listenMs));
+  }
+
+  /** A member has dialed this one. `configuration` is null until this member runs and has replayed its log. */
+  called(call: Call, configuration: Configuration | null): void {
+    if (!isFormerPeer(call, this.#parts.self)) return;
+    const record = this.#parts.record();
+    if (record === null && this.#callers.size < MAX_MEMBERS) this.#callers.set(call.from, call);
+    if (record === null || configuration === null) return;
+    const reason = reasonToStop(call, record, configuration, this.#parts.wallMs());
+    if (reason !== null) this.#parts.stopServing(reason);
+  }
+
+  get calls(): Call[] {
+    return [...this.#callers.values()].filter(({ cluster }) => cluster !== this.#abandoned);
+  }
+
+  get wasCalled(): boolean {
+    return this.calls.length > 0;
+  }
+
+  /** The listed members, and the former peers that have proved the key. */
+  #known(): Peer[] {
+    const { peers, hasKey } = this.#parts;
+    const callers = hasKey ? this.calls.map(({ name, from }) => ({ name, address: from })) : [];
+    return [...peers, ...callers.filter(({ address }) => !peers.some((peer) => peer.address === address))];
+  }
+
+  /** Takes at most one step. Returns why the member waits, or null after a step. */
+  async #round(): Promise<string | null> {
+    const { self, existing, onlyFounds = false } = this.#parts;
+    this.#done = onlyFounds && this.#parts.record() !== null;
+    if (this.#done) return null;
+    const found = await survey(this.#known(), (address) => this.#parts.call(address).status());
+    this.#seenEmpty = [];
+    const empty = this.#parts.record() === null;
+    const offered = this.#accepting ?? recordNaming(self.id, found.answers);
+    if (empty && offered !== null) return this.#accept(offered);
+    if (!found.answers.some(({ report }) => report.id === self.id))
+      return [`This process does not answer at its listed address, ${self.address}.`, ...found.missing].join(" ");
+    const holders = found.answers.filter(({ report }) => report.cluster !== null);
+    if (onlyFounds && !empty) return null;
+    this.#abandoned ??= abandonedCluster(this.#parts.tokenHash, holders);
+    const bringer = holders.find(({ report }) => report.restoring !== undefined);
+    const wasAdded = bringer?.report.configuration?.voters.some(({ name }) => name === self.name) === true;
+    if (empty && bringer !== undefined && !wasAdded)
+      return `${bringer.name} has a restored state, and has yet to add this member. See its status.`;
+    if (onlyFounds && (existing || holders.length > 0)) return NEEDS_RESERVATION;
+    return empty && holders.length === 0 ? this.#found(found) : this.#replace(holders, found.missing);
+  }
+
+  async #found(found: Survey): Promise<string | null> {
+    const { self, peers } = this.#parts;
+    const reasons = obstacles(peers, found);
+    // A call can arrive after this member has answered its own survey.
+    if (this.wasCalled) return [...reasons, this.#wayBack()].join(" ");
+    if (reasons.length > 0)
+      return ["It finds no cluster, and a new one needs all listed members.", ...reasons].join(" ");
+    if (this.#askedToJoin) return "The cluster that it was joining is gone. Restart it to allow a new one.";
+    const voters = votersOf(found.answers);
+    this.#seenEmpty = voters.map(({ id }) => id);
+    if (!allAgree(found.answers)) return "All listed members are empty, but not all of them have reached each other.";
+    if (voters[0]?.id !== self.id) return `${voters[0]?.name} has yet to found the cluster.`;
+    return this.#accept(beginCluster({ cluster: this.#parts.drawClusterId(), voters, nowMs: this.#parts.wallMs() }));
+  }
+
+  #wayBack(): string {
+    const { self, onlyFounds, hasKey } = this.#parts;
+    if (onlyFounds === true)
+      return "To rejoin instead, run `etcdctl member remove` and `etcdctl member add` for this member.";
+    return hasKey
+      ? "It rejoins if that cluster answers."
+      : `To rejoin instead, run: synod member replace ${self.name} ${self.address}`;
+  }
+
+  async #accept(record: BootstrapRecord): Promise<null> {
+    this.#accepting = record;
+    await this.#parts.accept(record);
+    this.#parts.onProgress("info", `founded the new cluster ${record.cluster}`);
+    return null;
+  }
+
+  async #replace(holders: readonly Answer[], missing: readonly string[]): Promise<string | null> {
+    const { self, hasKey } = this.#parts;
+    if (new Set(holders.map(({ report }) => report.cluster)).size > 1) {
+      const clusters = holders.map(({ name, report }) => `${name} to ${report.cluster}`);
+      return `The listed members belong to different clusters: ${clusters.join(", ")}.`;
+    }
+    // The record can arrive at any time. A list from before its arrival would lack this member.
+    const bootstrapped = this.#parts.record() !== null;
+    const led = await this.#askLeader(holders);
+    const nowMs = this.#parts.nowMs();
+    this.#heardAtMs = led === null ? new Map() : lastHeard(this.#heardAtMs, led.list, nowMs);
+    if (led === null) return [NO_LEADER, ...missing].join(" ");
+    const { members, configuration } = led.list;
+    const silentMs = (id: string): number => nowMs - (this.#heardAtMs.get(id) ?? nowMs);
+    const step = planReplacement({ self, bootstrapped, hasKey, members, silentMs });
+    if (step.type === "wait") return step.reason;
+    if (step.type === "done") this.#done = true;
+    if (step.type === "remove") await led.via.remove(step.old, { configuration });
+    if (step.type === "add") {
+      if (!this.#askedToJoin) this.#parts.onProgress("warn", LOST_DATA);
+      this.#askedToJoin = true;
+      await led.via.add(self.address, { id: self.id, configuration });
+    }
+    if (step.type === "replace") {
+      await led.via.promote(self.id, { replaces: step.old, configuration });
+      this.#parts.onProgress("info", `replaced its old self, ${step.old}`);
+    }
+    return null;
+  }
+
+  /** The leader's list of members, and a peer that reaches the leader. */
+  async #askLeader(holders: readonly Answer[]): Promise<{ via: PeerCalls; list: Members } | null> {
+    // A deposed leader may not know yet that this member was added.
+    const added = this.#parts.record()?.configurationSlot ?? 0;
+    for (const { address } of holders) {
+      const via = this.#parts.call(address);
+      const list = await via.members().catch(() => null);
+      if (list !== null && list.pending !== null && list.configuration >= added) return { via, list };
+    }
+    return null;
+  }
+}

@@ -1,0 +1,55 @@
+import { bound } from "../../../base/codec/bound.ts";
+import { DecodeError } from "../../../base/codec/byte-reader.ts";
+import { DEFAULT_STATE_LIMITS, type StateLimits } from "../../../store/limits.ts";
+import { StateRestorer } from "../../../store/restorer.ts";
+import { StateMachine } from "../../../store/state-machine.ts";
+import { decodeOrCorrupt } from "../../storage/errors.ts";
+import type { SnapshotReader, Storage } from "../../storage/interface.ts";
+
+/** Restoring this much takes a few milliseconds (rule 26, bounded work). */
+const READ_BYTES = bound("restoreReadBytes", 1024 * 1024, 100);
+
+/**
+ * Restores the state from the newest snapshot on disk; an empty state if there is none. `limits` must be the same on
+ * all members. Throws `SYNOD_ERR_CORRUPT` if the snapshot is damaged.
+ */
+export async function restoreState(
+  storage: Pick<Storage, "openSnapshot">,
+  limits: StateLimits = DEFAULT_STATE_LIMITS,
+): Promise<StateMachine> {
+  const reader = await storage.openSnapshot();
+  if (reader === null) return new StateMachine(limits);
+  try {
+    return await restore(reader, limits);
+  } finally {
+    await reader.close();
+  }
+}
+
+async function restore(reader: SnapshotReader, limits: StateLimits): Promise<StateMachine> {
+  const name = `the snapshot of slot ${reader.handle.slot}`;
+  const restorer = new StateRestorer(limits);
+  // The disk reads the next part while this one is restored, so there are two buffers.
+  const length = Math.min(READ_BYTES.value, reader.size);
+  const buffers = [new Uint8Array(length), new Uint8Array(length)];
+  const read = (offset: number): Promise<Uint8Array> => reader.read(offset, length, buffers.reverse()[0]);
+  let next = read(0);
+  try {
+    for (let offset = 0; offset < reader.size;) {
+      const bytes = await next;
+      const end = offset + bytes.length;
+      if (end < reader.size) next = read(end);
+      decodeOrCorrupt(name, offset, () => restorer.push(bytes));
+      offset = end;
+    }
+  } finally {
+    // The caller closes the file next, so wait for the pending read.
+    await next.catch(() => {});
+  }
+  return decodeOrCorrupt(name, reader.size, () => {
+    const state = restorer.finish();
+    if (state.checksum !== reader.handle.checksum)
+      throw new DecodeError("the checksum of the restored state differs from the one in the header");
+    return state;
+  });
+}

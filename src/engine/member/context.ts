@@ -1,0 +1,164 @@
+import { STATE_VERSIONS } from "../../base/codec/formats.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { isMember, type MemberInfo } from "../../paxos/configuration.ts";
+import { PaxosCore } from "../../paxos/core.ts";
+import type { MemberId, Slot } from "../../paxos/ids.ts";
+import { DEFAULT_TIMINGS, type Input } from "../../paxos/interface.ts";
+import type { StateMachine } from "../../store/state-machine.ts";
+import { type Fence, fenceError } from "../storage/folder/fence-file.ts";
+import { Applier } from "./apply/applier.ts";
+import { AwakeTime } from "./awake-time.ts";
+import { LogClock } from "./writes/log-clock.ts";
+import { LinkedPeers } from "./peers/linked-peers.ts";
+import type { MemberParts, MemberClock } from "./member-parts.ts";
+import { PEER_CODEC } from "./peers/peer-codec.ts";
+import { LARGE_MEMORY, type MemoryPlan } from "./memory/memory-plan.ts";
+import { type Wait, waitMs } from "./waits.ts";
+
+/** A tick advances the core's clock by at most this many tick periods. See `AwakeTime`. */
+const MAX_TICK_STEPS = 3;
+/** With fast disks, an ordinary election is over within this many election timeouts. */
+const ELECTION_TIMEOUTS = 2;
+
+/** The components of one member share this. Each field that changes has one writer. */
+export class Context {
+  readonly self: MemberId;
+  /** Without the initial state, which must leave memory once a snapshot has replaced it. */
+  readonly parts: Omit<MemberParts, "state">;
+  readonly clock: MemberClock;
+  readonly tickMs: number;
+  readonly plan: MemoryPlan;
+  readonly core: PaxosCore;
+  readonly applier: Applier;
+  readonly peers: LinkedPeers;
+  readonly awake: AwakeTime;
+  readonly logClock = new LogClock(() => this.waitMs("logAhead"));
+  /** The newest state version that this member understands. */
+  readonly newestVersion: number;
+  /** The last slot that the log marked as chosen when this member started. */
+  readonly replayThrough: Slot;
+  /** Only `Member` sets these two. `left`: this member knows that it was removed from the cluster. */
+  stopped = false;
+  left: boolean;
+  /** Only `Components.fence` sets it. */
+  fence: Fence | null = null;
+  /** A peer has another history, and this member has no quorum on its side. Only `ForkGuard` sets it. */
+  disputed = false;
+  /** Only `MemberHealth` sets it. */
+  diskStalled = false;
+  /** Whether a turn is about to run. Only `schedule` sets it. */
+  scheduled = false;
+  readonly #turn: () => void;
+
+  constructor({ state, ...parts }: MemberParts, turn: () => void) {
+    const { storage, bootstrap, clock, nonceSeed, thrifty = false, memory = LARGE_MEMORY, codec = PEER_CODEC } = parts;
+    const { recovered } = storage;
+    const { configuration, configurationSlot } = bootstrap;
+    const timings = { ...DEFAULT_TIMINGS, ...parts.timings };
+    const limits = { maxAheadBytes: memory.aheadBytes, ...parts.limits };
+    const self = (this.self = storage.identity.id);
+    this.parts = parts;
+    this.clock = clock;
+    this.tickMs = timings.tickMs;
+    this.plan = memory;
+    this.core = new PaxosCore({
+      self,
+      configuration,
+      configurationSlot,
+      recovered,
+      timings,
+      limits,
+      thrifty,
+      nonceSeed,
+      boot: nonceSeed,
+    });
+    storage.forgetEntries();
+    this.applier = new Applier(clock, { state, snapshot: recovered.snapshot, bootstrap });
+    this.peers = new LinkedPeers(parts.links, codec, (reason) => parts.observer.dropped(reason));
+    this.awake = new AwakeTime(clock.nowMs(), timings.tickMs * MAX_TICK_STEPS);
+    this.newestVersion = Math.min(codec.newest, STATE_VERSIONS.newest);
+    this.replayThrough = this.core.status().chosenThrough;
+    this.left = !isMember(this.core.configuration, self);
+    this.#turn = turn;
+  }
+
+  /** Passes an input to the core. The next turn carries out its effects. */
+  step(input: Input): void {
+    this.core.step(input);
+    this.schedule();
+  }
+
+  /** Passes a timer's input to the core, and runs a turn at once. */
+  stepNow(input: Input): void {
+    if (this.stopped) return;
+    this.core.step(input);
+    this.#turn();
+  }
+
+  /** Runs `Member.#turn` after all inputs that are already waiting. */
+  schedule(): void {
+    if (this.scheduled || this.stopped) return;
+    this.scheduled = true;
+    this.clock.defer(() => {
+      this.scheduled = false;
+      if (!this.stopped) this.#turn();
+    });
+  }
+
+  /** Advances the awake time, and returns the tick that tells the core. */
+  tickAt(nowMs: number): Input {
+    return { type: "tick", nowMs: this.awake.advance(nowMs), random: this.clock.random() };
+  }
+
+  get state(): StateMachine {
+    return this.applier.state;
+  }
+
+  /** Whether this member has yet to apply entries that its log marked as chosen when it started. */
+  get replaying(): boolean {
+    return this.applier.slot < this.replayThrough;
+  }
+
+  /** Whether this member is the leader and its state is loaded. */
+  get mayPropose(): boolean {
+    return this.core.leads && !this.applier.replacing;
+  }
+
+  /** The leader, if it is another member and has a link to this one. */
+  get linkedLeader(): MemberId | null {
+    const { leader } = this.core;
+    return leader !== null && leader !== this.self && this.peers.has(leader) ? leader : null;
+  }
+
+  /** The other members, including one that is being added. */
+  get others(): readonly MemberInfo[] {
+    return this.core.peers.filter(({ id }) => id !== this.self);
+  }
+
+  /** A linked member that may soon win an election. */
+  get linkedCandidate(): MemberId | null {
+    const { candidate } = this.core;
+    return candidate !== null && this.peers.has(candidate) ? candidate : null;
+  }
+
+  /** Why client requests are refused at the moment; null when they are served. */
+  get refusal(): SynodError | null {
+    if (this.stopped) return new SynodError("SYNOD_ERR_STOPPING");
+    if (this.fence !== null) return fenceError(this.fence);
+    if (this.left) return new SynodError("SYNOD_ERR_LEFT");
+    if (this.applier.replacing) return new SynodError("SYNOD_ERR_STARTING");
+    if (this.disputed) return new SynodError("SYNOD_ERR_DIVERGED");
+    if (this.diskStalled) return new SynodError("SYNOD_ERR_DISK_STALLED");
+    return null;
+  }
+
+  /** How long this member waits for something at the measured speed, in milliseconds. */
+  waitMs(wait: Wait): number {
+    return waitMs(wait, this.core.timeouts);
+  }
+
+  /** How long an ordinary election may take. A member that has no leader for longer ends its watches and streams. */
+  get electionMs(): number {
+    return Math.max(ELECTION_TIMEOUTS * this.core.timeouts.electionTimeoutMs, this.waitMs("election"));
+  }
+}

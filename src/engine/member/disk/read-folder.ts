@@ -1,0 +1,190 @@
+import { SynodError } from "../../../base/errors/synod-error.ts";
+import { Applier } from "../apply/applier.ts";
+import { restoreState } from "../apply/restore-state.ts";
+import type { Slot } from "../../../paxos/ids.ts";
+import type { RecoveredState, SnapshotHandle } from "../../../paxos/records.ts";
+import { encodeValue } from "../../../paxos/value.ts";
+import { StateMachine } from "../../../store/state-machine.ts";
+import { isDamage } from "../../storage/errors.ts";
+import { loadBootstrap } from "../../storage/folder/bootstrap-file.ts";
+import { type Fence, readFence } from "../../storage/folder/fence-file.ts";
+import {
+  BOOTSTRAP_FILE,
+  IDENTITY_FILE,
+  join,
+  LOG_FOLDER,
+  PROGRESS_FILE,
+  SNAPSHOT_FOLDER,
+  snapshotName,
+  snapshotSlots,
+  SWAP_FILE,
+} from "../../storage/folder/folder-layout.ts";
+import { readIdentity } from "../../storage/folder/identity-file.ts";
+import { foundedAt } from "../../storage/folder/origin.ts";
+import { readProgress } from "../../storage/folder/progress-file.ts";
+import type { BootstrapRecord, FileSystem, Identity } from "../../storage/interface.ts";
+import { readLog } from "../../storage/recovery/recover-log.ts";
+import { type SalvagedLog, salvageLog } from "../../storage/recovery/salvage-log.ts";
+import { SnapshotFile } from "../../storage/snapshots/snapshot-file.ts";
+
+/** The contents of a data folder, with every entry of its log applied. */
+export interface FolderContents {
+  readonly identity: Identity;
+  readonly bootstrap: BootstrapRecord;
+  readonly state: StateMachine;
+  readonly handle: Omit<SnapshotHandle, "promised">;
+  /** The highest round that the member is known to have promised. */
+  readonly round: number;
+  /** Every slot up to here is known to be chosen. */
+  readonly knownChosen: Slot;
+  /** Slots that the folder lacks, although it has or had later ones. */
+  readonly missing: readonly Slot[];
+  readonly fence: Fence | null;
+  /** One message for each finding. Empty if the files are intact. */
+  readonly damage: readonly string[];
+  /** Whether records of the log may be lost. A slot may then also hold a value that a lost record had replaced. */
+  readonly logDamaged: boolean;
+}
+
+interface Reading {
+  readonly fileSystem: FileSystem;
+  readonly folder: string;
+  readonly damage: string[];
+}
+
+/**
+ * Reads all that is intact in a folder, even in a fenced one. It takes no lock and changes nothing. Throws
+ * `SYNOD_ERR_NOT_BOOTSTRAPPED`, `SYNOD_ERR_VERSION`, or `SYNOD_ERR_CORRUPT` if too little is left.
+ */
+export async function readFolder(fileSystem: FileSystem, folder: string): Promise<FolderContents> {
+  const reading: Reading = { fileSystem, folder, damage: [] };
+  const { identity, record, mark } = await readDocuments(reading);
+  const fence = await unlessDamaged(reading, readFence(fileSystem, folder));
+  const { state, snapshot, newestSlot } = await readSnapshot(reading);
+  const bootstrap = record ?? standInRecord(reading, snapshot?.cluster ?? mark?.cluster ?? null);
+  const log = { fileSystem, folder: join(folder, LOG_FOLDER), memberId: identity.id };
+  const intact = await unlessDamaged(reading, readLog(log, { snapshot, bootstrapped: true, mark: mark?.batch ?? 0 }));
+  const read: SalvagedLog =
+    intact === null ? await salvageLog(log, snapshot) : { ...intact, heldSlot: 0, chosenSlot: 0, snapshotSlot: 0 };
+  const { entries, promised, chosenThrough } = read.state;
+  const [base, lostSlot] = [snapshot?.slot ?? 0, Math.max(newestSlot, read.snapshotSlot)];
+  if (lostSlot > base && entries[0]?.slot !== base + 1)
+    throw beyondSalvage(reading, `The snapshot of slot ${lostSlot} is lost, and the log before it is gone`);
+  if (intact === null && snapshot === null && entries.length === 0)
+    throw beyondSalvage(reading, "Neither a snapshot nor an entry of the log is left");
+  const applier = new Applier({ nowMs: () => 0 }, { state, snapshot, bootstrap });
+  const missing = applyAll(applier, read.state, Math.max(read.heldSlot, read.chosenSlot, lostSlot));
+  const round = Math.max(promised.round, applier.leaderBallot.round);
+  const found = { missing, fence, damage: reading.damage, logDamaged: intact === null };
+  return {
+    identity,
+    bootstrap,
+    state,
+    handle: applier.handle(),
+    round,
+    knownChosen: Math.max(chosenThrough, read.chosenSlot) as Slot,
+    ...found,
+  };
+}
+
+/** Throws `SYNOD_ERR_NOT_BOOTSTRAPPED` if the folder is missing, or no member has written to it. */
+export async function requireMemberData(fileSystem: FileSystem, folder: string): Promise<void> {
+  const exists = (name: string) =>
+    fileSystem.readFile(join(folder, name)).then(
+      (bytes) => bytes !== null,
+      () => true,
+    );
+  for (const name of [IDENTITY_FILE, BOOTSTRAP_FILE, PROGRESS_FILE, SWAP_FILE]) if (await exists(name)) return;
+  throw noMemberData(folder);
+}
+
+function noMemberData(folder: string): SynodError {
+  return new SynodError("SYNOD_ERR_NOT_BOOTSTRAPPED", `There is no member data in ${folder}. Nothing was changed.`);
+}
+
+async function readDocuments(reading: Reading) {
+  const { fileSystem, folder, damage } = reading;
+  const owner = await unlessDamaged(reading, readIdentity(fileSystem, folder));
+  const record = await unlessDamaged(reading, loadBootstrap(fileSystem, folder));
+  const progress = await readProgress(fileSystem, folder);
+  const identity = owner?.identity ?? (progress === null ? null : { name: progress.name, id: progress.id });
+  if (identity !== null) return { identity, record, mark: progress?.id === identity.id ? progress : null };
+  if (record !== null || damage.length > 0) throw beyondSalvage(reading, "No file says which member this is");
+  throw noMemberData(folder);
+}
+
+/** Replaces a lost bootstrap record. The members are then known only if the snapshot or the log names them. */
+function standInRecord(reading: Reading, cluster: string | null): BootstrapRecord {
+  const { folder, damage } = reading;
+  if (cluster === null && damage.length > 0) throw beyondSalvage(reading, "No file says which cluster this is");
+  if (cluster === null)
+    throw new SynodError(
+      "SYNOD_ERR_NOT_BOOTSTRAPPED",
+      `The member in ${folder} does not belong to a cluster, so there is nothing to recover.`,
+    );
+  damage.push("the bootstrap record is lost, so the old cluster may have members that are not named here");
+  return {
+    cluster,
+    origin: foundedAt(0),
+    configuration: { voters: [], learners: [], removed: [] },
+    configurationSlot: 0 as Slot,
+  };
+}
+
+/** Restores the newest snapshot that is intact, apart from single flipped bits. */
+async function readSnapshot(reading: Reading) {
+  const folder = join(reading.folder, SNAPSHOT_FOLDER);
+  const slots = snapshotSlots((await unlessDamaged(reading, reading.fileSystem.list(folder))) ?? []);
+  const newestSlot = slots.at(-1) ?? 0;
+  for (const slot of slots.toReversed()) {
+    const path = join(folder, snapshotName(slot));
+    const restore = async (salvage: boolean) => {
+      const file = await SnapshotFile.open(reading.fileSystem, path, slot, { salvage });
+      const state = await restoreState({ openSnapshot: async () => file.reader() }).finally(() => file.release());
+      if (salvage) reading.damage.push(`${path} has flipped bits, which were corrected with its checksums`);
+      return { state, snapshot: file.handle, newestSlot };
+    };
+    const restored = (await unlessDamaged(reading, restore(false))) ?? (await unlessDamaged(reading, restore(true)));
+    if (restored !== null) return restored;
+  }
+  return { state: new StateMachine(), snapshot: null, newestSlot };
+}
+
+/**
+ * Applies every entry, and returns the slots that it had to skip.
+ *
+ * Entries that were accepted but are not known to be chosen are kept: their writes may have been acknowledged. A new
+ * leader with no other acceptor to ask would propose them too.
+ */
+function applyAll(applier: Applier, { entries }: RecoveredState, heldSlot: number): Slot[] {
+  const values = new Map(entries.map(({ slot, value }) => [slot, value]));
+  const last = Math.max(heldSlot, entries.at(-1)?.slot ?? 0);
+  const noop = encodeValue({ kind: "noop" });
+  const missing: Slot[] = [];
+  for (let slot = (applier.slot + 1) as Slot; slot <= last; slot++) {
+    if (!values.has(slot)) missing.push(slot);
+    applier.push([{ slot, value: values.get(slot) ?? noop, proposalId: null }]);
+  }
+  while (applier.run());
+  return missing;
+}
+
+function unlessDamaged<T>({ damage }: Reading, read: Promise<T>): Promise<T | null> {
+  return read.catch((error: unknown) => {
+    if (!isDamage(error)) throw error;
+    if (!damage.includes(error.message)) damage.push(error.message);
+    return null;
+  });
+}
+
+function beyondSalvage({ folder, damage }: Reading, why: string): SynodError {
+  return new SynodError(
+    "SYNOD_ERR_CORRUPT",
+    [
+      `${folder} cannot be salvaged`,
+      why,
+      ...damage,
+      "Nothing was changed. Use the folder of another member, or restore a backup.",
+    ].join(". "),
+  );
+}

@@ -1,0 +1,285 @@
+import { LIMITS } from "../../../base/errors/limits.ts";
+import { SynodError } from "../../../base/errors/synod-error.ts";
+import { isQuorum } from "../../../paxos/configuration.ts";
+import type { Epoch } from "../../../paxos/epochs.ts";
+import type { MemberId, Slot } from "../../../paxos/ids.ts";
+import type { Fork } from "../../../store/alarms.ts";
+import type { Fence } from "../../storage/folder/fence-file.ts";
+import type { Context } from "../context.ts";
+import type { WriteRouter } from "../writes/write-router.ts";
+import { type Boot, findRollback, mergeBoots, newsIn, overlapping } from "./boots.ts";
+import type { HistoryReport } from "./history-report.ts";
+import { type Checkpoint, RecentChecksums } from "./recent-checksums.ts";
+import { conflictOf, epochsFrom, outOfReach, overruledAt, type Vote, votesIn } from "./timeline.ts";
+import { encodeCommand } from "../../../store/commands.ts";
+
+/** A member that has just started gets this many ticks to find its own side, before it gives way to the other. */
+const PATIENCE_TICKS = 2;
+
+export interface ForkGuardDeps {
+  /** The rest of the member may use the link to this peer, until `close`. */
+  open(peer: MemberId): void;
+  close(peer: MemberId): void;
+  endReads(error: SynodError): void;
+  fence(fence: Fence): void;
+}
+
+interface Link {
+  /** The peer's last report. */
+  report: HistoryReport | null;
+  /** A state of the peer that this member has yet to reach. */
+  ahead: Checkpoint | null;
+  /** Both had the same state at this slot. */
+  sameAt: number;
+  /** Once it is set, only reports pass on this link. */
+  differsAt: Slot | null;
+}
+
+/** A peer with another history. */
+interface Dissenter {
+  readonly name: string;
+  readonly slot: Slot;
+  raising: boolean;
+}
+
+/**
+ * Keeps members with different histories apart (rule 6, same slot, same state).
+ *
+ * A link carries only reports until they agree, and again once they differ. So a side without a quorum can neither
+ * serve nor be overwritten. A side with a quorum writes an alarm to its log. The other side then fences itself.
+ */
+export class ForkGuard {
+  readonly #context: Context;
+  readonly #writes: WriteRouter;
+  readonly #deps: ForkGuardDeps;
+  readonly #links = new Map<MemberId, Link>();
+  /** A dissenter outlasts its link, until the log has an alarm about it. */
+  readonly #dissenters = new Map<MemberId, Dissenter>();
+  readonly #checksums = new RecentChecksums();
+  readonly #recordsAtStart: number;
+  #boots: readonly Boot[];
+  #reportedEpoch: Epoch | undefined;
+  #disputedTicks = 0;
+
+  constructor(context: Context, writes: WriteRouter, deps: ForkGuardDeps) {
+    this.#context = context;
+    this.#writes = writes;
+    this.#deps = deps;
+    const { storage } = context.parts;
+    this.#recordsAtStart = storage.stats().records;
+    this.#boots = (storage.progress.peers as readonly Boot[] | null) ?? [];
+    this.applied();
+  }
+
+  /** The members with another history: those in the alarms of the state, and those that only this member has met. */
+  get forks(): readonly Fork[] {
+    return [...this.#context.state.forks, ...this.#unalarmed.map(([id, { name }]) => ({ id, name }))];
+  }
+
+  get boots(): readonly Boot[] {
+    return this.#boots;
+  }
+
+  linkUp(peer: MemberId): void {
+    const link = { report: null, ahead: null, sameAt: 0, differsAt: null };
+    this.#links.set(peer, link);
+    this.#remember([]);
+    this.#send(peer, link);
+  }
+
+  linkDown(peer: MemberId): void {
+    this.#links.delete(peer);
+    this.#settle();
+  }
+
+  received(peer: MemberId, report: HistoryReport): void {
+    const link = this.#links.get(peer);
+    if (link === undefined || this.#isOut) return;
+    const isFirst = link.report === null;
+    link.report = report;
+    if (link.differsAt !== null) return this.#endSecondQuorum(link);
+    const slot =
+      report.differsAt ??
+      conflictOf(this.#context.applier.timeline, report) ??
+      this.#compareStates(link, report.applied) ??
+      (isFirst ? this.#lostVote(report) : null);
+    // A dissenter's boots are not remembered. They would fence a member that the only side with a quorum needs.
+    if (slot !== null) return this.#separate(peer, link, report.name, slot);
+    const proof = findRollback(this.#boot, [...this.#boots, ...report.boots]);
+    if (proof !== null) return this.#fenceAsCopy(proof, report);
+    this.#remember(report.boots);
+    this.#dissenters.delete(peer);
+    // A new peer may know that another one went back in time. That one must hear it before it votes again.
+    if (isFirst) this.report();
+    else if (!report.heard) this.#send(peer, link);
+    if (isFirst) this.#deps.open(peer);
+    this.#settle();
+  }
+
+  /** More slots are chosen. A peer that was merely ahead may now differ, so call this before any message leaves. */
+  chosen(): void {
+    const { timeline } = this.#context.applier;
+    for (const [peer, link] of this.#links) {
+      if (link.report === null || link.differsAt !== null) continue;
+      const slot = conflictOf(timeline, link.report);
+      if (slot !== null) this.#separate(peer, link, link.report.name, slot);
+    }
+    if (timeline.epochs.at(-1) !== this.#reportedEpoch) this.report();
+  }
+
+  /** The state has reached another slot. */
+  applied(): void {
+    this.#checksums.add(this.#context.applier.slot, this.#context.state.checksum);
+  }
+
+  /** Call this about once a second. */
+  tick(): void {
+    if (this.#isOut) return;
+    this.#settle();
+    this.report();
+    this.#disputedTicks = this.#context.disputed ? this.#disputedTicks + 1 : 0;
+    if (this.#disputedTicks < PATIENCE_TICKS) return;
+    for (const { report, differsAt } of this.#links.values())
+      if (differsAt !== null && report?.alarmed === true) return this.#giveWay(report, differsAt);
+  }
+
+  report(): void {
+    this.#reportedEpoch = this.#context.applier.timeline.epochs.at(-1);
+    this.#remember([]);
+    for (const [peer, link] of this.#links) this.#send(peer, link);
+  }
+
+  #send(peer: MemberId, { report, differsAt }: Link): void {
+    if (this.#isOut) return;
+    const { applier, parts, peers } = this.#context;
+    const { through, epochs } = applier.timeline;
+    const mayBeFirst = report?.heard !== true;
+    peers.send(peer, {
+      type: "history",
+      through,
+      epochs: epochsFrom(epochs, report?.through ?? 0),
+      name: parts.storage.identity.name,
+      applied: this.#checksums.newest,
+      votes: mayBeFirst ? this.#votes() : [],
+      boots: mayBeFirst ? [this.#boot, ...this.#boots] : newsIn(this.#boots),
+      heard: report !== null,
+      differsAt,
+      alarmed: this.#hasAlarm(peer),
+    });
+  }
+
+  /** A slot at which the peer had another state; null if there is none. */
+  #compareStates(link: Link, newest: Checkpoint): Slot | null {
+    const checkpoints = link.ahead === null ? [newest] : [link.ahead, newest];
+    link.ahead = checkpoints.find(({ slot }) => slot > this.#context.applier.slot) ?? null;
+    for (const { slot, checksum } of checkpoints) {
+      const own = this.#checksums.at(slot);
+      if (own === checksum) link.sameAt = slot;
+      else if (own !== undefined) return slot;
+    }
+    return null;
+  }
+
+  /**
+   * A killed member may hold an acknowledged write only as a vote. On honest disks, an overruled vote was never chosen.
+   * After a rollback nobody can tell, so it counts as a fork. So does a log that is too old to compare.
+   */
+  #lostVote(report: HistoryReport): Slot | null {
+    if (overlapping([this.#boot, ...this.#boots, ...report.boots]).length === 0) return null;
+    const { timeline } = this.#context.applier;
+    return overruledAt(this.#votes(), report) ?? overruledAt(report.votes, timeline) ?? outOfReach(timeline, report);
+  }
+
+  #separate(peer: MemberId, link: Link, name: string, slot: Slot): void {
+    link.differsAt = slot;
+    if (this.#dissenters.size < LIMITS.alarms.value) this.#dissenters.set(peer, { name, slot, raising: false });
+    const message = `The histories of this member and ${name} differ at slot ${slot}. See: synod fork --help`;
+    this.#context.parts.observer.warning(message, new SynodError("SYNOD_ERR_DIVERGED", message));
+    this.#deps.close(peer);
+    this.report();
+    this.#endSecondQuorum(link);
+    this.#settle();
+  }
+
+  /**
+   * An old copy can have a quorum of an earlier configuration. Then both sides serve, unless the copy gives way. A sole
+   * voter does not wait for the other side's alarm, because its own would fence those members as they start.
+   */
+  #endSecondQuorum({ report, differsAt }: Link): void {
+    if (report === null || differsAt === null || findRollback(this.#boot, report.boots) === null) return;
+    const { core, self } = this.#context;
+    if (report.alarmed || isQuorum(core.configuration, (voter) => voter === self)) this.#giveWay(report, differsAt);
+  }
+
+  #fenceAsCopy(proof: string, { name, through }: HistoryReport): void {
+    const chosen = this.#context.applier.timeline.through;
+    const reason =
+      `copied or restored volume: ${proof}. Its log reaches slot ${chosen}, and that of ${name} slot ${through}. ` +
+      "If no quorum is left, keep all folders: `synod status` names the one for `synod recover`.";
+    this.#fence({ kind: "copied", reason, chosen });
+  }
+
+  #giveWay({ name }: HistoryReport, slot: Slot): void {
+    const reason = `its history differs from that of ${name} at slot ${slot}. Its folder may hold the last copy of acknowledged writes. See: synod fork --help`;
+    this.#fence({ kind: "forked", reason });
+  }
+
+  /** Raises the alarms that are due, and decides whether this member serves. */
+  #settle(): void {
+    if (this.#isOut) return;
+    const { core, peers, self, disputed } = this.#context;
+    for (const [peer, dissenter] of this.#dissenters) {
+      if (!this.#hasAlarm(peer)) this.#raise(peer, dissenter);
+      else if (!this.#links.has(peer)) this.#dissenters.delete(peer);
+    }
+    this.#context.disputed =
+      this.#unalarmed.length > 0 && !isQuorum(core.configuration, (voter) => voter === self || peers.has(voter));
+    if (this.#context.disputed && !disputed) this.#deps.endReads(new SynodError("SYNOD_ERR_DIVERGED"));
+  }
+
+  /** A voter that is behind agrees with both sides. So it counts only once it has passed the slot where they differ. */
+  #raise(id: MemberId, dissenter: Dissenter): void {
+    const { core, peers, self } = this.#context;
+    const confirms = (voter: MemberId): boolean =>
+      voter === self || (peers.has(voter) && (this.#links.get(voter)?.sameAt ?? 0) >= dissenter.slot);
+    if (dissenter.raising || !isQuorum(core.configuration, confirms)) return;
+    dissenter.raising = true;
+    const alarm = { kind: "FORK", id, name: dissenter.name } as const;
+    this.#writes.submit(encodeCommand({ type: "setAlarm", alarm, raised: true }), () => (dissenter.raising = false));
+    this.#context.schedule();
+  }
+
+  #fence(fence: Fence): void {
+    this.#deps.fence(fence);
+    for (const peer of this.#links.keys()) this.#deps.close(peer);
+  }
+
+  #remember(boots: readonly Boot[]): void {
+    const { self, others } = this.#context;
+    this.#boots = mergeBoots([this.#boot, ...this.#boots, ...boots], [self, ...others.map(({ id }) => id)]);
+    this.#context.parts.storage.progress.peers = this.#boots;
+  }
+
+  #votes(): Vote[] {
+    return votesIn(this.#context.core.entriesAbove(this.#context.applier.timeline.through));
+  }
+
+  #hasAlarm(peer: MemberId): boolean {
+    return this.#context.state.forks.some(({ id }) => id === peer);
+  }
+
+  get #unalarmed(): [MemberId, Dissenter][] {
+    return [...this.#dissenters].filter(([peer]) => !this.#hasAlarm(peer));
+  }
+
+  get #boot(): Boot {
+    const { self, parts } = this.#context;
+    return { member: self, nonce: parts.nonceSeed, from: this.#recordsAtStart, through: parts.storage.stats().records };
+  }
+
+  /** Whether this member has stopped, or is fenced for good. */
+  get #isOut(): boolean {
+    const { stopped, fence } = this.#context;
+    return stopped || (fence !== null && fence.kind !== "disk");
+  }
+}

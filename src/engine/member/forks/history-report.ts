@@ -1,0 +1,59 @@
+import { type ByteReader, DecodeError } from "../../../base/codec/byte-reader.ts";
+import type { ByteWriter } from "../../../base/codec/byte-writer.ts";
+import { readBallot, readMemberId, readSlot, writeBallot, writeMemberId } from "../../../paxos/encoding.ts";
+import { readEpochs, writeEpochs } from "../../../paxos/epochs.ts";
+import type { Slot } from "../../../paxos/ids.ts";
+import type { Boot } from "./boots.ts";
+import type { Checkpoint } from "./recent-checksums.ts";
+import type { Timeline, Vote } from "./timeline.ts";
+
+/** No correct report is this large. The bound limits the work of a comparison (rule 26, bounded work). */
+const MAX_REPORT_BYTES = 32 * 1024;
+
+/** A member's description of its history, for one peer. */
+export interface HistoryReport extends Timeline {
+  /** The sender's name. An alarm needs it even after the sender was removed. */
+  readonly name: string;
+  readonly applied: Checkpoint;
+  readonly votes: readonly Vote[];
+  readonly boots: readonly Boot[];
+  /** Whether the sender has a report from the receiver on this link. */
+  readonly heard: boolean;
+  /** The sender has found that the two histories differ at this slot. */
+  readonly differsAt: Slot | null;
+  /** Whether the sender's state has an alarm about the receiver. Only a side with a quorum can write one. */
+  readonly alarmed: boolean;
+}
+
+export function writeHistoryReport(writer: ByteWriter, report: HistoryReport): ByteWriter {
+  writeEpochs(writer.u53(report.through), report.epochs).text(report.name);
+  writer.u53(report.applied.slot).u32(report.applied.checksum).u32(report.votes.length);
+  for (const { slot, origin } of report.votes) writeBallot(writer.u53(slot), origin);
+  writer.u32(report.boots.length);
+  for (const { member, nonce, from, through } of report.boots)
+    writeMemberId(writer, member).u53(nonce).u53(from).u53(through);
+  return writer
+    .u8(Number(report.heard))
+    .u53(report.differsAt ?? 0)
+    .u8(Number(report.alarmed));
+}
+
+/** Throws `DecodeError`. */
+export function readHistoryReport(reader: ByteReader): HistoryReport {
+  if (reader.remaining > MAX_REPORT_BYTES) throw new DecodeError(`a history report of ${reader.remaining} bytes`);
+  return {
+    through: readSlot(reader),
+    epochs: readEpochs(reader),
+    name: reader.text(),
+    applied: { slot: readSlot(reader), checksum: reader.u32() },
+    votes: reader.list(32, () => ({ slot: readSlot(reader), origin: readBallot(reader) })),
+    boots: reader.list(40, () => readBoot(reader)),
+    heard: reader.boolean(),
+    differsAt: readSlot(reader) || null,
+    alarmed: reader.boolean(),
+  };
+}
+
+function readBoot(reader: ByteReader): Boot {
+  return { member: readMemberId(reader), nonce: reader.u53(), from: reader.u53(), through: reader.u53() };
+}

@@ -1,0 +1,84 @@
+import { type Ballot, ballotsEqual, compareBallots } from "../../../paxos/ballot.ts";
+import type { Epoch } from "../../../paxos/epochs.ts";
+import type { Slot } from "../../../paxos/ids.ts";
+import { holdsCommands, originOf } from "../../../paxos/value.ts";
+import { Digest, mixInteger } from "../../../store/digest.ts";
+
+/** An election begins one epoch, and a change of the members begins two. */
+export const MAX_EPOCHS = 256;
+const MAX_VOTES = 16;
+
+/** The outline of a log: its last chosen slot, and its newest epochs in order. */
+export interface Timeline {
+  readonly through: Slot;
+  readonly epochs: readonly Epoch[];
+}
+
+/** Commands that a member has accepted. It does not know whether they were chosen. */
+export interface Vote {
+  readonly slot: Slot;
+  readonly origin: Ballot;
+}
+
+interface Entry {
+  readonly slot: Slot;
+  readonly value: Uint8Array;
+}
+
+/** Adds the next chosen entry. Returns the same list unless the entry begins an epoch. */
+export function extendEpochs(epochs: readonly Epoch[], { slot, value }: Entry): readonly Epoch[] {
+  const origin = originOf(value);
+  const last = epochs.at(-1);
+  if (last !== undefined && ballotsEqual(last.origin, origin)) return epochs;
+  const digest = new Digest();
+  digest.of(value, 0, value.length, mixInteger(last?.checksum ?? 0, slot));
+  return [...epochs.slice(1 - MAX_EPOCHS), { slot, origin, checksum: digest.low >>> 0 }];
+}
+
+/** The epochs that cover `slot` and all later slots. */
+export function epochsFrom(epochs: readonly Epoch[], slot: number): readonly Epoch[] {
+  const first = epochAt(epochs, slot)?.slot ?? 0;
+  return epochs.filter((epoch) => epoch.slot >= first);
+}
+
+/** A slot by which the two logs have parted. Null if one continues the other, or if the epochs do not reach back. */
+export function conflictOf(a: Timeline, b: Timeline): Slot | null {
+  const common = Math.min(a.through, b.through);
+  const one = epochAt(a.epochs, common);
+  const other = epochAt(b.epochs, common);
+  if (one === undefined || other === undefined || one.checksum === other.checksum) return null;
+  return Math.max(one.slot, other.slot) as Slot;
+}
+
+/** The first slot that the epochs of the longer log cover, if the other log has epochs but ends before it. */
+export function outOfReach(a: Timeline, b: Timeline): Slot | null {
+  const [shorter, longer] = a.through < b.through ? [a, b] : [b, a];
+  const [oldest] = longer.epochs;
+  return shorter.epochs.length > 0 && oldest !== undefined && shorter.through < oldest.slot ? oldest.slot : null;
+}
+
+/** The last commands of each origin, among entries in slot order. */
+export function votesIn(entries: readonly Entry[]): Vote[] {
+  return entries
+    .filter(({ value }) => holdsCommands(value))
+    .map(({ slot, value }) => ({ slot, origin: originOf(value) }))
+    .filter(
+      ({ origin }, index, all) => index === all.length - 1 || !ballotsEqual(origin, (all[index + 1] as Vote).origin),
+    )
+    .slice(0, MAX_VOTES);
+}
+
+/** A slot from which a log has gone on without one of these votes; null if there is none. */
+export function overruledAt(votes: readonly Vote[], { through, epochs }: Timeline): Slot | null {
+  for (const { slot, origin } of votes) {
+    const epoch = epochAt(epochs, slot);
+    if (epoch === undefined) continue;
+    const order = compareBallots(epoch.origin, origin);
+    if (slot <= through ? order !== 0 : order > 0) return epoch.slot;
+  }
+  return null;
+}
+
+function epochAt(epochs: readonly Epoch[], slot: number): Epoch | undefined {
+  return epochs.findLast((epoch) => epoch.slot <= slot);
+}

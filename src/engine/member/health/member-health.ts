@@ -1,0 +1,190 @@
+import { bound } from "../../../base/codec/bound.ts";
+import { ballotsEqual } from "../../../paxos/ballot.ts";
+import { isQuorum, isVoter } from "../../../paxos/configuration.ts";
+import type { CoreStatus } from "../../../paxos/core.ts";
+import type { MemberId } from "../../../paxos/ids.ts";
+import type { PeerMessage } from "../peers/peer-messages.ts";
+import { Lag } from "./lag.ts";
+import { type HealthReport, type Problem, works } from "./verdict.ts";
+import type { Context } from "../context.ts";
+import type { ReadRouter } from "../reads/read-router.ts";
+import { SynodError } from "../../../base/errors/synod-error.ts";
+
+/**
+ * How long a member waits for progress before it counts as down and not as slow. With slow disks it waits as long as
+ * the core does, which is at most 6 s. That leaves time for a probe and a report, so a hung disk is found within 10 s.
+ */
+const MIN_PATIENCE_MS = 5_000;
+/** A member no longer hears a linked peer after this many of the peer's reports are missing. */
+const MISSED_REPORTS = 6;
+/** A member takes no more entries while this many bytes wait for its disk (rule 26, bounded work). */
+export const MAX_UNSYNCED_BYTES = bound("unsyncedBytes", 32 * 1024 * 1024, 1_000);
+
+interface Peer {
+  /** Null until the first report arrives. */
+  report: HealthReport | null;
+  missedReports: number;
+}
+
+/**
+ * Decides whether this member works and whether it is ready (rule 9a, health), and exchanges the verdict with its
+ * peers. Every probe, status and metric shows this verdict. No quorum depends on it.
+ */
+export class MemberHealth {
+  readonly #context: Context;
+  readonly #reads: ReadRouter;
+  /** It counts awake time, so that a pause of the process is not taken for lag. */
+  readonly #lag = new Lag();
+  /** The peers that this member has a link to. */
+  readonly #peers = new Map<MemberId, Peer>();
+  #told: Omit<HealthReport, "hears"> | null = null;
+
+  constructor(context: Context, reads: ReadRouter) {
+    this.#context = context;
+    this.#reads = reads;
+  }
+
+  /** The gravest problem of this member now; null if it is ready. */
+  problem(): Problem | null {
+    const own = ownProblem(this.#context);
+    if (this.#context.diskStalled && works(own)) return "diskStalled";
+    const status = this.#context.core.status();
+    return own ?? this.#contactProblem(status) ?? this.#progressProblem(status);
+  }
+
+  #contactProblem({ configuration, role, leader, inContact }: CoreStatus): Problem | null {
+    if (!isVoter(configuration, this.#context.self)) return "learner";
+    if (leader === null) return "noLeader";
+    if (role === "leader") return inContact ? null : "noQuorum";
+    if (!inContact || !this.#peers.has(leader)) return "noContact";
+    return this.#reportOf(leader)?.hears === false ? "unheard" : null;
+  }
+
+  #progressProblem(status: CoreStatus): Problem | null {
+    if (!this.#leaderCommits(status)) return "cannotCommit";
+    if (this.#isBehind) return "behind";
+    const serves = status.role === "leader" ? status.ready : ballotsEqual(status.ballot, status.leaderBallot);
+    return serves ? null : "newLeader";
+  }
+
+  /** Heartbeats do not wait for disks. So a leader can be in contact with a quorum and still commit nothing. */
+  #leaderCommits({ configuration, role, leader, chosenWaitMs }: CoreStatus): boolean {
+    if (chosenWaitMs >= this.#patienceMs) return false;
+    if (role !== "leader") return leader === null || this.#reportOf(leader)?.problem !== "cannotCommit";
+    return isQuorum(configuration, (voter) => this.#context.core.inContactWith(voter) && this.peerWorks(voter));
+  }
+
+  get #isBehind(): boolean {
+    return this.#lag.ms(this.#context.awake.awakeMs) >= this.#patienceMs;
+  }
+
+  get #patienceMs(): number {
+    return Math.max(MIN_PATIENCE_MS, this.#context.core.timeouts.chosenStallMs);
+  }
+
+  /** On the leader: the problem of each member that it is in contact with, itself included. Empty on other members. */
+  problems(): Map<MemberId, Problem | null> {
+    const problems = new Map<MemberId, Problem | null>();
+    if (this.#context.core.leads) problems.set(this.#context.self, this.problem());
+    for (const [peer, { report }] of this.#peers)
+      if (report !== null && this.#context.core.inContactWith(peer)) problems.set(peer, report.problem);
+    return problems;
+  }
+
+  /** The last report of a peer; null if there was none on the present link. */
+  #reportOf(peer: MemberId): HealthReport | null {
+    return this.#peers.get(peer)?.report ?? null;
+  }
+
+  /** False only if the peer has reported that it does not work. */
+  peerWorks(peer: MemberId): boolean {
+    return works(this.#reportOf(peer)?.problem ?? null);
+  }
+
+  /** Whether the other voters that report to be ready are a quorum. They then hold every chosen value. */
+  get isDispensable(): boolean {
+    const { core, disputed } = this.#context;
+    const isReady = (peer?: Peer): boolean => peer?.report?.problem === null && peer.missedReports <= MISSED_REPORTS;
+    return !disputed && isQuorum(core.configuration, (voter) => isReady(this.#peers.get(voter)));
+  }
+
+  /** Whether to process a message. One that would only queue up before the disk is dropped, as if it had been lost. */
+  mayTake(message: PeerMessage): boolean {
+    if (message.type !== "paxos") return true;
+    const { type } = message.message;
+    if (type !== "accept" && type !== "chosenEntries") return true;
+    return !this.#context.diskStalled && this.#context.parts.storage.stats().waitingBytes < MAX_UNSYNCED_BYTES.value;
+  }
+
+  linkUp(peer: MemberId): void {
+    this.#peers.set(peer, { report: null, missedReports: 0 });
+    // The peer may have missed a lot. Its first report will tell.
+    this.#context.core.step({ type: "health", member: peer, works: true, behind: true });
+    this.#report("ifChanged");
+    if (this.#told !== null) this.#context.peers.send(peer, { type: "health", ...this.#told, hears: true });
+  }
+
+  linkDown(peer: MemberId): void {
+    this.#peers.delete(peer);
+  }
+
+  peerReported(peer: MemberId, report: HealthReport): void {
+    if (!this.#peers.has(peer)) return;
+    this.#peers.set(peer, { report, missedReports: 0 });
+    this.#context.core.step({ type: "health", member: peer, works: works(report.problem), behind: report.behind });
+  }
+
+  leaderChanged(): void {
+    this.#lag.reset();
+  }
+
+  /** Call this after each turn. `eventful`: the core emitted events, so the role or the leader may have changed. */
+  turnEnded(eventful: boolean): void {
+    const wasKnown = this.#lag.isKnown;
+    if (this.#context.core.leader !== null)
+      this.#lag.update(this.#context.applier.slot, this.#context.core.knownChosenThrough, this.#context.awake.awakeMs);
+    if (eventful || wasKnown !== this.#lag.isKnown) this.#report("ifChanged");
+  }
+
+  /** A record became durable. */
+  diskResponded(): void {
+    if (this.#context.diskStalled) this.#setDiskStalled(false);
+  }
+
+  /** Call this about once a second. */
+  tick(): void {
+    const { role, inContact, diskWaitMs } = this.#context.core.status();
+    if (!this.#context.diskStalled && role !== "fenced" && diskWaitMs >= this.#patienceMs) this.#setDiskStalled(true);
+    // A full disk keeps its reserve for promises and deletes. A member without a leader may be on a restored volume.
+    // Probes would raise the number of records by which its peers notice that (rule 13, lost disk, new member).
+    if (inContact && !this.#context.parts.storage.stats().full) this.#context.core.step({ type: "probeDisk" });
+    for (const peer of this.#peers.values()) peer.missedReports += 1;
+    this.#report("always");
+  }
+
+  #setDiskStalled(stalled: boolean): void {
+    this.#context.diskStalled = stalled;
+    this.#context.parts.observer.diskStalled?.(stalled);
+    if (stalled) this.#reads.stop(new SynodError("SYNOD_ERR_DISK_STALLED"));
+    this.#report("ifChanged");
+  }
+
+  #report(when: "always" | "ifChanged"): void {
+    const problem = this.problem();
+    const behind = this.#isBehind;
+    if (when === "ifChanged" && this.#told?.problem === problem && this.#told.behind === behind) return;
+    this.#told = { problem, behind };
+    this.#context.core.step({ type: "health", member: this.#context.self, works: works(problem), behind });
+    for (const [peer, { missedReports }] of this.#peers)
+      this.#context.peers.send(peer, { type: "health", problem, behind, hears: missedReports <= MISSED_REPORTS });
+  }
+}
+
+/** A problem that other components have found. */
+function ownProblem({ stopped, fence, applier, left, replaying, disputed }: Context): Problem | null {
+  if (stopped) return "stopping";
+  if (fence !== null) return "fenced";
+  if (disputed) return "diverged";
+  if (left) return "removed";
+  return applier.replacing || replaying ? "loading" : null;
+}

@@ -1,0 +1,116 @@
+import type { Configuration } from "../../../paxos/configuration.ts";
+import type { MemberId } from "../../../paxos/ids.ts";
+import type { Message } from "../../../paxos/messages.ts";
+import { TransferBackOff } from "../../../paxos/transfer-back-off.ts";
+import { bringsGrowth, DiskSpace } from "./disk-space.ts";
+import { WAITS } from "../waits.ts";
+import type { Context } from "../context.ts";
+import type { MemberSnapshots } from "../snapshots/member-snapshots.ts";
+
+/** How often a member with a full disk takes a snapshot, if it has applied anything since the last one. */
+const FREE_SPACE_MS = 10_000;
+/**
+ * The same for a disk with space. The probes of an idle member take up to 50 MiB of log in this time. They hold too few
+ * bytes to make a snapshot due, and without one no segment is deleted.
+ */
+const FREE_PROBES_MS = 6 * 3_600_000;
+
+/**
+ * Handles full disks, this member's own and those of others (rule 15, full disk):
+ *
+ * - reports the state of this member's disk to its peers
+ * - refuses commands that grow the state when no quorum has space for them
+ * - hands leadership to a member that can reach such a quorum
+ * - takes snapshots, because they free log space
+ */
+export class SpaceGuard {
+  readonly #context: Context;
+  readonly #snapshots: MemberSnapshots;
+  readonly #space: DiskSpace;
+  readonly #backOff = new TransferBackOff(WAITS.handOver.leastMs);
+  #handedOverAtMs = -Infinity;
+  #freedSpaceAtMs: number;
+  /** The last decision passed to the core. */
+  #refusesGrowth = false;
+
+  constructor(context: Context, snapshots: MemberSnapshots) {
+    this.#context = context;
+    this.#snapshots = snapshots;
+    this.#space = new DiskSpace(context.self);
+    this.#freedSpaceAtMs = context.clock.nowMs() - FREE_SPACE_MS;
+  }
+
+  /** Whether this member's own disk is full. */
+  get full(): boolean {
+    return this.#space.full;
+  }
+
+  /** Whether this member, as a leader, refuses commands that grow the state. */
+  get refusesGrowth(): boolean {
+    return this.#refusesGrowth;
+  }
+
+  /** This member's disk became full except for its reserve, or has free space again. */
+  ownDiskChanged(full: boolean): void {
+    this.#space.setOwn(full);
+    this.report(this.#context.peers.all());
+    this.#update();
+  }
+
+  peerReported(peer: MemberId, full: boolean): void {
+    this.#space.set(peer, full);
+    this.#context.core.step({ type: "peerDisk", peer, full });
+    this.#update();
+  }
+
+  /** The link to `peer` is gone. */
+  forget(peer: MemberId): void {
+    this.#space.forget(peer);
+    this.#update();
+  }
+
+  report(peers: Iterable<MemberId>): void {
+    const { full } = this.#context.parts.storage.stats();
+    for (const peer of peers) this.#context.peers.send(peer, { type: "disk", full });
+  }
+
+  /** Whether to process a message. A rejected message is dropped as if it had been lost. */
+  mayTake(message: Message): boolean {
+    if (message.type === "transferLeadership") return this.#space.mayLead(this.#context.core.configuration);
+    return !this.#space.full || !this.#context.parts.storage.stats().scarce || !bringsGrowth(message);
+  }
+
+  #update(): void {
+    const configuration = this.#context.core.configuration;
+    const refuses = this.#space.refusesGrowth(configuration);
+    if (refuses !== this.#refusesGrowth) this.#context.core.step({ type: refuses ? "diskFull" : "diskFree" });
+    this.#refusesGrowth = refuses;
+    if (refuses && this.#context.core.leads) this.#handOver(configuration);
+  }
+
+  /** Offers leadership to the next suitable voter. A voter is skipped for longer after each failed offer. */
+  #handOver(configuration: Configuration): void {
+    const nowMs = this.#context.clock.nowMs();
+    if (nowMs - this.#handedOverAtMs < this.#context.waitMs("handOver")) return;
+    const successor = this.#space.successor(configuration, (voter) => this.#backOff.canAsk(voter, nowMs));
+    if (successor === null) return;
+    this.#handedOverAtMs = nowMs;
+    this.#backOff.recordAttempt(successor, nowMs);
+    this.#context.core.step({ type: "transferLeadership", target: successor });
+  }
+
+  /** Called about once a second. */
+  tick(): void {
+    this.report(this.#context.peers.all());
+    this.#update();
+    this.#freeSpace();
+  }
+
+  /** Takes a snapshot, so that old log segments can be deleted. That may free enough space. */
+  #freeSpace(): void {
+    const nowMs = this.#context.clock.nowMs();
+    if (nowMs - this.#freedSpaceAtMs < (this.#space.full ? FREE_SPACE_MS : FREE_PROBES_MS)) return;
+    this.#freedSpaceAtMs = nowMs;
+    this.#snapshots.request();
+  }
+}

@@ -1,0 +1,98 @@
+import type { MemberInfo } from "../../paxos/configuration.ts";
+import type { MemberId } from "../../paxos/ids.ts";
+import type { Limits, PaxosEvent, Timings } from "../../paxos/interface.ts";
+import type { Result } from "../../store/results.ts";
+import type { StateMachine } from "../../store/state-machine.ts";
+import type { Fence } from "../storage/folder/fence-file.ts";
+import type { BootstrapRecord, Storage } from "../storage/interface.ts";
+import type { MemoryPlan, Retention } from "./memory/memory-plan.ts";
+import type { PeerCodec } from "./peers/peer-codec.ts";
+import type { PeerMessage } from "./peers/peer-messages.ts";
+import type { Clock, EventLoop } from "../../base/time/clock.ts";
+import type { WriteEnd } from "./writes/write.ts";
+
+/** A member's time and randomness. Without `schedule`, work that is due before the next tick waits for that tick. */
+export type MemberClock = EventLoop & Pick<Clock, "nowMs" | "random"> & Partial<Pick<Clock, "schedule">>;
+
+/** A member's interface to its peer links. src/engine/transport implements it. */
+export interface PeerLinks {
+  /**
+   * Returns false if the message was dropped, because there is no link or too much is queued. `decoded` is the same
+   * message for observers.
+   */
+  send(to: MemberId, message: Uint8Array, lane: "urgent" | "bulk", decoded: PeerMessage): boolean;
+  flush(): void;
+  /** The bytes that wait to be sent to a peer. */
+  queuedBytes?(peer: MemberId): number;
+  /** Sets the members to keep links with. */
+  setPeers(peers: readonly MemberInfo[]): void;
+  /** Closes the link to a peer that breaks the rules of the protocol. */
+  drop?(peer: MemberId, reason: string): void;
+  /** Closes the link to a peer within a second, unless the peer responds. */
+  probe?(peer: MemberId): void;
+}
+
+/** Observes a member's activity, for metrics, logs and events. The member does not depend on it. */
+export interface MemberObserver {
+  event(event: PaxosEvent): void;
+  proposalsEnded(outcome: WriteEnd, commands: number): void;
+  committed(seconds: number): void;
+  /** Commands that this member proposed were applied with these results. */
+  applied?(results: readonly Result[]): void;
+  turnEnded(seconds: number): void;
+  /** The member ended a watch with this error code. */
+  watchEnded?(code: string): void;
+  /** Entries of this total size were read from the disk for a peer. */
+  logRead?(bytes: number): void;
+  dropped(reason: string): void;
+  /** A peer sent a message that violates the protocol. It was ignored, and the link closed. */
+  brokeRules(peer: MemberId, fault: string): void;
+  /** The member's disk became full, or has free space again. */
+  diskSpace(full: boolean): void;
+  /** The member's disk stopped responding, or responds again. */
+  diskStalled?(stalled: boolean): void;
+  /**
+   * The state of some member has reached its memory quota, or all members have room again. Only the leader reports it.
+   */
+  memorySpace?(full: boolean): void;
+  /** The member has reread its whole data folder, and found no damage. */
+  scrubbed?(): void;
+  /** The data folder is damaged. `repaired` follows once the member has rewritten it. */
+  damaged?(error: Error): void;
+  repaired?(): void;
+  /** A peer answered a ping. */
+  roundTrip?(peer: MemberId, seconds: number): void;
+  /** The member stopped voting and serving. */
+  fenced(fence: Fence): void;
+  /** Something failed that an operator may want to know about. The member keeps running. */
+  warning(message: string, error: unknown): void;
+}
+
+export interface MemberParts {
+  readonly storage: Storage;
+  readonly bootstrap: BootstrapRecord;
+  /** The state restored from the storage's snapshot; empty if there is none. */
+  readonly state: StateMachine;
+  readonly links: PeerLinks;
+  readonly clock: MemberClock;
+  /** Defers the work of watches, which takes turns with that of clients. Default: `clock.defer`. */
+  readonly deferWatches?: (task: () => void) => void;
+  readonly nonceSeed: number;
+  readonly observer: MemberObserver;
+  readonly timings?: Partial<Timings>;
+  readonly limits?: Partial<Limits>;
+  /** As in `CoreOptions`. */
+  readonly thrifty?: boolean;
+  /** Ticks before `quietUntilMs` only move the clocks. The simulator's tests show that this changes nothing. */
+  readonly passesIdleTicks?: boolean;
+  /** Default: the plan for a large machine. */
+  readonly memory?: MemoryPlan;
+  /** How much history is kept. Default: 10 minutes. */
+  readonly retention?: Retention;
+  /** How many bytes the log grows between two snapshots. */
+  readonly snapshotBytes?: number;
+  /** Bytes of a snapshot per message. Default 192 KiB; only the simulator sends less. */
+  readonly snapshotPartBytes?: number;
+  /** The format of messages to peers. Tests use it to try a newer version. */
+  readonly codec?: PeerCodec;
+}

@@ -1,0 +1,507 @@
+import { assert } from "../../base/codec/assert.ts";
+import { bound } from "../../base/codec/bound.ts";
+import type { Watch, WatchReader, WatchRequest } from "../../api/service.ts";
+import type { Health } from "../../api/types.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { ballotsEqual } from "../../paxos/ballot.ts";
+import { isMember, type MemberInfo } from "../../paxos/configuration.ts";
+import type { CoreStatus, PaxosCore } from "../../paxos/core.ts";
+import type { MemberId, Slot } from "../../paxos/ids.ts";
+import type { Effects, ChosenEntry } from "../../paxos/interface.ts";
+import { hasNoEffects } from "../../paxos/outbox.ts";
+import type { SnapshotHandle } from "../../paxos/records.ts";
+import type { Result } from "../../store/results.ts";
+import type { StateMachine } from "../../store/state-machine.ts";
+import { type Fence, fenceOf } from "../storage/folder/fence-file.ts";
+import { restoreState } from "./apply/restore-state.ts";
+import { HeldMessages } from "./apply/held-messages.ts";
+import { LeaderTimers } from "./leader-timers.ts";
+import type { MemberParts } from "./member-parts.ts";
+import { faultOfPeer } from "./peers/peer-check.ts";
+import type { PeerMessage } from "./peers/peer-messages.ts";
+import type { ReadAnswer } from "./reads/read-router.ts";
+import type { MemoryGuard } from "./memory/memory-guard.ts";
+import { healthOf, type Problem } from "./health/verdict.ts";
+import type { Wait } from "./waits.ts";
+import type { WatchHub } from "./watches/watch-hub.ts";
+import { Context } from "./context.ts";
+import { Components } from "./components.ts";
+import { Sweeper } from "./sweeper.ts";
+import type { WriteDone } from "./writes/write.ts";
+import type { MemberRequest, MembersView, MemberAnswer } from "./membership/member-request-codec.ts";
+import type { Fork } from "../../store/alarms.ts";
+import type { Boot } from "./forks/boots.ts";
+
+/** A margin that covers the rounding errors from adding up times. */
+const ROUNDING_MS = 0.001;
+/** How many messages may wait for a disk that does not respond. Further ones are dropped, as if they had been lost. */
+const MAX_STALLED_MESSAGES = bound("stalledMessages", 16);
+/** How often a member that stops looks for open requests. It is only the resolution of that wait. */
+const DRAIN_POLL_MS = 5;
+
+/**
+ * Runs one member: passes inputs to the Paxos core and carries out the effects that the core returns.
+ *
+ * All inputs of one turn of the event loop are collected first. Their effects are then carried out together, so that
+ * messages, log records and applied entries are batched. To follow a write, read `write`, `#turn` and `#applied`.
+ */
+export class Member {
+  readonly self: MemberId;
+  readonly #context: Context;
+  readonly #components: Components;
+  readonly #held = new HeldMessages();
+  readonly #sweeper: Sweeper;
+  readonly #leaderTimers: LeaderTimers;
+  readonly #stopTicks: () => void;
+  /** The size of the unapplied entries, as last reported to the core. */
+  #unappliedBytes = 0;
+
+  /** No closure may refer to `parts`. It would keep the initial state in memory after a snapshot has replaced it. */
+  constructor(parts: MemberParts) {
+    const context = (this.#context = new Context(parts, () => this.#turn()));
+    this.self = context.self;
+    this.#components = new Components(context, (handle) => this.#replaceState(handle));
+    this.#sweeper = new Sweeper(this.#components);
+    this.#leaderTimers = new LeaderTimers(context);
+    this.#stopTicks = context.clock.every(context.tickMs, () => this.#tick());
+    context.schedule();
+  }
+
+  // Client requests.
+
+  /** Submits a validated command. `done` is called exactly once. */
+  write(command: Uint8Array, done: WriteDone): void {
+    const { refusal } = this.#context;
+    if (refusal !== null) return done(refusal);
+    this.#components.writes.submit(command, done);
+    this.#context.schedule();
+  }
+
+  /** Starts a linearizable read. Calls `answer` with null once the state is recent enough to read, or with an error. */
+  read(answer: ReadAnswer): void {
+    const { refusal } = this.#context;
+    if (refusal !== null) return answer(refusal);
+    this.#components.reads.submit(answer);
+    this.#context.schedule();
+  }
+
+  /**
+   * Starts a read that needs no other member. After a restart it waits until the log is replayed, so that no client
+   * sees the state go back (rule 11a, no read before the replay).
+   */
+  readLocally(answer: ReadAnswer): void {
+    const { refusal } = this.#context;
+    if (refusal !== null || !this.replaying) return answer(refusal);
+    this.#components.reads.submitAt(this.#context.replayThrough, (error) =>
+      answer(this.refusal ?? (error === null ? null : new SynodError("SYNOD_ERR_STARTING"))),
+    );
+  }
+
+  /** Begins a watch. Throws a `SynodError` if this member cannot serve it now. */
+  watch(request: WatchRequest, reader: WatchReader): Watch {
+    return this.#components.watches.watch(request, reader);
+  }
+
+  /** Sends a membership request to the current leader. `done` is called exactly once. */
+  requestMembers(request: MemberRequest, done: (answer: MemberAnswer) => void): void {
+    if (this.#context.stopped) return done(new SynodError("SYNOD_ERR_STOPPING"));
+    this.#components.membership.submit(request, done);
+    this.#context.schedule();
+  }
+
+  /**
+   * Hands leadership to `target`, or to the most up-to-date voter if null. Returns false if no transfer is under way:
+   * this member does not lead, or no voter can take over.
+   */
+  transferLeadership(target: MemberId | null, { stopping = false } = {}): boolean {
+    this.#context.step({ type: "transferLeadership", target, stopping });
+    return this.#context.core.isTransferring;
+  }
+
+  // One turn of the event loop.
+
+  #turn(): void {
+    const { core, parts, applier, clock } = this.#context;
+    const { writes, reads, watches, health, forwardedWrites } = this.#components;
+    const startedMs = clock.nowMs();
+    const moreWrites = !core.collects && writes.route();
+    reads.route();
+    const effects = core.takeEffects();
+    this.#carryOut(effects);
+    const moreToApply = applier.run({
+      applied: (entry, results) => this.#applied(entry, results),
+      compacting: () => watches.changed(),
+    });
+    health.turnEnded(effects.events.length > 0);
+    this.#reportUnapplied();
+    reads.release();
+    watches.changed();
+    if (writes.holdsBack) forwardedWrites.flush();
+    parts.links.flush();
+    this.#leaderTimers.update();
+    if (moreWrites || moreToApply) this.#context.schedule();
+    parts.observer.turnEnded((clock.nowMs() - startedMs) / 1_000);
+  }
+
+  #carryOut(effects: Effects): void {
+    const { parts, applier, peers } = this.#context;
+    const { membership, writes, reads, health, latency, snapshots, logServer, forks } = this.#components;
+    if (hasNoEffects(effects)) return;
+    if (effects.records.length > 0) {
+      latency.appended(effects.firstRecord + effects.records.length - 1);
+      parts.storage.append(effects.records, effects.firstRecord);
+    }
+    applier.push(effects.chosen);
+    if (effects.chosen.length > 0) forks.chosen();
+    for (const message of effects.messages) {
+      if (!this.#held.mustWait(message)) peers.transmit(message);
+      else if (!this.#context.diskStalled || this.#held.size < MAX_STALLED_MESSAGES.value) this.#held.add(message);
+    }
+    for (const { proposalId, failure } of effects.failedProposals) writes.failed(proposalId, failure);
+    for (const outcome of effects.reads) reads.outcome(outcome);
+    for (const outcome of effects.changes) membership.changed(outcome);
+    if (effects.events.some(({ type }) => type === "configurationProposed" || type === "configurationChanged"))
+      this.#followConfiguration();
+    for (const read of effects.logReads) logServer.serve(read);
+    if (effects.fetchSnapshot !== null) snapshots.fetch(effects.fetchSnapshot.from, effects.fetchSnapshot.slot);
+    if (effects.events.some(({ type }) => type === "leaderChanged")) {
+      this.#probeFormerLeaders();
+      health.leaderChanged();
+    }
+    this.#publish(effects.events);
+    // Run another turn: writes that were definitely not executed go to the next leader, if there is one by then.
+    if (effects.failedProposals.length > 0 || effects.events.length > 0) this.#context.schedule();
+  }
+
+  /** Answers the writes of an entry that this member proposed. */
+  #applied({ proposalId }: ChosenEntry, results: readonly Result[]): void {
+    const { writes, forks } = this.#components;
+    if (proposalId !== null) {
+      this.#context.parts.observer.applied?.(results);
+      // Ask first: once the answers have made room, the writes that waited for it no longer count as paced.
+      if (writes.isPacing) this.#context.schedule();
+      writes.applied(proposalId, results);
+    }
+    forks.applied();
+  }
+
+  #reportUnapplied(): void {
+    const bytes = this.#context.applier.waitingBytes;
+    if (bytes !== this.#unappliedBytes) this.#context.step({ type: "unapplied", bytes });
+    this.#unappliedBytes = bytes;
+  }
+
+  /**
+   * A leader that hangs keeps its links open, so the writes that were forwarded to it would time out. Once its link is
+   * closed, those that are safe to retry go to the next leader.
+   */
+  #probeFormerLeaders(): void {
+    const { core, parts, peers } = this.#context;
+    for (const peer of peers.all())
+      if (peer !== core.leader && this.#components.writes.waitsFor(peer)) parts.links.probe?.(peer);
+  }
+
+  /** Updates the links to the new configuration. A member that was removed stops serving reads. */
+  #followConfiguration(): void {
+    this.#context.parts.links.setPeers(this.#context.core.peers);
+    // The role would not tell. A member that learns of its removal during a pre-vote stays a candidate for a moment.
+    this.#context.left = !isMember(this.#context.core.configuration, this.self);
+    if (this.#context.left) this.#components.reads.stop(new SynodError("SYNOD_ERR_LEFT"));
+  }
+
+  /** Publishes events after the turn, so that observers never delay the records and messages of an election. */
+  #publish(events: Effects["events"]): void {
+    if (events.length === 0) return;
+    this.#context.clock.defer(() => {
+      for (const event of events) this.#context.parts.observer.event(event);
+    });
+  }
+
+  // Events from peers and the disk.
+
+  /** Receives a message from a peer. One that cannot be decoded is dropped, like a lost message. */
+  receive(from: MemberId, bytes: Uint8Array): void {
+    const { core, parts, peers } = this.#context;
+    if (this.#context.stopped) return;
+    let message: PeerMessage;
+    try {
+      message = peers.read(from, bytes);
+    } catch (error) {
+      parts.observer.warning("a message from a peer could not be decoded", error);
+      return;
+    }
+    if (peers.blocks(from, message)) return;
+    const fault = faultOfPeer(message, parts.bootstrap.cluster, (paxos) => core.faultIn(from, paxos));
+    if (fault !== null) {
+      // The core assumes that its input is valid, so this message must not reach it.
+      parts.observer.brokeRules(from, fault);
+      parts.links.drop?.(from, fault);
+    } else if (this.#components.health.mayTake(message)) this.#components.handle(from, message);
+    this.#context.schedule();
+  }
+
+  /** A link to `peer` is up, and both sides use `version` of the message format. */
+  linkUp(peer: MemberId, version: number): void {
+    this.#components.linkUp(peer, version);
+  }
+
+  linkDown(peer: MemberId): void {
+    this.#components.linkDown(peer);
+  }
+
+  /** All log records up to number `record` are durable. */
+  durable(record: number): void {
+    if (this.#context.stopped) return;
+    this.#components.latency.durable(record);
+    this.#context.core.step({ type: "durable", record });
+    this.#components.health.diskResponded();
+    for (const message of this.#held.release(record)) this.#context.peers.transmit(message);
+    // Flush at once: a whole batch of writes waits for this acknowledgement. There is only one per sync, so waiting
+    // would batch nothing.
+    this.#context.parts.links.flush();
+    this.#context.schedule();
+  }
+
+  /** The disk is full except for its reserve, or has free space again (rule 15, full disk). */
+  diskSpace(full: boolean): void {
+    if (this.#context.stopped || this.#components.space.full === full) return;
+    this.#context.parts.observer.diskSpace(full);
+    this.#components.space.ownDiskChanged(full);
+    this.#context.schedule();
+  }
+
+  /** The disk failed: this member neither votes nor serves until its process restarts. */
+  syncFailed(error: Error): void {
+    this.fence({ kind: "disk", reason: `the disk failed: ${error.message}` });
+  }
+
+  /** Stops this member from voting and serving. Later calls do not change the reason. */
+  fence(fence: Fence): void {
+    this.#components.fence(fence);
+  }
+
+  /**
+   * Replaces the state with a snapshot that is on disk. The old state is discarded first, because there may not be
+   * enough memory for both (rule 15a, full memory). Until the new one is loaded, this member votes but serves no
+   * requests. If its process ends in between, the next process starts from the snapshot.
+   */
+  async #replaceState(handle: SnapshotHandle): Promise<void> {
+    if (this.#context.stopped) return;
+    if (this.#components.snapshots.needs(handle.slot)) {
+      assert(handle.cluster === this.#context.parts.bootstrap.cluster, "an installed snapshot belongs to this cluster");
+      const { limits } = this.state;
+      this.#context.applier.giveUp();
+      this.#components.endReads(new SynodError("SYNOD_ERR_STARTING"));
+      try {
+        // Wait for a later turn, when nothing on the stack keeps the old state from being collected.
+        await new Promise<void>((resolve) => this.#context.clock.defer(resolve));
+        const state = await restoreState(this.#context.parts.storage, limits);
+        if (this.#context.stopped) return;
+        this.#install(handle, state);
+      } catch (error) {
+        this.fence(fenceOf(error) ?? { kind: "disk", reason: `the snapshot cannot be read: ${String(error)}` });
+        throw error;
+      }
+    }
+    this.#context.step({ type: "snapshotTaken", handle });
+  }
+
+  /** Replaces the state, the core's log and the queue of chosen entries in one turn (rule 6, same slot, same state). */
+  #install(handle: SnapshotHandle, state: StateMachine): void {
+    // Effects that are still pending refer to the old state, so carry them out first.
+    this.#carryOut(this.#context.core.takeEffects());
+    this.#context.applier.install(handle, state);
+    this.#components.forks.applied();
+    this.#context.core.step({ type: "snapshotInstalled", handle });
+    this.#components.forks.chosen();
+  }
+
+  // Time.
+
+  #tick(): void {
+    const nowMs = this.#context.clock.nowMs();
+    const mayPass = this.#context.parts.passesIdleTicks === true && !this.#sweeper.sweepsAt(nowMs);
+    if (mayPass && nowMs < this.quietUntilMs) return this.passTick(nowMs);
+    this.#context.logClock.tick(nowMs);
+    // Defer the tick until waiting messages are handled, so that a heartbeat that has already arrived beats the
+    // election timer.
+    this.#context.clock.defer(() => {
+      this.#leaderTimers.tick();
+      if (!this.#context.stopped) this.#context.stepNow(this.#context.tickAt(nowMs));
+    });
+    this.#sweeper.tick(nowMs);
+  }
+
+  /**
+   * The next time at which a tick can have an effect, if no other input arrives first. A simulated clock can skip the
+   * ticks before it, but must call `passTick` for each of them before the next input.
+   */
+  get quietUntilMs(): number {
+    if (this.#context.scheduled || this.#components.writes.routable || this.#components.reads.routable)
+      return -Infinity;
+    const { lastMs, awakeMs } = this.#context.awake;
+    const coreMs = lastMs + this.#context.core.quietUntilMs - awakeMs;
+    if (coreMs <= lastMs) return -Infinity;
+    return Math.min(coreMs, this.#sweeper.dueMs) - ROUNDING_MS;
+  }
+
+  /** Stands in for a tick that was skipped before `quietUntilMs`. It only advances the clock. */
+  passTick(nowMs: number): void {
+    this.#context.core.step(this.#context.tickAt(nowMs));
+    this.#context.logClock.tick(nowMs);
+    this.#sweeper.passTick(nowMs);
+  }
+
+  /** Resolves when every read and write has been answered, or after a few commits. */
+  drained(): Promise<void> {
+    const untilMs = this.#context.clock.nowMs() + this.waitMs("drain");
+    return new Promise((resolve) => {
+      const stopPolling = this.#context.clock.every(DRAIN_POLL_MS, () => {
+        const open = this.#components.writes.sizes.held + this.#components.reads.held;
+        if (open > 0 && this.#context.clock.nowMs() < untilMs) return;
+        stopPolling();
+        resolve();
+      });
+    });
+  }
+
+  /** Answers all open requests and stops. The caller closes the storage and the links. */
+  async stop(): Promise<void> {
+    if (this.#context.stopped) return;
+    this.#components.forks.report();
+    this.#context.stopped = true;
+    this.#stopTicks();
+    this.#components.writes.stop();
+    this.#components.membership.stop();
+    this.#components.endReads(new SynodError("SYNOD_ERR_STOPPING"));
+    await this.#components.snapshots.stop();
+    await this.#components.repair.stop();
+  }
+
+  // Values for the process and the simulator. `Context` and the components explain each value.
+
+  get refusal(): SynodError | null {
+    return this.#context.refusal;
+  }
+
+  get state(): StateMachine {
+    return this.#context.state;
+  }
+
+  get appliedSlot(): Slot {
+    return this.#context.applier.slot;
+  }
+
+  get leaderChanges(): number {
+    return this.#context.applier.leaderChanges;
+  }
+
+  /** Whether this member is in contact with a leader, and has applied that leader's barrier. */
+  get knowsLatestElection(): boolean {
+    const { inContact, ballot } = this.status();
+    return inContact && ballotsEqual(ballot, this.#context.applier.leaderBallot);
+  }
+
+  get replaying(): boolean {
+    return this.#context.replaying;
+  }
+
+  get left(): boolean {
+    return this.#context.left;
+  }
+
+  get fenceNow(): Fence | null {
+    return this.#context.fence;
+  }
+
+  get forks(): readonly Fork[] {
+    return this.#components.forks.forks;
+  }
+
+  get boots(): readonly Boot[] {
+    return this.#components.forks.boots;
+  }
+
+  get disputed(): boolean {
+    return this.#context.disputed;
+  }
+
+  get leads(): boolean {
+    return this.#context.core.leads;
+  }
+
+  get peers(): readonly MemberInfo[] {
+    return this.#context.core.peers;
+  }
+
+  get timeouts(): PaxosCore["timeouts"] {
+    return this.#context.core.timeouts;
+  }
+
+  get electionMs(): number {
+    return this.#context.electionMs;
+  }
+
+  get watches(): Pick<WatchHub, "size" | "lag" | "lagMs"> {
+    return this.#components.watches;
+  }
+
+  get memory(): Pick<MemoryGuard, "own" | "counted" | "full"> {
+    return this.#components.memory;
+  }
+
+  get diskFull(): boolean {
+    return this.#components.space.full;
+  }
+
+  get problem(): Problem | null {
+    return this.#components.health.problem();
+  }
+
+  /** Whether this member works, and whether it is ready (rule 9a, health). */
+  health(): Health {
+    return healthOf(this.problem);
+  }
+
+  /** Whether `member` works, as far as this member knows. A peer that has not reported counts as working. */
+  works(member: MemberId): boolean {
+    return member === this.self ? this.health().works : this.#components.health.peerWorks(member);
+  }
+
+  status(): CoreStatus {
+    return this.#context.core.status();
+  }
+
+  /** Whether `peer` is or was a member of the cluster, as far as this member knows. */
+  knows(peer: MemberId): boolean {
+    const { configuration } = this.#context.core;
+    return this.#context.core.peers.some(({ id }) => id === peer) || configuration.removed.includes(peer);
+  }
+
+  membersView(): MembersView {
+    return this.#components.membership.view();
+  }
+
+  waitMs(wait: Wait): number {
+    return this.#context.waitMs(wait);
+  }
+
+  /** This member's own sync time, and its two main timeouts in force. */
+  get timings(): { readonly syncMs: number; readonly electionTimeoutMs: number; readonly diskStallMs: number } {
+    const { core } = this.#context;
+    const { syncMs, diskStallMs } = core.timeouts;
+    return { syncMs, electionTimeoutMs: Math.round(core.electionTimeoutMs), diskStallMs: Math.round(diskStallMs) };
+  }
+
+  /** The length of each bounded queue, by its name in the metrics. */
+  queues(): Record<string, number> {
+    const { held, waiting } = this.#components.writes.sizes;
+    return {
+      writes: held,
+      writes_waiting: waiting,
+      reads: this.#components.reads.held,
+      apply: this.#context.applier.waiting,
+      held_messages: this.#held.size,
+    };
+  }
+}

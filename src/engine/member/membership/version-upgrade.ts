@@ -1,0 +1,98 @@
+import { STATE_VERSIONS } from "../../../base/codec/formats.ts";
+import type { MemberInfo } from "../../../paxos/configuration.ts";
+import type { MemberId } from "../../../paxos/ids.ts";
+import type { Context } from "../context.ts";
+import type { WriteRouter } from "../writes/write-router.ts";
+
+/**
+ * Upgrades the state to a version that has more commands, once every member understands it (rule 25a, rolling updates):
+ *
+ * 1. The leader waits until it has a link to every other member, learners included, and all of them understand the
+ *    version.
+ * 2. It asks each member to lock older releases out of its data folder. From here on, no member can roll back.
+ * 3. When all have done so, it proposes the upgrade. The state changes at that entry of the log, on every member.
+ *
+ * A member that joins later is asked to do the same.
+ */
+export class VersionUpgrade {
+  readonly #context: Context;
+  readonly #writes: WriteRouter;
+  /** The state version that each linked peer has confirmed its data folder allows. */
+  readonly #allowed = new Map<MemberId, number>();
+  #allowing = false;
+  #proposing = false;
+
+  constructor(context: Context, writes: WriteRouter) {
+    this.#context = context;
+    this.#writes = writes;
+  }
+
+  /** Moves the version upgrade forward if possible. Called about once a second, and when a link has come up. */
+  advance(): void {
+    if (!this.#context.core.leads) return;
+    const version = this.#understood();
+    for (const { id } of this.#undecided(version)) this.#context.peers.send(id, { type: "allowVersion", version });
+    if (this.#context.parts.storage.stateVersion < version) void this.#allow(version, () => this.#proposeIfReady());
+    else this.#proposeIfReady();
+  }
+
+  /** The newest version that all members understand, or the current version while any member is disconnected. */
+  #understood(): number {
+    const understood = this.#context.others.map(({ id }) => this.#context.peers.versionOf(id) ?? 0);
+    return Math.max(this.#context.state.version, Math.min(this.#context.newestVersion, ...understood));
+  }
+
+  /** The linked peers that understand `version`, but have not confirmed that their data folders allow it. */
+  #undecided(version: number): readonly MemberInfo[] {
+    return this.#context.others.filter(
+      ({ id }) =>
+        (this.#context.peers.versionOf(id) ?? 0) >= version &&
+        (this.#allowed.get(id) ?? STATE_VERSIONS.first) < version,
+    );
+  }
+
+  #proposeIfReady(): void {
+    if (this.#proposing || !this.#context.core.leads) return;
+    const version = this.#understood();
+    if (version === this.#context.state.version || this.#context.parts.storage.stateVersion < version) return;
+    if (this.#undecided(version).length > 0) return;
+    this.#proposing = true;
+    this.#writes.submitOwn({ type: "upgradeStateVersion", version }, () => {
+      this.#proposing = false;
+    });
+  }
+
+  /** The leader asks this member to lock out releases that do not support `version`. */
+  asked(from: MemberId, version: number): void {
+    if (version > this.#context.newestVersion) return;
+    void this.#allow(version, () => this.#context.peers.send(from, { type: "versionAllowed", version }));
+  }
+
+  /** One request at a time: the leader repeats a request that was not answered. */
+  async #allow(version: number, done: () => void): Promise<void> {
+    if (this.#allowing) return;
+    this.#allowing = true;
+    try {
+      await this.#context.parts.storage.allowVersion(version);
+      done();
+    } catch (error) {
+      this.#context.parts.observer.warning(
+        "the data folder could not be prepared for a new version of the state",
+        error,
+      );
+    } finally {
+      this.#allowing = false;
+    }
+  }
+
+  /** A peer has locked out releases that do not support `version`. */
+  answered(from: MemberId, version: number): void {
+    this.#allowed.set(from, version);
+    this.#proposeIfReady();
+  }
+
+  /** A disconnected peer may come back running a different release. */
+  linkClosed(peer: MemberId): void {
+    this.#allowed.delete(peer);
+  }
+}

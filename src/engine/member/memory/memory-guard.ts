@@ -1,0 +1,93 @@
+import { allMembers } from "../../../paxos/configuration.ts";
+import type { MemberId } from "../../../paxos/ids.ts";
+import type { StateBytes } from "../../../store/all-tables.ts";
+import type { Context } from "../context.ts";
+
+/** The memory that a member's state uses, and its quota, in bytes. */
+export interface MemoryUse {
+  readonly usedBytes: number;
+  readonly quotaBytes: number;
+}
+
+/** Once this share of a quota is in use, history is compacted to make room. */
+const TIGHT_SHARE = 0.9;
+/**
+ * A delete is never refused, but it takes memory until it is compacted. Deleting all keys may take the state to this
+ * multiple of its quota, and no further. So a state that consists mostly of keys is full earlier than one of values.
+ */
+const MAX_OVERSHOOT = 1.4;
+/** Nothing grows beyond this multiple. It adds room for the slab that the store allocates at once. */
+const CEILING = 1.5;
+
+/**
+ * Keeps the state small enough to fit in every member's memory (rule 15a, full memory). Each member reports its quota
+ * to its peers. Once the leader's own state reaches the smallest quota, it refuses commands that grow the state instead
+ * of proposing them. It does not ask how much memory the others use: they have the same state, or soon will. A member
+ * that is down still counts, because the state must fit when it comes back.
+ */
+export class MemoryGuard {
+  readonly #quotaBytes: number;
+  readonly #context: Context;
+  /** The quotas of the other members, in bytes. */
+  readonly #quotas = new Map<MemberId, number>();
+  /** The last value that the observer heard. */
+  #wasFull = false;
+
+  constructor(context: Context) {
+    this.#context = context;
+    this.#quotaBytes = context.plan.quotaBytes;
+  }
+
+  /** This member's own memory usage and quota. */
+  get own(): MemoryUse {
+    return { usedBytes: usedBytes(this.#context.state.bytes), quotaBytes: this.#quotaBytes };
+  }
+
+  /**
+   * Like `own`, but without what the last compaction left over. Only a compaction after another write can free that, so
+   * it must not block writes.
+   */
+  get counted(): MemoryUse {
+    const { bytes } = this.#context.state;
+    return { usedBytes: usedBytes({ ...bytes, store: bytes.store - bytes.leftOver }), quotaBytes: this.#quotaBytes };
+  }
+
+  /** Whether the state has reached any member's quota, as far as this member knows. */
+  get full(): boolean {
+    const quota = this.#smallestQuota;
+    return this.counted.usedBytes >= quota || this.own.usedBytes >= CEILING * quota;
+  }
+
+  /** Whether the state is so close to the smallest quota that history must be compacted to make room. */
+  get tight(): boolean {
+    return this.own.usedBytes >= this.#smallestQuota * TIGHT_SHARE;
+  }
+
+  get #smallestQuota(): number {
+    return Math.min(this.#quotaBytes, ...this.#quotas.values());
+  }
+
+  peerReported(peer: MemberId, quotaBytes: number): void {
+    this.#quotas.set(peer, quotaBytes);
+  }
+
+  /** Called about once a second. */
+  tick(): void {
+    this.report(this.#context.peers.all());
+    const members = new Set(allMembers(this.#context.core.configuration).map(({ id }) => id));
+    for (const peer of this.#quotas.keys()) if (!members.has(peer)) this.#quotas.delete(peer);
+    const full = this.#context.core.leads && this.full;
+    if (full !== this.#wasFull) this.#context.parts.observer.memorySpace?.(full);
+    this.#wasFull = full;
+  }
+
+  report(peers: Iterable<MemberId>): void {
+    for (const peer of peers) this.#context.peers.send(peer, { type: "memory", quotaBytes: this.#quotaBytes });
+  }
+}
+
+/** Objects on the JavaScript heap count twice; see `planMemory`. */
+function usedBytes({ store, heap, deletions }: StateBytes): number {
+  const bytes = store + 2 * heap;
+  return Math.max(bytes, Math.floor((bytes + deletions) / MAX_OVERSHOOT));
+}

@@ -1,0 +1,105 @@
+import type { MemberId } from "../../../paxos/ids.ts";
+import type { Context } from "../context.ts";
+
+/** A peak is taken over this many samples, about one a second. So a slow spell is forgotten within seconds. */
+const WINDOW = 8;
+/** The slowest sync of this period is one sample. */
+const SYNC_PERIOD_MS = 1_000;
+/** A ping without a pong counts as lost after this time. No cluster works with such a round trip. */
+const PING_LOST_MS = 5_000;
+
+interface Link {
+  /** When the unanswered ping was sent; null if there is none. */
+  pingedAtMs: number | null;
+  readonly roundTripsMs: number[];
+}
+
+/**
+ * Measures the round trip to each linked peer and the time of this member's syncs. The core's timeouts follow both.
+ *
+ * A ping travels like a heartbeat, so its round trip includes the wait in a full link and for a busy peer.
+ */
+export class LatencyMeter {
+  readonly #context: Context;
+  readonly #links = new Map<MemberId, Link>();
+  readonly #syncsMs: number[] = [];
+  #periodStartMs = -Infinity;
+  #syncMs = 0;
+  #appendedThrough = 0;
+  /** When the sync that is under way began; null if all records are durable. */
+  #syncingSinceMs: number | null = null;
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  linkUp(peer: MemberId): void {
+    const link = { pingedAtMs: null, roundTripsMs: [] };
+    this.#links.set(peer, link);
+    this.#ping(peer, link);
+  }
+
+  linkDown(peer: MemberId): void {
+    this.#links.delete(peer);
+  }
+
+  /** Call this once a second. */
+  tick(): void {
+    for (const [peer, link] of this.#links)
+      if (link.pingedAtMs === null || this.#context.clock.nowMs() - link.pingedAtMs >= PING_LOST_MS)
+        this.#ping(peer, link);
+  }
+
+  #ping(peer: MemberId, link: Link): void {
+    link.pingedAtMs = this.#context.clock.nowMs();
+    this.#context.peers.send(peer, { type: "ping", id: idOf(link.pingedAtMs) });
+  }
+
+  handlePing(from: MemberId, id: number): void {
+    this.#context.peers.send(from, { type: "pong", id, syncMicroseconds: Math.round(this.#syncMs * 1_000) });
+  }
+
+  handlePong(from: MemberId, id: number, syncMicroseconds: number): void {
+    const link = this.#links.get(from);
+    if (link === undefined || link.pingedAtMs === null || idOf(link.pingedAtMs) !== id) return;
+    const tookMs = toMicrosecond(this.#context.clock.nowMs() - link.pingedAtMs);
+    addSample(link.roundTripsMs, tookMs);
+    this.#context.parts.observer.roundTrip?.(from, tookMs / 1_000);
+    link.pingedAtMs = null;
+    // One slow sample is ignored. A peer that was paused once must not slow down the next failover.
+    const [slowestMs = 0, roundTripMs = slowestMs] = link.roundTripsMs.toSorted((a, b) => b - a);
+    const latency = { roundTripMs, syncMs: syncMicroseconds / 1_000 };
+    this.#context.core.step({ type: "latency", member: from, latency });
+  }
+
+  /** Records up to number `record` were handed to the disk. */
+  appended(record: number): void {
+    this.#appendedThrough = record;
+    this.#syncingSinceMs ??= this.#context.clock.nowMs();
+  }
+
+  /** Records up to number `record` are durable. */
+  durable(record: number): void {
+    if (this.#syncingSinceMs === null) return;
+    const nowMs = this.#context.clock.nowMs();
+    const tookMs = toMicrosecond(nowMs - this.#syncingSinceMs);
+    this.#syncingSinceMs = record < this.#appendedThrough ? nowMs : null;
+    if (nowMs - this.#periodStartMs >= SYNC_PERIOD_MS) this.#periodStartMs = nowMs;
+    else if (tookMs > (this.#syncsMs.at(-1) ?? 0)) this.#syncsMs.pop();
+    else return;
+    addSample(this.#syncsMs, tookMs);
+    this.#syncMs = Math.max(...this.#syncsMs);
+    const latency = { roundTripMs: 0, syncMs: this.#syncMs };
+    this.#context.core.step({ type: "latency", member: this.#context.self, latency });
+  }
+}
+
+/** A link has at most one ping a second, so the time of a ping identifies it. */
+const idOf = (pingedAtMs: number): number => Math.floor(Math.abs(pingedAtMs));
+
+const toMicrosecond = (ms: number): number => Math.round(ms * 1_000) / 1_000;
+
+function addSample(samples: number[], ms: number): void {
+  samples.push(ms);
+  if (samples.length > WINDOW) samples.shift();
+}

@@ -1,0 +1,98 @@
+import type { MemberId } from "../../../paxos/ids.ts";
+import type { Message, OutgoingMessage } from "../../../paxos/messages.ts";
+import type { PeerLinks } from "../member-parts.ts";
+import type { PeerCodec } from "./peer-codec.ts";
+import { laneOf, type PeerMessage } from "./peer-messages.ts";
+
+/**
+ * Tracks which peers have a link, and encodes messages in the version that both sides know. A link counts only while it
+ * is open. `ForkGuard` opens it if both sides have the same history.
+ */
+export class LinkedPeers {
+  readonly #links: PeerLinks;
+  readonly #codec: PeerCodec;
+  readonly #dropped: (reason: string) => void;
+  readonly #versions = new Map<MemberId, number>();
+  readonly #open = new Set<MemberId>();
+  /** Caches the last core message sent. A message often goes to several members, but is encoded only once. */
+  #encoded: { readonly message: Message; readonly version: number; readonly bytes: Uint8Array } | null = null;
+
+  /** `dropped` is called for messages that were not sent, because there is no link or too much is queued. */
+  constructor(links: PeerLinks, codec: PeerCodec, dropped: (reason: string) => void) {
+    this.#links = links;
+    this.#codec = codec;
+    this.#dropped = dropped;
+  }
+
+  /** The link to `peer` is up, and both sides use `version`. */
+  up(peer: MemberId, version: number): void {
+    this.#versions.set(peer, version);
+  }
+
+  down(peer: MemberId): void {
+    this.#versions.delete(peer);
+  }
+
+  open(peer: MemberId): void {
+    this.#open.add(peer);
+  }
+
+  /** Returns false if the link was not open. */
+  close(peer: MemberId): boolean {
+    return this.#open.delete(peer);
+  }
+
+  has(peer: MemberId): boolean {
+    return this.#open.has(peer);
+  }
+
+  /** A link that is up but not open carries only history reports, in both directions. */
+  blocks(peer: MemberId, message: PeerMessage): boolean {
+    return !this.has(peer) && this.#versions.has(peer) && message.type !== "history";
+  }
+
+  /** The newest version that `peer` and this member both know; null without a link. */
+  versionOf(peer: MemberId): number | null {
+    return this.has(peer) ? this.#versionFor(peer) : null;
+  }
+
+  all(): Iterable<MemberId> {
+    return this.#open;
+  }
+
+  /** The bytes that wait on the link to a peer. */
+  queuedBytes(peer: MemberId): number {
+    return this.#links.queuedBytes?.(peer) ?? 0;
+  }
+
+  /** Decodes a message. Its byte arrays are views into `bytes`. Throws `DecodeError`. */
+  read(from: MemberId, bytes: Uint8Array): PeerMessage {
+    return this.#codec.decode(bytes, this.#versionFor(from));
+  }
+
+  /** Sends a message from the core. */
+  transmit({ to, message }: OutgoingMessage): void {
+    const outer: PeerMessage = { type: "paxos", message };
+    const version = this.#versionFor(to);
+    if (this.#encoded?.message !== message || this.#encoded.version !== version) {
+      this.#encoded = { message, version, bytes: this.#codec.encode(outer, version) };
+    }
+    this.#sendBytes(to, outer, this.#encoded.bytes);
+  }
+
+  /** Returns false if the message was dropped. */
+  send(to: MemberId, message: PeerMessage): boolean {
+    return this.#sendBytes(to, message, this.#codec.encode(message, this.#versionFor(to)));
+  }
+
+  #sendBytes(to: MemberId, message: PeerMessage, bytes: Uint8Array): boolean {
+    const sent = !this.blocks(to, message) && this.#links.send(to, bytes, laneOf(message), message);
+    if (!sent) this.#dropped(message.type);
+    return sent;
+  }
+
+  /** Without a link nothing is sent, so any version will do. */
+  #versionFor(peer: MemberId): number {
+    return this.#versions.get(peer) ?? this.#codec.oldest;
+  }
+}

@@ -1,0 +1,40 @@
+import { isConfiguration } from "../../../paxos/configuration.ts";
+import type { Message } from "../../../paxos/messages.ts";
+import type { SnapshotHandle } from "../../../paxos/records.ts";
+import { traitsOf } from "../../../store/command-table.ts";
+import type { PeerMessage } from "./peer-messages.ts";
+import { MAX_EPOCHS } from "../forks/timeline.ts";
+
+/** Far above what any port accepts from a client, and low enough for the messages that carry the command on. */
+const MAX_COMMAND_BYTES = 16 * 1024 * 1024;
+
+type PaxosCheck = (message: Message) => string | null;
+
+/**
+ * The rule that this message breaks; null if there is none (rule 27a, sound messages). `faultInPaxos` checks a message
+ * against the state of the core.
+ */
+export function faultOfPeer(message: PeerMessage, cluster: string, faultInPaxos: PaxosCheck): string | null {
+  if (message.type === "paxos") return faultInPaxos(message.message);
+  if (message.type === "forward") return faultInForwarded(message.commands);
+  if (message.type === "snapshotChunk") return faultInSnapshot(message.handle, cluster, faultInPaxos);
+  return null;
+}
+
+/** The leader would put these commands into the log, where they would stop every member at every start. */
+function faultInForwarded(commands: readonly Uint8Array[]): string | null {
+  for (const command of commands) {
+    if (command.length > MAX_COMMAND_BYTES) return "it forwards a command that is too large";
+    if (traitsOf(command)?.sender === "leader") return "it forwards a command that only a leader makes";
+  }
+  return null;
+}
+
+function faultInSnapshot(handle: SnapshotHandle, cluster: string, faultInPaxos: PaxosCheck): string | null {
+  if (handle.cluster !== cluster) return "its snapshot belongs to another cluster";
+  if (!isConfiguration(handle.configuration)) return "a configuration is invalid";
+  if (handle.epochs.length > MAX_EPOCHS) return "its snapshot has too many epochs";
+  // Like chosen entries, a snapshot implies a promise.
+  const { promised, slot: fromSlot } = handle;
+  return faultInPaxos({ type: "chosenEntries", promised, fromSlot, chosenThrough: fromSlot, values: [] });
+}

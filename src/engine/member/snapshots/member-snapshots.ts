@@ -1,0 +1,170 @@
+import { bound } from "../../../base/codec/bound.ts";
+import type { MemberId, Slot } from "../../../paxos/ids.ts";
+import type { SnapshotHandle } from "../../../paxos/records.ts";
+import type { Storage } from "../../storage/interface.ts";
+import type { PeerMessage } from "../peers/peer-messages.ts";
+import { SnapshotFetch } from "./snapshot-fetch.ts";
+import { SNAPSHOT_PART_BYTES, SnapshotServer } from "./snapshot-server.ts";
+import { SnapshotTaker } from "./snapshot-taker.ts";
+import type { Context } from "../context.ts";
+
+const DEFAULT_SNAPSHOT_BYTES = 64 * 1024 * 1024;
+/**
+ * The log that is kept for peers may grow to this many snapshots plus this many of the shortest logs between snapshots.
+ * If the link is faster than the writes, the log grows by less than one snapshot while a peer receives one.
+ */
+const KEPT_SNAPSHOTS = 2;
+const KEPT_LOGS = 4;
+/** Room on top of that, because the log grows and shrinks by whole segments. */
+const SEGMENTS_BYTES = bound("spareLogBytes", 128 * 1024 * 1024);
+/** Each start leaves a small segment behind. A snapshot deletes them when there are more than this. */
+const MAX_SEGMENTS_AT_START = bound("segmentsAtStart", 32);
+
+export interface MemberSnapshotsDeps {
+  /** A fetched snapshot is durable: replace the member's state with it. */
+  install(handle: SnapshotHandle): Promise<void>;
+  /** Whether clients are waiting for this member. */
+  busy(): boolean;
+  /** A snapshot on this member's own disk could not be read. */
+  unreadable(error: unknown): void;
+}
+
+/**
+ * Handles all snapshots of a member: takes its own, serves them to peers, and fetches one from a peer when the member
+ * is too far behind.
+ */
+export class MemberSnapshots {
+  readonly #storage: Storage;
+  readonly #context: Context;
+  readonly #deps: MemberSnapshotsDeps;
+  readonly #taker: SnapshotTaker;
+  readonly #server: SnapshotServer;
+  readonly #partBytes: number;
+  readonly #everyBytes: number;
+  #fetch: SnapshotFetch | null = null;
+  #keptAbove: Slot | null = null;
+
+  constructor(context: Context, deps: MemberSnapshotsDeps) {
+    this.#context = context;
+    const { storage, clock, snapshotBytes, snapshotPartBytes } = context.parts;
+    const maxLogBytes = context.plan.logBytes;
+    this.#storage = storage;
+    this.#deps = deps;
+    this.#partBytes = snapshotPartBytes ?? SNAPSHOT_PART_BYTES;
+    this.#everyBytes = Math.min(snapshotBytes ?? DEFAULT_SNAPSHOT_BYTES, maxLogBytes);
+    this.#taker = new SnapshotTaker(context, this.#everyBytes);
+    this.#server = new SnapshotServer(storage, {
+      partBytes: this.#partBytes,
+      nowMs: () => clock.nowMs(),
+      send: (to, message) => context.peers.send(to, message),
+      requestSnapshot: () => this.request(),
+      busy: () => deps.busy(),
+      after: (ms, task) => this.#after(ms, task),
+      failed: (error) => deps.unreadable(error),
+    });
+    if (storage.stats().segments > MAX_SEGMENTS_AT_START.value) this.request();
+  }
+
+  /** Whether `tick` may have work beyond its periodic checks. */
+  get busy(): boolean {
+    return this.#taker.busy || this.#server.serves || this.#fetch !== null || this.#wantedAbove !== this.#keptAbove;
+  }
+
+  get fetching(): boolean {
+    return this.#fetch !== null;
+  }
+
+  /** Takes a snapshot as soon as possible. */
+  request(): void {
+    this.#taker.request();
+  }
+
+  /** Replaces a snapshot that may be damaged. Peers that are reading the old file then continue with the new one. */
+  async rewrite(): Promise<void> {
+    await this.#taker.take();
+    await this.#server.close();
+  }
+
+  /**
+   * Fetches a snapshot at or above `minSlot`, unless a fetch is already running. A fetch from a peer that no longer
+   * responds is replaced by a fetch from another peer, because the first peer may have left the cluster.
+   */
+  fetch(from: MemberId, minSlot: Slot): void {
+    if (this.#fetch?.stalled === true && this.#fetch.from !== from) this.#fetch.abandon();
+    if (this.#fetch !== null && !this.#fetch.ended) return;
+    this.#fetch = new SnapshotFetch(
+      {
+        partBytes: this.#partBytes,
+        nowMs: () => this.#context.clock.nowMs(),
+        send: (to, message) => this.#context.peers.send(to, message),
+        needs: (slot) => this.needs(slot),
+        write: (handle, chunks) => this.#storage.writeSnapshot(handle, chunks),
+        install: (handle) => this.#deps.install(handle),
+        failed: (error) => this.#context.parts.observer.warning("a snapshot could not be received", error),
+      },
+      from,
+      minSlot,
+    );
+  }
+
+  /** Handles a snapshot message from a peer. */
+  take(
+    from: MemberId,
+    message: Extract<PeerMessage, { type: "snapshotRequest" | "snapshotChunk" | "snapshotUnavailable" }>,
+  ): void {
+    if (message.type === "snapshotRequest") void this.#server.answer(from, message);
+    else if (message.type === "snapshotChunk") this.#fetch?.take(from, message);
+    else this.#fetch?.unavailable(from);
+  }
+
+  /** Takes a snapshot if one is due, and retries or ends a fetch. */
+  tick(): void {
+    this.#keepLog();
+    this.#taker.tick();
+    this.#fetch?.tick();
+    if (this.#fetch?.ended === true) this.#fetch = null;
+  }
+
+  #keepLog(): void {
+    const above = this.#wantedAbove;
+    if (above === this.#keptAbove) return;
+    this.#keptAbove = above;
+    this.#storage.keepLog(above);
+    this.#context.core.step({ type: "logKept", above });
+  }
+
+  /**
+   * Peers that catch up need the log above this slot. Without it they would need the next snapshot, and so on. The disk
+   * keeps it while it has room, so neither snapshots nor writes wait for them.
+   */
+  get #wantedAbove(): Slot | null {
+    const above = Math.min(this.#server.lowestSlot, this.#context.core.laggingThrough ?? Infinity);
+    if (above === Infinity) return null;
+    const { logBytes, snapshotBytes, full } = this.#storage.stats();
+    const fits =
+      !full && logBytes <= KEPT_SNAPSHOTS * snapshotBytes + KEPT_LOGS * this.#everyBytes + SEGMENTS_BYTES.value;
+    return fits ? (above as Slot) : null;
+  }
+
+  /** Closes snapshots that peers have stopped reading. */
+  closeIdle(): void {
+    void this.#server.tick();
+  }
+
+  async stop(): Promise<void> {
+    this.#fetch?.abandon();
+    await this.#server.close();
+    await this.#taker.running;
+  }
+
+  needs(slot: Slot): boolean {
+    return slot > this.#context.applier.slot;
+  }
+
+  #after(ms: number, task: () => void): void {
+    const cancel = this.#context.clock.every(ms, () => {
+      cancel();
+      task();
+    });
+  }
+}

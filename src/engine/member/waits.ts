@@ -1,0 +1,47 @@
+import { LIMITS } from "../../base/errors/limits.ts";
+import type { Timeouts } from "../../paxos/timeouts.ts";
+
+/** A slower commit lengthens no wait further. It allows for a round trip of 500 ms and syncs of 1 s. */
+const SLOWEST_COMMIT_MS = 2_500;
+
+interface WaitRule {
+  /** The length on a fast network with fast disks. */
+  readonly leastMs: number;
+  /** The length in commits, where that is longer. */
+  readonly commits: number;
+  /** The fastest quorum sets the pace. The slowest member sets it if the wait can depend on any one member. */
+  readonly pace: "commitMs" | "slowestVoteMs";
+}
+
+/**
+ * Everything for which a member waits on disks and links, outside the core. docs/reference/timers.md has a row for
+ * each.
+ */
+export const WAITS = {
+  /** A read or a write. It may have to outlast an election, the new leader's barrier, and its own commit. */
+  request: { leastMs: LIMITS.writeWaitMs.value, commits: 6, pace: "commitMs" },
+  /** The limit on log time's lead over the state. An update takes a commit, and the next one starts a bit later. */
+  logAhead: { leastMs: 1_000, commits: 1.5, pace: "commitMs" },
+  /** A member without a leader keeps its streams open for this long, and for at least two election timeouts. */
+  election: { leastMs: 0, commits: 4, pace: "commitMs" },
+  /** A membership change: its entry, the promises of the new voters, a no-op, and a `chosen` record on each disk. */
+  change: { leastMs: 10_000, commits: 12, pace: "slowestVoteMs" },
+  /** Until a member asks the same leader for a change again. A leader drops its answer if the link's queue is full. */
+  askAgain: { leastMs: 1_000, commits: 6, pace: "slowestVoteMs" },
+  /** A transfer that a client asked for. It may first have to reach the leader. */
+  transfer: { leastMs: 2_000, commits: 8, pace: "slowestVoteMs" },
+  /** A transfer that the leader begins itself. It is longer than the core's own timeout, which ends it first. */
+  handOver: { leastMs: 1_000, commits: 6, pace: "slowestVoteMs" },
+  /** A stopping member's open requests: the barrier of the next leader, and their own commit. */
+  drain: { leastMs: 500, commits: 3, pace: "commitMs" },
+  /** The whole stop: `handOver`, `drain`, and the last syncs. The ceiling is below the 30 s that Kubernetes allows. */
+  stop: { leastMs: 5_000, commits: 11, pace: "slowestVoteMs" },
+} as const satisfies Record<string, WaitRule>;
+
+export type Wait = keyof typeof WAITS;
+
+/** The length of a wait at the measured speed, in milliseconds. */
+export function waitMs(wait: Wait, measured: Pick<Timeouts, WaitRule["pace"]>): number {
+  const { leastMs, commits, pace } = WAITS[wait];
+  return Math.max(leastMs, Math.ceil(commits * Math.min(measured[pace], SLOWEST_COMMIT_MS)));
+}

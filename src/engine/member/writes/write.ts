@@ -1,0 +1,54 @@
+import { SynodError } from "../../../base/errors/synod-error.ts";
+import type { MemberId } from "../../../paxos/ids.ts";
+import type { ProposalFailure } from "../../../paxos/interface.ts";
+import type { Result } from "../../../store/results.ts";
+import type { PacedWrite } from "./write-pacer.ts";
+
+/** How a batch of writes ended. `memoryFull`: it was refused before it was proposed. */
+export type WriteEnd = "chosen" | "memoryFull" | ProposalFailure;
+
+export type WriteDone = (outcome: Result | SynodError) => void;
+
+/** The sender of a write that must be proposed here or refused, but never forwarded. */
+export interface WriteSource {
+  /** Whether the sender is still receiving earlier answers. Its writes that have a weight then wait. */
+  isCongested(): boolean;
+}
+
+export interface Write extends PacedWrite {
+  /** The order of arrival. Writes that are sent together stay in this order. 0: it goes first. */
+  readonly order: number;
+  readonly done: WriteDone;
+  readonly acceptedAtMs: number;
+  /** Null for a write from one of this member's clients. */
+  readonly source: WriteSource | null;
+  /** An earlier attempt may have been executed. No later response may then say that the write was not executed. */
+  maybeExecuted: boolean;
+  answered: boolean;
+}
+
+/** Takes the place of a write in a forwarded batch once the leader has answered it. */
+export const ANSWERED: Write = {
+  order: 0,
+  command: new Uint8Array(0),
+  done: () => {},
+  acceptedAtMs: Infinity,
+  source: null,
+  weight: 0,
+  party: "",
+  maybeExecuted: false,
+  answered: true,
+};
+
+export interface Batch {
+  readonly writes: Write[];
+  /** How many of its writes the leader has answered, if it was forwarded. */
+  answered: number;
+  readonly startedAtMs: number;
+  /** The leader that this batch was forwarded to; null if it was proposed here. */
+  readonly leader: MemberId | null;
+  /** The number of commands that this member added before the first write. */
+  readonly prefix: number;
+  /** When the oldest of its unanswered writes was accepted. */
+  oldestAtMs: number;
+}

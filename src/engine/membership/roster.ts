@@ -1,0 +1,123 @@
+import { isDeepStrictEqual } from "node:util";
+import type { Service } from "../../api/service.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { isDialable } from "../../base/system/host-port.ts";
+import { allMembers, type Configuration, isVoter, MAX_MEMBERS, type MemberInfo } from "../../paxos/configuration.ts";
+import { encodeCommand } from "../../store/commands.ts";
+import type { RosterContents, RosterEntry } from "../../store/roster-table.ts";
+import { catchUp } from "./read-barrier.ts";
+
+/** A swap fails only because another one succeeded. This is enough for all members to start at once. */
+const MAX_SWAPS = 4 * MAX_MEMBERS;
+
+/** A member or a reservation, as the roster and the configuration describe it together. */
+export interface Listed extends RosterEntry {
+  /** Null until it is in the configuration. */
+  readonly info: MemberInfo | null;
+  readonly votes: boolean;
+}
+
+export interface RosterSource extends Pick<Service, "read" | "write"> {
+  readonly configuration: Configuration;
+  readonly roster: RosterContents;
+}
+
+/** Reads and changes the replicated roster through one member. */
+export class Roster {
+  readonly #source: RosterSource;
+  readonly #scheme: string;
+
+  /** All members use the scheme of this member's `peerUrls`. */
+  constructor(source: RosterSource, peerUrls: readonly string[] = []) {
+    this.#source = source;
+    this.#scheme = peerUrls[0]?.split(":")[0] ?? "http";
+  }
+
+  /** The id that etcd's clients see. A member that used no reservation has the first half of its own id. */
+  etcdIdOf(memberId: string): string {
+    return this.#entryOf(memberId)?.etcdId ?? memberId.slice(0, 16);
+  }
+
+  /** The members, then the reservations, as far as this member knows them. */
+  list(): Listed[] {
+    const members = allMembers(this.#source.configuration).map((info) => this.#describe(info));
+    const others = this.#liveEntries().filter((entry) => !members.some(({ etcdId }) => etcdId === entry.etcdId));
+    return [...members, ...others.map((entry) => ({ ...entry, info: null, votes: false }))];
+  }
+
+  wasRemoved(memberId: string | null): boolean {
+    return this.#source.configuration.removed.some((id) => id === memberId);
+  }
+
+  /** Whether the roster still has an entry of a removed member. Every `edit` drops those. */
+  get hasLeftovers(): boolean {
+    return this.#liveEntries().length < this.#source.roster.entries.length;
+  }
+
+  /**
+   * Changes the entries, and resolves once this member has applied the change. `change` runs on the latest entries
+   * until it changes nothing, so it must be idempotent. It may throw to refuse.
+   */
+  async edit(change: (entries: readonly RosterEntry[]) => readonly RosterEntry[]): Promise<void> {
+    for (let swaps = 0; swaps < MAX_SWAPS; swaps++) {
+      await catchUp(this.#source);
+      const { version, entries: before } = this.#source.roster;
+      const entries = change(this.#liveEntries());
+      if (isDeepStrictEqual(entries, before)) return;
+      await this.#swap({ version: version + 1, entries });
+    }
+    throw new SynodError("SYNOD_ERR_CHANGE_UNKNOWN");
+  }
+
+  #describe(info: MemberInfo): Listed {
+    const { autoPromote = false, peerUrls = [], clientUrls = [] } = this.#entryOf(info.id) ?? {};
+    // The configuration says where a member is dialed, and `synod member` can change that.
+    const dialed = `${this.#scheme}://${info.address}`;
+    return {
+      etcdId: this.etcdIdOf(info.id),
+      memberId: info.id,
+      autoPromote,
+      peerUrls: peerUrls.includes(dialed) ? peerUrls : [dialed],
+      clientUrls,
+      info,
+      votes: isVoter(this.#source.configuration, info.id),
+    };
+  }
+
+  #entryOf(memberId: string): RosterEntry | undefined {
+    return this.#source.roster.entries.find((entry) => entry.memberId === memberId);
+  }
+
+  #liveEntries(): RosterEntry[] {
+    return this.#source.roster.entries.filter(({ memberId }) => !this.wasRemoved(memberId));
+  }
+
+  #swap(roster: RosterContents): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#source.write(encodeCommand({ type: "swapRoster", roster }), (outcome) => {
+        if (outcome instanceof SynodError) reject(outcome);
+        else if (outcome.type === "refused") reject(new SynodError(outcome.code, "The members' URLs are too long."));
+        else resolve();
+      });
+    });
+  }
+}
+
+/** Replaces the entry that has the same etcd id, or else appends this one. */
+export function withEntry(entries: readonly RosterEntry[], given: RosterEntry): RosterEntry[] {
+  const { etcdId, memberId, autoPromote, peerUrls, clientUrls } = given;
+  const entry = { etcdId, memberId, autoPromote, peerUrls, clientUrls };
+  const index = entries.findIndex((each) => each.etcdId === etcdId);
+  return index === -1 ? [...entries, entry] : entries.with(index, entry);
+}
+
+/** The host:port in a peer URL. Null unless a member could dial it. */
+export function addressOf(peerUrl: string): string | null {
+  const address = /^(?:http|unix)s?:\/\/([!-~]+)$/.exec(peerUrl)?.[1];
+  return address !== undefined && isDialable(address) ? address : null;
+}
+
+/** A member that was added as a voter is never shown as a learner. It is unstarted until it votes. */
+export function isLearner({ votes, autoPromote }: Listed): boolean {
+  return !votes && !autoPromote;
+}

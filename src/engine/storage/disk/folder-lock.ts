@@ -1,0 +1,74 @@
+import { randomBytes } from "node:crypto";
+import { accessSync, closeSync, constants, openSync, rmSync, statSync } from "node:fs";
+import { dirname } from "node:path";
+import { SynodError } from "../../../base/errors/synod-error.ts";
+
+const SQLITE_BUSY = 5;
+/** SQLITE_IOERR_LOCK and SQLITE_IOERR_RDLOCK: the file system does not support locks at all. */
+const LOCK_FAILURES: readonly unknown[] = [3850, 2314];
+
+/** Locks a file. Returns the function that unlocks it, or null if the file system refuses the lock. */
+export type TryLock = (path: string) => (() => void) | null;
+
+/**
+ * Locks a data folder and returns the function that unlocks it. Throws `SYNOD_ERR_FOLDER_LOCKED` at once when another
+ * process holds the lock, and `SYNOD_ERR_DISK` when the file system has no locks.
+ */
+export function lockFolder(path: string, tryLock: TryLock = lockFile): () => void {
+  const unlock = tryLock(path);
+  if (unlock !== null) return unlock;
+  const folder = dirname(path);
+  if (hasLocks(path, tryLock))
+    throw new SynodError("SYNOD_ERR_FOLDER_LOCKED", `another process is using the data folder ${folder}`, { path });
+  throw new SynodError(
+    "SYNOD_ERR_DISK",
+    `The file system of ${folder} has no file locks, so two processes could use the folder at the same time. ` +
+      "Put the folder on a local disk or a block volume. Network shares (NFS, SMB) often have no locks.",
+  );
+}
+
+/**
+ * Some file systems report every lock as taken. So try to lock a file that nobody else knows about. If the disk is too
+ * full for that, assume that locks work: an earlier process could only be running if they do.
+ */
+function hasLocks(path: string, tryLock: TryLock): boolean {
+  const probe = `${path}-${randomBytes(8).toString("hex")}.tmp`;
+  try {
+    const unlock = tryLock(probe);
+    unlock?.();
+    return unlock !== null;
+  } catch {
+    return true;
+  } finally {
+    rmSync(probe, { force: true });
+  }
+}
+
+/**
+ * Node has no file locks, so the file is an SQLite database with an open exclusive transaction: SQLite takes an fcntl
+ * lock, and the kernel releases the lock when the process ends. Nothing is ever written, so this works on a full disk.
+ */
+const lockFile: TryLock = (path) => {
+  requireWritable(path);
+  // An import would fail on an old Node.js, before synod can say which one it needs.
+  const database = new (process.getBuiltinModule("node:sqlite").DatabaseSync)(path, { timeout: 0 });
+  try {
+    // Keep the journal in memory. The transaction creates the database and would otherwise write a journal file first.
+    database.exec("PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE");
+    return () => database.close();
+  } catch (error) {
+    database.close();
+    const { errcode } = error as { readonly errcode?: number };
+    if (errcode === SQLITE_BUSY || LOCK_FAILURES.includes(errcode)) return null;
+    throw error;
+  }
+};
+
+/**
+ * Creates the file or throws, because SQLite does not report why it cannot open one. An existing file stays unopened.
+ * Another member in this process may hold its lock, and closing any descriptor of the file would release that.
+ */
+function requireWritable(path: string): void {
+  if (statSync(path, { throwIfNoEntry: false })?.isFile() === true) accessSync(path, constants.W_OK);
+  else closeSync(openSync(path, "a", 0o600));
+}

@@ -1,0 +1,34 @@
+import { DecodeError } from "../../base/codec/byte-reader.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+
+/**
+ * The error for stored bytes that are wrong in a way that no crash explains. The member that encounters it must fence
+ * itself (rule 14, corrupt disk).
+ */
+export function corrupt(file: string, offset: number, why: string): SynodError {
+  return new SynodError("SYNOD_ERR_CORRUPT", `${file} at byte ${offset}: ${why}`, { file, offset, why });
+}
+
+/** Runs `decode` and turns a `DecodeError` into `SYNOD_ERR_CORRUPT` for this file and offset. */
+export function decodeOrCorrupt<T>(file: string, offset: number, decode: () => T): T {
+  try {
+    return decode();
+  } catch (error) {
+    if (error instanceof DecodeError) throw corrupt(file, offset, error.message);
+    throw error;
+  }
+}
+
+/** Whether an operation failed because the disk is full or the user's quota is used up. */
+export function isNoSpace(error: unknown): boolean {
+  const code = error instanceof Error ? (error as NodeJS.ErrnoException).code : undefined;
+  return code === "ENOSPC" || code === "EDQUOT";
+}
+
+/** ext4 and XFS report their own failed checks as EBADMSG (74) and EUCLEAN (117). Node has no names for them. */
+const DAMAGE_CODE = /^(SYNOD_ERR_CORRUPT|ENOENT|EIO|ENODATA|EILSEQ|EBADMSG|UNKNOWN|Unknown system error -(74|117))$/;
+
+/** Whether a read failed because the data is wrong, gone or unreadable. A missing permission is no damage. */
+export function isDamage(error: unknown): error is Error {
+  return error instanceof Error && "code" in error && DAMAGE_CODE.test(String(error.code));
+}

@@ -1,0 +1,219 @@
+import { assert } from "../../base/codec/assert.ts";
+import type { LogRecord, RecoveredState, SnapshotHandle } from "../../paxos/records.ts";
+import { STATE_VERSIONS } from "../../base/codec/formats.ts";
+import type { Slot } from "../../paxos/ids.ts";
+import { saveBootstrap } from "./folder/bootstrap-file.ts";
+import {
+  BOOTSTRAP_FILE,
+  IDENTITY_FILE,
+  join,
+  LOG_FOLDER,
+  PROGRESS_FILE,
+  SNAPSHOT_FOLDER,
+} from "./folder/folder-layout.ts";
+import { type FolderOwner, writeIdentity } from "./folder/identity-file.ts";
+import { ProgressFile } from "./folder/progress-file.ts";
+import {
+  type BootstrapRecord,
+  type FileSystem,
+  type Identity,
+  type SnapshotReader,
+  type Storage,
+  type StorageStats,
+} from "./interface.ts";
+import type { LogWriter } from "./log/log-writer.ts";
+import { readRun } from "./log/read-run.ts";
+import type { SegmentList } from "./log/segment-list.ts";
+import { scrubFolder } from "./scrub.ts";
+import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
+
+export interface FolderStorageParts {
+  readonly fileSystem: FileSystem;
+  readonly folder: string;
+  readonly owner: FolderOwner;
+  readonly bootstrap: BootstrapRecord | null;
+  readonly state: RecoveredState;
+  readonly log: LogWriter;
+  readonly segments: SegmentList;
+  readonly snapshots: SnapshotStore;
+  readonly bytesAboveSnapshot: number;
+  /** The progress of the peers, as it was last saved. */
+  readonly peers: unknown;
+  readonly unlock: () => Promise<void>;
+}
+
+/** An open data folder; see `openStorage`. */
+export class FolderStorage implements Storage {
+  readonly identity: Identity;
+  readonly progress: ProgressFile;
+  readonly #parts: Omit<FolderStorageParts, "state">;
+  #recovered: RecoveredState;
+  #bootstrap: BootstrapRecord | null;
+  #stateVersion: number;
+  /** Settles when the last write of a small file or a snapshot has ended. These writes run one at a time. */
+  #writing: Promise<void> = Promise.resolve();
+  /** `recordBytes` of the log when the last snapshot was started. */
+  #bytesAtSnapshot: number;
+  /** Whether the newest snapshot may be damaged, so that one of the same slot may replace it. */
+  #snapshotSuspect = false;
+  #closed: Promise<void> | null = null;
+
+  constructor({ state, ...parts }: FolderStorageParts) {
+    this.#parts = parts;
+    this.identity = parts.owner.identity;
+    this.#stateVersion = parts.owner.stateVersion;
+    this.#recovered = state;
+    this.#bootstrap = parts.bootstrap;
+    this.#bytesAtSnapshot = parts.log.stats.recordBytes - parts.bytesAboveSnapshot;
+    this.progress = new ProgressFile(parts.fileSystem, parts.folder, parts.peers, () => ({
+      ...this.identity,
+      cluster: this.#bootstrap?.cluster ?? null,
+      batch: this.#parts.log.syncedBatch,
+    }));
+  }
+
+  get recovered(): RecoveredState {
+    return this.#recovered;
+  }
+
+  forgetEntries(): void {
+    this.#recovered = { ...this.#recovered, entries: [] };
+  }
+
+  get bootstrap(): BootstrapRecord | null {
+    return this.#bootstrap;
+  }
+
+  saveBootstrap(bootstrap: BootstrapRecord): Promise<void> {
+    return this.#inTurn(async () => {
+      await saveBootstrap(this.#parts.fileSystem, this.#parts.folder, this.#bootstrap, bootstrap);
+      this.#bootstrap ??= bootstrap;
+    });
+  }
+
+  get stateVersion(): number {
+    return this.#stateVersion;
+  }
+
+  allowVersion(version: number): Promise<void> {
+    return this.#inTurn(() => this.#allowVersion(version));
+  }
+
+  async #allowVersion(version: number): Promise<void> {
+    assert(version <= STATE_VERSIONS.newest, `this release does not know version ${version} of the state`);
+    if (version <= this.#stateVersion) return;
+    await writeIdentity(this.#parts.fileSystem, this.#parts.folder, { identity: this.identity, stateVersion: version });
+    this.#stateVersion = version;
+  }
+
+  append(records: readonly LogRecord[], firstRecord: number): void {
+    this.#parts.log.append(records, firstRecord);
+  }
+
+  async readValues(fromSlot: Slot, throughSlot: Slot, maxBytes: number): Promise<Uint8Array[]> {
+    const { fileSystem, folder, segments } = this.#parts;
+    const isCovered = (): boolean => fromSlot <= segments.truncatedThrough;
+    if (isCovered()) return [];
+    const run = segments.findMany(fromSlot, throughSlot, maxBytes);
+    assert(run !== null, () => `slot ${fromSlot} is in the log when it is read`);
+    try {
+      return await readRun({ fileSystem, folder: join(folder, LOG_FOLDER), memberId: this.identity.id }, run, maxBytes);
+    } catch (error) {
+      // A new snapshot may have deleted the segment in the meantime.
+      if (isCovered()) return [];
+      throw error;
+    }
+  }
+
+  keepLog(above: Slot | null): void {
+    const { log, segments, snapshots } = this.#parts;
+    segments.keptAbove = above ?? Infinity;
+    if (this.#closed !== null || snapshots.newest === null) return;
+    // The next snapshot tries again, and reports the error.
+    void segments.truncate(snapshots.newest.slot, log.syncedSegment).catch(() => {});
+  }
+
+  writeSnapshot(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    return this.#inTurn(async () => {
+      const { log, segments, snapshots } = this.#parts;
+      const newest = snapshots.newest?.slot ?? 0;
+      if (handle.slot < newest || (handle.slot === newest && !this.#snapshotSuspect)) return;
+      const recordBytes = log.stats.recordBytes;
+      await snapshots.write(handle, chunks);
+      this.#snapshotSuspect = false;
+      this.#bytesAtSnapshot = recordBytes;
+      await snapshots.removeOlder();
+      await segments.truncate(handle.slot, log.syncedSegment);
+    });
+  }
+
+  async openSnapshot(): Promise<SnapshotReader | null> {
+    return this.#parts.snapshots.reader();
+  }
+
+  scrub(): AsyncIterator<number> {
+    const documents = [IDENTITY_FILE];
+    if (this.#bootstrap !== null) documents.push(BOOTSTRAP_FILE);
+    if (this.progress.isSaved) documents.push(PROGRESS_FILE);
+    return scrubFolder({ ...this.#parts, memberId: this.identity.id, documents });
+  }
+
+  beginRepair(): Promise<void> {
+    return this.#inTurn(async () => {
+      const { fileSystem, folder, log, snapshots } = this.#parts;
+      await this.progress.rewrite();
+      // The identity comes last. Alone in an emptied folder, it would look like a member that has never voted.
+      if (this.#bootstrap !== null) await saveBootstrap(fileSystem, folder, null, this.#bootstrap);
+      await writeIdentity(fileSystem, folder, { identity: this.identity, stateVersion: this.#stateVersion });
+      for (const name of [LOG_FOLDER, SNAPSHOT_FOLDER]) await fileSystem.makeFolder(join(folder, name));
+      await log.renewBlanks();
+      this.#snapshotSuspect = snapshots.newest !== null;
+    });
+  }
+
+  async rewriteLog(slot: Slot, records: readonly LogRecord[]): Promise<void> {
+    const { log, segments, snapshots } = this.#parts;
+    await log.repeatAbove(slot, records);
+    await segments.truncate(snapshots.newest?.slot ?? 0, log.syncedSegment);
+    await this.progress.save();
+  }
+
+  stats(): StorageStats {
+    const { log, segments, snapshots } = this.#parts;
+    const { records, syncs, waitingBytes, recordBytes, full, scarce } = log.stats;
+    const bytesSinceSnapshot = recordBytes - this.#bytesAtSnapshot;
+    return {
+      logBytes: segments.bytes,
+      segments: segments.count,
+      records,
+      bytesSinceSnapshot,
+      snapshotBytes: snapshots.newestBytes,
+      syncs,
+      waitingBytes,
+      full,
+      scarce,
+    };
+  }
+
+  close(): Promise<void> {
+    this.#closed ??= this.#close();
+    return this.#closed;
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    assert(this.#closed === null, "nothing is written to a closed storage");
+    const done = this.#writing.then(work);
+    this.#writing = done.catch(() => {});
+    return done;
+  }
+
+  async #close(): Promise<void> {
+    const { log, segments, snapshots, unlock } = this.#parts;
+    await this.#writing;
+    await log.close();
+    await this.progress.close();
+    await segments.truncate(0, 0);
+    await snapshots.close();
+    await unlock();
+  }
+}

@@ -1,0 +1,78 @@
+import { SynodError } from "../../../base/errors/synod-error.ts";
+import { FENCE_FILES, join } from "./folder-layout.ts";
+import type { FileSystem } from "../interface.ts";
+import { readSealed, writeSealed } from "./sealed-document.ts";
+
+/**
+ * Why a member may not vote:
+ *
+ * - `corrupt`: its data is damaged. Permanent.
+ * - `copied`: its folder is a copy, or was restored from a backup. Permanent.
+ * - `forked`: its history differs from the cluster's. Permanent, and only a person may delete the folder.
+ * - `usurper`: it began a cluster alone, at an address that another cluster still lists. Permanent.
+ * - `disk`: a write or sync failed. Ends with a restart, which syncs everything that it reads (rule 5b, sync what was
+ *   read).
+ */
+const FENCE_KINDS = ["corrupt", "copied", "forked", "usurper", "disk"] as const;
+export type FenceKind = (typeof FENCE_KINDS)[number];
+
+export interface Fence {
+  readonly kind: FenceKind;
+  readonly reason: string;
+  /** For a folder that went back in time: the highest slot that it knows to be chosen. */
+  readonly chosen?: number;
+}
+
+/** Fences the folder durably, so that its member never votes again. Keeps the reason of an earlier fence. */
+export async function saveFence(fileSystem: FileSystem, folder: string, fence: Fence): Promise<void> {
+  if ((await readFence(fileSystem, folder)) !== null) return;
+  const name = FENCE_FILES[fence.kind === "forked" || fence.kind === "usurper" ? fence.kind : "corrupt"];
+  await writeSealed(fileSystem, join(folder, name), { ...fence });
+}
+
+/** Null when the folder is not fenced. If the fence file is damaged, its name gives the kind. */
+export async function readFence(fileSystem: FileSystem, folder: string): Promise<Fence | null> {
+  for (const [kind, name] of Object.entries(FENCE_FILES)) {
+    const saved = await readSealed(fileSystem, join(folder, name)).catch((error: unknown) => {
+      if (!isCorrupt(error)) throw error;
+      return { kind, reason: error.message };
+    });
+    if (saved !== null) return permanentFence(saved);
+  }
+  return null;
+}
+
+/** The permanent fence that a storage error causes; null when the member may vote after a restart. */
+export function fenceOf(error: unknown): Fence | null {
+  if (isCorrupt(error)) return { kind: "corrupt", reason: error.message };
+  if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_FENCED") return null;
+  return permanentFence({ ...error.details, reason: error.message });
+}
+
+export function fenceError({ reason, ...details }: Fence): SynodError {
+  return new SynodError("SYNOD_ERR_FENCED", reason, details);
+}
+
+/** Whether a program may delete the folder of a member with this fence, without asking a person. */
+export function isDisposable({ kind }: Fence): boolean {
+  return kind === "corrupt" || kind === "copied";
+}
+
+export function keptForkError(): SynodError {
+  return new SynodError(
+    "SYNOD_ERR_MEMBER_NEEDED",
+    "This member keeps one side of a fork, and may hold the last copy of acknowledged writes. Nothing was deleted. See: synod fork --help",
+  );
+}
+
+function permanentFence({ kind, reason, chosen }: Readonly<Record<string, unknown>>): Fence {
+  return {
+    kind: FENCE_KINDS.find((known) => known === kind && known !== "disk") ?? "corrupt",
+    reason: String(reason),
+    ...(typeof chosen === "number" && { chosen }),
+  };
+}
+
+function isCorrupt(error: unknown): error is SynodError {
+  return error instanceof SynodError && error.code === "SYNOD_ERR_CORRUPT";
+}

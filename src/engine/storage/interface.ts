@@ -1,0 +1,226 @@
+import type { Configuration } from "../../paxos/configuration.ts";
+import type { MemberId, Slot } from "../../paxos/ids.ts";
+import type { LogRecord, RecoveredState, SnapshotHandle } from "../../paxos/records.ts";
+import type { Origin } from "./folder/origin.ts";
+
+/** The member that owns a data folder. Written once, when the folder is created (rule 13, lost disk, new member). */
+export interface Identity {
+  readonly name: string;
+  readonly id: MemberId;
+}
+
+/**
+ * The document that makes a member part of a cluster (rule 13, lost disk, new member). `beginCluster` creates it once,
+ * for all initial members. A member that joins later gets the configuration that added it.
+ */
+export interface BootstrapRecord {
+  /** The cluster id, generated at bootstrap. See `isClusterId`. */
+  readonly cluster: string;
+  readonly origin: Origin;
+  readonly configuration: Configuration;
+  /** The slot of the log entry that set `configuration`; 0 for the bootstrap configuration. */
+  readonly configurationSlot: Slot;
+}
+
+/** A data folder that this process has locked. If its member is fenced, the log and the state are not used. */
+export interface MemberFolder {
+  readonly identity: Identity;
+  /** Null until the member belongs to a cluster. */
+  readonly bootstrap: BootstrapRecord | null;
+
+  /**
+   * Stores the bootstrap record; resolves when it is durable. The same record can be saved again. A different one is
+   * refused with `SYNOD_ERR_ALREADY_BOOTSTRAPPED`.
+   */
+  saveBootstrap(bootstrap: BootstrapRecord): Promise<void>;
+
+  /**
+   * The folder may hold a state of this version or an older one. Releases that do not know the version refuse the
+   * folder with `SYNOD_ERR_VERSION`.
+   */
+  readonly stateVersion: number;
+
+  /**
+   * Raises `stateVersion`; resolves when that is durable. Must be called before the folder holds any data in that
+   * version: an older release would misread it, and lose acknowledged writes (rule 25a, rolling updates). Does nothing
+   * if the folder has this version or a later one.
+   */
+  allowVersion(version: number): Promise<void>;
+
+  stats(): StorageStats;
+
+  /** Writes all queued records, closes every file and unlocks the folder. */
+  close(): Promise<void>;
+}
+
+/** The durable state of one member: its log and its newest snapshot. */
+export interface Storage extends MemberFolder {
+  /** The state that the folder had when it was opened. */
+  readonly recovered: RecoveredState;
+
+  /** Removes the entries from `recovered`. They would otherwise stay in memory, and can be as large as the state. */
+  forgetEntries(): void;
+
+  /**
+   * Queues records for the log and returns at once. `records[0]` has the number `firstRecord`. Records that arrive
+   * during a sync form the next batch, and one write and one fdatasync make the whole batch durable (group commit).
+   */
+  append(records: readonly LogRecord[], firstRecord: number): void;
+
+  /**
+   * Reads durable values from the log, for consecutive slots from `fromSlot` on. For each slot it returns the value
+   * that was written last. It may stop before `throughSlot`, and stops before `maxBytes` is exceeded, but returns at
+   * least one value. Returns none if the log was truncated at `fromSlot` or above. Throws `SYNOD_ERR_CORRUPT`.
+   */
+  readValues(fromSlot: Slot, throughSlot: Slot, maxBytes: number): Promise<Uint8Array[]>;
+
+  /**
+   * Keeps the entries above this slot readable until the next call, even if a later snapshot covers them. Null: keep
+   * none. Starts to delete the segments that were kept only for an earlier call.
+   */
+  keepLog(above: Slot | null): void;
+
+  /**
+   * Writes a snapshot, syncs it and reads it back. Only then does it delete older snapshots and the log segments that
+   * the new one covers (rule 20, verified snapshot). Each chunk is copied before the next one is requested.
+   */
+  writeSnapshot(handle: SnapshotHandle, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+
+  /** The newest snapshot, or null. It stays readable until the reader is closed. */
+  openSnapshot(): Promise<SnapshotReader | null>;
+
+  readonly progress: Progress;
+
+  /** Rereads every file once, in small steps. Each step yields the bytes that it read, or throws what it found. */
+  scrub(): AsyncIterator<number>;
+
+  /**
+   * Replaces the small documents and the blank segments, and lets the next snapshot replace one of the same slot.
+   * `rewriteLog` and `writeSnapshot` complete the repair, in any order.
+   */
+  beginRepair(): Promise<void>;
+
+  /**
+   * Begins a new segment with `records`, which must repeat every entry above `slot` that was appended so far. Once a
+   * snapshot covers `slot`, nothing needs the older segments, and they are deleted.
+   */
+  rewriteLog(slot: Slot, records: readonly LogRecord[]): Promise<void>;
+}
+
+/** Lower bounds that are kept outside the log: how far this log was synced, and how far the peers have come. */
+export interface Progress {
+  /** Any JSON. At first it is what was last saved, or null if that is lost. */
+  peers: unknown;
+  /** Saves both, if either has changed. It never fails: the earlier bounds then stay. Closing the storage saves too. */
+  save(): Promise<void>;
+}
+
+export interface SnapshotReader {
+  readonly handle: SnapshotHandle;
+  /** Bytes of state in the snapshot. */
+  readonly size: number;
+  /**
+   * Up to `length` bytes of state from `offset` on. May read them into `into`, which must have room for `length` bytes.
+   * Throws `SYNOD_ERR_CORRUPT` when a checksum does not match.
+   */
+  read(offset: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
+  close(): Promise<void>;
+}
+
+export interface StorageStats {
+  readonly logBytes: number;
+  readonly segments: number;
+  /**
+   * Number of records made durable since the folder was created. It never decreases. Peers compare it with the last
+   * value they saw, to detect a copied or restored volume (rule 13, lost disk, new member).
+   */
+  readonly records: number;
+  /** Bytes of records written since the last snapshot. */
+  readonly bytesSinceSnapshot: number;
+  /** Bytes of state in the newest snapshot; 0 if there is none. */
+  readonly snapshotBytes: number;
+  readonly syncs: number;
+  /** Bytes queued behind the running sync. The caller of `append` must keep this bounded. */
+  readonly waitingBytes: number;
+  /**
+   * No new segment can be allocated. The only space left is the rest of the current segment and any preallocated
+   * segments (rule 15, full disk).
+   */
+  readonly full: boolean;
+  /** The disk is full, and so little log space is left that it is reserved for promises, barriers and deletes. */
+  readonly scarce: boolean;
+}
+
+export interface StorageListener {
+  /** All records up to number `record` are durable. */
+  onDurable(record: number): void;
+  /**
+   * A sync failed, and so did writing the batch to a new segment (rule 5b, sync what was read; rule 15, full disk).
+   * `onDurable` is not called again.
+   */
+  onSyncFailed(error: Error): void;
+  /** A sync failed, and the storage writes the batch again, to a new segment (rule 5b, sync what was read). */
+  onSyncRetry?(error: Error): void;
+  /** The disk became full in the sense of `StorageStats.full`, or has space again. */
+  onDiskFull?(full: boolean): void;
+  /** A write and its fdatasync completed: how long both took together, and how much they made durable. */
+  onSync?(sample: { readonly seconds: number; readonly records: number; readonly bytes: number }): void;
+}
+
+/** The disk as the storage sees it. `disk/file-system.ts` is the real one; tests and the simulator use their own. */
+export interface FileSystem {
+  /** Creates a folder and its missing parents, durably. */
+  makeFolder(path: string): Promise<void>;
+  /** The names in a folder, in any order. */
+  list(path: string): Promise<string[]>;
+  /** Null when the file does not exist. */
+  readFile(path: string): Promise<Uint8Array | null>;
+  /** `create` fails when the file exists; the others fail when it does not. */
+  open(path: string, mode: OpenMode): Promise<FileHandle>;
+  /**
+   * Renames a file or a folder. A file replaces one that exists at `to`. The rename is durable once both parent folders
+   * are synced.
+   */
+  rename(from: string, to: string): Promise<void>;
+  /** Does nothing when the file does not exist. A file that is open stays readable. */
+  remove(path: string): Promise<void>;
+  /** Runs fsync on a folder, which makes the creation, renaming and removal of files in it durable. */
+  syncFolder(path: string): Promise<void>;
+  /** A writer for one log. The log closes it. */
+  durableWriter(): DurableWriter;
+  /**
+   * Takes a lock that is released when the process exits. Throws `SYNOD_ERR_FOLDER_LOCKED` when another process holds
+   * it.
+   */
+  lock(path: string): Promise<() => Promise<void>>;
+}
+
+/** `reread` reads from the disk itself instead of the page cache, where the system allows that. */
+export type OpenMode = "create" | "read" | "reread" | "write";
+
+export interface FileHandle {
+  /** Writes all of `bytes`, which must not change until this resolves. */
+  write(bytes: Uint8Array, position: number): Promise<void>;
+  /**
+   * Returns fewer than `length` bytes only at the end of the file. May read them into `into`, which must have room for
+   * `length` bytes.
+   */
+  read(position: number, length: number, into?: Uint8Array): Promise<Uint8Array>;
+  size(): Promise<number>;
+  /** Shortens the file to `size` bytes. */
+  truncate(size: number): Promise<void>;
+  /** fdatasync: makes the contents durable, and the size if it changed. */
+  datasync(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** Called once per write: with null when the bytes are durable, otherwise with the write or sync error. */
+export type WriteDone = (error: unknown) => void;
+
+/** Writes and syncs in one step. Used by the log, where per-call overhead matters. One write at a time. */
+export interface DurableWriter {
+  /** Always calls `onDone` asynchronously. `bytes` must not change until then. */
+  write(file: FileHandle, bytes: Uint8Array, position: number, onDone: WriteDone): void;
+  /** Waits for the running write. No write may follow. */
+  close(): Promise<void>;
+}

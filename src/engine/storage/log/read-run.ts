@@ -1,0 +1,62 @@
+import { ByteReader } from "../../../base/codec/byte-reader.ts";
+import type { MemberId } from "../../../paxos/ids.ts";
+import type { LogRecord } from "../../../paxos/records.ts";
+import { corrupt, decodeOrCorrupt } from "../errors.ts";
+import { join, segmentName } from "../folder/folder-layout.ts";
+import type { FileSystem } from "../interface.ts";
+import { type Batch, readBatch } from "./batch-codec.ts";
+import { readRecords } from "./record-codec.ts";
+import { readSegmentHeader, type SegmentHeader } from "./segment-header.ts";
+import type { SlotRun } from "./segment-index.ts";
+
+/** The log of one member. */
+export interface LogFolder {
+  readonly fileSystem: FileSystem;
+  /** The folder that contains the segments. */
+  readonly folder: string;
+  readonly memberId: MemberId;
+}
+
+/**
+ * Reads the values of a run, in slot order. Stops before `maxBytes` is exceeded, but returns at least one. These bytes
+ * were synced, so anything invalid in them throws `SYNOD_ERR_CORRUPT` (rule 14, corrupt disk).
+ */
+export async function readRun(log: LogFolder, run: SlotRun, maxBytes: number): Promise<Uint8Array[]> {
+  const file = join(log.folder, segmentName(run.segment));
+  const bytes = await readPart(log.fileSystem, file, run);
+  const newest = new Map<number, Uint8Array>();
+  for (let at = 0; at < run.end - run.offset;) {
+    const offset = run.offset + at;
+    const read = readBatch(bytes, { memberId: log.memberId, segment: run.segment, offset }, at);
+    if (read.kind !== "batch") throw corrupt(file, offset, read.kind === "bad" ? read.why : "a synced batch is gone");
+    for (const record of decodeOrCorrupt(file, offset, () => contentsOf(read.batch).records))
+      if (record.type === "accepted" || record.type === "learned") newest.set(record.slot, record.value);
+    at = read.end;
+  }
+  const values: Uint8Array[] = [];
+  let total = 0;
+  for (let slot = run.firstSlot; slot <= run.lastSlot; slot++) {
+    const value = newest.get(slot);
+    if (value === undefined) throw corrupt(file, run.offset, `slot ${slot} was written here, but is missing`);
+    total += value.length;
+    if (total > maxBytes && values.length > 0) break;
+    values.push(value);
+  }
+  return values;
+}
+
+async function readPart(fileSystem: FileSystem, file: string, { offset, end }: SlotRun): Promise<Uint8Array> {
+  const handle = await fileSystem.open(file, "read");
+  try {
+    return await handle.read(offset, end - offset);
+  } finally {
+    await handle.close();
+  }
+}
+
+/** Decodes the payload of a batch. Throws `DecodeError`. */
+export function contentsOf(batch: Batch): { header: SegmentHeader | null; records: LogRecord[] } {
+  const reader = new ByteReader(batch.payload);
+  const header = batch.opensSegment ? readSegmentHeader(reader) : null;
+  return { header, records: readRecords(reader, batch.recordCount) };
+}

@@ -1,0 +1,65 @@
+import { bound } from "../../../base/codec/bound.ts";
+import type { LogRecord } from "../../../paxos/records.ts";
+import { entrySlot } from "./log-summary.ts";
+
+/** A run stops growing at this size, because it is always read as a whole. A single batch can be larger. */
+const RUN_BYTES = bound("runBytes", 256 * 1024, 512);
+
+/** Entries that were written one after the other, for consecutive slots. */
+export interface SlotRun {
+  readonly segment: number;
+  readonly firstSlot: number;
+  lastSlot: number;
+  /** The batches with these entries are between the two positions. They can hold other records as well. */
+  readonly offset: number;
+  end: number;
+}
+
+/** Says where the entries of one segment are. If slots are in order, it needs one run for each 256 KiB. */
+export class SegmentIndex {
+  readonly #segment: number;
+  readonly #runs: SlotRun[] = [];
+  #end = 0;
+  #highestSlot = 0;
+
+  constructor(segment: number) {
+    this.#segment = segment;
+  }
+
+  /** In the order in which they were written. */
+  get runs(): readonly Readonly<SlotRun>[] {
+    return this.#runs;
+  }
+
+  /** The highest slot for whose entry the segment is needed; 0 if there is none. */
+  get highestSlot(): number {
+    return this.#highestSlot;
+  }
+
+  /** Where the last batch ends. */
+  get end(): number {
+    return this.#end;
+  }
+
+  /** Adds the next batch of the segment. */
+  add({ records, offset, end }: { records: readonly LogRecord[]; offset: number; end: number }): void {
+    this.#end = end;
+    for (const record of records) {
+      const slot = entrySlot(record);
+      if (slot === 0) continue;
+      this.#highestSlot = Math.max(this.#highestSlot, slot);
+      const run = this.#runs.at(-1);
+      if (run?.lastSlot === slot - 1 && (run.end === end || end - run.offset <= RUN_BYTES.value)) {
+        run.lastSlot = slot;
+        run.end = end;
+      } else {
+        this.#runs.push({ segment: this.#segment, firstSlot: slot, lastSlot: slot, offset, end });
+      }
+    }
+  }
+
+  /** A later segment repeats the entries above `slot`. */
+  repeatedAbove(slot: number): void {
+    this.#highestSlot = Math.min(this.#highestSlot, slot);
+  }
+}

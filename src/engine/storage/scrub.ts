@@ -1,0 +1,119 @@
+import { bound } from "../../base/codec/bound.ts";
+import type { MemberId } from "../../paxos/ids.ts";
+import { corrupt } from "./errors.ts";
+import { join, LOG_FOLDER, segmentName, SNAPSHOT_FOLDER, snapshotName } from "./folder/folder-layout.ts";
+import { unseal } from "./folder/sealed-document.ts";
+import type { FileHandle, FileSystem } from "./interface.ts";
+import { readBatch } from "./log/batch-codec.ts";
+import type { LogWriter } from "./log/log-writer.ts";
+import { isZero } from "./log/sector.ts";
+import type { BlankRange } from "./log/segment-allocator.ts";
+import type { SegmentEntry, SegmentList } from "./log/segment-list.ts";
+import { CHUNK_BYTES, readChunks, readSnapshotHeader } from "./snapshots/snapshot-format.ts";
+import type { SnapshotStore } from "./snapshots/snapshot-store.ts";
+
+/** Checking this much takes a few milliseconds at most (rule 26, bounded work). */
+const STEP_BYTES = bound("scrubStepBytes", 512 * 1024, 4096);
+
+export interface ScrubbedFolder {
+  readonly fileSystem: FileSystem;
+  readonly folder: string;
+  readonly memberId: MemberId;
+  /** The names of the small documents that the folder must have. */
+  readonly documents: readonly string[];
+  readonly log: LogWriter;
+  readonly segments: SegmentList;
+  readonly snapshots: SnapshotStore;
+}
+
+/** All steps of a scrub read into the same memory. */
+type Scrub = ScrubbedFolder & { readonly memory: Uint8Array };
+type Steps = AsyncGenerator<number, void>;
+
+/** See `Storage.scrub`. Each step opens its file by name, so it notices a deletion and keeps nothing open. */
+export async function* scrubFolder(scrubbed: ScrubbedFolder): Steps {
+  const scrub = { ...scrubbed, memory: new Uint8Array(STEP_BYTES.value + 2 * CHUNK_BYTES) };
+  const { folder, log, segments } = scrub;
+  for (const path of scrub.documents.map((name) => join(folder, name)))
+    await reread(scrub, path, async (file) => unseal(path, await file.read(0, await file.size())));
+  for (const entry of segments.all.toReversed()) yield* asLongAs(() => segments.keeps(entry), batches(scrub, entry));
+  const { newest } = scrub.snapshots;
+  if (newest !== null) yield* asLongAs(() => scrub.snapshots.newest === newest, chunks(scrub, newest.slot));
+  const { syncedSegment } = log;
+  for (const range of log.blanks) {
+    const isBlank = () => log.syncedSegment === syncedSegment && log.blanks.some(({ name }) => name === range.name);
+    yield* asLongAs(isBlank, zeros(scrub, range));
+  }
+}
+
+/** The member goes on writing. An error means nothing if the member has deleted or reused the file in the meantime. */
+async function* asLongAs(isUnchanged: () => boolean, steps: Steps): Steps {
+  try {
+    yield* steps;
+  } catch (error) {
+    if (isUnchanged()) throw error;
+  }
+}
+
+async function* batches(scrub: Scrub, { segment, index: { end } }: SegmentEntry): Steps {
+  const path = join(join(scrub.folder, LOG_FOLDER), segmentName(segment));
+  for (let offset = 0, most = STEP_BYTES.value; offset < end;) {
+    const start = offset;
+    const length = Math.min(most, end - start);
+    const bytes = await rereadPart(scrub, path, start, length);
+    while (offset < start + length) {
+      const read = readBatch(bytes, { memberId: scrub.memberId, segment, offset }, offset - start);
+      if (read.kind === "batch") offset = start + read.end;
+      // The batch may continue after these bytes. The next step begins with it, and reads more if necessary.
+      else if (start + length < end) break;
+      else throw corrupt(path, offset, read.kind === "bad" ? read.why : "a synced batch is gone");
+    }
+    most = offset === start ? 2 * most : STEP_BYTES.value;
+    yield length;
+  }
+}
+
+async function* chunks(scrub: Scrub, slot: number): Steps {
+  const path = join(join(scrub.folder, SNAPSHOT_FOLDER), snapshotName(slot));
+  const shape = await reread(scrub, path, (file) => readSnapshotHeader(path, file));
+  if (shape.header.handle.slot !== slot) throw corrupt(path, 0, "this is the snapshot of another slot");
+  const count = Math.ceil(shape.header.size / CHUNK_BYTES);
+  for (let index = 0; index < count;) {
+    const range = [index, Math.min(count, index + Math.ceil(STEP_BYTES.value / CHUNK_BYTES))] as const;
+    const read = await reread(scrub, path, (file) => readChunks(path, file, shape, range, scrub.memory));
+    index += read.length;
+    yield read.length * CHUNK_BYTES;
+  }
+}
+
+async function* zeros(scrub: Scrub, range: BlankRange): Steps {
+  const path = join(join(scrub.folder, LOG_FOLDER), range.name);
+  for (let at = range.from; at < range.to; at += STEP_BYTES.value) {
+    const bytes = await rereadPart(scrub, path, at, Math.min(STEP_BYTES.value, range.to - at));
+    // The log may have grown during the read.
+    if (!isZero(bytes, Math.max(0, range.from - at), bytes.length))
+      throw corrupt(path, at, "there is data in space that was never written");
+    yield bytes.length;
+  }
+}
+
+async function rereadPart(scrub: Scrub, path: string, at: number, length: number): Promise<Uint8Array> {
+  const into = length <= scrub.memory.length ? scrub.memory : undefined;
+  const bytes = await reread(scrub, path, (file) => file.read(at, length, into));
+  if (bytes.length < length) throw corrupt(path, at + bytes.length, "the file is too short");
+  return bytes;
+}
+
+async function reread<T>({ fileSystem }: Scrub, path: string, read: (file: FileHandle) => Promise<T>): Promise<T> {
+  let file: FileHandle | undefined;
+  try {
+    file = await fileSystem.open(path, "reread");
+    return await read(file);
+  } catch (error) {
+    // The error of a failed read does not name its file.
+    if (error instanceof Error && !error.message.includes(path)) error.message = `${path}: ${error.message}`;
+    throw error;
+  } finally {
+    await file?.close();
+  }
+}

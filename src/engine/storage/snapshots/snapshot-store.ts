@@ -1,0 +1,85 @@
+import type { SnapshotHandle } from "../../../paxos/records.ts";
+import { join, SNAPSHOT_FOLDER, snapshotName, snapshotSlots } from "../folder/folder-layout.ts";
+import type { FileSystem, SnapshotReader } from "../interface.ts";
+import { replaceFile } from "../disk/replace-file.ts";
+import { SnapshotFile, writeSnapshotFile } from "./snapshot-file.ts";
+
+/** The snapshots of a data folder: the newest one, and older ones until `removeOlder` deletes them. */
+export class SnapshotStore {
+  readonly #fileSystem: FileSystem;
+  readonly #folder: string;
+  #newest: SnapshotFile | null;
+
+  private constructor(fileSystem: FileSystem, folder: string, newest: SnapshotFile | null) {
+    this.#fileSystem = fileSystem;
+    this.#folder = folder;
+    this.#newest = newest;
+  }
+
+  /**
+   * Opens the newest snapshot and verifies it. Throws `SYNOD_ERR_CORRUPT` when it is damaged. An older snapshot cannot
+   * replace it, because the log may have been truncated up to the newest one.
+   */
+  static async open(fileSystem: FileSystem, dataFolder: string): Promise<SnapshotStore> {
+    const folder = join(dataFolder, SNAPSHOT_FOLDER);
+    const slot = snapshotSlots(await fileSystem.list(folder)).at(-1);
+    if (slot === undefined) return new SnapshotStore(fileSystem, folder, null);
+    return new SnapshotStore(
+      fileSystem,
+      folder,
+      await SnapshotFile.open(fileSystem, join(folder, snapshotName(slot)), slot),
+    );
+  }
+
+  get newest(): SnapshotHandle | null {
+    return this.#newest?.handle ?? null;
+  }
+
+  /** Bytes of state in the newest snapshot; 0 if there is none. */
+  get newestBytes(): number {
+    return this.#newest?.size ?? 0;
+  }
+
+  /** Writes a snapshot, syncs it and reads it back before it becomes the newest. Does not delete older ones. */
+  async write(handle: SnapshotHandle, state: AsyncIterable<Uint8Array>): Promise<void> {
+    const path = join(this.#folder, snapshotName(handle.slot));
+    let verified: SnapshotFile | null = null;
+    try {
+      await replaceFile(
+        this.#fileSystem,
+        path,
+        async (file) => void (await writeSnapshotFile(file, handle, state)),
+        async (temporary) => {
+          verified = await SnapshotFile.open(this.#fileSystem, temporary, handle.slot);
+        },
+      );
+    } catch (error) {
+      await (verified as SnapshotFile | null)?.release();
+      throw error;
+    }
+    // Replace it first, because a peer may ask for a snapshot while the old file is closing.
+    const replaced = this.#newest;
+    this.#newest = verified;
+    await replaced?.release();
+  }
+
+  /** Deletes all snapshots except the newest, which must be durable. */
+  async removeOlder(): Promise<void> {
+    const older = snapshotSlots(await this.#fileSystem.list(this.#folder)).filter(
+      (slot) => slot < (this.#newest?.handle.slot ?? 0),
+    );
+    for (const slot of older) await this.#fileSystem.remove(join(this.#folder, snapshotName(slot)));
+    if (older.length > 0) await this.#fileSystem.syncFolder(this.#folder);
+  }
+
+  /** A reader of the newest snapshot. It keeps working after a newer snapshot has replaced this one. */
+  reader(): SnapshotReader | null {
+    return this.#newest?.reader() ?? null;
+  }
+
+  async close(): Promise<void> {
+    const newest = this.#newest;
+    this.#newest = null;
+    await newest?.release();
+  }
+}

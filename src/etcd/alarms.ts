@@ -1,0 +1,78 @@
+import Long from "long";
+import { LIMITS } from "../base/errors/limits.ts";
+import { type Alarm, ALARM_KINDS, type Fork } from "../store/alarms.ts";
+import { Code } from "../net/grpc/call.ts";
+import type { CallContext } from "./call-context.ts";
+import { EtcdError, hasCode } from "./errors.ts";
+import type { EtcdMember } from "./etcd-member.ts";
+import { unary } from "./method.ts";
+import { AlarmAction, AlarmType } from "./proto/maintenance.ts";
+import { noSpaceAlarm } from "./quota.ts";
+
+interface AlarmRequest {
+  readonly action: number;
+  readonly memberID: Long;
+  readonly alarm: number;
+}
+
+export const ALARM_METHOD = unary(
+  ["etcdserverpb.Maintenance/Alarm", "maintenance/alarm", "AlarmRequest", "AlarmResponse"],
+  async (request: AlarmRequest, context) => {
+    const alarms = await perform(request, context);
+    const listed = alarms.map(({ kind, member }) => ({ memberID: idOf(member), alarm: AlarmType[kind] }));
+    return { header: context.member.header(), alarms: listed };
+  },
+);
+
+/** Forks show as `CORRUPT`. They fail no probe, because that would take the side with a quorum out of service. */
+export function listedAlarms(member: EtcdMember): readonly Alarm[] {
+  return [...alarmsOf(member), ...forksOf(member).map(({ alarm }) => alarm)];
+}
+
+function forksOf(member: EtcdMember): { readonly fork: Fork; readonly alarm: Alarm }[] {
+  const { forks = [] } = member.host.service.status();
+  return forks.map((fork) => ({
+    fork,
+    alarm: { kind: "CORRUPT", member: member.idOf(fork.id).toSigned().toBigInt() },
+  }));
+}
+
+/** The raised alarms, and `NOSPACE` for as long as the cluster's memory or this member's disk is full. */
+export function alarmsOf(member: EtcdMember): readonly Alarm[] {
+  const raised = member.host.alarms();
+  const adds = member.host.isFull() && !raised.some(({ kind }) => kind === "NOSPACE");
+  return adds ? [...raised, noSpaceAlarm(member)] : raised;
+}
+
+/** An alarm as `endpoint status` prints it. */
+export function describeAlarm({ kind, member }: Alarm): string {
+  return `memberID:${idOf(member).toString()} alarm:${kind} `;
+}
+
+async function perform({ action, memberID, alarm: type }: AlarmRequest, context: CallContext): Promise<Alarm[]> {
+  const { member } = context;
+  const kind = ALARM_KINDS.find((each) => AlarmType[each] === type);
+  if ((kind === undefined && type !== AlarmType.NONE) || action < AlarmAction.get || action > AlarmAction.deactivate)
+    throw new EtcdError(Code.invalidArgument, "The request has an unknown action or type of alarm.");
+  if (action === AlarmAction.get) {
+    // The side of a fork that has no quorum serves no read, but must show its alarm.
+    if (member.health().works || forksOf(member).length === 0) await member.catchUpIfPossible();
+    return listedAlarms(member).filter((each) => kind === undefined || each.kind === kind);
+  }
+  if (kind === undefined) return [];
+  const alarm = { kind, member: memberID.toSigned().toBigInt() };
+  const raised = action === AlarmAction.activate;
+  const fork = forksOf(member).find((each) => each.alarm.kind === kind && each.alarm.member === alarm.member)?.fork;
+  const target = raised || fork === undefined ? alarm : ({ kind: "FORK", ...fork } as const);
+  const { changed } = await context.write({ type: "setAlarm", alarm: target, raised }).catch((error: unknown) => {
+    const isFull = raised && hasCode(error, "SYNOD_ERR_BUSY") && member.host.alarms().length >= LIMITS.alarms.value;
+    throw isFull ? new EtcdError(Code.resourceExhausted, "Too many alarms are raised. Disarm some first.") : error;
+  });
+  // The client's next look at this member's health must show the change.
+  await member.catchUp().catch(() => {});
+  return raised || changed ? [alarm] : [];
+}
+
+function idOf(member: bigint): Long {
+  return Long.fromBigInt(member).toUnsigned();
+}

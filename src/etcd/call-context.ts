@@ -1,0 +1,174 @@
+import type { LeaseId } from "../store/records.ts";
+import { chargedWatch } from "../server/http/charged-watch.ts";
+import type {
+  Consistency,
+  Query,
+  QueryResult,
+  Service,
+  Watch,
+  WatchReader,
+  WatchRequest,
+  WriteOutcome,
+} from "../api/service.ts";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { type Call, Code } from "../net/grpc/call.ts";
+import { Job } from "../net/scheduler/job.ts";
+import { laneOf } from "../net/scheduler/lane.ts";
+import type { COMMANDS } from "../store/command-table.ts";
+import { type Command, encodeCommand, NO_RETRY } from "../store/commands.ts";
+import { refused, type Result } from "../store/results.ts";
+import { type UserCaller, withCaller } from "../store/users/caller.ts";
+import { AuthError } from "./users/auth-error.ts";
+import { Identity } from "./users/identity.ts";
+import { EtcdError, hasCode } from "./errors.ts";
+import type { EtcdMember } from "./etcd-member.ts";
+import { exceedsQuota, refuseOverQuota } from "./quota.ts";
+
+type ResultOf<C extends Command> = Extract<Result, { type: (typeof COMMANDS)[C["type"]]["result"] }>;
+type AnswerTo<Q extends Query> = Extract<QueryResult, { type: Q["type"] }>;
+
+/**
+ * One call's view of the replicated state, restricted to its rights. Its methods fail with a `SynodError` or an
+ * `EtcdError`.
+ */
+export class CallContext {
+  readonly member: EtcdMember;
+  /** This service enforces the access rules for the call's connection. */
+  readonly service: Service;
+  readonly call: Call;
+  readonly identity: Identity;
+  /** All reads and other long work of the call run in this job's turns. */
+  readonly job: Job;
+  #ending: AbortController | null = null;
+  #closed = false;
+  #reservedBytes = 0;
+
+  constructor(member: EtcdMember, service: Service, call: Call) {
+    this.member = member;
+    this.service = service;
+    this.call = call;
+    this.identity = new Identity(member, call);
+    this.job = new Job(laneOf(call.socket));
+  }
+
+  /** Aborted when the call is over. */
+  get signal(): AbortSignal {
+    this.#ending ??= new AbortController();
+    if (this.#closed) this.#ending.abort(canceled());
+    return this.#ending.signal;
+  }
+
+  /** Executes a valid command. Its retry token, if any, is replaced with one from the member's session. */
+  write<C extends Command>(command: C, caller: UserCaller = this.identity.caller): Promise<ResultOf<C>> {
+    const session = "retry" in command ? this.member.session() : null;
+    const retry = session?.begin(command) ?? NO_RETRY;
+    const bytes = encodeCommand(retry === NO_RETRY ? command : ({ ...command, retry } as C));
+    if (exceedsQuota(this.member.host, bytes)) {
+      session?.end(retry, refused("SYNOD_ERR_NO_SPACE"));
+      return refuseOverQuota(this.member);
+    }
+    return this.#send(withCaller(caller, bytes), (outcome) => session?.end(retry, outcome));
+  }
+
+  /**
+   * The leader can only merge renewals that have no caller. Omitting the caller is safe even in a race with `auth
+   * enable`, because a renewal changes no key. But only a command with a caller can renew an inherited lease.
+   */
+  renew(id: LeaseId): Promise<{ readonly ttlMs: number }> {
+    const command = { type: "renewLease", id } as const;
+    if (this.member.auth.users.enabled) return this.write(command);
+    return this.#send<typeof command>(encodeCommand(command)).catch((error: unknown) => {
+      if (hasCode(error, "SYNOD_ERR_LEASE_INHERITED")) return this.write(command);
+      throw error;
+    });
+  }
+
+  #send<C extends Command>(bytes: Uint8Array, onOutcome?: (outcome: WriteOutcome) => void): Promise<ResultOf<C>> {
+    return new Promise((resolve, reject) => {
+      // A reservation ends with the call. So the caller must stop waiting then, and let go of that memory.
+      if (this.#reservedBytes > 0) this.signal.addEventListener("abort", () => reject(this.signal.reason));
+      this.service.write(bytes, (outcome) => {
+        onOutcome?.(outcome);
+        if (outcome instanceof SynodError && outcome.kind.status >= 500) this.member.metrics.failedWrites.add();
+        if (outcome instanceof SynodError) reject(outcome);
+        else if (outcome.type === "refused") reject(new SynodError(outcome.code));
+        else if (outcome.type === "denied") reject(new AuthError(outcome.reason));
+        else resolve(outcome as ResultOf<C>);
+      });
+    });
+  }
+
+  read<Q extends Query>(query: Q, consistency: Consistency = "linearizable"): Promise<AnswerTo<Q>> {
+    if (this.identity.checkQuery(query) === null) return this.readAndConvert(query, consistency, unchanged);
+    // This member may not have applied the grant yet.
+    const caughtUp = consistency === "local" ? Promise.resolve() : this.member.catchUp();
+    return caughtUp.then(() => {
+      const reason = this.identity.checkQuery(query);
+      if (reason !== null) throw new AuthError(reason);
+      return this.readAndConvert(query, consistency, unchanged);
+    });
+  }
+
+  /**
+   * Checks the rights after the read, which may have waited for entries that revoke them. `convert` runs in the read's
+   * turn, so its time counts, and no answer waits for it. It must not throw.
+   */
+  readAndConvert<Q extends Query, T>(
+    query: Q,
+    consistency: Consistency,
+    convert: (answer: AnswerTo<Q>) => T,
+  ): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const done = (outcome: QueryResult | SynodError): void => {
+        if (outcome instanceof SynodError) return reject(outcome);
+        const reason = this.identity.checkResult(query, outcome);
+        if (reason === null) resolve(convert(outcome as AnswerTo<Q>));
+        else reject(new AuthError(reason));
+      };
+      this.service.read(query, consistency, done, this.job);
+    });
+  }
+
+  watch(request: WatchRequest, reader: WatchReader): Watch {
+    const guarded: Pick<Service, "watch"> = {
+      watch: (...watch) => this.member.watches.watch(this.service, this.identity, ...watch),
+    };
+    return chargedWatch(this.call.account, guarded, request, reader);
+  }
+
+  /** Reserves memory until the response is sent. Throws the result of `refusal` if there is none left. */
+  reserve(bytes: number, refusal: () => EtcdError = responseTooLarge): void {
+    if (this.#closed) throw canceled();
+    if (!this.call.account.admits(bytes)) throw refusal();
+    this.#reservedBytes += bytes;
+    this.call.account.charge(bytes);
+  }
+
+  /** Releases what `reserve` took. */
+  release(): void {
+    this.call.account.charge(-this.#reservedBytes);
+    this.#reservedBytes = 0;
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.job.end();
+    this.release();
+    this.#ending?.abort(canceled());
+  }
+}
+
+function unchanged<T>(value: T): T {
+  return value;
+}
+
+function canceled(): EtcdError {
+  return new EtcdError(Code.canceled, "context canceled");
+}
+
+function responseTooLarge(): EtcdError {
+  return new EtcdError(
+    Code.resourceExhausted,
+    "The member has no memory left for a response of this size. Read the range in pages, with a limit.",
+  );
+}

@@ -1,0 +1,89 @@
+import { existsSync } from "node:fs";
+import { networkInterfaces } from "node:os";
+import { badRequest } from "../../base/input/checks.ts";
+import { MAX_MEMBERS } from "../../paxos/configuration.ts";
+import type { NodeOptions } from "../../server/process/start.ts";
+import { forceNewCluster } from "../../server/recovery/force-new-cluster.ts";
+import { BOOTSTRAP_FILE, join } from "../../engine/storage/folder/folder-layout.ts";
+import { readDiscovery } from "./discovery-options.ts";
+import type { Given } from "./given.ts";
+import { dialAddress } from "./urls.ts";
+
+/** How the member founds or finds its cluster, and how clients may change the members. */
+export function clusterOptions(given: Given, name: string, data: string): Partial<NodeOptions> {
+  // The list has the given name, which may differ from the one that the member keeps.
+  const peerUrls = ownPeerUrls(given, given.text("name") ?? "default");
+  // As in etcd, a member with data ignores its list, which may be years old.
+  const hasCluster = belongsToCluster(data);
+  const members = hasCluster ? new Map([[name, peerUrls]]) : initialCluster(given, name);
+  const existing = hasCluster || given.text("initial-cluster-state") === "existing";
+  // etcdctl prints other unstarted members without a name.
+  if (existing) members.delete("");
+  // With learners, a cluster can outgrow a list of founders. A newcomer needs only some of its members.
+  const others = [...members.keys()].filter((peer) => peer !== name);
+  if (existing) for (const peer of others.slice(MAX_MEMBERS - 1)) members.delete(peer);
+  const maxLearners = given.number("max-learners");
+  if (maxLearners !== undefined && maxLearners < 0) throw badRequest("--max-learners must not be negative.");
+  return {
+    peers: [...members].map(([peer, urls]) => `${peer}=${dialAddress(urls)}`).join(),
+    ...(hasCluster && { ignoredPeers: otherAddresses(given) }),
+    existing,
+    discovery: existing ? undefined : readDiscovery(given, name, peerUrls),
+    forceNewCluster: given.has("force-new-cluster") ? forceNewCluster : undefined,
+    clusterToken: given.text("discovery-token") ?? given.text("initial-cluster-token") ?? "etcd-cluster",
+    peerUrls,
+    maxLearners,
+    strictReconfigCheck: given.boolean("strict-reconfig-check"),
+  };
+}
+
+export function belongsToCluster(data: string): boolean {
+  return existsSync(join(data, BOOTSTRAP_FILE));
+}
+
+/** The peer URLs of each member. A name that the list repeats has several. */
+function initialCluster(given: Given, name: string): Map<string, string[]> {
+  const members = listedMembers(given);
+  const advertised = ownPeerUrls(given, name);
+  const listed = members.get(name) ?? advertised;
+  // Two names can lead to one host, so this need not be a mistake.
+  if (listed.toSorted().join() !== advertised.toSorted().join())
+    given.warnings.push(
+      `--initial-cluster lists this member at ${listed.join()}, but --initial-advertise-peer-urls has ${advertised.join()}. Make them equal.`,
+    );
+  return members.size > 0 ? members : new Map([[name, advertised]]);
+}
+
+function otherAddresses(given: Given): string[] {
+  try {
+    const members = listedMembers(given);
+    members.delete(given.text("name") ?? "default");
+    return [...members.values()].slice(0, MAX_MEMBERS).map((urls) => dialAddress(urls));
+  } catch {
+    // A member with data starts even if its list is malformed.
+    return [];
+  }
+}
+
+function listedMembers(given: Given): Map<string, string[]> {
+  const members = new Map<string, string[]>();
+  for (const entry of given.list("initial-cluster")?.filter((each) => each !== "") ?? []) {
+    const [, name, url = ""] = /^([^=]*)=(.*)$/.exec(entry) ?? [];
+    if (name === undefined)
+      throw badRequest(`--initial-cluster needs entries such as a=http://10.0.0.1:2380, not ${JSON.stringify(entry)}.`);
+    members.set(name, [...(members.get(name) ?? []), url]);
+  }
+  return members;
+}
+
+export function ownPeerUrls(given: Given, name: string): string[] {
+  const known = given.list("initial-advertise-peer-urls") ?? listedMembers(given).get(name);
+  if (known !== undefined) return known;
+  const [listen = "http://localhost:2380"] = given.list("listen-peer-urls") ?? [];
+  return [listen.replace(/\/\/(0\.0\.0\.0|\[::\]):/, () => `//${machineAddress()}:`).replace(/:0$/, ":2380")];
+}
+
+function machineAddress(): string {
+  const addresses = Object.values(networkInterfaces()).flat();
+  return addresses.find((each) => each?.family === "IPv4" && !each.internal)?.address ?? "localhost";
+}

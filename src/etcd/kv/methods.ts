@@ -1,0 +1,92 @@
+import type Long from "long";
+import { NO_RETRY } from "../../store/commands.ts";
+import { MAX_KEY_BYTES, MAX_VALUE_BYTES } from "../../store/limits.ts";
+import { NO_LEASE } from "../../store/records.ts";
+import { countCompares, countOperations } from "../../store/transactions/check.ts";
+import type { Operation, OperationResult } from "../../store/transactions/transaction.ts";
+import { etcdError, hasCode } from "../errors.ts";
+import { type Method, serverStream, unary } from "../method.ts";
+import { toCount } from "../proto/integers.ts";
+import type { DeleteRangeRequest, PutRequest, TxnRequest } from "../proto/kv.ts";
+import type { CallContext } from "../call-context.ts";
+import { range, rangeStream } from "./range.ts";
+import { isReadOnly, runReadOnly } from "./read-only.ts";
+import { toDelete, toPut, toTransaction } from "./requests.ts";
+import { responseOfAnySize } from "./responses.ts";
+import { only, transact } from "./transact.ts";
+
+/** A decoded step or compare takes this much memory while its call waits, although it may arrive as a few bytes. */
+const PART_BYTES = 1024;
+/** The ledger's charge for each call covers this many of them. */
+const FREE_PARTS = 3;
+
+export const KV_METHODS: readonly Method[] = [
+  unary(["etcdserverpb.KV/Range", "kv/range", "RangeRequest", "RangeResponse"], range),
+  serverStream(["etcdserverpb.KV/RangeStream", null, "RangeRequest", "RangeStreamResponse"], rangeStream),
+  unary(["etcdserverpb.KV/Put", "kv/put", "PutRequest", "PutResponse"], put),
+  unary(["etcdserverpb.KV/DeleteRange", "kv/deleterange", "DeleteRangeRequest", "DeleteRangeResponse"], deleteRange),
+  unary(["etcdserverpb.KV/Txn", "kv/txn", "TxnRequest", "TxnResponse"], txn),
+  unary(["etcdserverpb.KV/Compact", "kv/compaction", "CompactionRequest", "HeaderResponse"], compact),
+];
+
+async function put(request: PutRequest, context: CallContext): Promise<object> {
+  const operation = toPut(request);
+  const { key, value, lease, returnPrevious } = operation;
+  if (
+    value === null ||
+    lease !== NO_LEASE ||
+    returnPrevious ||
+    key.length > MAX_KEY_BYTES ||
+    value.length > MAX_VALUE_BYTES
+  )
+    return run(context, operation);
+  // A plain put is cheaper than a transaction on every member.
+  const { revision } = await context.write({ type: "put", key, value, prevRevision: null, retry: NO_RETRY });
+  return { header: context.member.header(revision) };
+}
+
+function deleteRange(request: DeleteRangeRequest, context: CallContext): Promise<object> {
+  return run(context, toDelete(request));
+}
+
+async function run(context: CallContext, operation: Operation): Promise<object> {
+  context.job.keepSeat();
+  const { revision, results } = await transact(context, only(operation));
+  return responseOfAnySize(context.job, context.member.header(revision), operation, results[0] as OperationResult);
+}
+
+async function txn(request: TxnRequest, context: CallContext): Promise<object> {
+  const transaction = toTransaction(request, context.member.host.limits.transaction.branchSteps);
+  const parts = countOperations(transaction) + countCompares(transaction);
+  if (parts > FREE_PARTS) context.reserve(parts * PART_BYTES, () => etcdError("too many requests"));
+  context.job.keepSeat();
+  const result = await (isReadOnly(transaction)
+    ? runReadOnly(context, transaction, isSerializable(request))
+    : transact(context, transaction));
+  const header = context.member.header(result.revision);
+  return responseOfAnySize(
+    context.job,
+    header,
+    { ...transaction, type: "transaction" },
+    { ...result, type: "transaction" },
+  );
+}
+
+function isSerializable({ success, failure }: TxnRequest): boolean {
+  const operations = [...success, ...failure];
+  return operations.length > 0 && operations.every(({ request_range }) => request_range?.serializable === true);
+}
+
+async function compact(request: { readonly revision: Long }, context: CallContext): Promise<object> {
+  try {
+    await context.write({ type: "compact", revision: toCount(request.revision), retry: NO_RETRY });
+  } catch (error) {
+    if (!request.revision.isZero() || !hasCode(error, "SYNOD_ERR_COMPACTED")) throw error;
+    // etcd accepts revision 0 before the first compaction. It changes nothing.
+    await context.member.catchUp();
+    if (context.member.host.compactRevision() > 0) throw error;
+  }
+  // The client's next watch on this member must find the history compacted.
+  await context.member.catchUp().catch(() => {});
+  return { header: context.member.header() };
+}

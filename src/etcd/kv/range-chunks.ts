@@ -1,0 +1,52 @@
+import { scheduler } from "../../net/scheduler/scheduler.ts";
+import { keyAfter } from "../../store/key-range.ts";
+import { cut, sizeOf } from "../../store/read-range.ts";
+import type { RangeItem } from "../../store/records.ts";
+import type { CallContext } from "../call-context.ts";
+import type { RangeOperation } from "./requests.ts";
+import { encodeRecords } from "./responses.ts";
+
+/** The size of the records is unknown at first, so chunks start small, as in etcd. */
+export const FIRST_CHUNK_ITEMS = 10;
+/** Reading and encoding a chunk takes about a millisecond (rule 26, bounded work). */
+const CHUNK_ITEMS = 500;
+const CHUNK_BYTES = 256 * 1024;
+/** While memory is short, chunks are so small that no transport refuses them. */
+const TIGHT_CHUNK_BYTES = 8 * 1024;
+
+/** The unread part of a range in key order. It holds no records, so it costs nothing while a client is slow. */
+export interface Cursor {
+  /** Its revision is not 0. */
+  readonly query: RangeOperation;
+  readonly chunkItems: number;
+}
+
+export interface Chunk {
+  /** A `RangeResponse` that has only records. Empty this list before you wait, because no ledger counts it. */
+  readonly parts: Uint8Array[];
+  readonly length: number;
+  /** Null after the last chunk. */
+  readonly next: Cursor | null;
+  /** Whether the range has more records, even beyond the limit. */
+  readonly more: boolean;
+}
+
+/** Checks the caller's rights again. Fails if the revision has been compacted since the previous chunk. */
+export function readChunk(context: CallContext, { query, chunkItems }: Cursor): Promise<Chunk> {
+  const limit = Math.min(chunkItems, query.limit || Infinity);
+  return context.readAndConvert({ ...query, limit, skipsCount: true }, "local", (page) => {
+    const items = context.call.account.ledger.tight ? cut(page.items, limit, TIGHT_CHUNK_BYTES) : page.items;
+    const more = page.more || items.length < page.items.length;
+    if (more) scheduler.markAsHeavy(context.job.lane);
+    const next = more && items.length !== query.limit ? cursorAfter(query, items) : null;
+    const bytes = encodeRecords(items);
+    return { parts: [bytes], length: bytes.length, next, more };
+  });
+}
+
+function cursorAfter(query: RangeOperation, items: readonly RangeItem[]): Cursor {
+  const start = keyAfter((items.at(-1) as RangeItem).key);
+  const limit = query.limit === 0 ? 0 : query.limit - items.length;
+  const fitting = Math.ceil((items.length * CHUNK_BYTES) / sizeOf(items));
+  return { query: { ...query, start, limit }, chunkItems: Math.min(2 * items.length, fitting, CHUNK_ITEMS) };
+}

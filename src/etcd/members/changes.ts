@@ -1,0 +1,116 @@
+import { randomBytes } from "node:crypto";
+import { setTimeout as pause } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import type { Membership } from "../../api/service.ts";
+import { memberId } from "../../paxos/ids.ts";
+import { Code } from "../../net/grpc/call.ts";
+import { isLearner, type Listed, withEntry } from "../../engine/membership/roster.ts";
+import type { CallContext } from "../call-context.ts";
+import { EtcdError, etcdError, hasCode } from "../errors.ts";
+import { checkQuorum, checkRoom, checkUnused, type MemberRules, readPeerUrls } from "./checks.ts";
+
+const ADD_ADVICE = "Only `synod etcd` reserves addresses. Start the member, then use `synod member add`.";
+const KEY_ADVICE = "Changes of members and leadership need the cluster's key. Use `synod member` instead.";
+/** It only limits the load while another change completes. */
+const PENDING_POLL_MS = 50;
+
+/** Reserves addresses for a new member, and returns its etcd id. */
+export async function reserve(context: CallContext, urls: readonly string[], asLearner: boolean): Promise<string> {
+  const { roster, service } = context.member.host;
+  const rules = rulesOf(context);
+  const { peerUrls, addresses } = readPeerUrls(urls);
+  const etcdId = randomBytes(8).toString("hex");
+  const isUp = ({ memberId: wanted }: Listed): boolean =>
+    service.status().peers.every(({ id, link }) => id !== wanted || link === "up");
+  await roster.edit((entries) => {
+    if (entries.some((entry) => entry.etcdId === etcdId)) return entries;
+    context.signal.throwIfAborted();
+    const list = roster.list();
+    if (rules.strictReconfigCheck !== false) checkQuorum(list, asLearner, isUp);
+    checkUnused(addresses, list);
+    checkRoom(list, asLearner, rules);
+    return [...entries, { etcdId, memberId: null, autoPromote: !asLearner, peerUrls, clientUrls: [] }];
+  });
+  return etcdId;
+}
+
+export async function update(context: CallContext, etcdId: string, urls: readonly string[]): Promise<void> {
+  const { host } = context.member;
+  rulesOf(context);
+  const { peerUrls, addresses } = readPeerUrls(urls);
+  await host.roster.edit((entries) => {
+    const target = find(context, etcdId);
+    const others = host.roster.list().filter((each) => each.etcdId !== etcdId);
+    checkUnused(addresses, others);
+    const updated = withEntry(entries, { ...target, peerUrls });
+    // Once the roster has the URLs, the configuration must follow, even if the caller has left.
+    if (!isDeepStrictEqual(updated, entries)) context.signal.throwIfAborted();
+    return updated;
+  });
+  const { info } = find(context, etcdId);
+  if (info === null || addresses.includes(info.address)) return;
+  await change(context, () => host.place({ ...info, address: addresses[0] }));
+}
+
+export async function promote(context: CallContext, etcdId: string): Promise<void> {
+  const target = find(context, etcdId);
+  const { info } = target;
+  if (!isLearner(target)) throw etcdError("can only promote a learner member");
+  if (info === null) throw etcdError("can only promote a learner member which is in sync with leader");
+  await change(context, (membership) => membership.promote(info.id, {}));
+}
+
+export async function remove(context: CallContext, etcdId: string): Promise<void> {
+  const { host } = context.member;
+  if (find(context, etcdId).info === null) {
+    rulesOf(context);
+    await host.roster.edit((entries) => entries.filter((each) => each.etcdId !== etcdId || each.memberId !== null));
+  }
+  const target = host.roster.list().find((each) => each.etcdId === etcdId);
+  if (target === undefined || target.memberId === null) return;
+  const id = memberId(target.memberId);
+  // The leader may be about to add this id. Only an id that the configuration has removed can never come back.
+  if (target.info === null)
+    await change(context, () => host.place({ id, name: etcdId, address: readPeerUrls(target.peerUrls).addresses[0] }));
+  const force = host.memberRules?.strictReconfigCheck === false;
+  await change(context, (membership) => membership.remove(id, { force }));
+}
+
+export async function moveLeader(context: CallContext, etcdId: string): Promise<void> {
+  const { service, roster } = context.member.host;
+  if (service.leaderNews().leaderId !== service.identity().id) throw etcdError("not leader");
+  const target = roster.list().find((each) => each.etcdId === etcdId && each.votes)?.info?.id;
+  if (target === undefined) throw etcdError("bad leader transferee");
+  await change(context, (membership) => membership.transferLeadership(target));
+}
+
+export function find({ member }: CallContext, etcdId: string): Listed {
+  const found = member.host.roster.list().find((each) => each.etcdId === etcdId);
+  if (found === undefined) throw etcdError("member not found");
+  return found;
+}
+
+/** Throws unless this member runs under `synod etcd`. */
+function rulesOf({ member }: CallContext): MemberRules {
+  if (member.host.memberRules === null) throw new EtcdError(Code.unimplemented, ADD_ADVICE);
+  return member.host.memberRules;
+}
+
+/** Under `synod etcd`, etcd's users alone decide who may make a change. Elsewhere, it also needs the cluster key. */
+async function change(context: CallContext, make: (membership: Membership) => Promise<unknown>): Promise<void> {
+  const { host } = context.member;
+  const { membership } = host.memberRules === null ? context.service : host.service;
+  for (let waitedMs = 0; waitedMs < host.changeMs(); waitedMs += PENDING_POLL_MS) {
+    try {
+      return void (await make(membership));
+    } catch (error) {
+      // A bare "permission denied" would send the user looking for a role, and no role helps here.
+      if (hasCode(error, "SYNOD_ERR_UNAUTHORIZED")) throw new EtcdError(Code.permissionDenied, KEY_ADVICE);
+      // The leader admits members by itself, so a caller cannot avoid meeting another change.
+      if (!hasCode(error, "SYNOD_ERR_CHANGE_PENDING")) throw error;
+    }
+    await pause(PENDING_POLL_MS);
+    context.signal.throwIfAborted();
+  }
+  throw etcdError("unhealthy cluster");
+}

@@ -1,0 +1,46 @@
+import { atLimit } from "../../base/errors/limit-reached.ts";
+import { LIMITS } from "../../base/errors/limits.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { majorityOf, MAX_MEMBERS } from "../../paxos/configuration.ts";
+import { addressOf, isLearner, type Listed } from "../../engine/membership/roster.ts";
+import { etcdError } from "../errors.ts";
+
+/** The options of `synod etcd` that govern changes of members. Their defaults are etcd's. */
+export interface MemberRules {
+  readonly strictReconfigCheck?: boolean | undefined;
+  readonly maxLearners?: number | undefined;
+}
+
+/** Returns the URLs in etcd's order, with their addresses. */
+export function readPeerUrls(given: readonly string[]): { peerUrls: string[]; addresses: [string, ...string[]] } {
+  if (given.length > LIMITS.peerUrls.value) throw atLimit("peerUrls", etcdError("given member URLs are invalid"));
+  const peerUrls = given.map((url) => url.trim()).sort();
+  const [first, ...others] = peerUrls.flatMap((url) => addressOf(url) ?? []);
+  if (first === undefined || 1 + others.length < peerUrls.length) throw etcdError("given member URLs are invalid");
+  return { peerUrls, addresses: [first, ...others] };
+}
+
+export function checkUnused(addresses: readonly string[], others: readonly Listed[]): void {
+  const used = others.flatMap(({ peerUrls }) => peerUrls.map(addressOf));
+  if (addresses.some((address) => used.includes(address))) throw etcdError("Peer URLs already exists");
+}
+
+export function checkRoom(list: readonly Listed[], asLearner: boolean, { maxLearners = 1 }: MemberRules): void {
+  const alike = list.filter((each) => isLearner(each) === asLearner).length;
+  if (asLearner && alike >= Math.min(maxLearners, MAX_MEMBERS)) throw etcdError("too many learner members in cluster");
+  if (alike >= MAX_MEMBERS) throw new SynodError("SYNOD_ERR_TOO_MANY_MEMBERS");
+}
+
+/**
+ * etcd's strict check: a quorum must remain even if the new member never starts. A reservation risks no quorum here,
+ * but tools rely on the refusal to add one member at a time.
+ */
+export function checkQuorum(list: readonly Listed[], asLearner: boolean, isUp: (member: Listed) => boolean): void {
+  const planned = list.filter((each) => !isLearner(each)).length;
+  if (planned === 1) return;
+  const quorum = majorityOf(planned + 1);
+  const voters = list.filter(({ votes }) => votes);
+  if (!asLearner && voters.length < quorum)
+    throw etcdError("re-configuration failed due to not enough started members");
+  if (voters.filter(isUp).length < quorum) throw etcdError("unhealthy cluster");
+}

@@ -1,0 +1,98 @@
+import type { Socket } from "node:net";
+import { CHUNK_BYTES, type Ledger } from "../../net/ledger/ledger.ts";
+
+/** Callers that do not wait may fill this share of the memory for unauthenticated ones. The queue needs the rest. */
+const RUNNING_SHARE = 1 / 2;
+/** How many handshakes begin in one turn of the event loop. Between turns, Node frees the memory of closed ones. */
+const PER_TURN = 32;
+/** How often to look for room. It is only the resolution of the wait. */
+const CHECK_MS = 10;
+/** Longer than the slowest bcrypt. It counts checks instead of time, so that a pause of this process does not count. */
+const MAX_FAILED_CHECKS = 200;
+
+/**
+ * Lets a crowd of TLS clients in only as fast as they log in. A connection needs a sixth of the memory before its
+ * handshake, so the ledger need not close any. Addresses take turns. If nobody makes room, the wait ends, and the
+ * ledger closes the oldest callers as usual. So idle strangers cannot keep clients out.
+ */
+export class HandshakeQueue {
+  /** When a caller last had to wait for others. */
+  blockedAtMs = -Infinity;
+  readonly #ledger: Ledger;
+  /** By address, in the order of the next turns. Each function begins a handshake and removes itself. */
+  readonly #waiting = new Map<string, Set<() => void>>();
+  #waitingBytes = 0;
+  #failedChecks = 0;
+  #isScheduled = false;
+
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger;
+  }
+
+  /** Calls `begin` in the socket's turn, with all its bytes unread. Never calls it if the client has gone. */
+  add(socket: Socket, begin: () => void): void {
+    const address = socket.remoteAddress ?? "";
+    const queue = this.#waiting.get(address) ?? new Set();
+    const putBack = this.#readAhead(socket);
+    const close = (): void => void socket.destroy();
+    const leave = (): void => {
+      socket.off("close", leave).off("end", close);
+      putBack();
+      queue.delete(start);
+      if (queue.size === 0) this.#waiting.delete(address);
+    };
+    const start = (): void => {
+      leave();
+      if (!socket.destroyed) begin();
+    };
+    socket.on("close", leave).on("end", close);
+    this.#waiting.set(address, queue.add(start));
+    if (!this.#isScheduled) setImmediate(() => this.#beginSome());
+    this.#isScheduled = true;
+  }
+
+  /** A paused socket would go on reading, and no ledger would count that. Returns a function that undoes the reads. */
+  #readAhead(socket: Socket): () => void {
+    const account = this.#ledger.of(socket);
+    const ownBytes = account.used;
+    const chunks: Buffer[] = [];
+    let readBytes = 0;
+    const read = (chunk: Buffer): void => {
+      const bytes = chunk.length + CHUNK_BYTES;
+      chunks.push(chunk);
+      readBytes += bytes;
+      this.#waitingBytes += bytes;
+      account.charge(bytes);
+    };
+    this.#waitingBytes += ownBytes;
+    socket.on("data", read).resume();
+    return () => {
+      socket.pause().off("data", read);
+      this.#waitingBytes -= ownBytes + readBytes;
+      account.charge(-readBytes);
+      if (!socket.destroyed) socket.unshift(Buffer.concat(chunks.splice(0)));
+    };
+  }
+
+  #beginSome(): void {
+    let begun = 0;
+    for (const [address, queue] of this.#waiting) {
+      if (begun++ === PER_TURN || this.#mustWait()) {
+        this.blockedAtMs = performance.now();
+        return void setTimeout(() => this.#beginSome(), CHECK_MS).unref();
+      }
+      this.#waiting.delete(address);
+      this.#waiting.set(address, queue);
+      const [start] = queue;
+      start?.();
+    }
+    this.#isScheduled = false;
+  }
+
+  #mustWait(): boolean {
+    const { unauthenticated, unauthenticatedLimit } = this.#ledger;
+    const hasRoom = unauthenticated.used - this.#waitingBytes < unauthenticatedLimit * RUNNING_SHARE;
+    this.#failedChecks = hasRoom ? 0 : this.#failedChecks + 1;
+    return !hasRoom && this.#failedChecks <= MAX_FAILED_CHECKS;
+  }
+}

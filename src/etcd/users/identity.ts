@@ -1,0 +1,92 @@
+import type { Call } from "../../net/grpc/call.ts";
+import { type KeyRange, oneKey } from "../../store/key-range.ts";
+import type { Query, QueryResult } from "../../store/queries.ts";
+import type { StateMachine } from "../../store/state-machine.ts";
+import { ANONYMOUS, type UserCaller, MAX_NAME_BYTES } from "../../store/users/caller.ts";
+import { TokenTable } from "../../store/users/token-table.ts";
+import { type UserRights, UserTable } from "../../store/users/user-table.ts";
+import { commonNameOf } from "../port/common-name.ts";
+import { AuthError, type Reason } from "./auth-error.ts";
+import type { Tokens } from "./tokens.ts";
+
+export type AuthState = Pick<StateMachine, "users" | "tokens">;
+
+/** For a member that has no state yet, and so no data to protect. */
+export const NO_USERS: AuthState = { users: new UserTable(), tokens: new TokenTable() };
+
+interface Member {
+  readonly auth: AuthState;
+  readonly tokens: Tokens;
+  readonly rootPassword: { readonly isPending: boolean } | null;
+}
+
+/** The user behind one call. Every check uses this member's current state, which can change during a stream. */
+export class Identity {
+  readonly #member: Member;
+  readonly #call: Call;
+  /** Empty if the call has none. */
+  readonly token: string;
+  /** Cached so that a stream stays open after its token expires. */
+  #login: UserCaller | null = null;
+
+  constructor(member: Member, call: Call) {
+    this.#member = member;
+    this.#call = call;
+    this.token = (call.metadata("token") ?? call.metadata("authorization") ?? "").replace(/^Bearer /, "");
+  }
+
+  /** A token takes precedence over a client certificate, even an invalid token. */
+  get caller(): UserCaller {
+    return (this.token === "" ? this.#fromCertificate() : this.#fromToken()) ?? ANONYMOUS;
+  }
+
+  get hasInvalidToken(): boolean {
+    return this.token !== "" && this.#fromToken() === null;
+  }
+
+  /** The user's rights, or the reason why the user has none. */
+  get rights(): UserRights | Reason {
+    if (this.#member.rootPassword?.isPending === true) return "noRootPassword";
+    const { users } = this.#member.auth;
+    const rights = users.rightsOf(users.enabled ? this.caller : ANONYMOUS);
+    return typeof rights === "string" && this.token !== "" ? "invalidToken" : rights;
+  }
+
+  /** Null if the user may read every possible key of the range. */
+  checkRange(range: KeyRange): Reason | null {
+    const { rights } = this;
+    if (typeof rights === "string") return rights;
+    return rights.root || rights.read.covers(range) ? null : "permissionDenied";
+  }
+
+  /** Like `checkRange`, but throws an `AuthError`. */
+  requireRange(range: KeyRange): void {
+    const reason = this.checkRange(range);
+    if (reason !== null) throw new AuthError(reason);
+  }
+
+  /** Checks a query before it runs. Returns a reason only if the user certainly may not see the result. */
+  checkQuery(query: Query): Reason | null {
+    return query.type === "range" ? this.checkRange(query) : null;
+  }
+
+  /** Null if the user may see the result of a query. */
+  checkResult(query: Query, result: QueryResult): Reason | null {
+    if (query.type === "range") return this.checkRange(query);
+    const { rights } = this;
+    if (typeof rights === "string") return rights;
+    if (rights.root || result.type !== "lease") return null;
+    return result.keys.every((key) => rights.read.covers(oneKey(key))) ? null : "permissionDenied";
+  }
+
+  #fromToken(): UserCaller | null {
+    return (this.#login ??= this.#member.tokens.callerOf(this.token, this.#member.auth));
+  }
+
+  #fromCertificate(): UserCaller | null {
+    const { isUsed, revision } = this.#member.auth.users;
+    // Without users a name has no effect, and would only make each log entry longer.
+    const user = isUsed ? commonNameOf(this.#call.socket) : null;
+    return user === null || Buffer.byteLength(user) > MAX_NAME_BYTES ? null : { user, revision };
+  }
+}

@@ -1,0 +1,64 @@
+import { createHmac, randomBytes } from "node:crypto";
+import { limitReached } from "../../base/errors/limit-reached.ts";
+import { LIMITS } from "../../base/errors/limits.ts";
+import { BCRYPT_COST, isUsableHash } from "../../store/users/password-hash.ts";
+import { Code } from "../../net/grpc/call.ts";
+import { EtcdError } from "../errors.ts";
+import { type Asker, Turns } from "./turns.ts";
+
+/** bcrypt ignores all further bytes. */
+export const MAX_NEW_PASSWORD_BYTES = LIMITS.newPasswordBytes.value;
+export const MAX_QUEUED_PASSWORDS = LIMITS.waitingPasswords.value;
+const MAX_BYTES = { passwordBytes: LIMITS.passwordBytes.value, newPasswordBytes: MAX_NEW_PASSWORD_BYTES };
+const MAX_PROVEN = 1_024;
+
+/** Hashes passwords as etcd does, so that they move with snapshots in both directions. Rejects like `Turns.run`. */
+export class Passwords {
+  readonly #cost: number;
+  readonly #turns = new Turns(MAX_QUEUED_PASSWORDS, "waitingPasswords");
+  /** Keyed digests of passwords that matched. Hundreds of clients with one password cost one bcrypt. */
+  readonly #proven = new Set<string>();
+  readonly #key = randomBytes(32);
+
+  constructor(cost: number = BCRYPT_COST.default) {
+    this.#cost = cost;
+  }
+
+  async hash(password: string, asker: Asker): Promise<string> {
+    const bytes = toBytes(password, "newPasswordBytes");
+    return this.#turns.run(asker, () => this.#hash(bytes));
+  }
+
+  /** An empty `stored` matches nothing but takes just as long, so timing does not reveal which users exist. */
+  async matches(password: string, stored: string, asker: Asker): Promise<boolean> {
+    // Old releases of etcd accepted passwords that are longer than bcrypt reads.
+    const bytes = toBytes(password, "passwordBytes").subarray(0, MAX_NEW_PASSWORD_BYTES);
+    // A proven password waits for its turn too. Otherwise a guess could be tested without paying for a bcrypt.
+    return this.#turns.run(asker, () =>
+      isUsableHash(stored) ? this.#compare(bytes, stored) : this.#hash(bytes).then(() => false),
+    );
+  }
+
+  async #hash(password: Buffer): Promise<string> {
+    const { default: bcrypt } = await import("bcrypt");
+    return bcrypt.hash(password, this.#cost);
+  }
+
+  async #compare(password: Buffer, stored: string): Promise<boolean> {
+    const digest = createHmac("sha256", this.#key).update(stored).update(password).digest("base64");
+    if (this.#proven.has(digest)) return true;
+    const { default: bcrypt } = await import("bcrypt");
+    // The library does not know 2y, which is another name for 2b.
+    if (!(await bcrypt.compare(password, stored.replace("2y$", "2b$")))) return false;
+    if (this.#proven.size === MAX_PROVEN) this.#proven.clear();
+    this.#proven.add(digest);
+    return true;
+  }
+}
+
+function toBytes(password: string, name: keyof typeof MAX_BYTES): Buffer {
+  const limit = MAX_BYTES[name];
+  if (Buffer.byteLength(password) <= limit) return Buffer.from(password);
+  limitReached(name);
+  throw new EtcdError(Code.invalidArgument, `A password can have at most ${limit} bytes.`);
+}

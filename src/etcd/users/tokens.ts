@@ -1,0 +1,50 @@
+import { hash, randomBytes } from "node:crypto";
+import type { Command } from "../../store/commands.ts";
+import type { StateMachine } from "../../store/state-machine.ts";
+import type { UserCaller } from "../../store/users/caller.ts";
+import type { Token } from "../../store/users/token-table.ts";
+import type { Asker } from "./turns.ts";
+
+const TOKEN_BYTES = 24;
+
+interface LoginCall extends Asker {
+  write(command: Command, caller: UserCaller): Promise<unknown>;
+}
+
+/** One kind of token, as etcd's `--auth-token` chooses it. */
+export interface Tokens {
+  /** Returns a token for a caller whose password is checked. */
+  issue(caller: UserCaller, context: LoginCall): Promise<string>;
+  /** Null if the token is unknown or has expired. */
+  callerOf(token: string, state: Pick<StateMachine, "tokens">): UserCaller | null;
+  /** Makes a token known to `callerOf`, if its signature is good. */
+  verify?(token: string, asker: Asker): Promise<void>;
+}
+
+export function hashToken(token: string): string {
+  return hash("sha256", token, "base64");
+}
+
+/** Random tokens in the replicated state. As in etcd, each use extends a token at the member that sees the use. */
+export class SimpleTokens implements Tokens {
+  readonly #ttlMs: number;
+  readonly #extendedToMs = new WeakMap<Token, number>();
+
+  constructor(ttlMs: number) {
+    this.#ttlMs = ttlMs;
+  }
+
+  async issue(caller: UserCaller, context: LoginCall): Promise<string> {
+    const token = randomBytes(TOKEN_BYTES).toString("base64url");
+    const change = { kind: "logIn", tokenHash: hashToken(token), expiresAtMs: Date.now() + this.#ttlMs } as const;
+    await context.write({ type: "changeUsers", change }, caller);
+    return token;
+  }
+
+  callerOf(token: string, { tokens }: Pick<StateMachine, "tokens">): UserCaller | null {
+    const [login, nowMs] = [tokens.get(hashToken(token)), Date.now()];
+    if (login === undefined || nowMs >= (this.#extendedToMs.get(login) ?? login.expiresAtMs)) return null;
+    this.#extendedToMs.set(login, nowMs + this.#ttlMs);
+    return login;
+  }
+}

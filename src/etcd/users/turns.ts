@@ -1,0 +1,40 @@
+import { atLimit, type LimitName } from "../../base/errors/limit-reached.ts";
+import type { Job } from "../../net/scheduler/job.ts";
+import { type Leave, Seats } from "../../net/scheduler/seats.ts";
+import { etcdError } from "../errors.ts";
+
+/** The call that needs the work. A `CallContext` is one. */
+export interface Asker {
+  readonly job: Job;
+  readonly signal: AbortSignal;
+}
+
+/** Runs work for the thread pool one at a time, so that strangers cannot fill the pool. Connections take turns. */
+export class Turns {
+  readonly #seats: Seats;
+  readonly #limit: LimitName;
+
+  constructor(maxWaiting: number, limit: LimitName) {
+    this.#limit = limit;
+    this.#seats = new Seats(1, maxWaiting);
+  }
+
+  /** Rejects if too many calls wait, or if the call is over before its turn. */
+  async run<T>({ job, signal }: Asker, work: () => Promise<T>): Promise<T> {
+    signal.throwIfAborted();
+    const seat = Promise.withResolvers<Leave>();
+    const withdraw = this.#seats.request(job.lane, seat.resolve);
+    if (withdraw === null) throw atLimit(this.#limit, etcdError("too many requests"));
+    const cancel = (): void => {
+      if (withdraw()) seat.reject(signal.reason);
+    };
+    signal.addEventListener("abort", cancel);
+    const leave = await seat.promise;
+    signal.removeEventListener("abort", cancel);
+    try {
+      return await work();
+    } finally {
+      leave();
+    }
+  }
+}

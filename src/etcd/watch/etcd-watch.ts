@@ -1,0 +1,175 @@
+import type Long from "long";
+import type { Watch, WatchReader, WatchRequest } from "../../api/service.ts";
+import type { ChangeBatch } from "../../api/watch-types.ts";
+import type { SynodError } from "../../base/errors/synod-error.ts";
+import { ALL_KEYS, compareKeys, isOneKey, isToTheEnd } from "../../store/key-range.ts";
+import type { Change } from "../../store/records.ts";
+import { checkRange } from "../../store/transactions/check.ts";
+import { Code } from "../../net/grpc/call.ts";
+import { EtcdError, etcdError } from "../errors.ts";
+import { toCount } from "../proto/integers.ts";
+import { encode } from "../proto/schema.ts";
+import { Filter, type WatchCreateRequest } from "../proto/watch.ts";
+import type { CallContext } from "../call-context.ts";
+import { encodeEvents, encodeHeader, WATCH_RESPONSE } from "./events.ts";
+
+const FRAGMENT = encode(WATCH_RESPONSE, { fragment: true });
+
+/** The stream that a watch belongs to. */
+export interface WatchOwner {
+  /** Whether the call is over. Its watches are closed in the next turns. */
+  readonly isClosed: boolean;
+  /** Called when a watch has to wait for the client to read more. */
+  stalled(watch: EtcdWatch): void;
+  ended(watch: EtcdWatch, error: SynodError): void;
+}
+
+/** One watch of a stream: turns batches of changes into etcd's responses. */
+export class EtcdWatch implements WatchReader {
+  readonly id: Long;
+  readonly source: Watch;
+  /** Protobuf merges concatenated messages, so each field of a response can be encoded alone. */
+  readonly #encodedId: Uint8Array;
+  readonly #context: CallContext;
+  readonly #owner: WatchOwner;
+  readonly #withPrevious: boolean;
+  /** The compacted revision when the watch began. */
+  readonly #compactRevision: number;
+  readonly #fragments: boolean;
+  readonly #wantsProgress: boolean;
+  readonly #wantsNoEvents: boolean;
+  /** Encoded events buffered until `#heldRevision` is complete. etcd never splits a revision. */
+  #held: Uint8Array[] = [];
+  #heldRevision = 0;
+  /** The part of `#held` that the ledger had room for. The rest uses its overdraft. */
+  #charged: Uint8Array[] | null = null;
+  #overdraws = false;
+  #idle = true;
+  #evicted = false;
+
+  /** Throws if the request is invalid, or if the member cannot serve it. */
+  constructor(context: CallContext, owner: WatchOwner, id: Long, request: WatchCreateRequest) {
+    this.id = id;
+    // A copy, because the encoder's result is part of a larger buffer.
+    this.#encodedId = new Uint8Array(encode(WATCH_RESPONSE, { watch_id: id }));
+    this.#context = context;
+    this.#owner = owner;
+    this.#withPrevious = request.prev_kv;
+    this.#compactRevision = context.member.host.compactRevision();
+    this.#fragments = request.fragment;
+    this.#wantsProgress = request.progress_notify;
+    this.#wantsNoEvents = request.filters.includes(Filter.noPut) && request.filters.includes(Filter.noDelete);
+    this.source = context.watch(toWatchRequest(context, request), this);
+  }
+
+  take({ next, changes }: ChangeBatch): boolean {
+    if (this.#evicted || this.#owner.isClosed) return false;
+    const last = changes[changes.length - 1];
+    if (last !== undefined && !this.#wantsNoEvents) {
+      if (this.#context.call.congested) {
+        // A slow reader must not keep the overdraft from others.
+        if (this.#overdraws) this.#evict();
+        else this.#owner.stalled(this);
+        return false;
+      }
+      const events = encodeEvents(withoutPreviousAt(this.#compactRevision, changes), this.#withPrevious);
+      if (this.#held.length === 0 && last.revision < next.revision) {
+        this.#idle = false;
+        this.#context.call.send(this.#header(next.revision - 1), this.#encodedId, events);
+        return true;
+      }
+      this.#held.push(events);
+      this.#heldRevision = last.revision;
+      if (last.revision >= next.revision) this.#charge(events);
+    }
+    if (this.#held.length > 0 && this.#heldRevision < next.revision) this.#sendHeld(next.revision - 1);
+    return true;
+  }
+
+  ended(error: SynodError): void {
+    this.#owner.ended(this, error);
+  }
+
+  close(): void {
+    this.source.close();
+    this.#release();
+  }
+
+  /** Whether the client was sent all changes up to `revision`, and the watch starts at or before `revision + 1`. */
+  isAt(revision: number): boolean {
+    return !this.#evicted && this.#held.length === 0 && this.source.position().revision === revision + 1;
+  }
+
+  /** Sends a progress notification, if the client asked for them and had no events since the last call. */
+  notifyIfIdle(revision: number): void {
+    if (this.#wantsProgress && this.#idle && this.isAt(revision))
+      this.#context.call.send(this.#header(revision), this.#encodedId);
+    this.#idle = true;
+  }
+
+  /** One watch at a time may exceed the ledger, because it could never get past a huge revision otherwise. */
+  #charge(events: Uint8Array): void {
+    const { account } = this.#context.call;
+    if (this.#overdraws) return;
+    if (account.admits(events.length)) {
+      (this.#charged ??= []).push(events);
+      account.hold(events);
+    } else if (account.ledger.overdrawnBy === undefined) {
+      account.ledger.overdrawnBy = account;
+      this.#overdraws = true;
+    } else this.#evict();
+  }
+
+  #release(): void {
+    const { account } = this.#context.call;
+    for (const events of this.#charged ?? []) account.release(events);
+    if (this.#overdraws) account.ledger.overdrawnBy = undefined;
+    this.#charged = null;
+    this.#overdraws = false;
+  }
+
+  /** Ends the whole stream, so that the client resumes after the last revision that it has received. */
+  #evict(): void {
+    this.#evicted = true;
+    this.#held = [];
+    this.#release();
+    // Deferred, because the member is still iterating over its watches.
+    queueMicrotask(() => this.#context.call.end(Code.unavailable, "The member has no memory for these events now."));
+  }
+
+  #sendHeld(revision: number): void {
+    const { call } = this.#context;
+    this.#release();
+    const held = this.#held;
+    this.#held = [];
+    this.#idle = false;
+    const head = [this.#header(revision), this.#encodedId];
+    if (this.#fragments) for (const events of held.splice(0, held.length - 1)) call.send(...head, FRAGMENT, events);
+    call.send(...head, ...held);
+  }
+
+  /** Some clients resume after the header's revision, so it must be this watch's position, not the store's. */
+  #header(revision: number): Uint8Array {
+    return encodeHeader(this.#context.member.header(revision));
+  }
+}
+
+/** etcd has no previous values for the compacted revision. Kubernetes relies on that to refuse a watch as too old. */
+function withoutPreviousAt(revision: number, changes: readonly Change[]): readonly Change[] {
+  if (changes[0]?.revision !== revision) return changes;
+  return changes.map((change) => (change.revision === revision ? { ...change, previous: null } : change));
+}
+
+function toWatchRequest({ member }: CallContext, request: WatchCreateRequest): WatchRequest {
+  if (request.start_revision.isNegative()) throw etcdError("mvcc: required revision has been compacted");
+  const range = { start: request.key.length === 0 ? ALL_KEYS.start : request.key, end: request.range_end };
+  checkRange(range);
+  if (!isOneKey(range) && !isToTheEnd(range) && compareKeys(range.start, range.end) >= 0)
+    throw new EtcdError(Code.unknown, "mvcc: watcher range is empty");
+  // Without a revision, the member refuses the watch unless it is sure that it has caught up.
+  const next = member.hasCaughtUp || member.lagsOwnResponses ? member.revision + 1 : 0;
+  const revision = toCount(request.start_revision) || next;
+  const watch = { ...range, from: revision === 0 ? null : { revision, skip: 0 } };
+  if (request.filters.includes(Filter.noPut)) return { ...watch, only: "deletes" };
+  return request.filters.includes(Filter.noDelete) ? { ...watch, only: "puts" } : watch;
+}

@@ -1,0 +1,79 @@
+import type { Socket } from "node:net";
+import type { Account } from "../ledger/ledger.ts";
+
+/** The status codes of gRPC. */
+export const Code = {
+  ok: 0,
+  canceled: 1,
+  unknown: 2,
+  invalidArgument: 3,
+  deadlineExceeded: 4,
+  notFound: 5,
+  alreadyExists: 6,
+  permissionDenied: 7,
+  resourceExhausted: 8,
+  failedPrecondition: 9,
+  aborted: 10,
+  outOfRange: 11,
+  unimplemented: 12,
+  internal: 13,
+  unavailable: 14,
+  dataLoss: 15,
+  unauthenticated: 16,
+} as const;
+
+export type Code = (typeof Code)[keyof typeof Code];
+
+/** The server's side of one call. After the call has ended or was canceled, its methods do nothing. */
+export interface Call {
+  /** The method, such as `/etcdserverpb.KV/Range`. */
+  readonly path: string;
+  /** The client's connection. With TLS, it is a `TLSSocket`. */
+  readonly socket: Socket;
+  /** The memory account of that connection. */
+  readonly account: Account;
+  /** True while too much data is waiting to be sent. The listener's `drained` is called when that clears. */
+  readonly congested: boolean;
+  /** The handler sets it to have the call counted. */
+  meter?: CallMeter;
+  /** The value of a request header. `name` is in lower case. */
+  metadata(name: string): string | undefined;
+  /** Sends one message, which consists of these parts. The caller must not change them afterward. */
+  send(...parts: Uint8Array[]): void;
+  /**
+   * Makes the next calls of `send` continue one message, until it has `length` bytes. If the call ends before that, the
+   * client gets no status, and may retry it.
+   */
+  beginMessage(length: number): void;
+  /** Ends the call once all queued messages have been sent. */
+  end(code: Code, message?: string): void;
+  /**
+   * Delivers no messages and no `halfClosed` until `resume`. Flow control then slows the client down. A message that is
+   * being inflated still arrives, but there is none while the handler or `message` runs.
+   */
+  pause(): void;
+  resume(): void;
+}
+
+/** Counts one call for the metrics. Sizes are those of protobuf messages. */
+export interface CallMeter {
+  received(bytes: number): void;
+  sent(bytes: number): void;
+  /** Only the first code counts. */
+  ended(code: Code): void;
+}
+
+/** Receives the client's events for one call. Its methods must not throw. */
+export interface CallListener {
+  /** `bytes` is never modified, but may be a view into a larger buffer. Copy any data that you keep for long. */
+  message(bytes: Buffer): void;
+  /** The client has finished sending, but is still reading. */
+  halfClosed(): void;
+  /** The call is no longer congested. */
+  drained(): void;
+  /** The call has ended, for any reason. Called exactly once, after all other callbacks. */
+  closed(): void;
+}
+
+/** Starts to serve a call. It may end the call before it returns. */
+export type CallHandler = (call: Call) => CallListener;

@@ -1,0 +1,57 @@
+import type { Account, Ledger } from "../ledger/ledger.ts";
+
+/** A request message that is larger than its stream's window. */
+export interface Upload {
+  readonly account: Account;
+  readonly bytes: number;
+  /** Opens the window for the whole message. */
+  start(): void;
+}
+
+/**
+ * Lets only as many large messages arrive at once as the ledger has room for. Clients interleave their streams, so
+ * otherwise the memory would fill up with partial messages. Connections take turns.
+ */
+export class Uploads {
+  readonly #ledger: Ledger;
+  readonly #waiting = new Map<Account, Set<Upload>>();
+  readonly #running = new Set<Upload>();
+  #reservedBytes = 0;
+
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger;
+  }
+
+  add(upload: Upload): void {
+    this.#waiting.set(upload.account, (this.#waiting.get(upload.account) ?? new Set<Upload>()).add(upload));
+    this.#startMore();
+  }
+
+  /** The message has arrived, or its call is over. */
+  remove(upload: Upload): void {
+    if (this.#running.delete(upload)) this.#reservedBytes -= upload.bytes;
+    const queue = this.#waiting.get(upload.account);
+    if (queue?.delete(upload) && queue.size === 0) this.#waiting.delete(upload.account);
+    this.#startMore();
+  }
+
+  /** Call this every second. Reservations expire, so a client cannot block others with messages that it never sends. */
+  tick(): void {
+    this.#running.clear();
+    this.#reservedBytes = 0;
+    this.#startMore();
+  }
+
+  #startMore(): void {
+    for (const [account, queue] of this.#waiting) {
+      const upload = queue.values().next().value as Upload;
+      if (this.#running.size > 0 && this.#reservedBytes + upload.bytes > this.#ledger.slack) return;
+      queue.delete(upload);
+      this.#waiting.delete(account);
+      if (queue.size > 0) this.#waiting.set(account, queue);
+      this.#running.add(upload);
+      this.#reservedBytes += upload.bytes;
+      upload.start();
+    }
+  }
+}

@@ -1,0 +1,72 @@
+import { IncomingMessage, ServerResponse } from "node:http";
+import { LIMITS } from "../../base/errors/limits.ts";
+import { type Account, CHUNK_BYTES } from "./ledger.ts";
+
+/** A chunk costs far more than its bytes, so a body may have only one more chunk for this many bytes. */
+const MIN_CHUNK_BYTES = 64;
+
+/** A request whose body counts until its response has ended. */
+export class CountedRequest extends IncomingMessage {
+  /** How much of the body has arrived. */
+  receivedBytes = 0;
+  /** Set while the response is open. */
+  account: Account | null = null;
+  #countedBytes = 0;
+  #chunks = 0;
+
+  get hasTooManyChunks(): boolean {
+    return this.#chunks > LIMITS.smallChunks.value + this.receivedBytes / MIN_CHUNK_BYTES;
+  }
+
+  override push(chunk: Buffer | null, encoding?: BufferEncoding): boolean {
+    if (chunk !== null) {
+      this.receivedBytes += chunk.length;
+      this.#chunks += 1;
+      this.#countedBytes += chunk.length + CHUNK_BYTES;
+      this.account?.charge(chunk.length + CHUNK_BYTES);
+    }
+    return super.push(chunk, encoding);
+  }
+
+  /** The reader of the body has dropped all but this many bytes. */
+  countOnly(bytes: number): void {
+    this.account?.charge(bytes - this.#countedBytes);
+    this.#countedBytes = bytes;
+    this.#chunks = 0;
+  }
+}
+
+type Written = (error?: Error | null) => void;
+
+/** A response whose bytes count until the operating system has taken them. */
+export class CountedResponse extends ServerResponse<CountedRequest> {
+  override write(chunk: string | Uint8Array, encoding?: BufferEncoding | Written, callback?: Written): boolean {
+    const written = typeof encoding === "function" ? encoding : callback;
+    const release = this.#count(chunk);
+    return super.write(chunk, typeof encoding === "string" ? encoding : "utf8", (error) => {
+      release();
+      written?.(error);
+    });
+  }
+
+  override end(...parameters: unknown[]): this {
+    const [chunk] = parameters;
+    super.end(...(parameters as []));
+    if (this.writableLength > 0 && (typeof chunk === "string" || chunk instanceof Uint8Array))
+      this.once("close", this.#count(chunk));
+    return this;
+  }
+
+  /** Returns a function that releases the chunk. */
+  #count(chunk: string | Uint8Array): () => void {
+    const { account } = this.req;
+    const isText = typeof chunk === "string";
+    const bytes = CHUNK_BYTES + (isText ? chunk.length : 0);
+    account?.charge(bytes);
+    if (!isText) account?.hold(chunk);
+    return () => {
+      account?.charge(-bytes);
+      if (!isText) account?.release(chunk);
+    };
+  }
+}

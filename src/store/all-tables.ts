@@ -1,0 +1,89 @@
+import { AlarmTable } from "./alarms.ts";
+import { LeasedKeys } from "./leases/leased-keys.ts";
+import { LeaseTable } from "./leases/lease-table.ts";
+import { DEFAULT_STATE_LIMITS, type StateLimits } from "./limits.ts";
+import { IdempotencyTable } from "./retries/idempotency-table.ts";
+import { SessionTable } from "./retries/session-table.ts";
+import { RosterTable } from "./roster-table.ts";
+import type { ExpiringTable, StateTable } from "./state-table.ts";
+import { KeyStore } from "./keys/key-store.ts";
+import { TokenTable } from "./users/token-table.ts";
+import { UserTable } from "./users/user-table.ts";
+
+/**
+ * Creates all tables of the replicated state, empty. Add new tables at the end, because snapshots use this order.
+ * `revision` is the revision of the empty store.
+ */
+export function createTables(limits: StateLimits, revision: number) {
+  return {
+    keys: new KeyStore({ revision }),
+    idempotencyKeys: new IdempotencyTable(limits),
+    sessions: new SessionTable(limits),
+    leases: new LeaseTable(),
+    leasedKeys: new LeasedKeys(),
+    users: new UserTable(),
+    tokens: new TokenTable(),
+    alarms: new AlarmTable(),
+    roster: new RosterTable(),
+  } satisfies Record<string, StateTable>;
+}
+
+export type StateTables = ReturnType<typeof createTables>;
+
+/** The number of entries in each table, except those for etcd's API. */
+export type StateCounts = Readonly<
+  Record<Exclude<keyof StateTables, "users" | "tokens" | "alarms" | "roster">, number>
+>;
+
+/** The state's approximate memory use, in bytes. */
+export interface StateBytes {
+  /** The current versions of all keys. */
+  readonly current: number;
+  /** Older versions of keys, and deletions, until their memory is freed. */
+  readonly history: number;
+  /** The part of `history` that the changes after the last compaction have added. */
+  readonly uncompacted: number;
+  /** The part of `history` that the last compaction could not free. */
+  readonly leftOver: number;
+  /** All memory allocated for keys and history, including unused gaps. */
+  readonly store: number;
+  /** The memory that deleting all keys would add to `store`, until the next compaction. */
+  readonly deletions: number;
+  /** Sessions, idempotency keys, leases and users. They are objects on the JavaScript heap. */
+  readonly heap: number;
+}
+
+export function measureTables(tables: StateTables): StateBytes {
+  const { keys, idempotencyKeys, sessions, leases, leasedKeys, users, tokens } = tables;
+  const { current, history, uncompacted, leftOver, allocated, deletions } = keys.bytes;
+  return {
+    current,
+    history,
+    uncompacted,
+    leftOver,
+    store: allocated,
+    deletions,
+    heap: idempotencyKeys.bytes + sessions.bytes + leases.bytes + leasedKeys.bytes + users.bytes + tokens.bytes,
+  };
+}
+
+/** The tables in the order of a snapshot. */
+export function listTables(tables: StateTables): readonly StateTable[] {
+  return Object.values(tables);
+}
+
+export function expiringTables({ idempotencyKeys, sessions }: StateTables): readonly ExpiringTable[] {
+  return [idempotencyKeys, sessions];
+}
+
+export function countEntries({
+  users: _users,
+  tokens: _tokens,
+  alarms: _alarms,
+  roster: _roster,
+  ...tables
+}: StateTables): StateCounts {
+  return Object.fromEntries(Object.entries(tables).map(([name, { size }]) => [name, size])) as StateCounts;
+}
+
+export const NO_ENTRIES: StateCounts = Object.freeze(countEntries(createTables(DEFAULT_STATE_LIMITS, 1)));

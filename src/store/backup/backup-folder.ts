@@ -1,0 +1,73 @@
+import { randomUUID } from "node:crypto";
+import { createReadStream, existsSync } from "node:fs";
+import { readdir, rename, rm, stat } from "node:fs/promises";
+import { join } from "node:path";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import type { BackupStore, StoredFile } from "./backup-store.ts";
+import { reading, writing } from "./local-files.ts";
+
+/** Matches a backup that is not complete or not checked yet. */
+const STAGED = /^synod-[0-9a-f-]{36}\.backup\.tmp$/;
+/** A member aborts a backup after ten minutes, so a file that has not changed for this long is abandoned. */
+const LEFTOVER_AFTER_MS = 60 * 60_000;
+const READ_BYTES = 1024 * 1024;
+
+/** Backups in a folder on a disk. */
+export class BackupFolder implements BackupStore {
+  readonly #folder: string;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  locate(name: string): string {
+    return join(this.#folder, name);
+  }
+
+  list(): Promise<StoredFile[]> {
+    return reading(this.#folder, async () => {
+      const names = (await readdir(this.#folder)).filter((name) => name.endsWith(".backup")).sort();
+      return Promise.all(names.map(async (name) => ({ name, bytes: (await stat(this.locate(name))).size })));
+    });
+  }
+
+  read<T>(name: string, consume: (parts: AsyncIterable<Uint8Array>) => Promise<T>): Promise<T> {
+    const path = this.locate(name);
+    return reading(path, () => consume(createReadStream(path, { highWaterMark: READ_BYTES })));
+  }
+
+  /**
+   * Creates the folder and deletes leftovers from interrupted backups. The staged file is in the same folder, so `add`
+   * only has to rename it.
+   */
+  stage(): Promise<string> {
+    return writing(this.#folder, async () => {
+      await new NodeFileSystem().makeFolder(this.#folder);
+      for (const name of (await readdir(this.#folder)).filter((each) => STAGED.test(each))) {
+        // Another backup may finish and rename its file meanwhile.
+        const file = await stat(this.locate(name)).catch(() => null);
+        if (file !== null && Date.now() - file.mtimeMs > LEFTOVER_AFTER_MS) await this.remove(name);
+      }
+      return this.locate(`synod-${randomUUID()}.backup.tmp`);
+    });
+  }
+
+  async add(name: string, staged: string): Promise<void> {
+    const path = this.locate(name);
+    if (existsSync(path)) throw nameTaken(path);
+    await writing(path, async () => {
+      await rename(staged, path);
+      await new NodeFileSystem().syncFolder(this.#folder);
+    });
+  }
+
+  remove(name: string): Promise<void> {
+    return writing(this.#folder, () => rm(this.locate(name), { force: true }));
+  }
+}
+
+/** No backup is ever overwritten: it could be the only good one. */
+export function nameTaken(location: string): SynodError {
+  return new SynodError("SYNOD_ERR_BAD_REQUEST", `${location} exists. Nothing was changed. Choose a new name.`);
+}

@@ -1,0 +1,146 @@
+import { LIMITS } from "../base/errors/limits.ts";
+import { firstInOrder } from "./first-in-order.ts";
+import { compareKeys, isOneKey, keyAfter } from "./key-range.ts";
+import { keptBy } from "./own-keys.ts";
+import type { RangeItem, RangeOrder, RangeQuery, RangeResult, RevisionFilter } from "./records.ts";
+import { KEYS_PER_STEP, type Steps } from "./steps.ts";
+import type { KeyStore, PageQuery } from "./keys/key-store.ts";
+
+/**
+ * The size limit of one response, in bytes of keys and values. The rest follows on another page. At least one item is
+ * returned, whatever its size.
+ */
+export const MAX_ANSWER_BYTES = LIMITS.answerBytes.value;
+
+/** The overhead that each item adds to the size of a response, so that the number of items is bounded, too. */
+const ITEM_BYTES = 32;
+
+/**
+ * Reads a range of `store` at `revision`, with the query's filter, order and limit. Returns at most about `maxBytes`
+ * and holds not much more than that in memory, however large the range is.
+ */
+export function* readRange(
+  store: KeyStore,
+  query: RangeQuery,
+  revision: number,
+  maxBytes = MAX_ANSWER_BYTES,
+): Steps<Omit<RangeResult, "revision">> {
+  const { filter, order, only } = query;
+  if (isOneKey(query) && filter === undefined && only === undefined && maxBytes > 0)
+    return readKey(store, query.start, revision);
+  if (only === "count") return { items: [], more: false, count: yield* store.countInSteps(query, revision) };
+  const limit = Math.min(query.limit === 0 ? Infinity : query.limit, Math.ceil(maxBytes / ITEM_BYTES));
+  // Sorting by value needs the values, even if they are not returned.
+  const fields = only === "keys" && order?.by !== "value" ? ({ only } as const) : {};
+  // Fetch one item beyond the limit to find out whether there are more.
+  const pageSize = Math.min(store.keysPerStep, filter === undefined && order === undefined ? limit + 1 : Infinity);
+  const range = { start: query.start, end: query.end, revision, limit: pageSize, ...fields };
+  const first = readPage(store, range);
+  const counts = first.next !== null && query.skipsCount !== true;
+  const count = counts ? yield* store.countInSteps(query, revision) : keptBy(query, first.items).length;
+  if (count === 0 && query.skipsCount !== true) return { items: [], more: false, count };
+  let found: RangeItem[] = [];
+  let total = 0;
+  let bytes = 0;
+  for (const page of readPages(store, range, first)) {
+    const passing = keptBy(query, filter === undefined ? page : page.filter((item) => passes(item, filter)));
+    total += passing.length;
+    bytes += sizeOf(passing);
+    found.push(...passing);
+    // The first item is returned whatever its size, so only a second one shows that there is more.
+    if (order === undefined && (found.length > limit || (bytes > maxBytes && found.length > 1))) break;
+    if (order !== undefined && found.length > 2 * limit + KEYS_PER_STEP.value)
+      found = yield* shortlist(found, order, limit);
+    yield;
+  }
+  const sorted = order === undefined ? found : yield* best(found, order, limit);
+  const items = cut(sorted, limit, maxBytes);
+  return { items: only === "keys" ? items.map(withoutValue) : items, more: items.length < total, count };
+}
+
+/** Fast path for the most common read: a single key. */
+function readKey(store: KeyStore, key: Uint8Array, revision: number): Omit<RangeResult, "revision"> {
+  const record = store.get(key, revision);
+  return record === null ? NOTHING : { items: [{ key, ...record }], more: false, count: 1 };
+}
+
+/** Some records, and the key at which the next page starts. Even an empty page can have a next one. */
+interface Page {
+  readonly items: readonly RangeItem[];
+  readonly next: Uint8Array | null;
+}
+
+function readPage(store: KeyStore, query: PageQuery): Page {
+  const pause = store.pauseAt(query, query.revision);
+  const { items, more } = store.page(pause === null ? query : { ...query, end: pause });
+  return { items, next: more ? keyAfter((items.at(-1) as RangeItem).key) : pause };
+}
+
+/**
+ * The records of a range in key order. `first` is the first page, and the later ones double in size. So a read that
+ * skips many keys takes few steps, and one that skips few keys reads few others.
+ */
+function* readPages(store: KeyStore, query: PageQuery, first: Page): Generator<readonly RangeItem[], void, undefined> {
+  let { limit } = query;
+  for (let page = first; ; page = readPage(store, { ...query, limit, start: page.next })) {
+    yield page.items;
+    if (page.next === null) return;
+    limit = Math.min(store.keysPerStep, 2 * limit);
+  }
+}
+
+/** Drops the items that `best` would not return. Later keys can be added to the rest. */
+function* shortlist(items: readonly RangeItem[], order: RangeOrder, limit: number): Steps<RangeItem[]> {
+  const kept = yield* best(items, order, limit);
+  return order.by === "key" && order.descending ? kept.reverse() : kept;
+}
+
+/** The first `limit` items in this order. They come in key order, and ties stay in it. */
+export function* best(items: readonly RangeItem[], order: RangeOrder, limit: number): Steps<RangeItem[]> {
+  const { by, descending } = order;
+  // No budget counts the bytes of the keys, and comparing long ones would take seconds.
+  if (by === "key") return (descending ? items.toReversed() : items).slice(0, limit);
+  const costOf = (item: RangeItem): number => 1 + (by === "value" ? item.value.length >> 4 : 0);
+  return yield* firstInOrder(items, limit, (a, b) => (descending ? compareBy(by, b, a) : compareBy(by, a, b)), costOf);
+}
+
+/**
+ * The longest prefix of `items` within both limits. The first item may exceed `maxBytes`, unless no bytes are left at
+ * all.
+ */
+export function cut(items: readonly RangeItem[], limit: number, maxBytes: number): readonly RangeItem[] {
+  let bytes = 0;
+  let length = 0;
+  for (const { key, value } of items) {
+    bytes += ITEM_BYTES + key.length + value.length;
+    if (length === limit || (bytes > maxBytes && (length > 0 || maxBytes <= 0))) break;
+    length += 1;
+  }
+  return length === items.length ? items : items.slice(0, length);
+}
+
+/** The size of the items, as `MAX_ANSWER_BYTES` counts it. */
+export function sizeOf(items: readonly RangeItem[]): number {
+  return items.reduce((bytes, { key, value }) => bytes + ITEM_BYTES + key.length + value.length, 0);
+}
+
+function passes({ modRevision, createRevision }: RangeItem, filter: RevisionFilter): boolean {
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = filter;
+  return (
+    modRevision >= minModRevision &&
+    createRevision >= minCreateRevision &&
+    (maxModRevision === 0 || modRevision <= maxModRevision) &&
+    (maxCreateRevision === 0 || createRevision <= maxCreateRevision)
+  );
+}
+
+function compareBy(by: Exclude<RangeOrder["by"], "key">, a: RangeItem, b: RangeItem): number {
+  return by === "value" ? compareKeys(a.value, b.value) : a[by] - b[by];
+}
+
+const NO_VALUE = new Uint8Array(0);
+const NOTHING: Omit<RangeResult, "revision"> = Object.freeze({ items: [], more: false, count: 0 });
+
+export function withoutValue(item: RangeItem): RangeItem {
+  return { ...item, value: NO_VALUE };
+}

@@ -1,0 +1,73 @@
+import { LIMITS } from "../../base/errors/limits.ts";
+import { isOneKey, type KeyRange, oneKey } from "../key-range.ts";
+import { MAX_ANSWER_BYTES, sizeOf } from "../read-range.ts";
+import type { KeyStore } from "../keys/key-store.ts";
+import { countCompares, countOperations } from "./check.ts";
+import { costOf } from "./cost.ts";
+import type { Operation, Transaction } from "./transaction.ts";
+
+/** The weight of the most expensive transaction that the budget allows. The unit is the time to scan one key. */
+export const FULL_WEIGHT = LIMITS.scannedKeys.value;
+/**
+ * The least weight of a transaction that scans or copies. Its cost can grow to the full budget before it is applied, so
+ * only a few of them may be on their way at once.
+ */
+export const LIGHT_WEIGHT = Math.floor(FULL_WEIGHT / 64);
+
+/** Storing or sending this many bytes weighs as much as scanning one key. */
+const BYTES_PER_KEY = 64;
+/** A smaller command counts as an ordinary write. */
+const FREE_BYTES = 64 * 1024;
+/** A step or a condition takes about as long as scanning this many keys. The first few count as an ordinary write. */
+const KEYS_PER_PART = 4;
+const FREE_PARTS = 16;
+/** The size of a range is guessed from this many of its records. */
+const SAMPLE = 4;
+
+/** The weight of any command for its own bytes. All members must store those before a later write can commit. */
+export function weightOfSize(bytes: number): number {
+  return bytes < FREE_BYTES ? 0 : Math.floor(bytes / BYTES_PER_KEY);
+}
+
+/**
+ * Estimates how much work a transaction causes beyond an ordinary write, from 0 to `FULL_WEIGHT`: its steps, its cost,
+ * and the size of its answer. A leader uses it to pace what it proposes. It never decides a result, so members need not
+ * agree on it.
+ */
+export function weightOf(store: KeyStore, transaction: Transaction): number {
+  const { scannedKeys, copiedBytes } = costOf(store, transaction, "estimate");
+  const parts = Math.max(0, countOperations(transaction) + countCompares(transaction) - FREE_PARTS);
+  const weight =
+    parts * KEYS_PER_PART + scannedKeys + Math.floor((copiedBytes + answerBytes(store, transaction)) / BYTES_PER_KEY);
+  return Math.min(FULL_WEIGHT, scansOrCopies(transaction) ? Math.max(weight, LIGHT_WEIGHT) : weight);
+}
+
+function scansOrCopies({ compares, success, failure }: Transaction): boolean {
+  return !compares.every(isOneKey) || success.some(stepScansOrCopies) || failure.some(stepScansOrCopies);
+}
+
+function stepScansOrCopies(step: Operation): boolean {
+  if (step.type === "transaction") return scansOrCopies(step);
+  if (step.type === "put") return step.value === null;
+  return (step.type === "range" || step.dataOnly === true) && !isOneKey(step);
+}
+
+function answerBytes(store: KeyStore, { success, failure }: Transaction): number {
+  const ofBranch = (steps: readonly Operation[]): number => steps.reduce((sum, step) => sum + ofStep(store, step), 0);
+  return Math.min(2 * MAX_ANSWER_BYTES, Math.max(ofBranch(success), ofBranch(failure)));
+}
+
+function ofStep(store: KeyStore, step: Operation): number {
+  if (step.type === "transaction") return answerBytes(store, step);
+  if (step.type === "range") return step.only === "count" ? 0 : rangeBytes(store, step, step.limit);
+  if (!step.returnPrevious) return 0;
+  return rangeBytes(store, step.type === "put" ? oneKey(step.key) : step, 0);
+}
+
+/** A `limit` of 0 means none. */
+function rangeBytes(store: KeyStore, range: KeyRange, limit: number): number {
+  if (isOneKey(range)) return store.get(range.start)?.value.length ?? 0;
+  const { items } = store.page({ start: range.start, end: range.end, revision: 0, limit: SAMPLE });
+  if (items.length === 0) return 0;
+  return (sizeOf(items) / items.length) * Math.min(store.count(range), limit || Infinity);
+}

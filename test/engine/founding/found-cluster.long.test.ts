@@ -1,0 +1,20 @@
+import { mkdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { fetchStatus } from "../../../src/api/calls/member-client.ts";
+import { BOOTSTRAP_FILE } from "../../../src/engine/storage/folder/folder-layout.ts";
+import { SeparateMembers } from "../../process/separate-members.ts";
+import { PATIENCE } from "./listed-members.ts";
+
+it("the second attempt to found a local cluster completes the first", () =>
+  SeparateMembers.use(async (members) => {
+    const [a = "", b = ""] = await members.start(["a", "b"]);
+    const obstacle = join(members.folder, "a", BOOTSTRAP_FILE);
+    await mkdir(obstacle);
+    await expect(members.bootstrap()).rejects.toBeInstanceOf(Error);
+    await expect.poll(async () => (await fetchStatus(b, 10_000))?.origin?.how, PATIENCE).toBe("founded");
+    const first = await fetchStatus(b, 10_000);
+    await rm(obstacle, { recursive: true });
+    await members.bootstrap();
+    expect(await fetchStatus(a, 10_000)).toMatchObject({ cluster: first?.cluster, origin: first?.origin });
+  }));

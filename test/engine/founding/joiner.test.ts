@@ -1,0 +1,135 @@
+import { expect, it } from "vitest";
+import type { MemberEntry, Members } from "../../../src/api/types.ts";
+import { MAX_MEMBERS } from "../../../src/paxos/configuration.ts";
+import type { Call } from "../../../src/engine/founding/former-peers.ts";
+import type { Report } from "../../../src/engine/founding/founding.ts";
+import { Joiner, type JoinerParts } from "../../../src/engine/founding/joiner.ts";
+import { memberIdOf, memberInfo } from "../../../src/simulation/scenario/names.ts";
+import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+
+// The simulator rarely or never reaches these cases.
+
+const PEERS = [1, 2, 3].map(memberInfo);
+const WORKS = { works: true, ready: true, reason: "ok" };
+const VOTER = { role: "voter", leader: false, behind: 0, heardMs: 0, caughtUp: true, health: WORKS } as const;
+const OLD_SELF = { ...VOTER, ...memberInfo(1), id: memberIdOf(9), heardMs: 60_000, health: null };
+const IN_CLUSTER = { 2: { cluster: "x" }, 3: { cluster: "x" } };
+const FOUNDING = { peers: "1=1:1,2=2:1,3=3:1", existing: false, seenEmpty: PEERS.map(({ id }) => id), founders: [] };
+const CALL = { cluster: "c".repeat(32), name: "4", dialled: OLD_SELF.id, from: "4:1", to: "1:1" };
+
+interface Changes extends Partial<JoinerParts> {
+  readonly third?: Partial<MemberEntry>;
+  readonly duringSurvey?: readonly Call[];
+  readonly pending?: Members["pending"];
+}
+
+/** Returns the steps of member 1. A round says how the answers differ from those of empty members that agree. */
+async function play(
+  rounds: Record<string, Partial<Report>>[],
+  { third, duringSurvey = [], pending = false, ...parts }: Changes = {},
+): Promise<string[]> {
+  const events: string[] = [];
+  const note = (event: string) => async () => void events.push(event);
+  const members = [OLD_SELF, { ...VOTER, ...memberInfo(2) }, { ...VOTER, ...memberInfo(3), ...third }];
+  const joiner: Joiner = new Joiner({
+    self: memberInfo(1),
+    peers: PEERS,
+    existing: false,
+    hasKey: true,
+    record: () => null,
+    accept: note("found"),
+    wantsVote: () => rounds.length > 0,
+    call: ([name = ""]) => ({
+      status: async () => {
+        if (name === "3") for (const call of duringSurvey) joiner.called(call, null);
+        return {
+          ...memberInfo(Number(name)),
+          cluster: null,
+          fenced: null,
+          founding: FOUNDING,
+          ...rounds[0]?.[name],
+        };
+      },
+      members: async () => ({ configuration: 0, pending, members, removed: [] }),
+      add: note("add"),
+      promote: note("promote"),
+      remove: note("remove"),
+    }),
+    drawClusterId: () => "new",
+    nowMs: () => 0,
+    listenMs: 0,
+    stopServing: () => {},
+    wallMs: () => 0,
+    pause: async () => void rounds.shift(),
+    onWait: (reason) => events.push(reason),
+    onProgress: () => {},
+    ...parts,
+  });
+  await joiner.run();
+  return events;
+}
+
+it.each([
+  ["does not answer at its listed address", { 1: { id: memberIdOf(9) } }],
+  ["The process at 2:1 is not named 2", { 2: { name: "3" } }],
+  ["2 is fenced, and may hold data", { 2: { fenced: "damaged" } }],
+  ["2 expects a restored cluster", { 2: { restoring: "backup" } }],
+  ["differ in --initial-cluster-token", { 2: { founding: { ...FOUNDING, tokenHash: "other" } } }],
+  ["4 remembers a member at the address of 2", { 2: { founding: { ...FOUNDING, calledBy: "4" } } }],
+  ["different clusters: 2 to x, 3 to y", { 2: { cluster: "x" }, 3: { cluster: "y" } }],
+])("a member waits as long as it finds: %s", async (reason, round) => {
+  expect(await play([round, {}])).toEqual([expect.stringContaining(reason), "found"]);
+});
+
+it("a member that has asked to be added founds nothing, because the record may still arrive", async () => {
+  expect(await play([IN_CLUSTER, {}])).toEqual(["add", expect.stringContaining("Restart it")]);
+});
+
+it("a member asks for no change while the others have no working majority", async () => {
+  const events = await play([IN_CLUSTER], { third: { health: { ...WORKS, works: false } } });
+  expect(events).toEqual(["Only 1 of 3 voters work, which is no majority."]);
+});
+
+it("a member founds nothing if a former peer calls while it waits for a slow answer", async () => {
+  expect(await play([{}], { duringSurvey: [CALL] })).toEqual([expect.stringContaining("It rejoins")]);
+});
+
+it.each([
+  [true, { tokenHash: "old" }],
+  [false, { tokenHash: "new" }],
+  [true, { tokenHash: "old", existing: true, peers: "2=2:1" }],
+  [false, { tokenHash: "old", founders: [] }],
+])("members that are emptied one by one start over (%s), if the last old one had %j", async (founds, flags) => {
+  const old = { cluster: CALL.cluster, founding: { ...FOUNDING, founders: [memberInfo(2)], ...flags } };
+  const events = await play([{ 2: old }, {}], { onlyFounds: true, tokenHash: "new", duringSurvey: [CALL] });
+  expect(events.includes("found")).toBe(founds);
+});
+
+it.each([
+  ["waits to be added", [memberInfo(2)], expect.stringContaining("has yet to add this member")],
+  ["replaces its old self, if that was a voter", [OLD_SELF, memberInfo(2), memberInfo(3)], "add"],
+])("while a restored cluster lacks a listed member, an empty one %s", async (_, voters, step) => {
+  const bringer = { cluster: "x", restoring: "backup", configuration: { voters, learners: [] } };
+  expect(await play([{ ...IN_CLUSTER, 2: bringer }])).toEqual([step]);
+});
+
+it("a member takes no founding record that names its old self", async () => {
+  const founder = { cluster: "x", origin: foundedAt(0), founding: { ...FOUNDING, founders: [OLD_SELF] } };
+  expect(await play([{ 2: founder }])).toEqual(["add"]);
+});
+
+it.each<[string, Changes]>([
+  ["etcdctl member add", { onlyFounds: true }],
+  ["no leader answers", { pending: null }],
+])("a member asks its cluster for no change, and says: %s", async (reason, changes) => {
+  expect(await play([IN_CLUSTER], changes)).toEqual([expect.stringContaining(reason)]);
+});
+
+it.each([
+  [true, MAX_MEMBERS],
+  [false, 0],
+])("if many callers have proved a key (%s), a member dials %i of them", async (hasKey, count) => {
+  const duringSurvey = Array.from({ length: 2 * MAX_MEMBERS }, (_, port) => ({ ...CALL, from: `5:${port}` }));
+  const [, reason = ""] = await play([{}, {}], { hasKey, duringSurvey });
+  expect(reason.match(/The process at 5:/g) ?? []).toHaveLength(count);
+});

@@ -1,0 +1,208 @@
+import { describe, expect, it } from "vitest";
+import { MAX_UNSYNCED_BYTES } from "../../../../src/engine/member/health/member-health.ts";
+import { slot } from "../../../../src/paxos/ids.ts";
+import { encodeValue } from "../../../../src/paxos/value.ts";
+import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
+import type { Machine } from "../../../../src/simulation/simulator/machine.ts";
+import { put } from "../../../store/helpers.ts";
+import { LEADER, LoneMember } from "../lone-member.ts";
+import { healthOf, memberOf, SimulatedCluster } from "./simulated-cluster.ts";
+
+const READY = { works: true, ready: true, reason: "ok" };
+const STALLED = { works: false, ready: false, reason: "its disk does not respond" };
+const unready = (reason: RegExp): object => ({ works: true, ready: false, reason: expect.stringMatching(reason) });
+const idOf = (machine: Machine) => memberIdOf(machine.number);
+
+/** An idle cluster in which the disk of one member has hung for ten seconds. */
+async function withHungDisk(size: number, learners = 0) {
+  const cluster = new SimulatedCluster(size, learners);
+  const [leader, ...others] = await cluster.elect();
+  const [healthy] = others;
+  const sick = others.at(-1) as Machine;
+  cluster.syncMs.set(sick, Infinity);
+  await cluster.pass(10_000);
+  return { cluster, leader, healthy, sick, others };
+}
+
+describe("a follower whose sync never returns", () => {
+  it("is found within 10 s in an idle cluster, and returns with its disk", async () => {
+    const { cluster, leader, healthy, sick } = await withHungDisk(3);
+    expect([leader, healthy, sick].map(healthOf)).toEqual([READY, READY, STALLED]);
+    expect([leader, healthy].map((machine) => memberOf(machine).works(idOf(sick)))).toEqual([false, false]);
+    expect(await cluster.put(leader)).toBe("ok");
+    cluster.syncMs.clear();
+    await cluster.pass(3_000);
+    expect(healthOf(sick)).toEqual(READY);
+    expect(memberOf(leader).works(idOf(sick))).toBe(true);
+    expect(memberOf(sick).state.revision).toBe(memberOf(leader).state.revision);
+    healthy.kill();
+    expect(await cluster.put(sick)).toBe("ok");
+  });
+
+  it("sends its clients elsewhere", async () => {
+    const { cluster, sick } = await withHungDisk(3);
+    const codes = [
+      await cluster.put(sick),
+      await cluster.outcome(sick, (member, done) => member.read(done)),
+      await cluster.outcome(sick, (member, done) => member.readLocally(done)),
+    ];
+    expect(codes).toEqual(Array(3).fill("SYNOD_ERR_DISK_STALLED"));
+  });
+
+  it("buffers neither entries nor messages", async () => {
+    const { cluster, leader, sick } = await withHungDisk(3);
+    const { lastSlot } = memberOf(sick).status();
+    for (let count = 0; count < 20; count++) expect(await cluster.put(leader)).toBe("ok");
+    await cluster.pass(20_000);
+    expect(memberOf(sick).status().lastSlot).toBe(lastSlot);
+    expect(memberOf(sick).queues()["held_messages"]).toBeLessThanOrEqual(16);
+  });
+
+  it("is not asked to lead", async () => {
+    const { cluster, leader, sick } = await withHungDisk(3);
+    const request = { type: "transfer", target: idOf(sick) } as const;
+    const outcome = await cluster.outcome(leader, (member, done) => member.requestMembers(request, done));
+    expect(outcome).toBe("SYNOD_ERR_NO_SUCCESSOR");
+  });
+});
+
+it("a member stores no more entries while too many bytes wait for its disk", async () => {
+  const ballot = { round: 1, memberId: LEADER };
+  const values = [encodeValue({ kind: "commands", origin: ballot, commands: [put("k", "v")] })];
+  const message = { type: "accept", ballot, firstSlot: slot(1), values, chosenThrough: slot(0) } as const;
+  const lone = new LoneMember();
+  lone.stats = { ...lone.stats, waitingBytes: MAX_UNSYNCED_BYTES.value };
+  await lone.receive({ type: "paxos", message });
+  expect(lone.member.status().lastSlot).toBe(0);
+  lone.stats = { ...lone.stats, waitingBytes: MAX_UNSYNCED_BYTES.value - 1 };
+  await lone.receive({ type: "paxos", message });
+  expect(lone.member.status().lastSlot).toBe(1);
+});
+
+describe("a membership change", () => {
+  it("cannot remove the healthy follower while the other does not work, but can remove the sick one", async () => {
+    const { cluster, leader, healthy, sick } = await withHungDisk(3);
+    for (const voter of [healthy, leader])
+      expect(await cluster.change(leader, { type: "remove", memberId: idOf(voter) })).toBe("SYNOD_ERR_NO_LIVE_QUORUM");
+    expect(await cluster.change(leader, { type: "remove", memberId: idOf(sick) })).toBe("ok");
+    expect(await cluster.put(leader)).toBe("ok");
+  });
+
+  it("cannot promote a learner that does not work", async () => {
+    const { cluster, leader, sick } = await withHungDisk(4, 1);
+    const promote = { type: "promote", memberId: idOf(sick), replaces: null } as const;
+    expect(await cluster.change(leader, promote)).toBe("SYNOD_ERR_LEARNER_LAGS");
+    cluster.syncMs.clear();
+    await cluster.pass(1_000);
+    expect(healthOf(sick)).toEqual(unready(/learner/));
+    expect(await cluster.change(leader, promote)).toBe("ok");
+  });
+
+  it("can replace the sick voter", async () => {
+    const cluster = new SimulatedCluster(4, 1);
+    const [leader, sick, , learner] = await cluster.elect();
+    cluster.syncMs.set(sick, Infinity);
+    await cluster.pass(10_000);
+    const memberId = idOf(learner as Machine);
+    expect(await cluster.change(leader, { type: "promote", memberId, replaces: idOf(sick) })).toBe("ok");
+  });
+});
+
+describe("a leader that cannot commit", () => {
+  it.each([3, 5])("is not ready, and neither are its followers (%i voters, idle)", async (size) => {
+    const { cluster, leader, sick, others } = await withHungDisk(size);
+    const stopped = others.slice(0, (size - 1) / 2);
+    for (const machine of stopped) machine.kill();
+    await cluster.pass(3_000);
+    const running = cluster.machines.filter((machine) => machine !== sick && !stopped.includes(machine));
+    for (const machine of running) expect(healthOf(machine)).toEqual(unready(/cannot commit/));
+    cluster.syncMs.clear();
+    await cluster.pass(3_000);
+    for (const machine of running) expect(healthOf(machine)).toEqual(READY);
+    expect(await cluster.put(leader)).toBe("ok");
+  });
+});
+
+it("an entry that a member dropped while its disk hung is chosen when the disk returns", async () => {
+  const { cluster, leader, healthy } = await withHungDisk(3);
+  healthy.kill();
+  expect(await cluster.put(leader)).not.toBe("ok");
+  const { lastSlot } = memberOf(leader).status();
+  cluster.syncMs.clear();
+  await cluster.pass(10_000);
+  expect(memberOf(leader).appliedSlot).toBeGreaterThanOrEqual(lastSlot);
+  expect(healthOf(leader)).toEqual(READY);
+});
+
+it("a member without a leader writes no probes, because they would hide that its volume was restored", async () => {
+  const cluster = new SimulatedCluster(3);
+  const [leader, one, alone] = await cluster.elect();
+  for (const machine of [leader, one]) machine.kill();
+  await cluster.pass(2_000);
+  const { records } = alone;
+  await cluster.pass(10_000);
+  expect(alone.records).toBe(records);
+});
+
+describe("a follower that is behind", () => {
+  it("is not ready until it has caught up, however few slots it lacks", async () => {
+    const cluster = new SimulatedCluster(3);
+    const [leader, behind] = await cluster.elect();
+    behind.kill();
+    for (let count = 0; count < 20; count++) await cluster.put(leader, 200_000);
+    const { revision } = memberOf(leader).state;
+    cluster.latencyMs = 30;
+    behind.start();
+    const listed = (): boolean | undefined =>
+      memberOf(leader)
+        .membersView()
+        .progress.find(({ memberId }) => memberId === idOf(behind))?.caughtUp;
+    await cluster.pass(60_000, () => behind.member?.health().ready === true || listed() === true);
+    expect([healthOf(behind), memberOf(behind).state.revision]).toEqual([READY, revision]);
+  });
+});
+
+describe("slow is not down: all members stay ready", () => {
+  async function expectReadyThroughout(cluster: SimulatedCluster): Promise<void> {
+    for (let round = 0; round < 20; round++) {
+      await cluster.put(cluster.machines[round % 3] as Machine);
+      await cluster.pass(1_000, () => cluster.machines.some((machine) => !healthOf(machine).ready));
+      expect(cluster.machines.map(healthOf)).toEqual([READY, READY, READY]);
+    }
+  }
+
+  it("with syncs of 1 s and round trips of 300 ms", async () => {
+    const cluster = new SimulatedCluster(3);
+    await cluster.elect();
+    for (const machine of cluster.machines) cluster.syncMs.set(machine, 1_000);
+    cluster.latencyMs = 150;
+    await cluster.pass(30_000, () => cluster.machines.some((machine) => !healthOf(machine).works));
+    await expectReadyThroughout(cluster);
+  });
+
+  it("with full disks", async () => {
+    const cluster = new SimulatedCluster(3);
+    const [leader] = await cluster.elect();
+    for (const machine of cluster.machines) machine.full = true;
+    for (let count = 0; count < 100 && !memberOf(leader).diskFull; count++) await cluster.put(leader, 50_000);
+    await cluster.pass(3_000);
+    expect(await cluster.put(leader)).toBe("SYNOD_ERR_NO_SPACE");
+    await expectReadyThroughout(cluster);
+  });
+});
+
+it("a follower is not ready if it hears its leader, but the leader does not hear it", async () => {
+  const ballot = { round: 1, memberId: LEADER };
+  const values = [encodeValue({ kind: "barrier", ballot })];
+  const lone = new LoneMember();
+  expect(lone.member.health()).toEqual(unready(/no leader/));
+  await lone.receive({
+    type: "paxos",
+    message: { type: "accept", ballot, firstSlot: slot(1), values, chosenThrough: slot(0) },
+  });
+  expect(lone.member.health()).toEqual(unready(/new leader/));
+  await lone.receive({ type: "paxos", message: { type: "heartbeat", ballot, nonce: 1, chosenThrough: slot(1) } });
+  expect(lone.member.health()).toEqual(READY);
+  await lone.receive({ type: "health", problem: null, behind: false, hears: false });
+  expect(lone.member.health()).toEqual(unready(/do not reach the leader/));
+});

@@ -1,0 +1,79 @@
+import { expect, it } from "vitest";
+import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
+import { slot } from "../../../src/paxos/ids.ts";
+import type { Message } from "../../../src/paxos/messages.ts";
+import type { Storage } from "../../../src/engine/storage/interface.ts";
+import { put } from "../../store/helpers.ts";
+import { LoneMember } from "./lone-member.ts";
+
+/** Answers all messages of the member as a follower with an empty log would. Returns the messages. */
+async function follow(lone: LoneMember): Promise<Message[]> {
+  const heard: Message[] = [];
+  for (let round = 0; lone.sent.length > 0; round++) {
+    if (round > 20) throw new Error("the member does not come to rest");
+    for (const sent of lone.sent.splice(0)) {
+      if (sent.type !== "paxos") continue;
+      heard.push(sent.message);
+      const answer = answerOf(sent.message);
+      if (answer !== null) await lone.receive({ type: "paxos", message: answer });
+    }
+  }
+  return heard;
+}
+
+function answerOf(message: Message): Message | null {
+  const chosenThrough = slot(0);
+  if (message.type === "preVote")
+    return { type: "preVoteReply", nonce: message.nonce, granted: true, promised: ZERO_BALLOT, chosenThrough };
+  if (message.type === "prepare") return { ...message, type: "promise", entries: [], nextSlot: null, chosenThrough };
+  if (message.type !== "accept") return null;
+  const through = slot(message.firstSlot + message.values.length - 1);
+  return { type: "accepted", ballot: message.ballot, from: message.firstSlot, through };
+}
+
+async function startLeader(thrifty = false, disk = { hangs: false }): Promise<LoneMember> {
+  const append: Storage["append"] = (records, firstRecord) => {
+    if (!disk.hangs) setImmediate(() => lone.member.durable(firstRecord + records.length - 1));
+  };
+  const lone: LoneMember = new LoneMember({ append }, { thrifty });
+  for (let tries = 0; !lone.member.leads; tries++) {
+    if (tries > 100) throw new Error("the member does not become the leader");
+    await lone.passes(100);
+    await follow(lone);
+  }
+  return lone;
+}
+
+it("tells an idle cluster within two milliseconds that a change is chosen, without waiting for the next heartbeat", async () => {
+  const lone = await startLeader();
+  await lone.soon();
+  await follow(lone);
+  lone.member.write(put("k", "v"), () => {});
+  await lone.receive({ type: "disk", full: false });
+  const [accept] = (await follow(lone)).filter(({ type }) => type === "accept");
+  await lone.soon();
+  const heard = await follow(lone);
+  expect(accept).toBeDefined();
+  expect(heard).toContainEqual(
+    expect.objectContaining({ type: "heartbeat", chosenThrough: accept?.type === "accept" ? accept.firstSlot : null }),
+  );
+});
+
+it("holds an accept and a second write back only until its timer fires, even if its disk hangs", async () => {
+  const disk = { hangs: false };
+  const lone = await startLeader(true, disk);
+  await lone.soon();
+  await follow(lone);
+  disk.hangs = true;
+  const entriesSent = (): number[] =>
+    lone.sent.flatMap((sent) =>
+      sent.type === "paxos" && sent.message.type === "accept" ? [sent.message.values.length] : [],
+    );
+  for (const key of ["a", "b"]) {
+    lone.member.write(put(key, "v"), () => {});
+    await lone.receive({ type: "disk", full: false });
+  }
+  expect(entriesSent()).toEqual([1]);
+  await lone.soon();
+  expect(entriesSent()).toEqual([1, 1, 2]);
+});

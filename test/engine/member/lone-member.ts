@@ -1,0 +1,152 @@
+import { expect, onTestFinished } from "vitest";
+import { Member } from "../../../src/engine/member/member.ts";
+import type { MemberParts } from "../../../src/engine/member/member-parts.ts";
+import {
+  decodePeerMessage,
+  encodePeerMessage,
+  type PeerMessage,
+} from "../../../src/engine/member/peers/peer-messages.ts";
+import { ZERO_BALLOT } from "../../../src/paxos/ballot.ts";
+import { slot } from "../../../src/paxos/ids.ts";
+import type { LogRecord } from "../../../src/paxos/records.ts";
+import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
+import { StateMachine } from "../../../src/store/state-machine.ts";
+import type { Fence } from "../../../src/engine/storage/folder/fence-file.ts";
+import type { Storage, StorageStats } from "../../../src/engine/storage/interface.ts";
+import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+import { EMPTY_HISTORY } from "./forks/report.ts";
+
+export const SELF = memberIdOf(1);
+export const LEADER = memberIdOf(2);
+
+const voters = [1, 2, 3].map((number) => ({ id: memberIdOf(number), name: `m${number}`, address: "" }));
+const BOOTSTRAP = {
+  cluster: "c".repeat(32),
+  origin: foundedAt(0),
+  configuration: { voters, learners: [], removed: [] },
+  configurationSlot: slot(0),
+};
+const STATS: StorageStats = {
+  logBytes: 0,
+  segments: 1,
+  records: 41,
+  bytesSinceSnapshot: 0,
+  snapshotBytes: 0,
+  syncs: 0,
+  waitingBytes: 0,
+  full: false,
+  scarce: false,
+};
+
+/**
+ * One of three members. Its storage only records what is appended, it has a link to its leader, and its clock only
+ * moves in `passes`.
+ */
+export class LoneMember {
+  readonly member: Member;
+  readonly records: LogRecord[] = [];
+  readonly sent: PeerMessage[] = [];
+  readonly fences: Fence[] = [];
+  readonly folderEvents: string[] = [];
+  readonly warnings: unknown[] = [];
+  /** Gets the rule that a peer broke. */
+  brokeRules: (fault: string) => void = (fault) => expect.unreachable(fault);
+  stats: StorageStats = STATS;
+  nowMs = 0;
+  turns = 0;
+  /** Runs the next turn. By default, all turns follow each other before anything else happens. */
+  defer: (task: () => void) => void = queueMicrotask;
+  readonly #timers: (() => void)[] = [];
+  readonly #soon: (() => void)[] = [];
+
+  constructor(
+    storage: Partial<Storage> = {},
+    options: Pick<MemberParts, "thrifty" | "limits" | "passesIdleTicks"> = {},
+  ) {
+    this.member = new Member({
+      ...options,
+      storage: this.#storage(storage),
+      bootstrap: BOOTSTRAP,
+      state: new StateMachine(),
+      nonceSeed: 1,
+      observer: {
+        event: () => {},
+        proposalsEnded: () => {},
+        committed: () => {},
+        turnEnded: () => void (this.turns += 1),
+        dropped: () => {},
+        brokeRules: (_peer, fault) => this.brokeRules(fault),
+        warning: (_message, error) => void this.warnings.push(error),
+        diskSpace: () => {},
+        scrubbed: () => void this.folderEvents.push("scrubbed"),
+        damaged: () => void this.folderEvents.push("damaged"),
+        repaired: () => void this.folderEvents.push("repaired"),
+        fenced: (fence) => void this.fences.push(fence),
+      },
+      links: {
+        send: (_to, bytes) => this.sent.push(decodePeerMessage(bytes)) > 0,
+        flush: () => {},
+        setPeers: () => {},
+      },
+      clock: {
+        nowMs: () => this.nowMs,
+        random: () => 0.5,
+        defer: (task) => this.defer(task),
+        schedule: (_, task) => {
+          this.#soon.push(task);
+          return () => {};
+        },
+        every: (_, task) => {
+          this.#timers.push(task);
+          return () => {};
+        },
+      },
+    });
+    onTestFinished(() => this.member.stop());
+    this.member.linkUp(LEADER, 1);
+    this.member.receive(LEADER, encodePeerMessage(EMPTY_HISTORY));
+  }
+
+  #storage(over: Partial<Storage>): Storage {
+    return {
+      identity: { name: "m1", id: SELF },
+      bootstrap: BOOTSTRAP,
+      recovered: { promised: ZERO_BALLOT, ownRound: 0, snapshot: null, entries: [], chosenThrough: slot(0) },
+      forgetEntries: () => {},
+      saveBootstrap: async () => {},
+      stateVersion: 1,
+      allowVersion: async () => {},
+      append: (more) => void this.records.push(...more),
+      readValues: async () => [],
+      keepLog: () => {},
+      writeSnapshot: async () => {},
+      openSnapshot: async () => null,
+      progress: { peers: null, save: async () => {} },
+      scrub: async function* () {},
+      beginRepair: async () => {},
+      rewriteLog: async () => {},
+      stats: () => this.stats,
+      close: async () => {},
+      ...over,
+    };
+  }
+
+  /** Moves the clock, then runs every periodic task once. */
+  async passes(ms: number): Promise<void> {
+    this.nowMs += ms;
+    for (const task of [...this.#timers]) task();
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+
+  /** Runs what the member wants to do before the next tick. The clock stands still. */
+  async soon(): Promise<void> {
+    for (const task of this.#soon.splice(0)) task();
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+
+  /** Delivers a message from a peer and runs everything that follows from it. */
+  async receive(message: PeerMessage, from = LEADER): Promise<void> {
+    this.member.receive(from, encodePeerMessage(message));
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+}

@@ -1,0 +1,30 @@
+import { PEER_CODEC } from "../../../src/engine/member/peers/peer-codec.ts";
+import { slot } from "../../../src/paxos/ids.ts";
+import { scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
+import { Machine, type MachineOptions } from "../../../src/simulation/simulator/machine.ts";
+import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
+import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
+
+/** Links that lose nothing. */
+export const LOSSLESS = { jitterMs: 0, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
+
+const DEFAULTS = {
+  checker: new Proxy({}, { get: () => () => {} }) as SafetyChecker,
+  limits: {},
+  thrifty: true,
+  snapshotBytes: 64 * 1024 * 1024,
+  syncMs: () => 0.5,
+  callMs: () => 0,
+  codec: () => PEER_CODEC,
+  isRemembered: () => false,
+};
+
+type Options = Partial<MachineOptions> & Pick<MachineOptions, "world" | "network" | "segmentBytes">;
+
+/** Simulated machines with real members, without faults and checks. The last `learners` of them are learners. */
+export function createMachines(size: number, options: Options, learners = 0): Machine[] {
+  const { voters: all } = scenarioConfiguration(size);
+  const configuration = { voters: all.slice(0, size - learners), learners: all.slice(size - learners), removed: [] };
+  const bootstrap = { cluster: "c".repeat(32), origin: foundedAt(0), configuration, configurationSlot: slot(0) };
+  return all.map((_, index) => new Machine(index + 1, 1, bootstrap, { ...DEFAULTS, ...options }));
+}

@@ -1,0 +1,143 @@
+import { describe, expect, it } from "vitest";
+import { HistoryKeeper } from "../../../../src/engine/member/memory/history-keeper.ts";
+import type { Retention } from "../../../../src/engine/member/memory/memory-plan.ts";
+import { fake } from "../fake.ts";
+
+const MINUTE = 60_000;
+
+/** A leader that keeps history for 10 minutes and up to 100 bytes. Each revision takes one byte until it is freed. */
+class World {
+  nowMs = 0;
+  revision = 1;
+  compactRevision = 0;
+  leads = true;
+  isFreeing = false;
+  isTight = false;
+  historyBytes: number | null = null;
+  /** The compactions that were proposed. */
+  readonly proposed: number[] = [];
+  finish: () => void = () => {};
+  readonly keeper: HistoryKeeper;
+
+  constructor(retention: Retention = { ms: 10 * MINUTE }) {
+    this.keeper = new HistoryKeeper(
+      fake(() => ({
+        parts: { retention },
+        plan: { historyBytes: 100 },
+        clock: { nowMs: () => this.nowMs },
+        state: {
+          revision: this.revision,
+          compactRevision: this.compactRevision,
+          bytes: { history: this.historyBytes ?? this.revision - this.compactRevision },
+        },
+        mayPropose: this.leads,
+        applier: { freeing: this.isFreeing },
+      })),
+      fake(() => ({
+        submitOwn: (command, done) => {
+          if (command.type !== "compact") return;
+          this.proposed.push(command.revision);
+          this.finish = () => {
+            this.compactRevision = command.revision;
+            (done as () => void)();
+          };
+        },
+      })),
+      fake(() => ({ tight: this.isTight })),
+    );
+  }
+
+  /** One write a minute. */
+  passes(minutes: number): void {
+    for (let minute = 0; minute < minutes; minute++) {
+      this.keeper.tick();
+      this.finish();
+      this.nowMs += MINUTE;
+      this.revision += 1;
+    }
+    this.keeper.tick();
+  }
+}
+
+describe("history is compacted", () => {
+  it("once it is older than the retention period, a minute at a time", () => {
+    const world = new World();
+    world.passes(10);
+    expect(world.proposed).toEqual([1]);
+    world.passes(3);
+    expect(world.proposed).toEqual([1, 2, 3, 4]);
+  });
+
+  it("only for lack of memory, if the retention has no end", () => {
+    const world = new World({ ms: Infinity });
+    world.passes(98);
+    expect(world.proposed).toEqual([]);
+    world.passes(1);
+    expect(world.proposed).toEqual([50]);
+  });
+
+  it("every five minutes, if the retention counts revisions", () => {
+    const world = new World({ revisions: 7 });
+    world.passes(19);
+    expect(world.proposed).toEqual([4, 9]);
+  });
+
+  it("not at all while nothing new is written", () => {
+    const world = new World();
+    world.passes(12);
+    world.finish();
+    const { revision } = world;
+    for (let second = 0; second < 3_600; second++) {
+      world.nowMs += 1_000;
+      world.keeper.tick();
+      world.finish();
+    }
+    expect(world.proposed.at(-1)).toBe(revision);
+    expect(world.proposed.length).toBeLessThan(14);
+  });
+
+  it("by the older half when it takes too much memory, and again only once that is free", () => {
+    const world = new World();
+    world.revision = 100;
+    world.keeper.tick();
+    expect(world.proposed).toEqual([50]);
+    world.revision = 160;
+    world.keeper.tick();
+    expect(world.proposed).toEqual([50]);
+    world.finish();
+    world.isFreeing = true;
+    world.keeper.tick();
+    expect(world.proposed).toEqual([50]);
+    world.isFreeing = false;
+    world.keeper.tick();
+    expect(world.proposed).toEqual([50, 105]);
+  });
+
+  it("completely when a member is close to its quota, so that deletes free memory at once", () => {
+    const world = new World();
+    world.isTight = true;
+    world.revision = 20;
+    world.keeper.tick();
+    world.finish();
+    world.keeper.tick();
+    expect(world.proposed).toEqual([20]);
+    world.revision = 21;
+    world.keeper.tick();
+    expect(world.proposed).toEqual([20, 21]);
+    world.finish();
+    world.historyBytes = 0;
+    world.revision = 22;
+    world.keeper.tick();
+    expect(world.proposed).toEqual([20, 21]);
+  });
+
+  it("by the leader only; a new one knows how old the history is", () => {
+    const world = new World();
+    world.leads = false;
+    world.passes(10);
+    expect(world.proposed).toEqual([]);
+    world.leads = true;
+    world.keeper.tick();
+    expect(world.proposed).toEqual([1]);
+  });
+});

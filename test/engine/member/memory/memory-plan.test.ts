@@ -1,0 +1,44 @@
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { planHeap, planMemory } from "../../../../src/engine/member/memory/memory-plan.ts";
+import { allowedBytes } from "../../../../src/server/process/process-memory.ts";
+
+const MIB = 1024 * 1024;
+
+describe("the division of a member's memory", () => {
+  it("has room for a million keys of 40 bytes with values of 100 in a container of 512 MiB", () => {
+    const { quotaBytes, historyBytes } = planMemory(512 * MIB, 256 * MIB);
+    expect(quotaBytes).toBeGreaterThanOrEqual(240 * MIB);
+    expect(historyBytes).toBeLessThan(quotaBytes / 2);
+  });
+
+  it("never allocates more than the process may use", () => {
+    fc.assert(
+      fc.property(fc.integer({ min: 192, max: 2 ** 20 }), fc.integer({ min: 64, max: 8_192 }), (mib, heapMib) => {
+        const plan = planMemory(mib * MIB, heapMib * MIB);
+        const { quotaBytes, logBytes, aheadBytes, writesBytes, clientsBytes } = plan;
+        expect(quotaBytes + logBytes + aheadBytes + writesBytes).toBeLessThan((mib - 96) * MIB);
+        expect(quotaBytes + logBytes + aheadBytes + clientsBytes).toBeLessThan((mib - 120) * MIB);
+        expect(quotaBytes).toBeLessThanOrEqual(heapMib * MIB);
+        for (const bytes of Object.values(plan)) expect(Number.isSafeInteger(bytes) && bytes >= 4 * MIB).toBe(true);
+      }),
+    );
+  });
+
+  it("plans a heap that never lowers the quota, and that fits in the process", () => {
+    fc.assert(
+      fc.property(fc.integer({ min: 192, max: 2 ** 20 }), (mib) => {
+        const { youngBytes, firstOldBytes, oldBytes } = planHeap(mib * MIB);
+        expect(planMemory(mib * MIB, oldBytes)).toEqual(planMemory(mib * MIB, Infinity));
+        expect(firstOldBytes).toBeLessThan(oldBytes);
+        expect(oldBytes + 3 * youngBytes).toBeLessThan(mib * MIB * 0.7);
+      }),
+    );
+  });
+
+  it("starts from the container's limit, or from the machine's memory if there is none", () => {
+    expect(allowedBytes(512 * MIB, 8_192 * MIB)).toBe(512 * MIB);
+    expect(allowedBytes(2 ** 64, 8_192 * MIB)).toBe(8_192 * MIB);
+    expect(allowedBytes(0, 8_192 * MIB)).toBe(8_192 * MIB);
+  });
+});

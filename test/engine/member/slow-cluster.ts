@@ -1,0 +1,114 @@
+import { expect } from "vitest";
+import { SynodError } from "../../../src/base/errors/synod-error.ts";
+import type { Member } from "../../../src/engine/member/member.ts";
+import { LARGE_MEMORY, type MemoryPlan } from "../../../src/engine/member/memory/memory-plan.ts";
+import { parseClimate, periodAt, syncMsOf } from "../../../src/simulation/simulator/climate.ts";
+import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
+import { Machine } from "../../../src/simulation/simulator/machine.ts";
+import { Network } from "../../../src/simulation/simulator/network.ts";
+import { World } from "../../../src/simulation/simulator/world.ts";
+import { put } from "../../store/helpers.ts";
+import { createMachines, LOSSLESS } from "./machines.ts";
+
+const QUIET = { latencyMs: 0.1, ...LOSSLESS };
+
+/** How a request ended: the type of its result, or the code of its error. `ms` is simulated time. */
+export interface Ending {
+  readonly outcome: string;
+  readonly ms: number;
+}
+
+interface Options {
+  readonly seed?: number;
+  /** The number of voters. Default: 3. */
+  readonly size?: number;
+  readonly memory?: MemoryPlan;
+}
+
+/** Real members without faults, on simulated links and disks. For `climate`, see `parseClimate`. */
+export class SlowCluster {
+  readonly world: World;
+  readonly #machines: Machine[];
+
+  /** Resolves once a leader serves and all members have measured their links and disks. */
+  static async start(climate: string, options: Options = {}): Promise<SlowCluster> {
+    const cluster = new SlowCluster(climate, options);
+    await cluster.until(() => cluster.#machines.every(({ member }) => member?.health().ready));
+    await cluster.write(cluster.leader, put("first", ""));
+    await cluster.pass(5_000);
+    return cluster;
+  }
+
+  private constructor(text: string, { seed = 1, size = 3, memory = LARGE_MEMORY }: Options) {
+    const world = (this.world = new World(seed, drainPromises));
+    const climate = parseClimate(text);
+    const syncMs = (machine: number): number => 0.1 + syncMsOf(periodAt(climate, world.nowMs), machine);
+    this.#machines = createMachines(size, { world, network: () => network, memory, segmentBytes: 256 * 1024, syncMs });
+    const network: Network = new Network(world, () => QUIET, this.#machines, climate);
+    for (const machine of this.#machines) machine.start();
+  }
+
+  get leader(): Member {
+    return this.members.find(({ leads }) => leads) as Member;
+  }
+
+  get followers(): [Member, Member] {
+    return this.members.filter(({ leads }) => !leads) as [Member, Member];
+  }
+
+  get members(): Member[] {
+    return this.#machines.flatMap(({ member }) => member ?? []);
+  }
+
+  /** Whether some member is the leader and serves. */
+  get serves(): boolean {
+    return this.members.some((member) => member.status().ready);
+  }
+
+  /** Returns a function that starts the member again. */
+  kill(member: Member): () => void {
+    const machine = this.#machineOf(member);
+    machine.kill();
+    return () => machine.start();
+  }
+
+  pass(ms: number): Promise<void> {
+    return this.world.run(this.world.nowMs + ms);
+  }
+
+  /** Runs until `holds`, and returns how long that took. Fails after five simulated minutes. */
+  async until(holds: () => boolean): Promise<number> {
+    const startMs = this.world.nowMs;
+    await this.world.run(startMs + 300_000, holds);
+    expect(holds()).toBe(true);
+    return this.world.nowMs - startMs;
+  }
+
+  /** Calls a member the way its process would. */
+  call(member: Member, task: () => void): void {
+    const machine = this.#machineOf(member);
+    machine.whenAwake(machine.boot, task);
+  }
+
+  /** Starts a request at `member`, and runs until it has ended. An answer without a type counts as "ok". */
+  async request(member: Member, start: (done: (answer: object | null) => void) => void): Promise<Ending> {
+    let outcome = "";
+    const done = (answer: object | null): void => void (outcome = outcomeOf(answer));
+    this.call(member, () => start(done));
+    const ms = await this.until(() => outcome !== "");
+    return { outcome, ms };
+  }
+
+  write(member: Member, command: Uint8Array): Promise<Ending> {
+    return this.request(member, (done) => member.write(command, done));
+  }
+
+  #machineOf(member: Member): Machine {
+    return this.#machines.find((machine) => machine.member === member) as Machine;
+  }
+}
+
+export function outcomeOf(answer: object | null): string {
+  if (answer instanceof SynodError) return answer.code;
+  return answer !== null && "type" in answer ? String(answer.type) : "ok";
+}

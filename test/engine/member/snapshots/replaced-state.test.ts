@@ -1,0 +1,88 @@
+import { expect, it } from "vitest";
+import { collectGarbage } from "../../../../src/server/process/process-memory.ts";
+import { ZERO_BALLOT } from "../../../../src/paxos/ballot.ts";
+import { slot } from "../../../../src/paxos/ids.ts";
+import type { SnapshotHandle } from "../../../../src/paxos/records.ts";
+import { scenarioConfiguration } from "../../../../src/simulation/scenario/names.ts";
+import type { StateMachine } from "../../../../src/store/state-machine.ts";
+import { corrupt } from "../../../../src/engine/storage/errors.ts";
+import { bytesOfSnapshot, del, Machine, put } from "../../../store/helpers.ts";
+import { LEADER, LoneMember } from "../lone-member.ts";
+
+const machine = new Machine();
+machine.apply(put("k", "new"));
+const BYTES = bytesOfSnapshot(machine.state.snapshot());
+const HANDLE: SnapshotHandle = {
+  slot: slot(10),
+  configuration: scenarioConfiguration(3),
+  configurationSlot: slot(0),
+  leaderBallot: ZERO_BALLOT,
+  leaderChanges: 0,
+  epochs: [],
+  promised: ZERO_BALLOT,
+  cluster: "c".repeat(32),
+  checksum: machine.state.checksum,
+};
+
+/** A member that lags and gets a snapshot. Its disk answers when the test calls `readable`. */
+async function replacing(): Promise<{
+  lone: LoneMember;
+  old: WeakRef<StateMachine>;
+  readable: (error?: Error) => Promise<void>;
+}> {
+  const read = Promise.withResolvers<Uint8Array>();
+  const reader = { handle: HANDLE, size: BYTES.length, read: () => read.promise, close: async () => {} };
+  const lone = new LoneMember({
+    openSnapshot: async () => reader,
+    writeSnapshot: async (_handle, chunks) => {
+      for await (const _ of chunks);
+    },
+  });
+  const old = new WeakRef(lone.member.state);
+  await lone.receive({ type: "paxos", message: { type: "needsSnapshot", snapshotSlot: slot(10) } });
+  expect(lone.sent).toContainEqual(expect.objectContaining({ type: "snapshotRequest" }));
+  await lone.receive({ type: "snapshotChunk", handle: HANDLE, size: BYTES.length, offset: 0, bytes: BYTES });
+  const readable = async (error?: Error): Promise<void> => {
+    if (error === undefined) read.resolve(BYTES);
+    else read.reject(error);
+    await lone.passes(0);
+  };
+  return { lone, old, readable };
+}
+
+it("a member discards its state before it restores a snapshot, and serves again once that is done", async () => {
+  const { lone, readable } = await replacing();
+  const answers: unknown[] = [];
+  lone.member.read((error) => answers.push(error));
+  lone.member.write(del("k"), (outcome) => answers.push(outcome));
+  expect(answers).toMatchObject([{ code: "SYNOD_ERR_STARTING" }, { code: "SYNOD_ERR_STARTING" }]);
+  expect([lone.member.refusal?.code, lone.member.state.counts.keys]).toEqual(["SYNOD_ERR_STARTING", 0]);
+  await readable();
+  expect([lone.member.refusal, lone.member.appliedSlot, lone.member.state.counts.keys]).toEqual([null, 10, 1]);
+});
+
+it("nothing keeps the old state in memory while its successor is restored", async () => {
+  const { old } = await replacing();
+  collectGarbage();
+  expect(old.deref()).toBeUndefined();
+});
+
+it("a member votes while it restores a snapshot", async () => {
+  const { lone } = await replacing();
+  const ballot = { round: 9, memberId: LEADER };
+  await lone.receive({ type: "paxos", message: { type: "prepare", ballot, fromSlot: slot(1) } });
+  expect(lone.records).toContainEqual(expect.objectContaining({ type: "promised" }));
+});
+
+it("a member whose snapshot cannot be read back is fenced, because it has no state any more", async () => {
+  const { lone, readable } = await replacing();
+  await readable(corrupt("10.snap", 5, "wrong"));
+  expect(lone.fences).toMatchObject([{ kind: "corrupt" }]);
+});
+
+it("a member that stops while it restores a snapshot leaves its log as it is", async () => {
+  const { lone, readable } = await replacing();
+  await lone.member.stop();
+  await readable();
+  expect(lone.warnings).toEqual([]);
+});

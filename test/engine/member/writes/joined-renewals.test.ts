@@ -1,0 +1,75 @@
+import { describe, expect, it } from "vitest";
+import { decodeCommand, encodeCommand } from "../../../../src/store/commands.ts";
+import type { LeaseId } from "../../../../src/store/records.ts";
+import { refused, type Result } from "../../../../src/store/results.ts";
+import { put } from "../../../store/helpers.ts";
+import { WriteWorld } from "./write-world.ts";
+
+const renew = (id: LeaseId): Uint8Array => encodeCommand({ type: "renewLease", id });
+const renewed = (id: LeaseId): Result => ({ type: "leaseRenewed", id, ttlMs: 10_000 });
+
+function leading(batchCommands = 100): WriteWorld {
+  const world = new WriteWorld({ batchCommands });
+  world.leads = true;
+  return world;
+}
+
+/** The commands of each proposal, without log time. */
+const sent = ({ sent: batches }: WriteWorld): unknown[][] =>
+  batches.map(({ commands }) => commands.map(decodeCommand).filter(({ type }) => type !== "advanceTime"));
+
+describe("the renewals of one turn", () => {
+  it("share one command, which comes after the other writes", () => {
+    const world = leading();
+    for (const command of [renew(7n), put("a", "1"), renew(-9n)]) world.submit(command);
+    world.router.route();
+    expect(sent(world)).toEqual([[expect.objectContaining({ type: "put" }), { type: "renewLeases", ids: [7n, -9n] }]]);
+  });
+
+  it("are answered each with its own result, as are the writes next to them", () => {
+    const world = leading();
+    const answers = [renew(7n), put("a", "1"), renew(8n), renew(9n), put("b", "1")].map((each) => world.submit(each));
+    world.router.route();
+    const results = [renewed(7n), refused("SYNOD_ERR_NO_SUCH_LEASE"), renewed(9n)];
+    world.router.applied(world.lastId, [
+      { type: "timeAdvanced" },
+      { type: "written", revision: 2 },
+      { type: "written", revision: 3 },
+      { type: "leasesRenewed", results },
+    ]);
+    expect(answers).toEqual([
+      [renewed(7n)],
+      [{ type: "written", revision: 2 }],
+      [refused("SYNOD_ERR_NO_SUCH_LEASE")],
+      [renewed(9n)],
+      [{ type: "written", revision: 3 }],
+    ]);
+  });
+
+  it("are divided into commands of limited size", () => {
+    const world = leading(2);
+    for (const id of [1n, 2n, 3n]) world.submit(renew(id));
+    world.router.route();
+    expect(sent(world)).toEqual([[{ type: "renewLeases", ids: [1n, 2n] }], [{ type: "renewLease", id: 3n }]]);
+  });
+
+  it("are proposed again, individually, when it is not known whether they were executed", () => {
+    const world = leading();
+    const answers = [1n, 2n].map((id) => world.submit(renew(id)));
+    world.router.route();
+    world.router.failed(world.lastId, "unknown");
+    const late = world.submit(renew(3n));
+    world.router.route();
+    expect(sent(world)[1]).toEqual([{ type: "renewLeases", ids: [1n, 2n, 3n] }]);
+    const results = [renewed(1n), renewed(2n), renewed(3n)];
+    world.router.applied(world.lastId, [{ type: "timeAdvanced" }, { type: "leasesRenewed", results }]);
+    expect([...answers, late]).toEqual(results.map((result) => [result]));
+  });
+
+  it("are forwarded to the leader one by one", () => {
+    const world = new WriteWorld();
+    for (const id of [1n, 2n]) world.submit(renew(id));
+    world.router.route();
+    expect(sent(world)).toEqual([[1n, 2n].map((id) => ({ type: "renewLease", id }))]);
+  });
+});

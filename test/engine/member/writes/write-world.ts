@@ -1,0 +1,136 @@
+import { SynodError } from "../../../../src/base/errors/synod-error.ts";
+import type { ErrorCode } from "../../../../src/base/errors/table.ts";
+import { WriteRouter } from "../../../../src/engine/member/writes/write-router.ts";
+import type { MemberId } from "../../../../src/paxos/ids.ts";
+import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
+import { decodeCommand } from "../../../../src/store/commands.ts";
+import { keyToText } from "../../../../src/store/key.ts";
+import type { Result } from "../../../../src/store/results.ts";
+import { withoutCaller } from "../../../../src/store/users/caller.ts";
+import { plain } from "../outcome.ts";
+import { TIME_BALLOT } from "../../../store/helpers.ts";
+import type { WriteEnd } from "../../../../src/engine/member/writes/write.ts";
+import type { WriteLimits } from "../../../../src/engine/member/writes/write-limits.ts";
+import { fake } from "../fake.ts";
+import { LARGE_MEMORY } from "../../../../src/engine/member/memory/memory-plan.ts";
+
+/** A batch that the router sent. `to` is null if it was proposed here. */
+export interface SentBatch {
+  readonly id: number;
+  readonly to: MemberId | null;
+  readonly commands: readonly Uint8Array[];
+  /** For proposals: whether the batch was marked as growing the state. */
+  readonly grows?: boolean;
+}
+
+/** A router with a fake member that tests control. It starts as a follower of member 1. */
+export class WriteWorld {
+  readonly router: WriteRouter;
+  nowMs = 0;
+  logTimeMs = 0;
+  leads = false;
+  hasLeases = false;
+  roomBytes = Infinity;
+  campaigns = false;
+  full = false;
+  memoryFull = false;
+  logFull = false;
+  candidate: MemberId | null = null;
+  leader: MemberId | null = memberIdOf(1);
+  linkTakesMore = true;
+  stateVersion = 1;
+  understood = 1;
+  congested = false;
+  readonly peer = { isCongested: () => this.congested };
+  /** The weights of commands, by their key. Other commands have none. */
+  readonly weights = new Map<string | null, number>();
+  readonly sent: SentBatch[] = [];
+  readonly ended: {
+    readonly outcome: WriteEnd;
+    readonly commands: number;
+    readonly seconds: number;
+  }[] = [];
+
+  constructor({ timeoutMs = 5_000, ...limits }: Partial<WriteLimits & { timeoutMs: number }> = {}, firstId = 1) {
+    this.router = new WriteRouter(
+      fake(() => ({
+        clock: { nowMs: () => this.nowMs },
+        waitMs: () => timeoutMs,
+        logClock: { read: () => ({ timeMs: this.logTimeMs, ballot: TIME_BALLOT }) },
+        plan: LARGE_MEMORY,
+        others: [],
+        mayPropose: this.leads,
+        linkedLeader: this.leader,
+        linkedCandidate: this.candidate,
+        state: {
+          hasLeases: this.hasLeases,
+          version: this.stateVersion,
+          weigh: (command) => (this.weights.size === 0 ? 0 : (this.weights.get(keyOf(command)) ?? 0)),
+        },
+        core: {
+          roomBytes: this.roomBytes,
+          isCampaigning: this.campaigns,
+          waitsForCatchUp: this.logFull,
+          step: (input) =>
+            input.type === "propose" &&
+            this.sent.push({ id: input.proposalId, to: null, commands: input.commands, grows: input.grows === true }),
+        },
+        peers: {
+          versionOf: () => this.understood,
+          send: (to, sent) =>
+            this.linkTakesMore &&
+            sent.type === "forward" &&
+            this.sent.push({ id: sent.id, to, commands: sent.commands }) > 0,
+        },
+        parts: {
+          nonceSeed: firstId,
+          storage: { stats: () => fake(() => ({ bytesSinceSnapshot: 0, waitingBytes: 0 })) },
+          observer: {
+            proposalsEnded: (outcome, commands) => this.ended.push({ outcome, commands, seconds: 0 }),
+            committed: (seconds) => Object.assign(this.ended.at(-1) ?? {}, { seconds }),
+          },
+        },
+      })),
+      fake(() => ({ refusesGrowth: this.full })),
+      fake(() => ({ full: this.memoryFull })),
+      limits,
+    );
+  }
+
+  /** Submits a write. Returns its answers, including later ones. */
+  submit(command: Uint8Array, fromPeer = false): (Result | ErrorCode)[] {
+    const answers: (Result | ErrorCode)[] = [];
+    this.router.submit(command, (outcome) => void answers.push(plain(outcome)), fromPeer ? this.peer : null);
+    return answers;
+  }
+
+  /** Answers the first writes of a forwarded batch. */
+  forwarded(from: MemberId, id: number, outcomes: readonly (Result | SynodError)[]): void {
+    this.router.forwarded(
+      from,
+      id,
+      outcomes.map((outcome, index) => ({ index, outcome })),
+    );
+  }
+
+  /** The id of the latest batch. */
+  get lastId(): number {
+    return (this.sent.at(-1) as SentBatch).id;
+  }
+
+  /** The keys that each sent batch writes. */
+  get sentKeys(): string[][] {
+    return this.sent.map(({ commands }) => writesIn(commands).map((command) => keyOf(command) as string));
+  }
+}
+
+/** The commands without log time, which the router adds itself. */
+export function writesIn(commands: readonly Uint8Array[]): Uint8Array[] {
+  return commands.filter((command) => keyOf(command) !== null);
+}
+
+/** The key that a command writes; null if it writes none. */
+export function keyOf(command: Uint8Array): string | null {
+  const decoded = decodeCommand(withoutCaller(command));
+  return decoded.type === "put" || decoded.type === "delete" ? keyToText(decoded.key) : null;
+}

@@ -1,0 +1,58 @@
+import { expect, it } from "vitest";
+import type { Membership } from "../../../src/api/service.ts";
+import { admit } from "../../../src/engine/membership/admission.ts";
+import { type Listed, Roster } from "../../../src/engine/membership/roster.ts";
+import { boundedFetch } from "../../../src/api/calls/bounded-fetch.ts";
+import { StateMachine } from "../../../src/store/state-machine.ts";
+
+const [FIRST, SECOND] = ["1".repeat(32), "2".repeat(32)];
+const EMPTY = { id: FIRST, name: "new", cluster: null, fenced: null, founding: { existing: true, peers: "new=new:1" } };
+
+/** A reservation in a real state. Each `meet` is a leader that has seen it unused, and gets this status. */
+async function reservation() {
+  const state = new StateMachine();
+  const roster = new Roster({
+    configuration: { voters: [], learners: [], removed: [] },
+    roster: state.roster,
+    read: (query, _, done) => done(state.answer(query)),
+    write: (command, done) => queueMicrotask(() => done(state.apply(1, command))),
+  });
+  const urls = { peerUrls: ["http://new:1"], clientUrls: [] };
+  await roster.edit(() => [{ etcdId: "e".repeat(16), memberId: null, autoPromote: true, ...urls }]);
+  const unused = roster.list()[0] as Listed;
+  const added: string[] = [];
+  const membership = { add: async ({ id }: { id: string }) => added.push(id) } as unknown as Membership;
+  const meet = (status: object) => {
+    const fetch = boundedFetch(async () => Response.json(status));
+    return admit({ roster, membership, fetch, signal: new AbortController().signal }, unused);
+  };
+  return { roster, added, meet };
+}
+
+it("gives a reservation to one id, even if two leaders race", async () => {
+  const { added, meet } = await reservation();
+  await Promise.allSettled([meet(EMPTY), meet({ ...EMPTY, id: SECOND })]);
+  await expect(meet({ ...EMPTY, id: SECOND })).rejects.toThrow("lost its data");
+  expect(added).toEqual([FIRST]);
+  await meet(EMPTY);
+  expect(added).toEqual([FIRST, FIRST]);
+});
+
+it("admits nobody once the reservation is removed", async () => {
+  const { roster, added, meet } = await reservation();
+  await roster.edit(() => []);
+  await expect(meet(EMPTY)).rejects.toThrow("has changed");
+  expect(added).toEqual([]);
+});
+
+it.each([
+  ["belongs to a cluster", { cluster: SECOND }],
+  ["may found a cluster", { founding: { existing: false } }],
+  ["is fenced", { fenced: "damaged" }],
+  ["has a malformed id", { id: "x" }],
+  ["sends a huge answer", { version: "x".repeat(300_000) }],
+])("keeps the reservation if the process %s", async (_, status) => {
+  const { roster, meet } = await reservation();
+  await expect(meet({ ...EMPTY, ...status })).rejects.toThrow("new:1");
+  expect(roster.list()).toMatchObject([{ memberId: null }]);
+});

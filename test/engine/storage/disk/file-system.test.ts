@@ -1,0 +1,116 @@
+import { constants, readFileSync } from "node:fs";
+import { mkdtemp, open, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.ts";
+import { VolatileFileSystem } from "../../../support/volatile-file-system.ts";
+
+let folder = "";
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), "synod-files-"));
+});
+
+afterEach(() => rm(folder, { recursive: true, force: true }));
+
+it.runIf(process.platform === "linux")(
+  "a reread bypasses the page cache, which would hide damage",
+  async ({ skip }) => {
+    const path = join(folder, "one");
+    await writeFile(path, "one");
+    await (await open(path, constants.O_DIRECT).catch(() => skip("This file system has no direct reads."))).close();
+    const file = await new NodeFileSystem().open(path, "reread");
+    const [, flags = ""] =
+      /flags:\s+(\d+)/.exec(readFileSync(`/proc/self/fdinfo/${Reflect.get(file, "fd")}`, "utf8")) ?? [];
+    await file.close();
+    expect(Number.parseInt(flags, 8) & constants.O_DIRECT).toBe(constants.O_DIRECT);
+  },
+);
+
+describe.each([
+  ["real", () => new NodeFileSystem()],
+  ["volatile", () => new VolatileFileSystem()],
+])("the %s file system", (_kind, make) => {
+  it("rereads any part of a file, also after it was shortened", async () => {
+    const [files, path] = [make(), join(folder, "one")];
+    const bytes = Uint8Array.from({ length: 10_000 }, (_, at) => at % 251);
+    const file = await files.open(path, "create");
+    await file.write(bytes, 0);
+    await file.datasync();
+    await file.truncate(9_001);
+    const again = await files.open(path, "reread");
+    for (const at of [0, 1, 4_095, 8_900, 9_001, 20_000])
+      expect(await again.read(at, 300)).toEqual(bytes.slice(at, Math.min(at + 300, 9_001)));
+    const overlapping = [again.read(0, 300), again.read(5_000, 300)];
+    expect(await Promise.all(overlapping)).toEqual([bytes.slice(0, 300), bytes.slice(5_000, 5_300)]);
+    expect(await again.read(0, 2 ** 21)).toEqual(bytes.slice(0, 9_001));
+    await Promise.all([file.close(), again.close()]);
+  });
+
+  it("writes, reads, renames, lists and removes", async () => {
+    const files = make();
+    const nested = join(folder, "a/b");
+    await files.makeFolder(nested);
+    const file = await files.open(join(nested, "one"), "create");
+    await file.write(Uint8Array.of(1, 2, 3), 2);
+    expect(await file.size()).toBe(5);
+    expect([...(await file.read(1, 10))]).toEqual([0, 1, 2, 3]);
+    await file.datasync();
+    await file.write(Uint8Array.of(9), 3);
+    await file.close();
+    await files.rename(join(nested, "one"), join(nested, "two"));
+    await files.syncFolder(nested);
+    expect(await files.list(nested)).toEqual(["two"]);
+    expect([...((await files.readFile(join(nested, "two"))) ?? [])]).toEqual([0, 0, 1, 9, 3]);
+    await files.remove(join(nested, "two"));
+    await files.remove(join(nested, "two"));
+    expect(await files.readFile(join(nested, "two"))).toBeNull();
+  });
+
+  it("refuses to create a file that exists, and to open one that does not", async () => {
+    const files = make();
+    await (await files.open(join(folder, "one"), "create")).close();
+    await expect(files.open(join(folder, "one"), "create")).rejects.toMatchObject({ code: "EEXIST" });
+    await expect(files.open(join(folder, "two"), "write")).rejects.toMatchObject({ code: "ENOENT" });
+  });
+
+  it("gives a lock to one holder at a time", async () => {
+    const files = make();
+    const release = await files.lock(join(folder, "lock"));
+    await expect(make().lock(join(folder, "lock"))).rejects.toMatchObject({ code: "SYNOD_ERR_FOLDER_LOCKED" });
+    await release();
+    await (
+      await files.lock(join(folder, "lock"))
+    )();
+  });
+});
+
+describe("the real file system", () => {
+  it.runIf(process.platform === "linux")("reports a write or a sync that fails", async () => {
+    // Linux refuses to sync this device.
+    const device = await new NodeFileSystem().open("/dev/null", "read");
+    await expect(device.write(Uint8Array.of(1), 0)).rejects.toMatchObject({ syscall: "write" });
+    await expect(device.datasync()).rejects.toMatchObject({ syscall: "fdatasync" });
+    await device.close();
+  });
+
+  it("does not take a file that it cannot read for a missing one", async () => {
+    await expect(new NodeFileSystem().readFile(folder)).rejects.toMatchObject({ code: "EISDIR" });
+  });
+});
+
+it("the volatile file system writes only synced data to the real disk", async () => {
+  const [files, disk] = [new VolatileFileSystem(), new NodeFileSystem()];
+  const path = join(folder, "one");
+  const file = await files.open(path, "create");
+  await file.write(Uint8Array.of(1), 0);
+  await file.datasync();
+  expect(await disk.readFile(path)).toBeNull();
+  await files.syncFolder(folder);
+  await file.write(Uint8Array.of(2), 0);
+  expect([...((await disk.readFile(path)) ?? [])]).toEqual([1]);
+  await file.datasync();
+  expect([...((await disk.readFile(path)) ?? [])]).toEqual([2]);
+  await file.close();
+});

@@ -1,0 +1,325 @@
+import { execFile, spawn } from "node:child_process";
+import { rm } from "node:fs/promises";
+import { request } from "node:http";
+import { promisify } from "node:util";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { SynodClient } from "../../src/index.ts";
+import { TestCluster, until } from "../process/cluster.ts";
+import { holdLock } from "../support/hold-lock.ts";
+import { findEtcd } from "./etcd-process.ts";
+import { GrpcClient, type OpenCall, type Reply } from "./grpc-client.ts";
+
+const cluster = new TestCluster({
+  nodes: 3,
+  disk: "real",
+  etcd: true,
+  electionTimeoutMs: 2_000,
+  snapshotBytes: 2 ** 26,
+});
+/** The member that the tests talk to. A follower has more ways to be wrong than the leader. */
+let follower = "";
+let url = "";
+let client: GrpcClient;
+
+beforeAll(async () => {
+  await cluster.startAll();
+  const leader = await cluster.leader();
+  for (const name of cluster.names) await cluster.untilServing(name);
+  follower = cluster.names.find((name) => name !== leader.name) ?? "";
+  url = cluster.node(follower).etcd ?? "";
+  client = new GrpcClient(url);
+});
+
+afterAll(async () => {
+  client.close();
+  await cluster.shutdown();
+  await rm(cluster.folder, { recursive: true, force: true });
+});
+
+const bytes = (text: string): Buffer => Buffer.from(text);
+const under = (folder: string) => ({ key: bytes(`${folder}/`), range_end: bytes(`${folder}0`) });
+const keysOf = (kvs: Reply[] = []): string[] => kvs.map(({ key }) => key);
+const put = (key: string, value: string, more = {}): Promise<Reply> =>
+  client.call("KV/Put", { key: bytes(key), value: bytes(value), ...more });
+
+/** Five values that do not fit into one page of the state. */
+async function putLarge(folder: string): Promise<string[]> {
+  const keys = [1, 2, 3, 4, 5].map((number) => `${folder}/${number}`);
+  for (const key of keys) await put(key, "x".repeat(600_000));
+  return keys;
+}
+
+async function watch(create_request: object, metadata = {}): Promise<OpenCall> {
+  const call = client.open("Watch/Watch", metadata);
+  call.send({ create_request });
+  expect(await call.next()).toMatchObject({ created: true });
+  return call;
+}
+
+describe("keys", () => {
+  test("ranges, transactions and deletes return all records, whatever their size", async () => {
+    const keys = await putLarge("large");
+    const range = under("large");
+    expect(keysOf((await client.call("KV/Range", range)).kvs)).toEqual(keys);
+    const sorted = await client.call("KV/Range", { ...range, sort_order: 2, limit: 3 });
+    expect([keysOf(sorted.kvs), sorted.more, sorted.count]).toEqual([keys.slice(2).reverse(), true, 5]);
+    const success = [
+      { request_range: range },
+      { request_delete_range: { key: bytes("large/2") } },
+      { request_delete_range: { ...range, prev_kv: true } },
+    ];
+    const { responses } = await client.call("KV/Txn", { success });
+    expect(keysOf(responses[0].response_range.kvs)).toEqual(keys);
+    expect(keysOf(responses[2].response_delete_range.prev_kvs)).toEqual(keys.toSpliced(1, 1));
+  });
+
+  test("a read-only transaction compares and returns every page of a range", async () => {
+    const keys = await putLarge("pages");
+    await put("pages/6", "a");
+    const compare = [{ ...under("pages"), target: 3, result: 1, value: bytes("b") }];
+    const { responses } = await client.call("KV/Txn", { compare, failure: [{ request_range: under("pages") }] });
+    expect(keysOf(responses[0].response_range.kvs)).toEqual([...keys, "pages/6"]);
+  });
+
+  test("a put returns a previous value above 1 MiB, and refuses a request above 1.5 MiB", async () => {
+    await put("previous", "x".repeat(1_400_000));
+    expect((await put("previous", "", { prev_kv: true })).prev_kv.value).toHaveLength(1_400_000);
+    await expect(put("previous", "x".repeat(1_600_000))).rejects.toThrow("3 etcdserver: request is too large");
+  });
+
+  test("a follower never falls behind the writes that it has acknowledged", async () => {
+    for (let round = 0; round < 30; round++) {
+      await put("own", `before ${round}`);
+      const { kvs } = await client.call("KV/Range", { key: bytes("own"), serializable: true });
+      expect(kvs[0].value).toBe(`before ${round}`);
+      await put("own", "before the watch");
+      const call = await watch({ key: bytes("own") });
+      await put("own", "after");
+      expect((await call.next()).events[0].kv.value).toBe("after");
+      call.cancel();
+    }
+  });
+});
+
+describe("watches", () => {
+  test("a large revision arrives in one response, or in fragments on request", async () => {
+    await putLarge("whole");
+    const whole = await watch({ ...under("whole"), prev_kv: true });
+    const inParts = await watch({ ...under("whole"), prev_kv: true, fragment: true });
+    await client.call("KV/DeleteRange", under("whole"));
+    expect((await whole.next()).events).toHaveLength(5);
+    const fragments = [await inParts.next()];
+    while (fragments.at(-1).fragment) fragments.push(await inParts.next());
+    expect(fragments.map(({ events }) => events.length)).toEqual([2, 2, 1]);
+  });
+
+  test("a client that reads late misses nothing, even after it has closed its side", async () => {
+    const call = await watch(under("late"));
+    call.halfClose();
+    const keys = [...(await putLarge("late")), ...(await putLarge("late"))];
+    const seen: string[] = [];
+    while (seen.length < keys.length) for (const { kv } of (await call.next()).events) seen.push(kv.key);
+    expect(seen).toEqual(keys);
+  });
+
+  test("an idle watch learns the store's revision, on request and by itself", async () => {
+    const asking = await watch({ key: bytes("idle") });
+    const { revision } = (await put("other", "")).header;
+    asking.send({ progress_request: {} });
+    expect(await asking.next()).toMatchObject({ watch_id: -1, header: { revision } });
+    const notified = await watch({ key: bytes("idle"), progress_notify: true });
+    expect(await notified.next()).toEqual({ header: expect.objectContaining({ revision }) });
+    notified.cancel();
+  });
+
+  test("a change at the compacted revision has no previous value", async () => {
+    await put("edge", "1");
+    const { revision } = (await put("edge", "2")).header;
+    await client.call("KV/Compact", { revision });
+    const call = await watch({ key: bytes("edge"), start_revision: revision, prev_kv: true });
+    expect((await call.next()).events).toEqual([{ kv: expect.objectContaining({ value: "2" }) }]);
+    await put("edge", "3");
+    expect((await call.next()).events[0].prev_kv.value).toBe("2");
+  });
+
+  test("a refused or compacted watch does not end its stream", async () => {
+    await put("other", "");
+    const { revision } = (await put("other", "")).header;
+    await client.call("KV/Compact", { revision });
+    const call = await watch({ key: bytes("a"), watch_id: 7 });
+    call.send({ create_request: { key: bytes("a"), watch_id: 7 } });
+    expect(await call.next()).toMatchObject({ watch_id: -1, created: true, canceled: true });
+    call.send({ create_request: { key: bytes("a"), start_revision: revision - 1 } });
+    expect(await call.next()).toMatchObject({ created: true });
+    expect(await call.next()).toMatchObject({ canceled: true, compact_revision: revision });
+    call.send({ cancel_request: { watch_id: 7 } });
+    expect(await call.next()).toMatchObject({ watch_id: 7, canceled: true });
+  });
+});
+
+describe("leases, locks and elections", () => {
+  const grant = (ID: number): Promise<Reply> => client.call("Lease/LeaseGrant", { ID, TTL: 600 });
+  const untilQueued = (name: string, count: number): Promise<void> =>
+    until(`${count} are queued`, async () =>
+      (await client.call("KV/Range", under(name))).count === count ? null : "no",
+    );
+
+  test("a renewal returns the TTL, or none once the lease is gone", async () => {
+    await grant(1);
+    expect(await client.call("Lease/LeaseKeepAlive", { ID: 1 })).toMatchObject({ ID: 1, TTL: 600 });
+    await client.call("Lease/LeaseRevoke", { ID: 1 });
+    expect((await client.call("Lease/LeaseKeepAlive", { ID: 1 })).TTL).toBeUndefined();
+    expect((await client.call("Lease/LeaseTimeToLive", { ID: 1 })).TTL).toBe(-1);
+  });
+
+  test("leases are listed by their expiry, and generated ids ascend", async () => {
+    const ids: number[] = [];
+    for (const TTL of [900, 700, 700, 700, 700, 800]) ids.push((await client.call("Lease/LeaseGrant", { TTL })).ID);
+    const listed: number[] = (await client.call("Lease/LeaseLeases")).leases.map(({ ID }: Reply) => ID);
+    expect(listed.filter((id) => ids.includes(id))).toEqual([...ids.slice(1), ids[0]]);
+    expect(ids).toEqual(ids.toSorted((a, b) => a - b));
+  });
+
+  test("lists of leases and of their keys can be longer than a page of the state", async () => {
+    const ids = Array.from({ length: 10_100 }, (_, index) => 100_000 + index);
+    for (let done = 0; done < ids.length; done += 100) {
+      const batch = ids.slice(done, done + 100);
+      await Promise.all(batch.map(grant));
+      const success = batch.map((id) => ({ request_put: { key: bytes(`leased/${id}`), lease: 100_000 } }));
+      await client.call("KV/Txn", { success });
+    }
+    const { leases } = await client.call("Lease/LeaseLeases");
+    const listed: number[] = leases.map(({ ID }: Reply) => ID);
+    expect(listed.filter((id) => id >= 100_000 && id < 200_000).sort((a, b) => a - b)).toEqual(ids);
+    const { keys, grantedTTL } = await client.call("Lease/LeaseTimeToLive", { ID: 100_000, keys: true });
+    expect([keys, grantedTTL]).toEqual([ids.map((id) => `leased/${id}`), 600]);
+  });
+
+  test("a lock skips waiters that gave up or lost their lease", async () => {
+    for (const id of [10, 11, 12, 13]) await grant(id);
+    const name = bytes("lock");
+    expect((await client.call("Lock/Lock", { name, lease: 10 })).key).toBe("lock/a");
+    const impatient = client.open("Lock/Lock");
+    impatient.send({ name, lease: 11 });
+    const expired = client.call("Lock/Lock", { name, lease: 12 }).catch((error: Error) => error.message);
+    const next = client.call("Lock/Lock", { name, lease: 13 });
+    await untilQueued("lock", 4);
+    impatient.cancel();
+    await client.call("Lease/LeaseRevoke", { ID: 12 });
+    expect(await expired).toBe("2 mutex: session is expired");
+    await untilQueued("lock", 2);
+    const { revision } = (await client.call("Lock/Unlock", { key: bytes("lock/a") })).header;
+    expect(await next).toMatchObject({ key: "lock/d", header: { revision } });
+  });
+
+  test("an observer sees each leader and each proclaimed value", async () => {
+    for (const id of [20, 21]) await grant(id);
+    const name = bytes("vote");
+    const won = (await client.call("Election/Campaign", { name, lease: 20, value: bytes("a") })).leader;
+    const leader = { ...won, name, key: bytes(won.key) };
+    const observer = client.open("Election/Observe");
+    observer.send({ name });
+    expect((await observer.next()).kv.value).toBe("a");
+    const second = client.call("Election/Campaign", { name, lease: 21, value: bytes("c") });
+    await client.call("Election/Proclaim", { leader, value: bytes("b") });
+    await client.call("Election/Resign", { leader });
+    await second;
+    expect([(await observer.next()).kv.value, (await observer.next()).kv.value]).toEqual(["b", "c"]);
+    await expect(client.call("Election/Proclaim", { leader })).rejects.toThrow("election: not leader");
+  });
+});
+
+describe("the JSON gateway", () => {
+  const post = (path: string, body: string, headers = {}): Promise<Response> =>
+    fetch(`${url}/v3/${path}`, { method: "POST", body, headers });
+
+  test("keeps all digits of a lease id", async () => {
+    const response = await post("lease/grant", '{"ID": 9007199254740993, "TTL": 600}');
+    expect(await response.json()).toMatchObject({ ID: "9007199254740993", TTL: "600" });
+  });
+
+  test("sends one line for each request of a stream", async () => {
+    const text = await (await post("lease/keepalive", '{"ID": 98, "note": "}"}{"ID": "99"}')).text();
+    expect(text.match(/.+/g)?.map((line) => JSON.parse(line).result.ID)).toEqual(["98", "99"]);
+  });
+
+  test.each(['{"key": 5}', '{"key": "a b"}', '{"key": "YQ==", "limit": "ten"}', '{"key": ', "[]", ""])(
+    "refuses the request %j",
+    async (body) => {
+      const response = await post("kv/range", body);
+      expect([response.status, await response.json()]).toMatchObject([400, { code: 3 }]);
+    },
+  );
+
+  test("a probe lists its checks on request", async () => {
+    const text = async (path: string): Promise<string> => (await fetch(url + path)).text();
+    expect(await text("/livez?verbose")).toBe("[+]serializable_read ok\nok\n");
+    expect(await text("/livez?verbose&exclude=serializable_read")).toBe("ok\n");
+    expect(await text("/readyz/non_learner")).toBe("ok\n");
+  });
+
+  test("an alarm request without a type changes nothing", async () => {
+    expect((await post("maintenance/alarm", '{"action": "ACTIVATE"}')).status).toBe(200);
+    expect((await client.call("Maintenance/Alarm")).alarms).toBeUndefined();
+  });
+
+  test("refuses web pages", async () => {
+    for (const origin of ["http://evil.test", "null"])
+      expect((await post("kv/put", '{"key": "YQ=="}', { origin })).status).toBe(403);
+  });
+
+  test.each([
+    ["POST", "/v3/maintenance/status", 200],
+    ["GET", "/version", 200],
+    ["GET", "/health", 200],
+    ["GET", "/v3/maintenance/status", 501],
+  ])("%s %s with an unknown host name gets %i", async (method, path, expected) => {
+    const options = { method, headers: { host: "etcd:2379" } };
+    const status = await new Promise((resolve) =>
+      request(url + path, options, (response) => resolve(response.resume().statusCode)).end(),
+    );
+    expect(status).toBe(expected);
+  });
+});
+
+test.skipIf(findEtcd() === null)("etcdctl works (needs `etcdctl` on PATH)", async () => {
+  const etcdctl = async (line: string): Promise<string> => {
+    const flags = ["--endpoints", url, "--dial-timeout=30s", "--command-timeout=30s"];
+    const { stdout, stderr } = await promisify(execFile)("etcdctl", [...flags, ...line.split(" ")]);
+    return stdout + stderr;
+  };
+  const [, lease] = (await etcdctl("lease grant 600")).split(" ");
+  expect(await etcdctl(`put greeting hello --lease ${lease}`)).toBe("OK\n");
+  expect(await etcdctl("get greeting")).toBe("greeting\nhello\n");
+  expect(await etcdctl(`lease timetolive ${lease} --keys`)).toContain("attached keys([greeting])");
+  expect(await etcdctl("lock job echo locked")).toBe("locked\n");
+  const members = await etcdctl("member list");
+  for (const { etcd } of cluster.list()) expect(members).toContain(etcd);
+  expect((await etcdctl("endpoint health --cluster")).match(/is healthy/g)).toHaveLength(3);
+  expect((await etcdctl("endpoint status --cluster")).match(/, true, false, /g)).toHaveLength(1);
+});
+
+test.skipIf(findEtcd() === null).for([["lock"], ["elect", "theirs"]])(
+  "etcdctl %s and synod's client exclude each other",
+  async ([verb = "", ...value]) => {
+    const name = `shared-${verb}`;
+    await using synod = new SynodClient({ endpoints: [cluster.node(follower).url], timeoutMs: 60_000 });
+    // etcdctl would wait forever for a record that lay under the name.
+    await synod.oncePerTick(name, () => {}, { everyMs: 3_600_000 });
+    const ours = await holdLock(synod, name, { ttlMs: 600_000 });
+    const etcdctl = spawn("etcdctl", ["--endpoints", url, "--dial-timeout=30s", verb, name, ...value]);
+    onTestFinished(() => void etcdctl.kill("SIGKILL"));
+    let output = "";
+    etcdctl.stdout.on("data", (data) => (output += data));
+    await expect.poll(async () => (await synod.range(`${name}/`, { ownKeys: true })).count).toBe(2);
+    await expect(synod.withLock(name, () => {}, { waitMs: 500 })).rejects.toMatchObject({
+      code: "SYNOD_ERR_LOCK_HELD",
+    });
+    expect(output).toBe("");
+    await ours.release();
+    await expect.poll(() => output).toContain((await synod.leader(name))?.key);
+    await expect(synod.withLock(name, () => {}, { waitMs: 0 })).rejects.toMatchObject({ code: "SYNOD_ERR_LOCK_HELD" });
+    etcdctl.kill("SIGINT");
+    await synod.withLock(name, () => {});
+  },
+);

@@ -1,0 +1,245 @@
+import { randomBytes } from "node:crypto";
+import { Socket } from "node:net";
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { Code } from "../../../src/net/grpc/call.ts";
+import { ErrorCode, Flag, FrameType, MAX_WINDOW, PREFACE, Setting } from "../../../src/net/grpc/http2/frames.ts";
+import { encodeSetting } from "../../../src/net/grpc/http2/settings.ts";
+import { frame, PING, RawClient, repeat, request, requestBlock, uint32 } from "./raw-client.ts";
+import { BUDGET, expectEcho, message, MIB, open, response, TestServer, until } from "./test-server.ts";
+
+const cancel = (id: number): Buffer => frame(FrameType.reset, 0, id, uint32(ErrorCode.cancel));
+const data = (id: number, bytes: Buffer): Buffer => frame(FrameType.data, 0, id, bytes);
+const many = (bytes: Buffer): Buffer => Buffer.alloc(40_000 * bytes.length, bytes);
+const initialWindow = (bytes: number): Buffer =>
+  frame(FrameType.settings, 0, 0, encodeSetting(Setting.initialWindowSize, bytes));
+
+describe("floods", () => {
+  const floods: Record<string, () => Buffer[]> = {
+    pings: () => [many(PING)],
+    settings: () => [many(frame(FrameType.settings, 0, 0))],
+    "settings that affect many streams": () => [
+      repeat(2000, (id) => [request(id)]),
+      repeat(1000, (id) => [initialWindow(id)]),
+    ],
+    priorities: () => [many(frame(FrameType.priority, 0, 1, Buffer.alloc(5)))],
+    "unknown frames": () => [many(frame(99, 0, 0))],
+    "empty DATA frames": () => [request(1), many(frame(FrameType.data, 0, 1))],
+    "empty CONTINUATION frames": () => [frame(FrameType.headers, 0, 1), many(frame(FrameType.continuation, 0, 1))],
+    "large CONTINUATION frames": () => [
+      frame(FrameType.headers, 0, 1),
+      repeat(3, () => [frame(FrameType.continuation, 0, 1, Buffer.alloc(16_000))]),
+    ],
+    "references to one header": () => [request(1, Buffer.alloc(16_000, 0x90))],
+    "cancelled calls": () => [repeat(40_000, (id) => [request(id), cancel(id)])],
+    "calls that make the server reset them": () => [
+      repeat(40_000, (id) => [request(id), frame(FrameType.windowUpdate, 0, id, uint32(MAX_WINDOW))]),
+    ],
+    "calls with a wrong content-length": () => {
+      const block = Buffer.concat([requestBlock("/held"), Buffer.from("\x0f\x0d\x011")]);
+      return [repeat(40_000, (id) => [request(id, block), frame(FrameType.data, Flag.endStream, id)])];
+    },
+  };
+
+  it.each(Object.entries(floods))("closes a connection after too many %s", async (_, frames) => {
+    const server = await TestServer.start();
+    const client = new RawClient(server.port);
+    client.send(...frames());
+    expect(await client.closed()).toBe(ErrorCode.enhanceYourCalm);
+    await expectEcho(server.connect());
+  });
+
+  it("lets a client cancel any number of calls that got a response", async () => {
+    const client = new RawClient((await TestServer.start()).port);
+    const echo = requestBlock("/echo");
+    client.send(frame(FrameType.windowUpdate, 0, 0, uint32(MIB)));
+    for (let first = 0; first < 80_000; first += 4000)
+      await client.exchange(
+        repeat(2000, (id) => [request(first + id, echo), data(first + id, message("")), cancel(first + id)]),
+      );
+    expect(client.received(FrameType.data)).toHaveLength(40_000);
+  });
+
+  it("survives random frames", async () => {
+    const server = await TestServer.start();
+    const payload = fc.oneof(
+      fc.uint8Array({ maxLength: 12 }),
+      fc.constantFrom(message("a"), message("a", MIB), uint32(7), requestBlock("/echo")),
+    );
+    const one = fc.tuple(
+      fc.oneof(fc.nat(1), fc.nat(10)),
+      fc.constantFrom(0, 1, 4, 5, 8, 44),
+      fc.constantFrom(0, 1, 1, 3, 3, 5),
+      payload,
+    );
+    for (const frames of fc.sample(fc.array(one), { numRuns: 500, seed: 1 })) {
+      const client = new RawClient(server.port);
+      client.send(request(1, requestBlock("/echo")), request(3), ...frames.map((each) => frame(...each)));
+      client.socket.end();
+      await client.closed();
+    }
+    await expectEcho(server.connect());
+  });
+});
+
+describe("timeouts", () => {
+  it("closes a connection with an unfinished preface", async () => {
+    const server = await TestServer.start();
+    new RawClient(server.port, PREFACE.subarray(0, 10));
+    const socket = await until(() => server.sockets[0]);
+    server.clock.advance(9000);
+    expect(socket.destroyed).toBe(false);
+    server.clock.advance(1000);
+    expect(socket.destroyed).toBe(true);
+  });
+
+  it("pings a silent client, and then gives up", async () => {
+    const server = await TestServer.start();
+    const client = new RawClient(server.port);
+    await client.exchange(request(1));
+    server.clock.advance(30_000);
+    await until(() => client.received(FrameType.ping).length === 2);
+    server.clock.advance(30_000);
+    expect(server.calls[0]?.events).toEqual(["closed"]);
+  });
+
+  it("ends a call whose message trickles in, but not an idle one", async () => {
+    const server = await TestServer.start();
+    const client = new RawClient(server.port);
+    client.send(request(1), request(3), data(1, message("", 100)));
+    for (let step = 0; step < 3; step++) {
+      await client.exchange(data(1, Buffer.of(1)));
+      server.clock.advance(20_000);
+    }
+    expect(server.calls.map(({ events }) => events)).toEqual([["closed"], []]);
+  });
+
+  it("shuts down although a client never reads", async () => {
+    const server = await TestServer.start();
+    const client = new RawClient(server.port);
+    await client.exchange(
+      initialWindow(MAX_WINDOW),
+      frame(FrameType.windowUpdate, 0, 0, uint32(1000 * MIB)),
+      request(1),
+    );
+    client.socket.pause();
+    const { call } = await server.call(0);
+    call.send(Buffer.alloc(100 * MIB));
+    await until(() => call.socket.writableLength > 0);
+    expect(server.ledger.used).toBeLessThan(2 * MIB);
+    await server.grpc.close();
+    expect(call.socket.destroyed).toBe(true);
+  });
+});
+
+describe("memory", () => {
+  it("sends a response that is larger than the budget, and serves others meanwhile", async () => {
+    const server = await TestServer.start();
+    const session = server.connect();
+    const stream = open(session, "/held").end();
+    const { call } = await server.call(0);
+    const list = Buffer.alloc(100 * MIB, "a long list");
+    call.send(list);
+    call.end(Code.ok);
+    await expectEcho(session, message(randomBytes(MIB)));
+    const { code, body } = await response(stream);
+    expect(code).toBe(Code.ok);
+    expect(body.subarray(5).equals(list)).toBe(true);
+  });
+
+  it("receives more large requests at once than fit into the budget", async () => {
+    const server = await TestServer.start();
+    const session = server.connect();
+    const large = message(Buffer.alloc(MIB));
+    const responses = Array.from({ length: 30 }, () => response(open(session, "/discard").end(large)));
+    for (const { code } of await Promise.all(responses)) expect(code).toBe(Code.ok);
+  });
+
+  it("does not let announced messages block the requests of others", async () => {
+    const server = await TestServer.start();
+    await new RawClient(server.port).exchange(repeat(100, (id) => [request(id), data(id, message("", MIB))]));
+    const client = new RawClient(server.port);
+    await client.exchange(request(1), data(1, message("", MIB)));
+    server.clock.advance(1000);
+    await client.exchange();
+    expect(client.received(FrameType.windowUpdate).map(({ streamId }) => streamId)).toEqual([0, 1]);
+  });
+
+  it.each([
+    ["open calls", () => [repeat(10_000, (id) => [request(id)])]],
+    ["requests in progress", () => [repeat(1000, (id) => [request(id), data(id, message(Buffer.alloc(16_000)))])]],
+    [
+      "unfinished messages",
+      () => [
+        repeat(1000, (id) => [request(id)]),
+        repeat(1000, (id) => [data(id, message(Buffer.alloc(16_000), 20_000))]),
+      ],
+    ],
+  ])("refuses the calls of a client with too many %s", async (_, frames) => {
+    const server = await TestServer.start();
+    const client = new RawClient(server.port);
+    await client.exchange(...frames());
+    expect(client.received(FrameType.reset)[0]?.payload).toEqual(uint32(ErrorCode.refusedStream));
+    expect(client.socket.closed).toBe(false);
+    expect(server.ledger.used).toBeLessThanOrEqual(BUDGET);
+    await expectEcho(server.connect());
+  });
+
+  it("closes idle connections of strangers before they fill the budget", async () => {
+    const server = await TestServer.start();
+    const honest = server.connect();
+    await expectEcho(honest);
+    const idle = Array.from({ length: 1100 }, () => new Socket());
+    for (const socket of idle) server.accept(socket);
+    // Strangers get a quarter, and a connection takes 9 KiB with its first frames.
+    expect(idle.filter(({ destroyed }) => !destroyed)).toHaveLength(Math.floor(BUDGET / 4 / (9 * 1024)));
+    for (const socket of idle) socket.destroy();
+    await expectEcho(honest);
+  });
+
+  it("closes only the connection whose unread responses fill the budget", async () => {
+    const server = await TestServer.start();
+    const honest = server.connect();
+    await expectEcho(honest);
+    const client = new RawClient(server.port);
+    await client.exchange(initialWindow(0), request(1));
+    const { call } = await server.call(1);
+    for (let sent = 0; sent < BUDGET; sent += 8192) call.send(Buffer.alloc(8192));
+    await client.closed();
+    await expectEcho(honest);
+  });
+
+  it("delays a refusal until a retry can succeed", async () => {
+    const server = await TestServer.start();
+    const client = new RawClient(server.port);
+    const headerBlocks = (): number =>
+      client.received(FrameType.headers).filter(({ streamId }) => streamId === 3).length;
+    await client.exchange(request(1), request(3));
+    for (const { call } of server.calls) call.send(Buffer.alloc(BUDGET));
+    await client.exchange();
+    expect(headerBlocks()).toBe(1);
+    await client.exchange(cancel(1));
+    await until(() => headerBlocks() === 2);
+  });
+
+  it("disconnects a slow reader when others need its memory", async () => {
+    const server = await TestServer.start();
+    const session = server.connect();
+    const list = async (index: number): Promise<number> => {
+      const ended = response(open(session, "/held").end());
+      const { call } = await server.call(index);
+      call.send(Buffer.alloc(BUDGET));
+      call.end(Code.ok);
+      server.clock.advance(1000);
+      return (await ended).code;
+    };
+    await expectEcho(session);
+    await new RawClient(server.port).exchange(request(1));
+    const slow = await server.call(1);
+    slow.call.send(Buffer.alloc(BUDGET));
+    server.clock.advance(20_000);
+    expect(await list(2)).toBe(Code.unavailable);
+    expect(slow.events).toEqual(["closed"]);
+    expect(await list(3)).toBe(Code.ok);
+  });
+});

@@ -1,0 +1,99 @@
+import { once } from "node:events";
+import { globSync, readFileSync } from "node:fs";
+import type { ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { createCountedServer } from "../../../src/net/ledger/http-server.ts";
+import { Ledger } from "../../../src/net/ledger/ledger.ts";
+import { eventually, rawExchange, rawSocket } from "../../server/http/fixture.ts";
+
+const KIB = 1024;
+const HEAD = "GET / HTTP/1.1\r\nHost: x\r\n";
+
+/** The server echoes bodies at `/echo`. The test answers all other requests. */
+async function start(): Promise<{ port: number; ledger: Ledger; responses: ServerResponse[] }> {
+  const ledger = new Ledger(1024 * 1024 * KIB);
+  const responses: ServerResponse[] = [];
+  const server = createCountedServer(ledger, {}, (request, response) => {
+    if (request.url === "/echo") request.pipe(response);
+    else responses.push(response);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  return { port: (server.address() as AddressInfo).port, ledger, responses };
+}
+
+it("every HTTP server in src is a counted one", () => {
+  const root = join(import.meta.dirname, "../../../src");
+  const uncounted = globSync("**/*.ts", { cwd: root }).filter((file) => {
+    const text = readFileSync(join(root, file), "utf8");
+    if (/\bfastify\(/i.test(text)) return !text.includes("createCountedServer(");
+    return /import [^;]*\bcreate(Secure)?Server\b[^;]*"node:http[s2]?"/.test(text);
+  });
+  expect(uncounted).toEqual([join("base", "ledger", "http-server.ts")]);
+});
+
+it.each([`${HEAD}\r\n`, `${HEAD}Expect: x\r\n\r\n`, "GET / HTTP/1.1\r\n\r\n"])(
+  "closes a connection at the second of thousands of requests like %j",
+  async (request) => {
+    const { port, responses } = await start();
+    const socket = await rawSocket(port);
+    let answers = "";
+    socket.on("data", (bytes: Buffer) => (answers += bytes.toString())).write(request.repeat(2_000));
+    await eventually(() => socket.closed, "it is closed");
+    expect(responses.length + (answers.match(/^HTTP/gm)?.length ?? 0)).toBeLessThanOrEqual(1);
+  },
+);
+
+it("answers all pipelined requests of many connections in order, whatever their bodies contain", async () => {
+  const { port, ledger } = await start();
+  const post = "POST /echo HTTP/1.1\r\nHost: x\r\n";
+  const numbers = Array.from({ length: 50 }, (_, number) => `<${number}>`);
+  const requests = numbers.map((text, index) => {
+    const body = `\r\n\r\n${text}`.padEnd(index * 2 * KIB);
+    if (index % 2 === 0) return `${post}Content-Length: ${body.length}\r\n\r\n${body}`;
+    return `${post}Transfer-Encoding: chunked\r\n\r\n${body.length.toString(16)}\r\n${body}\r\n0\r\n\r\n`;
+  });
+  const exchanges = Array.from({ length: 10 }, () =>
+    rawExchange(port, `${requests.join("")}${post}Connection: close\r\n\r\n`),
+  );
+  for (const answers of await Promise.all(exchanges)) expect(answers.match(/<\d+>/g)).toEqual(numbers);
+  await eventually(() => ledger.used === 0, "all memory is released");
+});
+
+it.each([
+  ["unfinished headers", `${HEAD}${"a:\r\n".repeat(1_900)}`, 50 * KIB],
+  [
+    "unfinished trailers",
+    `${HEAD}Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\n${"a:\r\n".repeat(1_900)}`,
+    50 * KIB,
+  ],
+  ["a body in tiny chunks", `${HEAD}Transfer-Encoding: chunked\r\n\r\n${"1\r\na\r\n".repeat(1_000)}`, 500 * KIB],
+])("counts the objects for %s", async (_, text, bytes) => {
+  const { port, ledger } = await start();
+  (await rawSocket(port)).write(text);
+  await eventually(() => ledger.used > bytes, "they count");
+});
+
+it.each([false, true])("closes a connection with an endless body of tiny chunks (answered: %s)", async (answered) => {
+  const { port, responses } = await start();
+  const socket = (await rawSocket(port)).resume();
+  socket.write(`${HEAD}Transfer-Encoding: chunked\r\n\r\n`);
+  await eventually(() => responses.length === 1, "the request arrives");
+  if (answered) await once((responses[0] as ServerResponse).end(), "close");
+  socket.write("1\r\na\r\n".repeat(5_000));
+  await eventually(() => socket.closed, "it is closed");
+});
+
+it.each(["write", "end"] as const)("counts what %s sends until the client has read it", async (method) => {
+  const { port, ledger, responses } = await start();
+  const socket = (await rawSocket(port)).pause();
+  socket.write(`${HEAD}\r\n`);
+  await eventually(() => responses.length === 1, "the request arrives");
+  // More than the kernel buffers, and less than the share of strangers.
+  responses[0]?.[method]("x".repeat(12 * 1024 * KIB));
+  expect(ledger.used).toBeGreaterThan(12 * 1024 * KIB);
+  socket.resume();
+  await eventually(() => ledger.used < 32 * KIB, "it is released");
+});

@@ -1,0 +1,97 @@
+import { expect, test } from "vitest";
+import { LIMITS } from "../../../src/base/errors/limits.ts";
+import { SynodError } from "../../../src/base/errors/synod-error.ts";
+import { Job } from "../../../src/net/scheduler/job.ts";
+import { Lane } from "../../../src/net/scheduler/lane.ts";
+import { scheduler, UNAUTHENTICATED } from "../../../src/net/scheduler/scheduler.ts";
+import type { Steps } from "../../../src/store/steps.ts";
+
+const MAX_RUNNING_READS = LIMITS.runningReads.value;
+const MAX_WAITING_READS = LIMITS.waitingReads.value;
+const EXPENSIVE = 40;
+
+/** Reads that take a tenth of a millisecond for each step. */
+class Reads {
+  /** The parties of the reads, in the order of their ends. */
+  readonly ended: string[] = [];
+  steps = 0;
+  mostRunning = 0;
+  #running = 0;
+
+  run(lane: Lane | Job, steps = EXPENSIVE): Promise<string> {
+    const job = lane instanceof Job ? lane : new Job(lane);
+    return new Promise((resolve) =>
+      job.read(
+        () => this.#work(steps),
+        (outcome) => {
+          this.ended.push(job.lane.party);
+          resolve(outcome instanceof SynodError ? outcome.code : outcome);
+        },
+      ),
+    );
+  }
+
+  *#work(steps: number): Steps<string> {
+    for (let step = 1; step < steps; step++) {
+      if (step === 5) this.mostRunning = Math.max(this.mostRunning, ++this.#running);
+      this.steps += 1;
+      scheduler.anticipate(0.1);
+      yield;
+    }
+    if (steps > 5) this.#running -= 1;
+    return "done";
+  }
+}
+
+const times = <T>(length: number, make: (index: number) => T): T[] => Array.from({ length }, (_, index) => make(index));
+
+test.each([
+  ["many parties", (index: number) => `party ${index}`, MAX_RUNNING_READS],
+  ["one party", () => "a", MAX_RUNNING_READS - 1],
+  ["strangers", () => UNAUTHENTICATED, 1],
+])("few expensive reads of %s run at once, and all are answered", async (_, partyOf, most) => {
+  const reads = new Reads();
+  const outcomes = await Promise.all(times(200, (index) => reads.run(new Lane(partyOf(index)))));
+  expect(new Set(outcomes)).toEqual(new Set(["done"]));
+  expect(reads.mostRunning).toBe(most);
+});
+
+test("a read does not wait for the queue of another connection, and a cheap one not for its own", async () => {
+  const reads = new Reads();
+  const lanes = times(3, () => new Lane("a"));
+  const flood = lanes.flatMap((lane) => times(100, () => reads.run(lane)));
+  await flood[0];
+  await reads.run(new Lane("a"));
+  await reads.run(lanes[0] as Lane, 2);
+  expect(reads.ended.length).toBeLessThan(30);
+  await Promise.all(flood);
+});
+
+test("the queue is bounded, but has room for other connections; the reads of a closed one are dropped", async () => {
+  const reads = new Reads();
+  const connection = { destroyed: false };
+  const lane = new Lane("a", connection);
+  const holders = times(2, () => new Job(lane));
+  for (const job of holders) job.keepSeat();
+  await Promise.all(holders.map((job) => reads.run(job)));
+  const waiting = times(MAX_WAITING_READS, () => reads.run(lane));
+  expect(await reads.run(lane)).toBe("SYNOD_ERR_BUSY");
+  expect(await reads.run(new Lane("a"))).toBe("done");
+  const { steps } = reads;
+  connection.destroyed = true;
+  for (const job of holders) job.end();
+  expect(new Set(await Promise.all(waiting))).toEqual(new Set(["SYNOD_ERR_BUSY"]));
+  expect(reads.steps).toBe(steps);
+});
+
+test("a job that ends leaves the queue without waiting for a seat", async () => {
+  const reads = new Reads();
+  const lane = new Lane(UNAUTHENTICATED);
+  const [seated, cancelled] = [new Job(lane), new Job(lane)];
+  await seated.takeSeat();
+  const [dropped, next] = [reads.run(cancelled), reads.run(lane)];
+  await lane.call(() => cancelled.end());
+  expect(await dropped).toBe("SYNOD_ERR_BUSY");
+  seated.end();
+  expect(await next).toBe("done");
+});

@@ -1,9 +1,0 @@
-import type { StateMachine } from "../../../src/state/state-machine.ts";
-import type { BackupFacts } from "../../../src/storage/backup/backup-format.ts";
-import { foundedAt } from "../../../src/storage/folder/origin.ts";
-
-export const ABOUT = { cluster: "c".repeat(32), origin: foundedAt(0), member: "m1", release: "0.1.0" };
-
-export function factsOf({ slot, revision, counts }: StateMachine): BackupFacts {
-  return { ...ABOUT, slot, revision, keys: counts.keys, takenAt: "2026-01-01T00:00:00.000Z" };
-}

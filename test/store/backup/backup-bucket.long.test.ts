@@ -1,0 +1,118 @@
+import { randomUUID } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { BackupBucket } from "../../../src/store/backup/backup-bucket.ts";
+import { readParts } from "../../../src/store/backup/backup-reader.ts";
+import { Scratch } from "../../cli/dev/harness.ts";
+import { synod } from "../../process/separate-members.ts";
+import { sampleBackup, serveBackup } from "./backup-source.ts";
+import { BUCKET, CREDENTIALS, type Fault, MINIO, S3Server } from "./s3-server.ts";
+
+const BACKUP = sampleBackup();
+const NAME = "a.backup";
+
+describe.skipIf(MINIO === null)("backups in a bucket (check 35; skipped if minio is not installed)", () => {
+  const scratch = new Scratch();
+  let server: S3Server;
+  let prefix: string;
+
+  beforeAll(async () => {
+    server = await S3Server.start();
+    scratch.onClean(() => server.stop());
+    vi.stubEnv("AWS_ENDPOINT_URL_S3", server.endpoint);
+    vi.stubEnv("AWS_ACCESS_KEY_ID", CREDENTIALS.accessKeyId);
+    vi.stubEnv("AWS_SECRET_ACCESS_KEY", CREDENTIALS.secretAccessKey);
+    for (const name of ["AWS_PROFILE", "AWS_SESSION_TOKEN"]) vi.stubEnv(name, undefined);
+  });
+  beforeEach(() => {
+    server.faults = {};
+    prefix = `${randomUUID()}/`;
+  });
+  afterAll(() => scratch.clean());
+
+  const bucket = (idleMs = 120_000) => new BackupBucket(BUCKET, prefix, { attempts: 3, backOffMs: 1, idleMs });
+  const always = (fault: Fault): Fault[] => Array.from({ length: 10 }, () => fault);
+  const staged = (bytes = BACKUP): string => {
+    const file = join(scratch.folder(), "staged");
+    writeFileSync(file, bytes);
+    return file;
+  };
+
+  it("saves, lists, checks and restores", async () => {
+    const url = bucket().locate(NAME);
+    expect((await synod(["backup", "save", url, ...(await serveBackup(BACKUP))])).output).toMatch(
+      /^Saved and checked 4/,
+    );
+    expect((await synod(["backup", "list", bucket().locate("")])).output).toMatch(
+      new RegExp(`${url} +${BACKUP.length}`),
+    );
+    expect((await synod(["backup", "check", url])).output).toContain("is complete. It has 4 keys");
+    const member = ["--data", scratch.folder(), "--name", "a", "--address", "a:1"];
+    expect((await synod(["backup", "restore", url, ...member])).output).toMatch(/^Created cluster .* from 4 keys/);
+  });
+
+  it("prunes only after a good upload, and never prints the secret", async () => {
+    const old = "2020-01-01T00-00-00Z-0123456789ab.backup";
+    for (const name of [old, `other/${old}`]) await bucket().add(name, staged());
+    const rotate = ["backup", "rotate", bucket().locate(""), "--keep", "1", ...(await serveBackup(BACKUP))];
+    server.faults = { PUT: ["keep half"] };
+    expect(await synod(rotate)).toEqual({ code: 1, output: expect.stringContaining("differs from the upload") });
+    const denied = await synod(rotate, { AWS_SECRET_ACCESS_KEY: "needle-wrong" });
+    expect(denied).toEqual({ code: 1, output: expect.stringContaining("HTTP 403 SignatureDoesNotMatch") });
+    expect(denied.output).not.toContain("needle");
+    expect(await bucket().list()).toEqual([{ name: old, bytes: BACKUP.length }]);
+    expect((await synod(rotate)).output).toContain("Deleted 1 older");
+    expect(await bucket().list()).toEqual([{ name: expect.not.stringContaining(old), bytes: BACKUP.length }]);
+  });
+
+  it("keeps the last backup of an earlier cluster", async () => {
+    const old = "2020-01-01T00-00-00Z-0123456789ab.backup";
+    await bucket().add(old, staged(sampleBackup({ cluster: "a".repeat(32) })));
+    const { output } = await synod([
+      "backup",
+      "rotate",
+      bucket().locate(""),
+      "--keep",
+      "1",
+      ...(await serveBackup(BACKUP)),
+    ]);
+    expect(output).toContain(`Deleted 0 older.\nKept ${bucket().locate(old)} of an earlier cluster.`);
+    expect(await bucket().list()).toHaveLength(2);
+  });
+
+  it("never overwrites or deletes another backup of the same name", async () => {
+    await bucket().add(NAME, staged());
+    await expect(bucket().add(NAME, staged(sampleBackup({ cluster: "d".repeat(32) })))).rejects.toThrow(
+      "a.backup exists",
+    );
+    expect((await bucket().read(NAME, readParts)).facts.cluster).toBe("c".repeat(32));
+  });
+
+  it.each([
+    [403, 1, /HTTP 403/],
+    [500, 3, /after 3 attempts.*HTTP 500/],
+    [503, 3, /after 3 attempts.*HTTP 503/],
+    ["reset", 3, /after 3 attempts.*(ECONNRESET|EPIPE)/],
+  ] as const)("gives up on %s after %i attempts, and says why", async (fault, attempts, reason) => {
+    server.faults = { PUT: always(fault) };
+    const failure = { code: "SYNOD_ERR_BUCKET", message: expect.stringMatching(reason) };
+    await expect(bucket().add(NAME, staged())).rejects.toMatchObject(failure);
+    expect(server.faults["PUT"]).toHaveLength(10 - attempts);
+    expect(await bucket().list()).toEqual([]);
+  });
+
+  it("survives passing faults, and recognizes its own upload after a lost response", async () => {
+    server.faults = { PUT: [503, "lose response"], GET: ["cut response", 500] };
+    await bucket().add(NAME, staged());
+    expect(server.faults).toEqual({ PUT: [], GET: [] });
+    expect(await bucket().list()).toEqual([{ name: NAME, bytes: BACKUP.length }]);
+  });
+
+  it("gives up on a server that hangs, before or during its response", async () => {
+    await bucket().add(NAME, staged());
+    server.faults = { PUT: always("hang"), GET: always("stall response") };
+    await expect(bucket(200).add("b.backup", staged())).rejects.toThrow("after 3 attempts: no response for 200 ms");
+    await expect(bucket(200).read(NAME, readParts)).rejects.toThrow("after 3 attempts: no response for 200 ms");
+  });
+});
