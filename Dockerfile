@@ -27,7 +27,7 @@ COPY package.json package-lock.json ./
 RUN --mount=type=secret,id=npmrc,target=/root/.npmrc --mount=type=secret,id=ca,target=/run/secrets/ca \
   NODE_EXTRA_CA_CERTS=$(ls /run/secrets/ca 2>/dev/null) npm install --ignore-scripts --no-audit --no-fund
 COPY build.mjs tsconfig.json tsconfig.build.json ./
-COPY scripts/bundle ./scripts/bundle
+COPY tools/bundle ./tools/bundle
 COPY src ./src
 COPY docs/lessons ./docs/lessons
 COPY docs/missions ./docs/missions

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } f
 
 const STAMP = "dist/.sources";
 const STEPS = [
-  ["scripts/bundle/main.mjs"],
+  ["tools/bundle/main.mjs"],
   ["node_modules/typescript/bin/tsc", "-p", "tsconfig.build.json"],
   ["src/page/build.mjs"],
   ["src/console/build.mjs"],

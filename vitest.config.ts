@@ -2,7 +2,7 @@ import { globSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
-import { pathWithTools } from "./scripts/tools/path.ts";
+import { pathWithTools } from "./tools/install/path.ts";
 
 /** `npm run test:all` reads the results from this file. */
 const report = process.env["SYNOD_TEST_REPORT"];

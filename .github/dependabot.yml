@@ -1,4 +1,4 @@
-# Dependabot does not see scripts/tools/table.ts, nor the base image in the Dockerfile.
+# Dependabot does not see tools/install/table.ts, nor the base image in the Dockerfile.
 # docs/contributing/releasing.md covers those.
 version: 2
 updates:

@@ -13,7 +13,7 @@ const root = dirname(require.resolve("../package.json"));
 
 /** A clone builds its bundle again when a source has changed. A package and an image have no sources. */
 function refreshBundle() {
-  const folder = join(root, "scripts", "bundle");
+  const folder = join(root, "tools", "bundle");
   if (!existsSync(folder)) return;
   // Not in the temporary folder: other users of the machine could put code there.
   require("module").enableCompileCache(join(root, "node_modules", ".cache", "synod"));

@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { inTemporaryFolder } from "../../scripts/programs.ts";
-import { findTool } from "../../scripts/tools/path.ts";
+import { inTemporaryFolder } from "../../tools/programs.ts";
+import { findTool } from "../../tools/install/path.ts";
 import { demoLabels } from "../../src/controller/manifests/labels.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
 import { byKind, HAS_HELM, type Manifest, only, render, run, template } from "./helm.ts";

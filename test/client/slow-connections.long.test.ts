@@ -1,7 +1,7 @@
 import { EventEmitter, once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { run } from "../../scripts/programs.ts";
+import { run } from "../../tools/programs.ts";
 import { DevFollower } from "../../src/cli/dev/dev-follower.ts";
 import { chooseAmong } from "../../src/cli/endpoint.ts";
 import { readMembers } from "../../src/cli/inspect/members.ts";

@@ -1,8 +1,8 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
-import { exitWith, inTemporaryFolder, ROOT } from "../../scripts/programs.ts";
-import { addToolsToPath } from "../../scripts/tools/path.ts";
+import { exitWith, inTemporaryFolder, ROOT } from "../../tools/programs.ts";
+import { addToolsToPath } from "../../tools/install/path.ts";
 import { CACHE } from "./cache.ts";
 import { LEFT_OUT, STRICT_ABOUT_TIME } from "./exceptions.ts";
 import { inPool } from "./pool.ts";

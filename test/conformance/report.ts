@@ -38,7 +38,7 @@ export function table(results: readonly Result[]): string {
   return [head, ...rows].map((row) => row.map(pad).join("  ")).join("\n");
 }
 
-/** The fields of vitest's JSON report that `scripts/suites` reads. */
+/** The fields of vitest's JSON report that `tools/suites` reads. */
 export function asVitestReport(results: readonly Result[]): object {
   const assertionResults = results.filter(ran).map((result) => ({
     fullName: `${result.suite} ${result.test}`,

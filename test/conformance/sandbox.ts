@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, open, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { inTemporaryFolder, run } from "../../scripts/programs.ts";
+import { inTemporaryFolder, run } from "../../tools/programs.ts";
 import type { Outcomes } from "./outcomes.ts";
 
 /** One process of a suite. */

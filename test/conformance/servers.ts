@@ -1,7 +1,7 @@
 import { mkdir, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ROOT, run } from "../../scripts/programs.ts";
-import { provide } from "../../scripts/tools/install.ts";
+import { ROOT, run } from "../../tools/programs.ts";
+import { provide } from "../../tools/install/install.ts";
 
 export const SERVERS = ["synod", "etcd"] as const;
 export type Server = (typeof SERVERS)[number];

@@ -1,7 +1,7 @@
 import { mkdir, symlink } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { run } from "../../scripts/programs.ts";
-import { provide } from "../../scripts/tools/install.ts";
+import { run } from "../../tools/programs.ts";
+import { provide } from "../../tools/install/install.ts";
 import { cached } from "./cache.ts";
 import { LEFT_OUT } from "./exceptions.ts";
 import { goOutcomes, pytestOutcomes } from "./outcomes.ts";

@@ -49,7 +49,7 @@ describe("documentation", () => {
 
   it("names only files that exist", () => {
     const missing = pages.flatMap((path) =>
-      [...read(path).matchAll(/`((?:src|test|docs|helm|k8s|bench|bin|scripts)\/[\w./-]+\.[a-z]+)`/g)]
+      [...read(path).matchAll(/`((?:src|test|docs|helm|k8s|bench|bin|tools)\/[\w./-]+\.[a-z]+)`/g)]
         .map(([, file = ""]) => file)
         .filter((file) => !file.includes("NAME") && !existsSync(join(ROOT, file)))
         .map((file) => `${path}: ${file}`),

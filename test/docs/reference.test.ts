@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { PAGES } from "../../scripts/reference/pages.ts";
+import { PAGES } from "../../tools/reference/pages.ts";
 import { ROOT } from "../support/paths.ts";
 
 it.each(Object.entries(PAGES))("%s is current; `npm run reference` updates it", async (path, generate) => {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { ROOT, run } from "../../scripts/programs.ts";
+import { ROOT, run } from "../../tools/programs.ts";
 
 /** Open a site in a browser before you add it. The API group `synod.dev` is only a name. */
 const REAL = new Set([

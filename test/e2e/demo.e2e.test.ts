@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { DASHBOARD_FILES } from "../../helm/dashboards/files.ts";
-import { findTool } from "../../scripts/tools/path.ts";
+import { findTool } from "../../tools/install/path.ts";
 import { Program, Scratch } from "../cli/dev/harness.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
 import { readAlerts, RULE_FILES } from "../monitoring/rules.ts";
@@ -59,7 +59,7 @@ describe.skipIf(PROMETHEUS === null)("the demo (needs prometheus)", () => {
     writeFileSync(join(HOME, "config"), JSON.stringify(config), { mode: 0o600 });
     const create = 'case $1 in create|start) mkdir -p ~/.kube && cp ~/config "$KUBECONFIG";; esac';
     const PATH = writeStandIns(HOME, { docker: "", [platform]: create }) + delimiter + process.env["PATH"];
-    const command = [process.execPath, "scripts/demo.mjs", platform, "--set", VALUES];
+    const command = [process.execPath, "tools/demo.mjs", platform, "--set", VALUES];
     const program = new Program(command, { HOME, PATH }, REPOSITORY);
     scratch.onClean(() => (program.child.kill(), program.ended));
     await program.says(/Ctrl-C/);

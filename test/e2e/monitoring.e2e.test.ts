@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { inTemporaryFolder } from "../../scripts/programs.ts";
+import { inTemporaryFolder } from "../../tools/programs.ts";
 import type { Result } from "../../src/cli/chaos/result.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
-import { findTool } from "../../scripts/tools/path.ts";
+import { findTool } from "../../tools/install/path.ts";
 import { labelsOf, namesOfFiring, Shown } from "../monitoring/shown-dashboard.ts";
 import { testCluster } from "./cluster/chosen.ts";
 import { IMAGE } from "./support/images.ts";

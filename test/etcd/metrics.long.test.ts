@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { findTool } from "../../scripts/tools/path.ts";
+import { findTool } from "../../tools/install/path.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
 import { until, withCluster } from "../process/cluster.ts";
 import { Gateway } from "./gateway.ts";

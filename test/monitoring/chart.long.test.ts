@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadYaml } from "@kubernetes/client-node";
 import { describe, expect, it } from "vitest";
-import { ROOT } from "../../scripts/programs.ts";
+import { ROOT } from "../../tools/programs.ts";
 import { BLOCKS } from "../docs/snippets/blocks.ts";
 import { CHART, HAS_HELM, type Manifest, render } from "../chart/helm.ts";
 import { readAlerts, RULE_FILES } from "./rules.ts";

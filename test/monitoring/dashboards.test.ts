@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { DASHBOARD_FILES, DASHBOARD_FOLDER } from "../../helm/dashboards/files.ts";
-import { exposedFamilies } from "../../scripts/reference/metric-families.ts";
+import { exposedFamilies } from "../../tools/reference/metric-families.ts";
 import { COLOURS } from "../../src/cli/chaos/colours.ts";
 import { expressionsOf, type Dashboard, metricsIn, readDashboard } from "./dashboards.ts";
 

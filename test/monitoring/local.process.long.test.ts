@@ -5,7 +5,7 @@ import { underLoad } from "../process/load-run.ts";
 import { metricsIn } from "./dashboards.ts";
 import { Prometheus } from "./prometheus.ts";
 import { readAlerts } from "./rules.ts";
-import { findTool } from "../../scripts/tools/path.ts";
+import { findTool } from "../../tools/install/path.ts";
 import { labelsOf, namesOfFiring, Shown } from "./shown-dashboard.ts";
 import { damageLog } from "../process/damage.ts";
 

@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { inTemporaryFolder, run } from "../../scripts/programs.ts";
-import { findTool } from "../../scripts/tools/path.ts";
+import { inTemporaryFolder, run } from "../../tools/programs.ts";
+import { findTool } from "../../tools/install/path.ts";
 import { fill, queriesOf, readDashboard } from "./dashboards.ts";
 
 const quorate = (status: string, reason: string): string =>

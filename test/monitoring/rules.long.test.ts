@@ -2,10 +2,10 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { exposedFamilies } from "../../scripts/reference/metric-families.ts";
+import { exposedFamilies } from "../../tools/reference/metric-families.ts";
 import { metricsIn } from "./dashboards.ts";
 import { readAlerts, RULE_FILES, RULES_FOLDER } from "./rules.ts";
-import { findTool } from "../../scripts/tools/path.ts";
+import { findTool } from "../../tools/install/path.ts";
 
 const DOCS = join(import.meta.dirname, "../../docs");
 const RUNBOOKS = join(DOCS, "runbooks");

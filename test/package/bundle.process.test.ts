@@ -15,7 +15,7 @@ function smallClone() {
     mkdirSync(dirname(join(root, "src", file)), { recursive: true });
     writeFileSync(join(root, "src", file), text);
   };
-  for (const path of ["bin", "scripts/bundle", "package.json", "src/base/system/source-traces.ts"])
+  for (const path of ["bin", "tools/bundle", "package.json", "src/base/system/source-traces.ts"])
     cpSync(join(ROOT, path), join(root, path), { recursive: true });
   symlinkSync(join(ROOT, "node_modules"), join(root, "node_modules"));
   for (const file of ["index.ts", "embedded/index.ts", "testing/index.ts"]) write(file, "export const a = 1;");

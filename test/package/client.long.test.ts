@@ -2,8 +2,8 @@ import { globSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { ROOT, run } from "../../scripts/programs.ts";
-import { findTool } from "../../scripts/tools/path.ts";
+import { ROOT, run } from "../../tools/programs.ts";
+import { findTool } from "../../tools/install/path.ts";
 import { createCa } from "../../src/security/certificates/issue.ts";
 import { type Cluster, startCluster } from "../../src/testing/index.ts";
 import { Program } from "../cli/dev/harness.ts";

@@ -1,7 +1,7 @@
 import { delimiter, dirname } from "node:path";
 import { realpathSync } from "node:fs";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { findTool } from "../../scripts/tools/path.ts";
+import { findTool } from "../../tools/install/path.ts";
 import { Program } from "../cli/dev/harness.ts";
 import { stop } from "../docs/snippets/reader.ts";
 import { INSTALL_MS, privateClone } from "../support/private-clone.ts";

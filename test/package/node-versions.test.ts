@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
 import synod from "../../package.json" with { type: "json" };
-import { ROOT } from "../../scripts/programs.ts";
+import { ROOT } from "../../tools/programs.ts";
 import { requireMemberPlatform } from "../../src/base/system/platform.ts";
 
 /** The release that `npm install` gives the tests. */

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { inTemporaryFolder, ROOT, run } from "../../scripts/programs.ts";
+import { inTemporaryFolder, ROOT, run } from "../../tools/programs.ts";
 import { type Cluster, startCluster } from "../../src/testing/index.ts";
 import { Program } from "../cli/dev/harness.ts";
 import { serve } from "../support/serve.ts";

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
-import { ROOT, run } from "../../scripts/programs.ts";
+import { ROOT, run } from "../../tools/programs.ts";
 
 /** Installing the packages of a clone takes minutes on a busy machine. */
 export const INSTALL_MS = 900_000;

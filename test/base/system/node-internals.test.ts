@@ -6,7 +6,7 @@ import { type AddressInfo, connect, type Server, type Socket } from "node:net";
 import { join } from "node:path";
 import { connect as connectTls, createSecureContext, createServer, type TLSSocket } from "node:tls";
 import { expect, it, onTestFinished } from "vitest";
-import { ROOT } from "../../../scripts/programs.ts";
+import { ROOT } from "../../../tools/programs.ts";
 import {
   forceCollection,
   heapFlag,

@@ -1,8 +1,8 @@
 import { globSync } from "node:fs";
 import { expect, it } from "vitest";
-import { CONTENTS, HOME, isPage, mapLinks, slugOf, urlOf } from "../../../scripts/site/links.ts";
-import { collect, read } from "../../../scripts/site/pages.ts";
-import { type Entry, sidebarOf } from "../../../scripts/site/sidebar.ts";
+import { CONTENTS, HOME, isPage, mapLinks, slugOf, urlOf } from "../../../tools/site/links.ts";
+import { collect, read } from "../../../tools/site/pages.ts";
+import { type Entry, sidebarOf } from "../../../tools/site/sidebar.ts";
 import { ROOT } from "../../support/paths.ts";
 
 const DOCS = globSync("docs/**/*.md", { cwd: ROOT }).filter((path) => isPage(path) && path !== CONTENTS);

@@ -2,7 +2,7 @@ import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { preview } from "vite";
 import { beforeAll, describe, expect, it } from "vitest";
-import { ROOT, run } from "../../../scripts/programs.ts";
+import { ROOT, run } from "../../../tools/programs.ts";
 import { axeFindings, HAS_BROWSER, useBrowser } from "../../page/browser.ts";
 
 const DIST = join(ROOT, "site/dist");

@@ -1,6 +1,6 @@
 import { load } from "js-yaml";
 import { expect, it } from "vitest";
-import { formatted } from "../../../scripts/reference/format.ts";
+import { formatted } from "../../../tools/reference/format.ts";
 import { BLOCKS } from "./blocks.ts";
 import { checkData } from "./check-data.ts";
 import { checkShell } from "./check-shell.ts";

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { Command, CommanderError } from "commander";
 import synod from "../../../package.json" with { type: "json" };
-import { commandsBelow } from "../../../scripts/reference/cli.ts";
+import { commandsBelow } from "../../../tools/reference/cli.ts";
 import { readFlags } from "../../../src/etcd/command/flags.ts";
 import { buildProgram } from "../../../src/cli/program.ts";
 import { checkData } from "./check-data.ts";

@@ -1,6 +1,6 @@
 import { type Block, BLOCKS } from "./blocks.ts";
 
-const GUIDES = /^(README|site\/home|docs\/(tutorials|how-to|reference|explanation)|scripts)/;
+const GUIDES = /^(README|site\/home|docs\/(tutorials|how-to|reference|explanation)|tools)/;
 /** These pages have tests of their own, and so have the examples. */
 const TESTED_ELSEWHERE = /\/(client|spread-work|http-api|testing|embedded)\.md$/;
 /** These pages are about members that the reader starts on other machines. */

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { findTool } from "../../../scripts/tools/path.ts";
+import { findTool } from "../../../tools/install/path.ts";
 import { Scratch } from "../../cli/dev/harness.ts";
 import { hasNetworks } from "../../support/own-network.ts";
 import { findSnippets } from "./find-snippets.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { inTemporaryFolder, ROOT, run } from "../../../scripts/programs.ts";
+import { inTemporaryFolder, ROOT, run } from "../../../tools/programs.ts";
 import { BLOCKS } from "./blocks.ts";
 
 /** The names that a fragment takes for granted. */

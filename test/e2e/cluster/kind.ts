@@ -1,6 +1,6 @@
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { KIND_NODE_IMAGE } from "../../../scripts/tools/table.ts";
+import { KIND_NODE_IMAGE } from "../../../tools/install/table.ts";
 import { ZONE_LABEL } from "../../../src/controller/resource/names.ts";
 import { kubectl } from "../support/kubectl.ts";
 import { run } from "../support/run-command.ts";

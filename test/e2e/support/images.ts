@@ -1,6 +1,6 @@
 import { cp, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { inTemporaryFolder } from "../../../scripts/programs.ts";
+import { inTemporaryFolder } from "../../../tools/programs.ts";
 import { testCluster } from "../cluster/chosen.ts";
 import { REPOSITORY } from "./repository.ts";
 

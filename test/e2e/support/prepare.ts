@@ -1,4 +1,4 @@
-import { addToolsToPath } from "../../../scripts/tools/path.ts";
+import { addToolsToPath } from "../../../tools/install/path.ts";
 import { testCluster } from "../cluster/chosen.ts";
 import { CHART } from "./helm.ts";
 import { buildImage } from "./images.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { findTool } from "../../../scripts/tools/path.ts";
+import { findTool } from "../../../tools/install/path.ts";
 import { hasNetworks } from "../../support/own-network.ts";
 import { Machine, READY } from "./machine.ts";
 import { clusteringGuide } from "./start-commands.ts";

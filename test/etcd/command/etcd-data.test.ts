@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
-import { commandsBelow } from "../../../scripts/reference/cli.ts";
+import { commandsBelow } from "../../../tools/reference/cli.ts";
 import { buildProgram } from "../../../src/cli/program.ts";
 import { hasEtcdData } from "../../../src/server/process/etcd-data.ts";
 import { startNode } from "../../../src/server/process/start.ts";

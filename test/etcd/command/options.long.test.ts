@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { findTool } from "../../../scripts/tools/path.ts";
+import { findTool } from "../../../tools/install/path.ts";
 import { findOption } from "../../../src/etcd/command/given.ts";
 import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { isAboutSecurity } from "../../../src/etcd/command/option.ts";

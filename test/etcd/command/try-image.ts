@@ -1,5 +1,5 @@
 import { expect, onTestFinished } from "vitest";
-import { run } from "../../../scripts/programs.ts";
+import { run } from "../../../tools/programs.ts";
 import { Machine, READY } from "./machine.ts";
 
 /** Starts the image as Compose files for etcd's image and for Bitnami's do, on volumes that belong to root. */

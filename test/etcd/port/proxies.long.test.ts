@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { promisify } from "node:util";
 import { expect, onTestFailed, onTestFinished, test } from "vitest";
-import { findTool } from "../../../scripts/tools/path.ts";
+import { findTool } from "../../../tools/install/path.ts";
 import { intermediate } from "../../support/chain.ts";
 import { freeAddresses, HttpClient, PortMember, PROTOCOLS } from "./port-member.ts";
 import { PROXIES } from "./proxies.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { exposedFamilies } from "../../../scripts/reference/metric-families.ts";
+import { exposedFamilies } from "../../../tools/reference/metric-families.ts";
 
 it("metrics follow Prometheus' conventions: counters end in _total, units are seconds and bytes", async () => {
   const ours = (await exposedFamilies()).filter(({ name }) => !/^(process|nodejs)_/.test(name));

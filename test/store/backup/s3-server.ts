@@ -9,7 +9,7 @@ import { S3 } from "@aws-sdk/client-s3";
 import { vi } from "vitest";
 import { findPorts } from "../../../src/local/ports.ts";
 import { Program } from "../../cli/dev/harness.ts";
-import { findTool } from "../../../scripts/tools/path.ts";
+import { findTool } from "../../../tools/install/path.ts";
 
 export const MINIO = findTool("minio");
 export const BUCKET = "backups";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { inTemporaryFolder } from "../../../../scripts/programs.ts";
+import { inTemporaryFolder } from "../../../../tools/programs.ts";
 import { NodeFileSystem } from "../../../../src/engine/storage/disk/file-system.ts";
 import { openStorage } from "../../../../src/engine/storage/open.ts";
 import { Recorder } from "../fixtures.ts";

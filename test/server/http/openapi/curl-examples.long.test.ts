@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
 import document from "../../../../docs/openapi.json" with { type: "json" };
-import { findTool } from "../../../../scripts/tools/path.ts";
+import { findTool } from "../../../../tools/install/path.ts";
 import { SeparateMembers } from "../../../process/separate-members.ts";
 import { ROOT } from "../../../support/paths.ts";
 

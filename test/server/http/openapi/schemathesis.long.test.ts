@@ -1,8 +1,8 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { run } from "../../../../scripts/programs.ts";
-import { findTool } from "../../../../scripts/tools/path.ts";
+import { run } from "../../../../tools/programs.ts";
+import { findTool } from "../../../../tools/install/path.ts";
 import { SeparateMembers } from "../../../process/separate-members.ts";
 
 /** The seed is fixed, so that a failure comes from a change. Set these two to search further. */

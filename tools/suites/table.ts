@@ -36,7 +36,7 @@ export const CI_SUITES: readonly Suite[] = [
   ),
   long("faults", "process/{faults,sync-order,missing-sync,membership}"),
   long("page", "page/{page,live}"),
-  long("tools", "chart/{subchart,argo-cd,notes,kustomizations,demo}", "monitoring/{rules,panels,chart}", "scripts/*"),
+  long("tools", "chart/{subchart,argo-cd,notes,kustomizations,demo}", "monitoring/{rules,panels,chart}", "tools/*"),
   long("compose", "docker/compose"),
   {
     name: "conformance",

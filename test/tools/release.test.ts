@@ -1,10 +1,10 @@
 import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { inTemporaryFolder, ROOT, run } from "../../scripts/programs.ts";
-import { build } from "../../scripts/release/build.ts";
-import { imageReference, planRelease, releaseNotes } from "../../scripts/release/plan.ts";
-import { publish } from "../../scripts/release/publish.ts";
+import { inTemporaryFolder, ROOT, run } from "../../tools/programs.ts";
+import { build } from "../../tools/release/build.ts";
+import { imageReference, planRelease, releaseNotes } from "../../tools/release/plan.ts";
+import { publish } from "../../tools/release/publish.ts";
 
 const FORK = { GITHUB_REPOSITORY: "Team/Fork", GITHUB_SERVER_URL: "https://example.com" };
 
@@ -42,7 +42,7 @@ function runStep(step: string, programs: Record<string, string>): Promise<string
     for (const [name, script] of Object.entries({ sha256sum: "", ...programs }))
       writeFileSync(join(cwd, name), `#!/bin/sh\n${script}`, { mode: 0o755 });
     const env = { PATH: cwd, SYNOD_TOOLS: cwd };
-    return run(process.execPath, [join(ROOT, "scripts/release/main.ts"), step, "--folder=."], { cwd, env });
+    return run(process.execPath, [join(ROOT, "tools/release/main.ts"), step, "--folder=."], { cwd, env });
   });
 }
 

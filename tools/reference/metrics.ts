@@ -51,7 +51,7 @@ export async function metricsReference(): Promise<string> {
   const families = (await exposedFamilies()).filter(({ name }) => name.startsWith("synod_"));
   const groups = Map.groupBy(families, ({ name }) => {
     const section = SECTIONS.find(({ names }) => names.test(name.replace("synod_", "")));
-    if (section === undefined) throw new Error(`${name} needs a section in scripts/reference/metrics.ts.`);
+    if (section === undefined) throw new Error(`${name} needs a section in tools/reference/metrics.ts.`);
     return section.title;
   });
   const sections = SECTIONS.flatMap(({ title, note = "" }) => [

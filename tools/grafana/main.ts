@@ -8,7 +8,7 @@ import { Program } from "../../test/cli/dev/harness.ts";
 import { until } from "../../test/e2e/support/until.ts";
 import { readDashboard } from "../../test/monitoring/dashboards.ts";
 import { ROOT, run } from "../programs.ts";
-import { addToolsToPath } from "../tools/path.ts";
+import { addToolsToPath } from "../install/path.ts";
 import { faultyPanels, panelOf } from "./panels.ts";
 
 /** Prometheus has to start and find its targets. Rates then need a few scrapes. */
@@ -45,7 +45,7 @@ async function checkElection(page: Page, deleteCommand: string): Promise<void> {
 
 addToolsToPath();
 const browser = await chromium.launch({ channel: "chrome" });
-const demo = new Program([process.execPath, "scripts/demo.mjs"], {}, ROOT);
+const demo = new Program([process.execPath, "tools/demo.mjs"], {}, ROOT);
 try {
   await demo.says(/Ctrl-C/);
   const [, baseURL = "", deleteCommand = ""] = /Dashboard: (\S+)[^]*(kubectl .* delete pod .*)/.exec(demo.output) ?? [];

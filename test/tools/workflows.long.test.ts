@@ -2,9 +2,9 @@ import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from "no
 import { join } from "node:path";
 import { parseEnv } from "node:util";
 import { expect, it } from "vitest";
-import { inTemporaryFolder, ROOT, run } from "../../scripts/programs.ts";
-import { findTool } from "../../scripts/tools/path.ts";
-import { TOOLS } from "../../scripts/tools/table.ts";
+import { inTemporaryFolder, ROOT, run } from "../../tools/programs.ts";
+import { findTool } from "../../tools/install/path.ts";
+import { TOOLS } from "../../tools/install/table.ts";
 
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 const WORKFLOWS = globSync(".github/workflows/*.yml", { cwd: ROOT });
@@ -41,7 +41,7 @@ it("workflows give each cluster of kind the pinned image", () => {
 
 it("a pinned tool hides another version on PATH, but the other programs of its package hide nothing", () =>
   inTemporaryFolder(async (folder) => {
-    const script = join(ROOT, "scripts/tools/main.ts");
+    const script = join(ROOT, "tools/install/main.ts");
     const runner = join(folder, "runner");
     mkdirSync(runner);
     const install = 'mkdir -p "$4/bin" && touch "$4/bin/jq" "$4/bin/helm"';
@@ -55,7 +55,7 @@ it("a pinned tool hides another version on PATH, but the other programs of its p
   }));
 
 it("the minikube job runs the README's commands, and loads the image that they build", async () => {
-  expect(await run(process.execPath, [join(ROOT, "scripts/minikube-commands.ts")])).toMatch(
+  expect(await run(process.execPath, [join(ROOT, "tools/minikube-commands.ts")])).toMatch(
     /^set -ex\ndocker build -t (\S+) \.\nminikube start\nminikube image load \1\nhelm .* --wait\n/,
   );
 });

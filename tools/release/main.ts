@@ -1,7 +1,7 @@
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { exitWith, ROOT, run } from "../programs.ts";
-import { addToolsToPath } from "../tools/path.ts";
+import { addToolsToPath } from "../install/path.ts";
 import { build, readBuild } from "./build.ts";
 import { OWN_ARCHITECTURE } from "./image.ts";
 import { tryChart, tryPackages, waitForNpm } from "./install.ts";

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
-import { findTool } from "./tools/path.ts";
+import { findTool } from "./install/path.ts";
 
 const FRAME_MS = 60;
 const MAX_FRAMES = 400;

@@ -14,7 +14,7 @@ function describeSources() {
     return `${path} ${stats?.size} ${stats?.mtimeMs}\n`;
   };
   const files = ["package.json", "package-lock.json", "tsconfig.json"];
-  const folders = ["src", "scripts/bundle"];
+  const folders = ["src", "tools/bundle"];
   for (const folder of folders) {
     for (const entry of readdirSync(`${ROOT}/${folder}`, { withFileTypes: true })) {
       if (entry.isDirectory()) folders.push(`${folder}/${entry.name}`);

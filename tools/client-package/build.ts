@@ -6,7 +6,7 @@ import { inTemporaryFolder, ROOT, run } from "../programs.ts";
 import { declarationsOf } from "../reference/declarations.ts";
 import { formatted } from "../reference/format.ts";
 import { exportsOf, mentionedBy } from "../reference/public-names.ts";
-import { TOOLS } from "../tools/table.ts";
+import { TOOLS } from "../install/table.ts";
 
 /** Bun replaces each module named `ws` with its own, which cannot take our TLS connection. */
 const WS_ALIAS = "ws-for-synod";
