@@ -4,7 +4,7 @@ import type { MemberId } from "../../paxos/ids.ts";
 import { changeConfiguration, type ConfigurationChange } from "../../paxos/configuration-change.ts";
 import { memberInfo, memberNumber } from "../scenario/names.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
-import type { Machine } from "./machine.ts";
+import type { Computer } from "./computer.ts";
 import type { SafetyChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
 import type { MemberAnswer } from "../../engine/member/membership/member-request-codec.ts";
@@ -12,7 +12,7 @@ import { foundedAt } from "../../engine/storage/folder/origin.ts";
 
 export interface AdministratorParts {
   readonly world: World;
-  readonly machines: readonly Machine[];
+  readonly computers: readonly Computer[];
   readonly checker: SafetyChecker;
   readonly cluster: string;
   /** The random stream for concurrent second changes and for replacements. */
@@ -42,12 +42,12 @@ const TIMEOUT_MS = 12_000;
 const SMALL_CLUSTER = 3;
 
 /**
- * Changes the membership as operators would, mostly one change after another. A new machine joins as a learner with its
- * bootstrap record. Learners are promoted, sometimes in place of a voter. A removed member's disk is wiped as soon as
- * the change is reported as done.
+ * Changes the membership as operators would, mostly one change after another. A new computer joins as a learner with
+ * its bootstrap record. Learners are promoted, sometimes in place of a voter. A removed member's disk is wiped as soon
+ * as the change is reported as done.
  *
- * Each machine number stands for one member id. So a machine that lost its disk does not return; a spare machine takes
- * its place.
+ * Each computer number stands for one member id. So a computer that lost its disk does not return; a spare computer
+ * takes its place.
  */
 export class Administrator {
   readonly #parts: AdministratorParts;
@@ -105,9 +105,9 @@ export class Administrator {
    */
   replace(): void {
     if (this.busy || this.#stopped) return;
-    const { machines, checker } = this.#parts;
-    const gone = checker.configuration.voters.find(({ id }) => this.#machineOf(id).retired);
-    const spare = machines.find((machine) => !machine.joined && !machine.retired);
+    const { computers, checker } = this.#parts;
+    const gone = checker.configuration.voters.find(({ id }) => this.#computerOf(id).retired);
+    const spare = computers.find((computer) => !computer.joined && !computer.retired);
     if (gone === undefined || spare === undefined) return;
     const { id: memberId } = memberInfo(spare.number);
     this.#parts.log(`${spare.number} will replace ${memberNumber(gone.id)}`);
@@ -128,12 +128,12 @@ export class Administrator {
   }
 
   #possible(random: SeededRandom): ConfigurationChange[] {
-    const { machines, checker } = this.#parts;
+    const { computers, checker } = this.#parts;
     const { configuration } = checker;
-    const spares = machines.filter((machine) => !machine.joined && !machine.retired);
+    const spares = computers.filter((computer) => !computer.joined && !computer.retired);
     const adds = spares
       .slice(0, 1)
-      .map((machine): ConfigurationChange => ({ type: "addLearner", member: memberInfo(machine.number) }));
+      .map((computer): ConfigurationChange => ({ type: "addLearner", member: memberInfo(computer.number) }));
     const learners = configuration.learners.map(({ id }) => id);
     const voters = configuration.voters.map(({ id }) => id);
     const promotions = learners.map((memberId): ConfigurationChange => ({
@@ -149,17 +149,17 @@ export class Administrator {
     );
   }
 
-  /** Whether the new configuration would have more undamaged machines than its quorum needs. Damage is permanent. */
+  /** Whether the new configuration would have more undamaged computers than its quorum needs. Damage is permanent. */
   #leavesQuorum({ voters }: Configuration, change: ConfigurationChange): boolean {
     const leaving = change.type === "remove" ? change.memberId : change.type === "promote" ? change.replaces : null;
     const coming = change.type === "promote" ? [change.memberId] : [];
     const next = [...voters.map(({ id }) => id).filter((voter) => voter !== leaving), ...coming];
-    const working = next.filter((voter) => !this.#machineOf(voter).damaged).length;
+    const working = next.filter((voter) => !this.#computerOf(voter).damaged).length;
     return working > next.length / 2;
   }
 
-  #machineOf(memberId: MemberId): Machine {
-    return this.#parts.machines[memberNumber(memberId) - 1] as Machine;
+  #computerOf(memberId: MemberId): Computer {
+    return this.#parts.computers[memberNumber(memberId) - 1] as Computer;
   }
 
   #ask(change: ConfigurationChange, ended: (outcome: MemberAnswer) => void = () => {}): void {
@@ -172,11 +172,13 @@ export class Administrator {
   }
 
   #request(change: ConfigurationChange, ended: (outcome: MemberAnswer) => void): void {
-    const machine = this.#random.pickIfAny(this.#parts.machines.filter((each) => each.joined && each.member !== null));
+    const computer = this.#random.pickIfAny(
+      this.#parts.computers.filter((each) => each.joined && each.member !== null),
+    );
     const again = (): void => this.#parts.world.after(RETRY_MS, () => this.#request(change, ended));
-    if (machine === undefined || machine.member === null) return again();
-    this.#parts.log(`operator asks ${machine.number}: ${describe(change)}`);
-    const { member } = machine;
+    if (computer === undefined || computer.member === null) return again();
+    this.#parts.log(`operator asks ${computer.number}: ${describe(change)}`);
+    const { member } = computer;
     let answered = false;
     const answer = (outcome: MemberAnswer | null): void => {
       if (answered) return;
@@ -185,9 +187,9 @@ export class Administrator {
       if (outcome === null || (outcome instanceof SynodError && OUTCOME_UNKNOWN.has(outcome.code))) return again();
       ended(outcome);
     };
-    const stopWatching = machine.whenEnded(() => answer(null));
+    const stopWatching = computer.whenEnded(() => answer(null));
     this.#parts.world.after(TIMEOUT_MS, () => answer(null));
-    machine.whenAwake(machine.boot, () =>
+    computer.whenAwake(computer.boot, () =>
       member.requestMembers({ type: "change", change, plannedFrom: null, force: false }, answer),
     );
   }
@@ -198,7 +200,7 @@ export class Administrator {
     this.#parts.checker.changed(change, outcome.configurationSlot);
     const { configuration, configurationSlot } = outcome;
     if (change.type === "addLearner")
-      this.#machineOf(change.member.id).join({
+      this.#computerOf(change.member.id).join({
         cluster: this.#parts.cluster,
         origin: foundedAt(0),
         configuration,
@@ -206,8 +208,8 @@ export class Administrator {
       });
     const left = change.type === "remove" ? change.memberId : change.type === "promote" ? change.replaces : null;
     if (left === null) return;
-    if (this.#machineOf(left).retired) this.#parts.checker.countEffect("replaced");
-    this.#machineOf(left).retire();
+    if (this.#computerOf(left).retired) this.#parts.checker.countEffect("replaced");
+    this.#computerOf(left).retire();
   }
 
   #refused(change: ConfigurationChange, { code }: SynodError): void {

@@ -1,14 +1,14 @@
 import type { Member } from "../../engine/member/member.ts";
 import type { Storage } from "../../engine/storage/interface.ts";
-import type { MachineDisk } from "./machine-disk.ts";
-import type { MachineChecker } from "./safety-checker.ts";
+import type { ComputerDisk } from "./computer-disk.ts";
+import type { ComputerChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
 
 export interface CheckedStorageDeps {
   readonly world: World;
-  readonly checker: MachineChecker;
+  readonly checker: ComputerChecker;
   readonly number: number;
-  readonly disk: MachineDisk;
+  readonly disk: ComputerDisk;
   readonly member: () => Member | null;
   /** Passes the skipped ticks to the member, before it acts on the result of a call. */
   readonly makeUp: () => void;

@@ -14,15 +14,15 @@ import { Coordinator } from "./coordination/coordinator.ts";
 import { Journal } from "./coordination/journal.ts";
 import { Tenant } from "./coordination/tenant.ts";
 import { type Watch, Watcher, type WatchReader, type WatchRequest } from "./coordination/watcher.ts";
-import type { Machine } from "./machine.ts";
+import type { Computer } from "./computer.ts";
 import type { Plan } from "./plan.ts";
 import { SessionWriter, type SessionWriterDeps } from "./session-writer.ts";
 import type { World } from "./world.ts";
 
 export interface ClientOptions {
   readonly world: World;
-  /** Machines that clients currently know. */
-  readonly machines: () => readonly Machine[];
+  /** Computers that clients currently know. */
+  readonly computers: () => readonly Computer[];
   /** Keeps keys and idempotency keys apart from those that a cluster has inherited. */
   readonly prefix?: string;
   readonly plan: Pick<Plan, "clients" | "keys" | "pauseMs" | "sessionPauseMs" | "timeoutMs"> &
@@ -59,7 +59,7 @@ export class Clients {
   /** No client starts an operation before this time. */
   #pausedUntilMs = 0;
   #open = 0;
-  readonly #unanswered = new Set<{ readonly machine: Machine; readonly boot: number }>();
+  readonly #unanswered = new Set<{ readonly computer: Computer; readonly boot: number }>();
   #acknowledged = 0;
   #newestAcknowledgedMs = -1;
   #values = 0;
@@ -84,7 +84,7 @@ export class Clients {
    * (rule 22, exactly once).
    */
   get unanswered(): number {
-    for (const asked of this.#unanswered) if (asked.machine.boot !== asked.boot) this.#unanswered.delete(asked);
+    for (const asked of this.#unanswered) if (asked.computer.boot !== asked.boot) this.#unanswered.delete(asked);
     return this.#unanswered.size;
   }
 
@@ -114,7 +114,7 @@ export class Clients {
       after: (ms: number, task: () => void) => this.#whenActive(ms, task),
       send: this.#senderFor(random),
       write: (retry: RetryToken, done: () => void) =>
-        this.#writeOnce(random.pick(this.#options.machines()), retry, done),
+        this.#writeOnce(random.pick(this.#options.computers()), retry, done),
     };
     for (; count > 0; count--) new SessionWriter(deps);
   }
@@ -136,7 +136,7 @@ export class Clients {
   /** Sends a command to a random member, once. */
   #senderFor(random: SeededRandom): SessionWriterDeps["send"] {
     return (command, done) =>
-      this.#ask<Result | SynodError | null>(random.pick(this.#options.machines()), NO_RESULT, done, (member, answer) =>
+      this.#ask<Result | SynodError | null>(random.pick(this.#options.computers()), NO_RESULT, done, (member, answer) =>
         member.write(command, answer),
       );
   }
@@ -150,12 +150,12 @@ export class Clients {
       stopped: () => this.#stopped,
       after: (ms: number, task: () => void) => this.#whenActive(ms, task),
       write: (command: Uint8Array, done: (result: Result | null) => void) => {
-        this.#ask<Result | null>(random.pick(this.#options.machines()), NO_RESULT, done, (member, answer) =>
+        this.#ask<Result | null>(random.pick(this.#options.computers()), NO_RESULT, done, (member, answer) =>
           member.write(command, (outcome) => answer(acceptedOrNull(outcome))),
         );
       },
       read: (query: Query, done: (result: QueryResult | null) => void) => {
-        this.#ask<QueryResult | null>(random.pick(this.#options.machines()), NO_RESULT, done, (member, answer) =>
+        this.#ask<QueryResult | null>(random.pick(this.#options.computers()), NO_RESULT, done, (member, answer) =>
           member.read((error) => answer(error === null ? member.state.answer(query) : null)),
         );
       },
@@ -163,27 +163,27 @@ export class Clients {
     for (; count > 0; count--) {
       new Coordinator(deps, count);
       new Watcher(
-        { ...deps, watch: (...args) => this.#watch(random.pick(this.#options.machines()), ...args) },
+        { ...deps, watch: (...args) => this.#watch(random.pick(this.#options.computers()), ...args) },
         this.journal.watched,
       );
     }
   }
 
   #watch(
-    machine: Machine,
+    computer: Computer,
     request: WatchRequest,
     reader: WatchReader,
     begun: (watch: Watch) => void,
     lost: () => void,
   ): void {
-    const { member, boot } = machine;
+    const { member, boot } = computer;
     if (member === null) return this.#world.after(NOTICE_MS, lost);
-    machine.whenEnded(lost);
-    machine.whenAwake(boot, () => {
+    computer.whenEnded(lost);
+    computer.whenAwake(boot, () => {
       try {
         const watch = member.watch(request, reader);
         // A client can only reach a running process.
-        begun({ ...watch, resume: () => machine.whenAwake(boot, () => watch.resume()) });
+        begun({ ...watch, resume: () => computer.whenAwake(boot, () => watch.resume()) });
       } catch (error) {
         if (!(error instanceof SynodError)) throw error;
         reader.ended(error);
@@ -214,24 +214,24 @@ export class Clients {
   }
 
   /** Sends many concurrent writes to one member, each from a separate client. */
-  burst(machine: Machine): void {
+  burst(computer: Computer): void {
     if (this.#stopped || this.paused) return;
-    for (let left = this.#random.integer(1, MAX_BURST); left > 0; left--) this.#writeOnce(machine);
+    for (let left = this.#random.integer(1, MAX_BURST); left > 0; left--) this.#writeOnce(computer);
   }
 
   /**
-   * Starts sending one write to each machine at regular intervals, so that progress does not depend on which machines
+   * Starts sending one write to each computer at regular intervals, so that progress does not depend on which computers
    * the other clients are waiting for.
    */
   probe(): void {
     if (this.#stopped) return;
-    for (const machine of this.#options.machines()) this.#writeOnce(machine);
+    for (const computer of this.#options.computers()) this.#writeOnce(computer);
     this.#whenActive(PROBE_MS, () => this.probe());
   }
 
-  #writeOnce(machine: Machine, retry: RetryToken = NO_RETRY, done: () => void = () => {}): void {
+  #writeOnce(computer: Computer, retry: RetryToken = NO_RETRY, done: () => void = () => {}): void {
     const client = this.#options.plan.clients + ++this.#oneTimeClients;
-    this.#run(client, { op: "write", key: this.#drawKey(), value: this.#drawValue(client) }, retry, machine, done);
+    this.#run(client, { op: "write", key: this.#drawKey(), value: this.#drawValue(client) }, retry, computer, done);
   }
 
   #scheduleOperation(client: number): void {
@@ -246,16 +246,16 @@ export class Clients {
       request.op !== "read" && this.#random.chance(0.3)
         ? { kind: "key", key: `${this.#options.prefix ?? ""}${client}-${++this.#tokens}` }
         : NO_RETRY;
-    this.#run(client, request, retry, this.#random.pick(this.#options.machines()), () =>
+    this.#run(client, request, retry, this.#random.pick(this.#options.computers()), () =>
       this.#scheduleOperation(client),
     );
   }
 
-  #run(client: number, request: Request, retry: RetryToken, first: Machine, done: () => void): void {
+  #run(client: number, request: Request, retry: RetryToken, first: Computer, done: () => void): void {
     const invokeNs = this.#nowNs();
     const begunMs = this.#world.nowMs;
     this.#open += 1;
-    this.#attempt(request, retry, first, false, (outcome, machine) => {
+    this.#attempt(request, retry, first, false, (outcome, computer) => {
       this.#open -= 1;
       if (request.op !== "read" && outcome.outcome === "ok") {
         this.#acknowledged += 1;
@@ -263,7 +263,7 @@ export class Clients {
       }
       const operation: Operation = Object.assign(request, outcome, {
         client,
-        member: String(machine),
+        member: String(computer),
         invokeNs,
         returnNs: this.#nowNs(),
       });
@@ -283,8 +283,8 @@ export class Clients {
     const invokeNs = this.#nowNs();
     const request: Request = { op: "write", key: this.#drawKey(), value: this.#drawValue(client) };
     this.#open += 1;
-    const machine = this.#random.pick(this.#options.machines());
-    this.#send(machine, request, retry, (outcome) => {
+    const computer = this.#random.pick(this.#options.computers());
+    this.#send(computer, request, retry, (outcome) => {
       this.#open -= 1;
       if (outcome.outcome === "ok")
         return this.#world.fail(
@@ -295,7 +295,7 @@ export class Clients {
           outcome: "fail" as const,
           code: outcome.code,
           client,
-          member: String(machine.number),
+          member: String(computer.number),
           invokeNs,
           returnNs: this.#nowNs(),
         }),
@@ -325,29 +325,29 @@ export class Clients {
   #attempt(
     request: Request,
     retry: RetryToken,
-    machine: Machine,
+    computer: Computer,
     maybeExecuted: boolean,
-    done: (outcome: Outcome, machine: number) => void,
+    done: (outcome: Outcome, computer: number) => void,
   ): void {
-    this.#send(machine, request, retry, (outcome) => {
+    this.#send(computer, request, retry, (outcome) => {
       const unknown = outcome.outcome === "unknown" || (outcome.outcome === "fail" && maybeExecuted);
       const final = outcome.outcome === "unknown" && outcome.code === "SYNOD_ERR_SESSION_EXPIRED";
       if (!unknown || final || retry.kind === "none" || this.#stopped) {
         return done(
           unknown && outcome.outcome === "fail" ? { ...outcome, outcome: "unknown" } : outcome,
-          machine.number,
+          computer.number,
         );
       }
       this.#world.after(RETRY_MS * this.#random.next(), () => {
-        this.#attempt(request, retry, this.#random.pick(this.#options.machines()), true, done);
+        this.#attempt(request, retry, this.#random.pick(this.#options.computers()), true, done);
       });
     });
   }
 
-  #send(machine: Machine, request: Request, retry: RetryToken, done: (outcome: Outcome) => void): void {
+  #send(computer: Computer, request: Request, retry: RetryToken, done: (outcome: Outcome) => void): void {
     const unreachable: Outcome = { outcome: "fail", code: "SYNOD_ERR_UNREACHABLE" };
     const noAnswer: Outcome = { outcome: request.op === "read" ? "fail" : "unknown", code: "SYNOD_ERR_UNREACHABLE" };
-    this.#ask(machine, { unreachable, noAnswer }, done, (member, answer) => {
+    this.#ask(computer, { unreachable, noAnswer }, done, (member, answer) => {
       if (request.op === "read") {
         const key = keyFromText(request.key);
         member.read((error) =>
@@ -361,16 +361,16 @@ export class Clients {
   }
 
   /**
-   * Sends one request to a machine's member. The outcome is `unreachable` if no process runs there, and `noAnswer` if
+   * Sends one request to a computer's member. The outcome is `unreachable` if no process runs there, and `noAnswer` if
    * the process ends or the client times out.
    */
   #ask<T>(
-    machine: Machine,
+    computer: Computer,
     { unreachable, noAnswer }: { readonly unreachable: T; readonly noAnswer: T },
     done: (outcome: T) => void,
     ask: (member: Member, answer: (outcome: T) => void) => void,
   ): void {
-    const { member, boot } = machine;
+    const { member, boot } = computer;
     if (member === null) return void this.#world.after(NOTICE_MS, () => done(unreachable));
     let answered = false;
     const answer = (outcome: T): void => {
@@ -379,11 +379,11 @@ export class Clients {
       stopWatching();
       done(outcome);
     };
-    const stopWatching = machine.whenEnded(() => answer(noAnswer));
+    const stopWatching = computer.whenEnded(() => answer(noAnswer));
     this.#world.after(this.#options.plan.timeoutMs, () => answer(noAnswer));
-    const asked = { machine, boot };
+    const asked = { computer, boot };
     this.#unanswered.add(asked);
-    machine.whenAwake(boot, () =>
+    computer.whenAwake(boot, () =>
       ask(member, (outcome) => {
         this.#unanswered.delete(asked);
         answer(outcome);

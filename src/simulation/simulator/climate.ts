@@ -1,8 +1,8 @@
 import { SeededRandom } from "../scenario/seeded-random.ts";
 
 /**
- * How fast links and disks are from one moment on. Each list has one entry per machine, and its last entry also holds
- * for all further machines. A link is as slow as the slower of its two ends.
+ * How fast links and disks are from one moment on. Each list has one entry per computer, and its last entry also holds
+ * for all further computers. A link is as slow as the slower of its two ends.
  */
 export interface Period {
   readonly fromMs: number;
@@ -35,12 +35,12 @@ export function bytesPerMs({ mbits }: Period, from: number, to: number): number 
   return Math.min(entryOf(mbits, from), entryOf(mbits, to)) * BYTES_PER_MS_AT_ONE_MBIT;
 }
 
-export function syncMsOf({ syncMs }: Period, machine: number): number {
-  return entryOf(syncMs, machine);
+export function syncMsOf({ syncMs }: Period, computer: number): number {
+  return entryOf(syncMs, computer);
 }
 
-function entryOf(list: readonly number[], machine: number): number {
-  return list[Math.min(machine, list.length) - 1] as number;
+function entryOf(list: readonly number[], computer: number): number {
+  return list[Math.min(computer, list.length) - 1] as number;
 }
 
 /** One round trip with `bytes` and one sync, at the slowest that the climate ever gets. 0 in the fast climate. */
@@ -62,7 +62,7 @@ export function drawClimate(seed: number, wanted?: string): Climate {
 }
 
 function drawPeriod(random: SeededRandom, fromMs: number): Period {
-  /** All machines are equal, or some of the first five are fast, or each of them has its own value. */
+  /** All computers are equal, or some of the first five are fast, or each of them has its own value. */
   const draw = (fast: number, slow: readonly number[]): number[] => {
     const value = random.pick([fast, ...slow]);
     const choices = random.pick([null, null, [fast, value], [fast, ...slow]]);
@@ -77,7 +77,7 @@ function drawPeriod(random: SeededRandom, fromMs: number): Period {
 }
 
 /**
- * Parses periods such as `rtt=110,mbit=20+at=10,sync=0/0/250`. `+` separates periods, and `/` separates machines. `at`
+ * Parses periods such as `rtt=110,mbit=20+at=10,sync=0/0/250`. `+` separates periods, and `/` separates computers. `at`
  * is in seconds, `rtt` and `sync` in milliseconds. An omitted setting is fast. Throws a `RangeError`.
  */
 export function parseClimate(text: string): Climate {

@@ -3,7 +3,7 @@ import { memberNumber } from "../scenario/names.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
 import type { Administrator } from "./administrator.ts";
 import { periodAt, syncMsOf } from "./climate.ts";
-import type { Machine } from "./machine.ts";
+import type { Computer } from "./computer.ts";
 import type { Network, NetworkFaults } from "./network.ts";
 import { hasQuorumConnected, type Shape, SHAPES, type Path, cutPaths, reaches } from "./partitions.ts";
 import { type Fault, FAULTS, LATER_FAULTS, NO_NETWORK_FAULTS, type Plan } from "./plan.ts";
@@ -13,10 +13,10 @@ import type { World } from "./world.ts";
 
 export interface FaultParts {
   readonly world: World;
-  readonly machines: readonly Machine[];
+  readonly computers: readonly Computer[];
   readonly network: () => Network;
   readonly plan: Plan;
-  readonly burst: (machine: Machine) => void;
+  readonly burst: (computer: Computer) => void;
   readonly lull: (ms: number) => void;
   readonly administrator: Administrator;
   readonly checker: SafetyChecker;
@@ -56,25 +56,25 @@ export class Faults {
   >;
   readonly #parts: FaultParts;
   readonly #world: World;
-  readonly #machines: readonly Machine[];
+  readonly #computers: readonly Computer[];
   /** One random stream per fault, so that leaving one out hardly changes the others. */
   readonly #randoms: Readonly<Record<Fault, SeededRandom>>;
   readonly #laterRandom: SeededRandom;
   readonly #random: SeededRandom;
-  readonly #slow = new Set<Machine>();
-  /** The machines whose disks hang, and since when. */
-  readonly #hung = new Map<Machine, number>();
+  readonly #slow = new Set<Computer>();
+  /** The computers whose disks hang, and since when. */
+  readonly #hung = new Map<Computer, number>();
   #healed = false;
   #unhealedPaths: readonly Path[] = [];
-  /** The machine whose disk stays broken while only a quorum is healed. */
-  #brokenDisk: Machine | null = null;
+  /** The computer whose disk stays broken while only a quorum is healed. */
+  #brokenDisk: Computer | null = null;
   /** Cached result of `quorumStays` for the configuration it was computed for. */
   #quorumCheck: { readonly configuration: Configuration; readonly stays: boolean } | null = null;
 
   constructor(parts: FaultParts) {
     this.#parts = parts;
     this.#world = parts.world;
-    this.#machines = parts.machines;
+    this.#computers = parts.computers;
     this.#random = parts.world.random.fork();
     this.#laterRandom = parts.laterRandom;
     this.#randoms = Object.fromEntries(
@@ -86,14 +86,14 @@ export class Faults {
     return this.#healed ? NO_NETWORK_FAULTS : this.#parts.plan.network;
   }
 
-  /** How long a sync takes on this machine now. Infinity while the disk hangs. */
+  /** How long a sync takes on this computer now. Infinity while the disk hangs. */
   syncMs(number: number): number {
-    const machine = this.#machines[number - 1] as Machine;
-    if (this.#hung.has(machine)) return Infinity;
+    const computer = this.#computers[number - 1] as Computer;
+    if (this.#hung.has(computer)) return Infinity;
     const { climate, syncMs } = this.#parts.plan;
     const lastingMs = syncMsOf(periodAt(climate, this.#world.nowMs), number);
     if (this.#healed) return lastingMs + HEALTHY_SYNC_MS;
-    return lastingMs + syncMs * (0.5 + this.#random.next()) * (this.#slow.has(machine) ? SLOW : 1);
+    return lastingMs + syncMs * (0.5 + this.#random.next()) * (this.#slow.has(computer) ? SLOW : 1);
   }
 
   /** How long any other disk call takes. Usually 0, which keeps runs short. */
@@ -101,15 +101,15 @@ export class Faults {
     return this.#healed || !this.#random.chance(0.05) ? 0 : this.#parts.plan.syncMs * 2 * this.#random.next();
   }
 
-  /** No sync of this machine returns until its disk is healed. */
-  hang(machine: Machine): void {
-    this.#parts.log(`the disk of ${machine.number} hangs`);
-    if (!this.#hung.has(machine)) this.#hung.set(machine, this.#world.nowMs);
+  /** No sync of this computer returns until its disk is healed. */
+  hang(computer: Computer): void {
+    this.#parts.log(`the disk of ${computer.number} hangs`);
+    if (!this.#hung.has(computer)) this.#hung.set(computer, this.#world.nowMs);
   }
 
-  /** The time since the machine's disk began to hang; null if it answers. */
-  hungMs(machine: Machine): number | null {
-    const sinceMs = this.#hung.get(machine);
+  /** The time since the computer's disk began to hang; null if it answers. */
+  hungMs(computer: Computer): number | null {
+    const sinceMs = this.#hung.get(computer);
     return sinceMs === undefined ? null : this.#world.nowMs - sinceMs;
   }
 
@@ -127,7 +127,7 @@ export class Faults {
     const active = this.#active().map(({ number }) => number);
     const voters = checker.configuration.voters.map(({ id }) => memberNumber(id));
     const paths = cutPaths(unhealedPartition, active, this.#pickTarget(this.#random).number, this.#random);
-    const damaged = voters.filter((number) => (this.#machines[number - 1] as Machine).damaged);
+    const damaged = voters.filter((number) => (this.#computers[number - 1] as Computer).damaged);
     const isolated = damaged.flatMap((number) => cutPaths("alone", voters, number, this.#random));
     if (!checker.membershipSettled || !hasQuorumConnected([...paths, ...isolated], voters)) return false;
     this.#unhealedPaths = [...paths, ...isolated];
@@ -162,21 +162,21 @@ export class Faults {
     return checker.membershipSettled && this.#quorumCheck.stays;
   }
 
-  /** Picks a machine that the others can do without. Prefers the leader. */
-  #drawBrokenDisk(voters: readonly number[]): Machine | null {
-    const among = this.#active().filter((machine) => this.#reachQuorum(voters, machine));
+  /** Picks a computer that the others can do without. Prefers the leader. */
+  #drawBrokenDisk(voters: readonly number[]): Computer | null {
+    const among = this.#active().filter((computer) => this.#reachQuorum(voters, computer));
     const leaders = among.filter(({ member }) => member?.leads === true);
     return this.#laterRandom.pickIfAny(leaders.length > 0 && this.#laterRandom.chance(0.7) ? leaders : among) ?? null;
   }
 
   /** Another process keeps taking the space that the member frees. */
-  #keepFull(machine: Machine): void {
-    if (this.#brokenDisk !== machine) return;
-    machine.full = true;
-    this.#world.after(TAKE_ROOM_MS, () => this.#keepFull(machine));
+  #keepFull(computer: Computer): void {
+    if (this.#brokenDisk !== computer) return;
+    computer.full = true;
+    this.#world.after(TAKE_ROOM_MS, () => this.#keepFull(computer));
   }
 
-  /** Whether the disk that stays full is this machine's own, or one that it needs to reach a majority of the voters. */
+  /** Whether the disk that stays full is this computer's, or one that it needs to reach a majority of the voters. */
   lacksSpace(number: number): boolean {
     const full = this.#parts.plan.unhealedDisk === "full" ? this.#brokenDisk?.number : undefined;
     if (full === undefined) return false;
@@ -185,13 +185,13 @@ export class Faults {
     return number === full || withSpace.length <= voters.length / 2;
   }
 
-  /** The machine whose disk hangs while only a quorum is healed. */
-  get stalled(): Machine | null {
+  /** The computer whose disk hangs while only a quorum is healed. */
+  get stalled(): Computer | null {
     return this.#parts.plan.unhealedDisk === "hung" ? this.#brokenDisk : null;
   }
 
-  /** Whether one voter reaches a majority of the voters without the machine with the broken disk. */
-  #reachQuorum(voters: readonly number[], broken: Machine | null): boolean {
+  /** Whether one voter reaches a majority of the voters without the computer with the broken disk. */
+  #reachQuorum(voters: readonly number[], broken: Computer | null): boolean {
     if (voters.length === 1) return voters[0] !== broken?.number;
     const isolated = broken === null ? [] : cutPaths("alone", voters, broken.number, this.#laterRandom);
     return hasQuorumConnected([...this.#unhealedPaths, ...isolated], voters);
@@ -227,27 +227,27 @@ export class Faults {
     this.#slow.clear();
     this.#hung.clear();
     this.#parts.network().heal();
-    for (const machine of this.#machines) {
-      machine.full = false;
-      machine.recoverDisk();
-      machine.resume();
-      if (machine.member !== null && machine.member.fenceNow !== null) machine.kill();
-      if (!machine.running && machine.joined && !machine.retired) machine.start();
+    for (const computer of this.#computers) {
+      computer.full = false;
+      computer.recoverDisk();
+      computer.resume();
+      if (computer.member !== null && computer.member.fenceNow !== null) computer.kill();
+      if (!computer.running && computer.joined && !computer.retired) computer.start();
     }
   }
 
-  /** Machines that belong to the cluster, or are joining it. */
-  #active(): Machine[] {
-    return this.#machines.filter((machine) => machine.joined && !machine.retired);
+  /** Computers that belong to the cluster, or are joining it. */
+  #active(): Computer[] {
+    return this.#computers.filter((computer) => computer.joined && !computer.retired);
   }
 
   #restartFenced(): void {
     this.#world.after(FENCED_LOOK_MS, () => {
-      for (const machine of this.#machines) {
-        if (machine.paused || machine.member === null || machine.member.fenceNow === null) continue;
-        this.#parts.log(`${machine.number} is fenced and restarts`);
-        machine.kill();
-        machine.start();
+      for (const computer of this.#computers) {
+        if (computer.paused || computer.member === null || computer.member.fenceNow === null) continue;
+        this.#parts.log(`${computer.number} is fenced and restarts`);
+        computer.kill();
+        computer.start();
       }
       this.#restartFenced();
     });
@@ -263,7 +263,7 @@ export class Faults {
   }
 
   /** Often picks a leader, or a member that believes it leads: faults do the most damage there. */
-  #pickTarget(random: SeededRandom): Machine {
+  #pickTarget(random: SeededRandom): Computer {
     const active = this.#active();
     const leaders = active.filter(({ member }) => member?.leads === true);
     const among = random.chance(0.5) && leaders.length > 0 ? leaders : active;
@@ -277,24 +277,24 @@ export class Faults {
     });
   }
 
-  #inject(fault: Fault, machine: Machine, random: SeededRandom): void {
-    if (machine.retired) return;
-    const { number } = machine;
+  #inject(fault: Fault, computer: Computer, random: SeededRandom): void {
+    if (computer.retired) return;
+    const { number } = computer;
     this.counts[fault] += 1;
-    this.#parts.log(`fault: ${fault}, machine ${number}`);
+    this.#parts.log(`fault: ${fault}, computer ${number}`);
     switch (fault) {
       case "kill":
       case "powerLoss":
-        if (fault === "kill") machine.kill();
-        else machine.losePower();
-        return this.#startLater(machine, random);
+        if (fault === "kill") computer.kill();
+        else computer.losePower();
+        return this.#startLater(computer, random);
       case "crashLoop":
-        return this.#crashLoop(machine, random, random.integer(2, MAX_CRASHES));
+        return this.#crashLoop(computer, random, random.integer(2, MAX_CRASHES));
       case "pause":
-        machine.pause();
-        return this.#endLater(random, () => machine.resume());
+        computer.pause();
+        return this.#endLater(random, () => computer.resume());
       case "clockStep":
-        return machine.stepClock(MAX_CLOCK_STEP_MS * random.next() ** 3);
+        return computer.stepClock(MAX_CLOCK_STEP_MS * random.next() ** 3);
       case "cutOneWay":
       case "cutBothWays": {
         const other = random.pick(this.#active()).number;
@@ -311,7 +311,7 @@ export class Faults {
             );
       }
       case "partition":
-        return this.#partition(machine, random);
+        return this.#partition(computer, random);
       case "breakLink": {
         const other = random.pick(this.#active()).number;
         return other === number ? undefined : this.#parts.network().breakLink(number, other);
@@ -319,12 +319,12 @@ export class Faults {
       case "isolateLeaders":
         return void new LeaderIsolation({
           ...this.#parts,
-          machines: () => this.#active(),
+          computers: () => this.#active(),
           random,
           over: () => this.#healed,
         });
       case "burst":
-        return this.#parts.burst(machine);
+        return this.#parts.burst(computer);
       case "lull":
         return this.#parts.lull(Math.min(MAX_LULL_MS, random.exponential(LULL_MS)));
       case "change":
@@ -342,10 +342,10 @@ export class Faults {
         );
       case "transfer": {
         const stopping = random.next() < 0.5;
-        return machine.whenAwake(machine.boot, () => machine.member?.transferLeadership(null, { stopping }));
+        return computer.whenAwake(computer.boot, () => computer.member?.transferLeadership(null, { stopping }));
       }
       default:
-        return this.#injectOnDisk(fault, machine, random);
+        return this.#injectOnDisk(fault, computer, random);
     }
   }
 
@@ -354,33 +354,33 @@ export class Faults {
       Fault,
       "slowDisk" | "hungDisk" | "fullDisk" | "failedSync" | "bitFlip" | "lostDisk" | "restoredDisk"
     >,
-    machine: Machine,
+    computer: Computer,
     random: SeededRandom,
   ): void {
     switch (fault) {
       case "slowDisk":
-        this.#slow.add(machine);
-        return this.#endLater(random, () => this.#slow.delete(machine));
+        this.#slow.add(computer);
+        return this.#endLater(random, () => this.#slow.delete(computer));
       case "hungDisk":
-        this.hang(machine);
-        return this.#endLater(random, () => this.#hung.delete(machine));
+        this.hang(computer);
+        return this.#endLater(random, () => this.#hung.delete(computer));
       case "fullDisk":
-        machine.full = true;
-        return this.#endLater(random, () => (machine.full = false));
+        computer.full = true;
+        return this.#endLater(random, () => (computer.full = false));
       case "failedSync":
-        return machine.failSync();
+        return computer.failSync();
       case "restoredDisk":
-        return this.#restoreVolumeLater(machine, random);
+        return this.#restoreVolumeLater(computer, random);
       case "bitFlip":
       case "lostDisk":
-        if (!this.#mayLose(machine)) return;
-        if (fault === "bitFlip" && machine.reachable && random.chance(0.5)) return machine.damageDisk();
-        if (fault === "lostDisk") machine.loseDisk();
+        if (!this.#mayLose(computer)) return;
+        if (fault === "bitFlip" && computer.reachable && random.chance(0.5)) return computer.damageDisk();
+        if (fault === "lostDisk") computer.loseDisk();
         else {
-          machine.losePower();
-          machine.damageDisk();
+          computer.losePower();
+          computer.damageDisk();
         }
-        return this.#startLater(machine, random);
+        return this.#startLater(computer, random);
     }
   }
 
@@ -388,57 +388,57 @@ export class Faults {
    * Takes a copy of the volume now and restores the volume from it later, as an operator might when trying to repair a
    * member.
    */
-  #restoreVolumeLater(machine: Machine, random: SeededRandom): void {
-    const copy = machine.copyDisk();
+  #restoreVolumeLater(computer: Computer, random: SeededRandom): void {
+    const copy = computer.copyDisk();
     this.#world.after(RESTORE_AGE_MS * (0.5 + random.next()), () => {
-      if (this.#healed || machine.retired || !this.#mayLose(machine)) return;
-      this.#parts.log(`the volume of ${machine.number} is restored from an old copy`);
-      machine.restoreVolume(copy);
-      machine.start();
+      if (this.#healed || computer.retired || !this.#mayLose(computer)) return;
+      this.#parts.log(`the volume of ${computer.number} is restored from an old copy`);
+      computer.restoreVolume(copy);
+      computer.start();
     });
   }
 
-  #startLater(machine: Machine, random: SeededRandom): void {
-    this.#endLater(random, () => machine.running || machine.retired || machine.start());
+  #startLater(computer: Computer, random: SeededRandom): void {
+    this.#endLater(random, () => computer.running || computer.retired || computer.start());
   }
 
   /** The process crashes soon after each start, so that messages for earlier boots arrive in later ones. */
-  #crashLoop(machine: Machine, random: SeededRandom, crashes: number): void {
-    if (this.#healed || machine.retired || crashes === 0) return;
-    machine.kill();
-    machine.start();
-    this.#world.after(random.exponential(CRASHING_LIFE_MS), () => this.#crashLoop(machine, random, crashes - 1));
+  #crashLoop(computer: Computer, random: SeededRandom, crashes: number): void {
+    if (this.#healed || computer.retired || crashes === 0) return;
+    computer.kill();
+    computer.start();
+    this.#world.after(random.exponential(CRASHING_LIFE_MS), () => this.#crashLoop(computer, random, crashes - 1));
   }
 
   /**
    * Damage is permanent, so it must leave a quorum that holds all chosen entries. While the membership changes, no disk
    * may be damaged.
    */
-  #mayLose(machine: Machine): boolean {
+  #mayLose(computer: Computer): boolean {
     const { checker, administrator } = this.#parts;
     if (administrator.busy || !checker.membershipSettled) return false;
-    const voters = checker.configuration.voters.map(({ id }) => this.#machines[memberNumber(id) - 1] as Machine);
-    const damaged = voters.filter((voter) => voter.damaged || voter === machine).length;
+    const voters = checker.configuration.voters.map(({ id }) => this.#computers[memberNumber(id) - 1] as Computer);
+    const damaged = voters.filter((voter) => voter.damaged || voter === computer).length;
     return damaged <= Math.floor((voters.length - 1) / 2);
   }
 
   /**
-   * Partitions the network around a machine. Often gives it a burst of writes at the same time, so that too few members
-   * accept those slots.
+   * Partitions the network around a computer. Often gives it a burst of writes at the same time, so that too few
+   * members accept those slots.
    */
-  #partition(machine: Machine, random: SeededRandom): void {
+  #partition(computer: Computer, random: SeededRandom): void {
     const shape = random.pick(SHAPES);
-    this.#parts.log(`partition around ${machine.number}: ${shape}`);
+    this.#parts.log(`partition around ${computer.number}: ${shape}`);
     this.#cut(
       cutPaths(
         shape,
         this.#active().map(({ number }) => number),
-        machine.number,
+        computer.number,
         random,
       ),
       random,
     );
-    if (random.chance(0.5)) this.#parts.burst(machine);
+    if (random.chance(0.5)) this.#parts.burst(computer);
   }
 
   #cut(paths: readonly Path[], random: SeededRandom): void {

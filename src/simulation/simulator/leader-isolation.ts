@@ -1,15 +1,15 @@
 import type { SeededRandom } from "../scenario/seeded-random.ts";
-import type { Machine } from "./machine.ts";
+import type { Computer } from "./computer.ts";
 import type { Network } from "./network.ts";
 import { type Shape, type Path, cutPaths } from "./partitions.ts";
 import type { World } from "./world.ts";
 
 export interface LeaderIsolationParts {
   readonly world: World;
-  readonly machines: () => readonly Machine[];
+  readonly computers: () => readonly Computer[];
   readonly network: () => Network;
   readonly random: SeededRandom;
-  readonly burst: (machine: Machine) => void;
+  readonly burst: (computer: Computer) => void;
   readonly log: (line: string) => void;
   /** Whether everything has healed, which ends the fault. */
   readonly over: () => boolean;
@@ -35,7 +35,7 @@ const BURST_MS = 12;
 export class LeaderIsolation {
   readonly #parts: LeaderIsolationParts;
   #roundsLeft: number;
-  #cutOff: { readonly machine: Machine; readonly paths: readonly Path[] } | null = null;
+  #cutOff: { readonly computer: Computer; readonly paths: readonly Path[] } | null = null;
 
   constructor(parts: LeaderIsolationParts) {
     this.#parts = parts;
@@ -46,28 +46,28 @@ export class LeaderIsolation {
   #lookForLeader(timeoutMs: number): void {
     if (this.#parts.over()) return;
     const leader = this.#parts
-      .machines()
-      .find((machine) => machine !== this.#cutOff?.machine && machine.member?.leads === true);
+      .computers()
+      .find((computer) => computer !== this.#cutOff?.computer && computer.member?.leads === true);
     if (leader !== undefined) return this.#after(LEADS_MS, () => this.#isolate(leader));
     if (timeoutMs <= 0) return this.#reconnect();
     this.#parts.world.after(LOOK_MS, () => this.#lookForLeader(timeoutMs - LOOK_MS));
   }
 
-  #isolate(leader: Machine): void {
+  #isolate(leader: Computer): void {
     this.#parts.burst(leader);
     this.#after(BURST_MS, () => {
-      const { random, machines, log } = this.#parts;
+      const { random, computers, log } = this.#parts;
       const before = this.#cutOff;
       const shape = random.pick(CUTS);
       log(
-        `leader ${leader.number} is cut off (${shape})${before === null ? "" : `, ${before.machine.number} is reconnected`}`,
+        `leader ${leader.number} is cut off (${shape})${before === null ? "" : `, ${before.computer.number} is reconnected`}`,
       );
       this.#reconnect();
       this.#cutOff = {
-        machine: leader,
+        computer: leader,
         paths: cutPaths(
           shape,
-          machines().map(({ number }) => number),
+          computers().map(({ number }) => number),
           leader.number,
           random,
         ),

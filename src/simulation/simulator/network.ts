@@ -21,7 +21,7 @@ export interface NetworkFaults {
   readonly lateness: number;
 }
 
-/** One end of the links: a machine. */
+/** One end of the links: a computer. */
 export interface Endpoint {
   /** Only members of one cluster link. */
   readonly cluster?: string | undefined;
@@ -52,9 +52,9 @@ interface Pair {
 }
 
 /**
- * Links between machines: one per pair, reopened whenever possible, over paths that can be cut in one direction. A link
- * with a bandwidth is an ordered queue, like a TCP connection: each message waits for the earlier ones. As in the real
- * transport, an urgent message overtakes the bulk data that has not entered the connection yet.
+ * Links between computers: one per pair, reopened whenever possible, over paths that can be cut in one direction. A
+ * link with a bandwidth is an ordered queue, like a TCP connection: each message waits for the earlier ones. As in the
+ * real transport, an urgent message overtakes the bulk data that has not entered the connection yet.
  */
 export class Network {
   readonly #world: World;
@@ -94,9 +94,10 @@ export class Network {
     this.#busyUntilMs = new Float64Array(paths);
   }
 
-  /** The machine's process starts listening and dialing, so its links open wherever possible. */
-  open(machine: number): void {
-    for (let peer = 1; peer <= this.#endpoints.length; peer++) if (peer !== machine) this.#connectLater(machine, peer);
+  /** The computer's process starts listening and dialing, so its links open wherever possible. */
+  open(computer: number): void {
+    for (let peer = 1; peer <= this.#endpoints.length; peer++)
+      if (peer !== computer) this.#connectLater(computer, peer);
   }
 
   /** Nothing passes along these paths until `restore` has been called as many times as `cut`. */
@@ -121,14 +122,14 @@ export class Network {
   /** Removes all cuts. */
   heal(): void {
     this.#cuts.clear();
-    for (let machine = 1; machine <= this.#endpoints.length; machine++) this.open(machine);
+    for (let computer = 1; computer <= this.#endpoints.length; computer++) this.open(computer);
   }
 
   #isCut(from: number, to: number): boolean {
     return this.#cuts.has(this.#path(from, to));
   }
 
-  /** Whether neither direction between two machines is cut. */
+  /** Whether neither direction between two computers is cut. */
   connects(a: number, b: number): boolean {
     return !this.#isCut(a, b) && !this.#isCut(b, a);
   }
@@ -154,9 +155,9 @@ export class Network {
     this.#connectLater(a, b);
   }
 
-  /** The machine's process ended: its peers see their links close. */
-  close(machine: number): void {
-    for (let peer = 1; peer <= this.#endpoints.length; peer++) if (peer !== machine) this.breakLink(machine, peer);
+  /** The computer's process ended: its peers see their links close. */
+  close(computer: number): void {
+    for (let peer = 1; peer <= this.#endpoints.length; peer++) if (peer !== computer) this.breakLink(computer, peer);
   }
 
   /**
@@ -253,7 +254,7 @@ export class Network {
     return from * (this.#endpoints.length + 1) + to;
   }
 
-  #end(machine: number): Endpoint {
-    return this.#endpoints[machine - 1] as Endpoint;
+  #end(computer: number): Endpoint {
+    return this.#endpoints[computer - 1] as Endpoint;
   }
 }

@@ -1,6 +1,6 @@
 import type { World } from "./world.ts";
 
-/** Whether a machine's process is paused, and the tasks that wait for the end of the pause. */
+/** Whether a computer's process is paused, and the tasks that wait for the end of the pause. */
 export class Pause {
   readonly #world: World;
   #paused = false;

@@ -8,7 +8,7 @@ import type { NetworkFaults } from "./network.ts";
 import { SHAPES, type Shape } from "./partitions.ts";
 import { familyOf, hashText } from "./world.ts";
 
-/** Faults of machines, disks and links, and disruptive actions of clients and operators. Each has its own rate. */
+/** Faults of computers, disks and links, and disruptive actions of clients and operators. Each has its own rate. */
 export const FAULTS = [
   "kill",
   "powerLoss",
@@ -55,7 +55,7 @@ export const FIRST_TINY_SEED = 20_000;
 
 /** Everything that the seed decides before the run starts: the cluster, its load and its faults. */
 export interface Plan {
-  /** Voters at bootstrap, and machines that can join later. */
+  /** Voters at bootstrap, and computers that can join later. */
   readonly size: number;
   readonly spares: number;
   /** How long faults are injected, in simulated milliseconds. */
@@ -94,7 +94,7 @@ export interface Plan {
   readonly climate: Climate;
   /** One round trip with a long value and one sync, at the slowest that the climate gets. */
   readonly stepMs: number;
-  /** The rate of each machine's clock, relative to simulated time. */
+  /** The rate of each computer's clock, relative to simulated time. */
   readonly clockRates: readonly number[];
   readonly limits: Limits;
   /** Whether some internal bounds are tiny. See `drawBound`. */
@@ -346,7 +346,7 @@ function drawUnhealedDisk(seed: number): Partial<Plan> {
   };
 }
 
-/** Faults that disable a machine or its links for a while. */
+/** Faults that disable a computer or its links for a while. */
 const LONG_FAULTS: readonly Fault[] = [
   "kill",
   "powerLoss",
@@ -360,7 +360,7 @@ const LONG_FAULTS: readonly Fault[] = [
 ];
 
 /**
- * Scales the rates down so that on average at most `most` machines are disabled at once. A cluster that never works
+ * Scales the rates down so that on average at most `most` computers are disabled at once. A cluster that never works
  * reveals little.
  */
 function bounded({ faults, meanFaultMs }: Pick<Plan, "faults" | "meanFaultMs">, most: number): Plan["faults"] {

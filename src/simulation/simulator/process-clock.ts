@@ -1,16 +1,16 @@
 import type { Member } from "../../engine/member/member.ts";
 import { DEFAULT_TIMINGS } from "../../paxos/interface.ts";
 import type { SeededRandom } from "../scenario/seeded-random.ts";
-import type { MachineClock } from "./machine-clock.ts";
+import type { ComputerClock } from "./computer-clock.ts";
 import type { Pause } from "./pause.ts";
 import { Ticks } from "./ticks.ts";
 import type { World } from "./world.ts";
 import type { MemberClock } from "../../engine/member/member-parts.ts";
 
-/** The process and its machine, as the clock sees them. */
+/** The process and its computer, as the clock sees them. */
 export interface ProcessDeps {
   readonly world: World;
-  readonly clock: MachineClock;
+  readonly clock: ComputerClock;
   readonly pause: Pause;
   readonly random: SeededRandom;
   /** Whether the process has ended. */

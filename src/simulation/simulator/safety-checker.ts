@@ -16,8 +16,8 @@ import { UnchosenBound } from "./unchosen-bound.ts";
 import { OutOfBounds, StatesDiffer } from "./violations.ts";
 import { SynodError } from "../../base/errors/synod-error.ts";
 
-/** The calls by which a machine reports what its member does. */
-export type MachineChecker = Pick<
+/** The calls by which a computer reports what its member does. */
+export type ComputerChecker = Pick<
   SafetyChecker,
   | "recovered"
   | "recorded"
@@ -32,9 +32,9 @@ export type MachineChecker = Pick<
   | "logMayRunAhead"
 >;
 
-/** The checker's record of one machine. */
-interface MachineRecord {
-  /** The contents that the machine's disk must have by now. */
+/** The checker's record of one computer. */
+interface ComputerRecord {
+  /** The contents that the computer's disk must have by now. */
   disk: Disk;
   recorded: number;
   readonly unchosen: UnchosenBound;
@@ -46,7 +46,7 @@ interface MachineRecord {
  */
 export class SafetyChecker {
   readonly #checker: Checker;
-  readonly #machines = new Map<number, MachineRecord>();
+  readonly #computers = new Map<number, ComputerRecord>();
   #highestWon = ZERO_BALLOT;
   #acceptBytes = 0;
   /** The most by which slow commits have raised any leader's limit on log time. */
@@ -55,7 +55,7 @@ export class SafetyChecker {
   readonly #served: Ballot[] = [];
   /** The highest slot applied by any member, with one entry for each time it increased. */
   readonly #applied: { readonly slot: number; readonly atMs: number }[] = [];
-  readonly #checksums = new Map<number, { readonly checksum: number; readonly machine: number }>();
+  readonly #checksums = new Map<number, { readonly checksum: number; readonly computer: number }>();
   readonly #limits: Pick<Limits, "maxMessageBytes" | "maxUnchosenBytes">;
   readonly #log: (line: string) => void;
   readonly #silentMs: number;
@@ -98,7 +98,7 @@ export class SafetyChecker {
   }
 
   /**
-   * The machine of each higher ballot that started to serve. Winning alone does not count: two concurrent candidates
+   * The computer of each higher ballot that started to serve. Winning alone does not count: two concurrent candidates
    * can both win, and the first yields before it serves.
    */
   servedAbove(ballot: Ballot): number[] {
@@ -133,30 +133,30 @@ export class SafetyChecker {
    * Called when a process starts from its disk, whose contents the storage has synced again (rule 5b, sync what was
    * read).
    */
-  recovered(machine: number, recovered: RecoveredState): void {
-    this.#checker.recovered(machine, recovered);
-    this.#checkKept(machine, recovered);
+  recovered(computer: number, recovered: RecoveredState): void {
+    this.#checker.recovered(computer, recovered);
+    this.#checkKept(computer, recovered);
     const disk = new Disk();
     const records: LogRecord[] = [
       { type: "promised", ballot: maxBallot(recovered.promised, recovered.snapshot?.promised ?? ZERO_BALLOT) },
     ];
     if (recovered.ownRound > 0)
-      records.push({ type: "campaign", ballot: { round: recovered.ownRound, memberId: memberIdOf(machine) } });
+      records.push({ type: "campaign", ballot: { round: recovered.ownRound, memberId: memberIdOf(computer) } });
     if (recovered.snapshot !== null) disk.writeSnapshot({ handle: recovered.snapshot, commands: [] });
     for (const { slot, ballot, value, learned } of recovered.entries) {
       records.push(learned ? { type: "learned", slot, value } : { type: "accepted", slot, ballot, value });
     }
     records.push({ type: "chosen", through: recovered.chosenThrough });
     disk.append(records, 1);
-    for (const record of disk.sync()) this.#checker.durable(machine, record);
+    for (const record of disk.sync()) this.#checker.durable(computer, record);
     disk.crash();
-    this.#machines.set(machine, {
+    this.#computers.set(computer, {
       disk,
       recorded: 0,
-      unchosen: new UnchosenBound(machine, this.#limits.maxUnchosenBytes),
+      unchosen: new UnchosenBound(computer, this.#limits.maxUnchosenBytes),
     });
     this.#log(
-      `${machine} starts: promised round ${recovered.promised.round}, log up to slot ${recovered.entries.at(-1)?.slot ?? recovered.snapshot?.slot ?? 0}`,
+      `${computer} starts: promised round ${recovered.promised.round}, log up to slot ${recovered.entries.at(-1)?.slot ?? recovered.snapshot?.slot ?? 0}`,
     );
   }
 
@@ -165,37 +165,37 @@ export class SafetyChecker {
    * slot known as chosen may have been accepted again since, and that record may be on disk although its sync was never
    * reported (rule 5b, sync what was read; rule 14, corrupt disk).
    */
-  #checkKept(machine: number, { snapshot, entries }: RecoveredState): void {
+  #checkKept(computer: number, { snapshot, entries }: RecoveredState): void {
     const held = new Map(entries.map((entry) => [entry.slot as number, entry]));
-    for (const [slot, before] of this.#machines.get(machine)?.disk.entries ?? []) {
+    for (const [slot, before] of this.#computers.get(computer)?.disk.entries ?? []) {
       const now = held.get(slot);
       if (slot <= (snapshot?.slot ?? 0)) continue;
       const kept =
         now !== undefined && (now.learned || before.learned || compareBallots(now.ballot, before.ballot) >= 0);
-      if (!kept) throw new Violation(`member ${machine} lost slot ${slot}, which was durable`);
+      if (!kept) throw new Violation(`member ${computer} lost slot ${slot}, which was durable`);
     }
   }
 
-  recorded(machine: number, records: readonly LogRecord[]): void {
-    const machineRecord = this.#of(machine);
+  recorded(computer: number, records: readonly LogRecord[]): void {
+    const computerRecord = this.#of(computer);
     for (const record of records) {
       this.#count("record", record.type);
-      this.#checker.recorded(machine, record);
-      if (record.type === "accepted" && record.ballot.memberId === memberIdOf(machine)) {
-        machineRecord.unchosen.proposed(record.slot, record.ballot, record.value, this.#checker.decidedThrough);
+      this.#checker.recorded(computer, record);
+      if (record.type === "accepted" && record.ballot.memberId === memberIdOf(computer)) {
+        computerRecord.unchosen.proposed(record.slot, record.ballot, record.value, this.#checker.decidedThrough);
       }
     }
-    machineRecord.disk.append(records, machineRecord.recorded + 1);
-    machineRecord.recorded += records.length;
+    computerRecord.disk.append(records, computerRecord.recorded + 1);
+    computerRecord.recorded += records.length;
   }
 
-  durable(machine: number, through: number): void {
-    const { disk } = this.#of(machine);
-    for (const record of disk.sync(through - disk.durable)) this.#checker.durable(machine, record);
+  durable(computer: number, through: number): void {
+    const { disk } = this.#of(computer);
+    for (const record of disk.sync(through - disk.durable)) this.#checker.durable(computer, record);
   }
 
-  snapshot(machine: number, handle: SnapshotHandle): void {
-    this.#of(machine).disk.writeSnapshot({ handle, commands: [] });
+  snapshot(computer: number, handle: SnapshotHandle): void {
+    this.#of(computer).disk.writeSnapshot({ handle, commands: [] });
     this.#count("effect", "snapshot");
   }
 
@@ -204,15 +204,15 @@ export class SafetyChecker {
     this.#count("message", type);
   }
 
-  leaves(machine: number, message: Message): void {
+  leaves(computer: number, message: Message): void {
     this.#count("message", message.type);
-    this.#checkSize(machine, message);
+    this.#checkSize(computer, message);
     if (message.type === "accept") for (const { length } of message.values) this.#acceptBytes += length;
-    this.#checker.leaves(machine, message, this.#of(machine).disk);
+    this.#checker.leaves(computer, message, this.#of(computer).disk);
   }
 
   /** A message holds values up to its size limit, or a single larger value (rule 26, bounded work). */
-  #checkSize(machine: number, message: Message): void {
+  #checkSize(computer: number, message: Message): void {
     const values =
       message.type === "promise"
         ? message.entries.map(({ value }) => value)
@@ -223,31 +223,31 @@ export class SafetyChecker {
     const bytes = values.reduce((sum, value) => sum + value.length, 0);
     if (bytes > this.#limits.maxMessageBytes)
       throw new OutOfBounds(
-        `member ${machine} sent ${message.type} with ${values.length} values of ${bytes} bytes in total`,
+        `member ${computer} sent ${message.type} with ${values.length} values of ${bytes} bytes in total`,
       );
   }
 
-  event(machine: number, boot: number, event: PaxosEvent): void {
+  event(computer: number, boot: number, event: PaxosEvent): void {
     this.#count("event", event.type);
-    const line = describeEvent(machine, event);
-    if (line !== null) this.#log(`${machine} ${line}`);
+    const line = describeEvent(computer, event);
+    if (line !== null) this.#log(`${computer} ${line}`);
     if (event.type === "leaderReady") this.#served.push(event.ballot);
     if (event.type === "electionWon") {
       this.#highestWon = maxBallot(this.#highestWon, event.ballot);
-      this.#checker.won(machine, boot, event.ballot);
+      this.#checker.won(computer, boot, event.ballot);
     }
-    if (event.type === "configurationDone") this.#checker.done(machine, event.slot, (member) => this.#diskOf(member));
+    if (event.type === "configurationDone") this.#checker.done(computer, event.slot, (member) => this.#diskOf(member));
   }
 
-  #diskOf(machine: number): Disk {
-    return this.#machines.get(machine)?.disk ?? new Disk();
+  #diskOf(computer: number): Disk {
+    return this.#computers.get(computer)?.disk ?? new Disk();
   }
 
-  warning(machine: number, message: string, error: unknown): void {
+  warning(computer: number, message: string, error: unknown): void {
     this.#count("effect", "warning");
-    this.#log(`${machine} warns: ${message} (${String(error)})`);
+    this.#log(`${computer} warns: ${message} (${String(error)})`);
     if (error instanceof SynodError && error.code === "SYNOD_ERR_DIVERGED")
-      throw new Violation(`member ${machine} finds a fork: ${message}`);
+      throw new Violation(`member ${computer} finds a fork: ${message}`);
   }
 
   /** All slots up to here are decided. */
@@ -283,12 +283,12 @@ export class SafetyChecker {
   }
 
   /** Members that applied the same slots must have the same state. */
-  state(machine: number, slot: Slot, checksum: number, atMs: number): void {
+  state(computer: number, slot: Slot, checksum: number, atMs: number): void {
     if (slot > (this.#applied.at(-1)?.slot ?? 0)) this.#applied.push({ slot, atMs });
     const known = this.#checksums.get(slot);
-    if (known === undefined) this.#checksums.set(slot, { checksum, machine });
+    if (known === undefined) this.#checksums.set(slot, { checksum, computer });
     else if (known.checksum !== checksum)
-      throw new StatesDiffer(`members ${known.machine} and ${machine} have different states at slot ${slot}`);
+      throw new StatesDiffer(`members ${known.computer} and ${computer} have different states at slot ${slot}`);
   }
 
   #count(kind: "event" | "message" | "record" | "effect", name: string): void {
@@ -296,9 +296,9 @@ export class SafetyChecker {
     counts.set(name, (counts.get(name) ?? 0) + 1);
   }
 
-  #of(machine: number): MachineRecord {
-    const machineRecord = this.#machines.get(machine);
-    if (machineRecord === undefined) throw new Error(`machine ${machine} was never started`);
-    return machineRecord;
+  #of(computer: number): ComputerRecord {
+    const computerRecord = this.#computers.get(computer);
+    if (computerRecord === undefined) throw new Error(`computer ${computer} was never started`);
+    return computerRecord;
   }
 }

@@ -99,7 +99,7 @@ export class SimulatedDisk {
     this.#holds = [];
   }
 
-  /** The machine loses power: any subset of the unsynced data is lost. */
+  /** The computer loses power: any subset of the unsynced data is lost. */
   losePower(probability = [0, 0.5, 0.9, 1][this.#random.integer(0, 3)] as number): void {
     this.kill();
     for (const change of this.#changes) if (this.#random.chance(probability)) change.apply(this.#durableNames);

@@ -18,7 +18,7 @@ import { Clients } from "./clients.ts";
 import { MAX_TTL_MS } from "./coordination/coordinator.ts";
 import { checkJournal } from "./coordination/check-journal.ts";
 import { Faults } from "./faults.ts";
-import { Machine } from "./machine.ts";
+import { Computer } from "./computer.ts";
 import { Network } from "./network.ts";
 import { drawBound, drawPlan, type Plan, type PlanOverrides } from "./plan.ts";
 import { NoProgress, NotLinearizable, NotSteady } from "./violations.ts";
@@ -33,7 +33,7 @@ export interface SimulationOptions {
   /** Overrides parts of the plan drawn from the seed. */
   readonly overrides?: PlanOverrides;
   /**
-   * Two releases, given by their message codecs. Machines are updated from one to the other during the fault phase.
+   * Two releases, given by their message codecs. Computers are updated from one to the other during the fault phase.
    * Some roll back in between.
    */
   readonly update?: { readonly from: PeerCodec; readonly to: PeerCodec };
@@ -88,7 +88,7 @@ class Simulation {
   readonly #world: World;
   readonly #plan: Plan;
   readonly #bounds: Bounds;
-  readonly #machines: Machine[];
+  readonly #computers: Computer[];
   readonly #network: Network;
   readonly #faults: Faults;
   readonly #clients: Clients;
@@ -110,8 +110,8 @@ class Simulation {
     const { limits, stateLimits, segmentBytes, snapshotBytes, snapshotPartBytes } = plan;
     // Faults added later draw from their own stream, so that older seeds still lead to the same run.
     const laterRandom = new SeededRandom(familyOf(options.seed) ^ 0x1b873593);
-    this.#machines = Array.from({ length: plan.size + plan.spares }, (_, index) => {
-      return new Machine(index + 1, plan.clockRates[index] ?? 1, index < plan.size ? bootstrap : null, {
+    this.#computers = Array.from({ length: plan.size + plan.spares }, (_, index) => {
+      return new Computer(index + 1, plan.clockRates[index] ?? 1, index < plan.size ? bootstrap : null, {
         world,
         network: () => this.#network,
         checker: this.#checker,
@@ -121,19 +121,19 @@ class Simulation {
         segmentBytes,
         snapshotBytes,
         snapshotPartBytes,
-        syncMs: (machine) => this.#faults.syncMs(machine),
+        syncMs: (computer) => this.#faults.syncMs(computer),
         callMs: () => this.#faults.callMs(),
-        codec: (machine) => this.#codecOf(machine),
-        isRemembered: (machine, records) => this.#isRemembered(machine, records),
+        codec: (computer) => this.#codecOf(computer),
+        isRemembered: (computer, records) => this.#isRemembered(computer, records),
         skipIdleTicks: options.skipIdleTicks ?? true,
       });
     });
     const { cluster } = bootstrap;
-    this.#network = new Network(world, () => this.#faults.network, this.#machines, plan.climate);
-    this.#clients = new Clients({ world, machines: () => this.#active(), plan });
+    this.#network = new Network(world, () => this.#faults.network, this.#computers, plan.climate);
+    this.#clients = new Clients({ world, computers: () => this.#active(), plan });
     this.#administrator = new Administrator({
       world,
-      machines: this.#machines,
+      computers: this.#computers,
       checker: this.#checker,
       cluster,
       laterRandom: laterRandom.fork(),
@@ -141,55 +141,56 @@ class Simulation {
     });
     this.#faults = new Faults({
       world,
-      machines: this.#machines,
+      computers: this.#computers,
       network: () => this.#network,
       checker: this.#checker,
       administrator: this.#administrator,
       plan,
       laterRandom,
       log,
-      burst: (machine) => this.#clients.burst(machine),
+      burst: (computer) => this.#clients.burst(computer),
       lull: (ms) => this.#clients.pauseFor(ms),
     });
     this.#sessionRandom = world.random.fork();
     log(`seed ${options.seed}: ${JSON.stringify(plan)}`);
   }
 
-  #codecOf(machine: number): PeerCodec {
+  #codecOf(computer: number): PeerCodec {
     const { update } = this.#options;
     if (update === undefined) return PEER_CODEC;
-    return this.#updated.has(machine) ? update.to : update.from;
+    return this.#updated.has(computer) ? update.to : update.from;
   }
 
   /**
-   * Restarts one machine after another with the later release, evenly spread over the fault phase. Every second machine
-   * rolls back to the earlier release for a while, and at the end all of them try to roll back, one after another.
+   * Restarts one computer after another with the later release, evenly spread over the fault phase. Every second
+   * computer rolls back to the earlier release for a while, and at the end all of them try to roll back, one after
+   * another.
    */
   #updateOneByOne(): void {
-    const stepMs = this.#plan.faultPhaseMs / (2 * this.#machines.length + 2);
-    const visit = (machine: Machine, fromMs: number): void => {
-      this.#world.after(fromMs + stepMs * 0.4, () => this.#restartWith(machine, "earlier"));
-      this.#world.after(fromMs + stepMs * 0.8, () => this.#restartWith(machine, "later"));
+    const stepMs = this.#plan.faultPhaseMs / (2 * this.#computers.length + 2);
+    const visit = (computer: Computer, fromMs: number): void => {
+      this.#world.after(fromMs + stepMs * 0.4, () => this.#restartWith(computer, "earlier"));
+      this.#world.after(fromMs + stepMs * 0.8, () => this.#restartWith(computer, "later"));
     };
-    this.#machines.forEach((machine, index) => {
-      this.#world.after(stepMs * (index + 1), () => this.#restartWith(machine, "later"));
-      if (index % 2 === 0) visit(machine, stepMs * (index + 1));
-      visit(machine, stepMs * (this.#machines.length + index + 1));
+    this.#computers.forEach((computer, index) => {
+      this.#world.after(stepMs * (index + 1), () => this.#restartWith(computer, "later"));
+      if (index % 2 === 0) visit(computer, stepMs * (index + 1));
+      visit(computer, stepMs * (this.#computers.length + index + 1));
     });
   }
 
-  #restartWith(machine: Machine, release: "earlier" | "later"): void {
-    this.#log(`${machine.number} gets the ${release} release`);
-    if (release === "later") this.#updated.add(machine.number);
-    else this.#updated.delete(machine.number);
-    if (machine.paused || !(machine.running || machine.refusesFolder)) return;
-    machine.kill();
-    machine.start();
+  #restartWith(computer: Computer, release: "earlier" | "later"): void {
+    this.#log(`${computer.number} gets the ${release} release`);
+    if (release === "later") this.#updated.add(computer.number);
+    else this.#updated.delete(computer.number);
+    if (computer.paused || !(computer.running || computer.refusesFolder)) return;
+    computer.kill();
+    computer.start();
   }
 
-  /** Machines that belong to the cluster, or are joining it. */
-  #active(): Machine[] {
-    return this.#machines.filter((machine) => machine.joined && !machine.retired);
+  /** Computers that belong to the cluster, or are joining it. */
+  #active(): Computer[] {
+    return this.#computers.filter((computer) => computer.joined && !computer.retired);
   }
 
   /**
@@ -197,8 +198,8 @@ class Simulation {
    * 13, lost disk, new member).
    */
   #isRemembered(number: number, records: number): boolean {
-    const others = this.#active().filter((machine) => machine.number !== number);
-    return others.length > 0 && others.every((machine) => machine.knownRecords(number) > records);
+    const others = this.#active().filter((computer) => computer.number !== number);
+    return others.length > 0 && others.every((computer) => computer.knownRecords(number) > records);
   }
 
   #log(line: string): void {
@@ -208,7 +209,7 @@ class Simulation {
   }
 
   async run(): Promise<SimulationReport> {
-    for (const machine of this.#active()) machine.start();
+    for (const computer of this.#active()) computer.start();
     this.#clients.start();
     this.#clients.startSessions(this.#plan.sessions, this.#sessionRandom);
     this.#clients.startCoordinators(this.#plan.coordinators, new SeededRandom(this.#options.seed ^ 0x5be0cd19));
@@ -237,7 +238,7 @@ class Simulation {
       faults: this.#faults,
       network: this.#network,
       checker: this.#checker,
-      voters: this.#machinesOf(this.#checker.configuration.voters),
+      voters: this.#computersOf(this.#checker.configuration.voters),
       random: this.#world.random.fork(),
       log: (line) => this.#log(line),
     });
@@ -354,13 +355,13 @@ class Simulation {
       );
   }
 
-  /** The machines of all members, including those that are gone for good. */
-  get #members(): Machine[] {
-    return this.#machinesOf(allMembers(this.#checker.configuration));
+  /** The computers of all members, including those that are gone for good. */
+  get #members(): Computer[] {
+    return this.#computersOf(allMembers(this.#checker.configuration));
   }
 
-  #machinesOf(members: readonly MemberInfo[]): Machine[] {
-    return members.map(({ id }) => this.#machines[memberNumber(id) - 1] as Machine);
+  #computersOf(members: readonly MemberInfo[]): Computer[] {
+    return members.map(({ id }) => this.#computers[memberNumber(id) - 1] as Computer);
   }
 
   /**
@@ -386,7 +387,7 @@ class Simulation {
   }
 
   #hasConverged(): boolean {
-    const working = this.#members.filter((machine) => machine.joined && !machine.retired);
+    const working = this.#members.filter((computer) => computer.joined && !computer.retired);
     const slots = working.map(({ member }) => member?.appliedSlot ?? -1);
     return slots[0] !== -1 && slots.every((slot) => slot === slots[0]) && this.#haveOneBallot(working);
   }
@@ -395,8 +396,8 @@ class Simulation {
    * A member that promised a higher ballot than the leader's rejects the leader's messages and does not help it (rule
    * 7, pre-vote).
    */
-  #haveOneBallot(machines: readonly Machine[]): boolean {
-    const [first, ...others] = machines.map(({ member }) => member?.status().ballot ?? ZERO_BALLOT);
+  #haveOneBallot(computers: readonly Computer[]): boolean {
+    const [first, ...others] = computers.map(({ member }) => member?.status().ballot ?? ZERO_BALLOT);
     return first !== undefined && others.every((ballot) => ballotsEqual(ballot, first));
   }
 

@@ -27,7 +27,7 @@ export class Ticks {
   readonly #deps: TickDeps;
   readonly #periodMs: number;
   readonly #leaveOut: boolean;
-  /** When several machines tick at the same moment, they do so in the order in which they booted. */
+  /** When several computers tick at the same moment, they do so in the order in which they booted. */
   readonly #order: number;
   /** The first tick that has not yet been run or replayed. Infinity while a tick waits for the end of a pause. */
   #nextMs: number;

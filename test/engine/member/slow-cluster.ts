@@ -4,11 +4,11 @@ import type { Member } from "../../../src/engine/member/member.ts";
 import { LARGE_MEMORY, type MemoryPlan } from "../../../src/engine/member/memory/memory-plan.ts";
 import { parseClimate, periodAt, syncMsOf } from "../../../src/simulation/simulator/climate.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
-import { Machine } from "../../../src/simulation/simulator/machine.ts";
+import { Computer } from "../../../src/simulation/simulator/computer.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
 import { put } from "../../store/helpers.ts";
-import { createMachines, LOSSLESS } from "./machines.ts";
+import { createComputers, LOSSLESS } from "./computers.ts";
 
 const QUIET = { latencyMs: 0.1, ...LOSSLESS };
 
@@ -28,12 +28,12 @@ interface Options {
 /** Real members without faults, on simulated links and disks. For `climate`, see `parseClimate`. */
 export class SlowCluster {
   readonly world: World;
-  readonly #machines: Machine[];
+  readonly #computers: Computer[];
 
   /** Resolves once a leader serves and all members have measured their links and disks. */
   static async start(climate: string, options: Options = {}): Promise<SlowCluster> {
     const cluster = new SlowCluster(climate, options);
-    await cluster.until(() => cluster.#machines.every(({ member }) => member?.health().ready));
+    await cluster.until(() => cluster.#computers.every(({ member }) => member?.health().ready));
     await cluster.write(cluster.leader, put("first", ""));
     await cluster.pass(5_000);
     return cluster;
@@ -42,10 +42,16 @@ export class SlowCluster {
   private constructor(text: string, { seed = 1, size = 3, memory = LARGE_MEMORY }: Options) {
     const world = (this.world = new World(seed, drainPromises));
     const climate = parseClimate(text);
-    const syncMs = (machine: number): number => 0.1 + syncMsOf(periodAt(climate, world.nowMs), machine);
-    this.#machines = createMachines(size, { world, network: () => network, memory, segmentBytes: 256 * 1024, syncMs });
-    const network: Network = new Network(world, () => QUIET, this.#machines, climate);
-    for (const machine of this.#machines) machine.start();
+    const syncMs = (computer: number): number => 0.1 + syncMsOf(periodAt(climate, world.nowMs), computer);
+    this.#computers = createComputers(size, {
+      world,
+      network: () => network,
+      memory,
+      segmentBytes: 256 * 1024,
+      syncMs,
+    });
+    const network: Network = new Network(world, () => QUIET, this.#computers, climate);
+    for (const computer of this.#computers) computer.start();
   }
 
   get leader(): Member {
@@ -57,7 +63,7 @@ export class SlowCluster {
   }
 
   get members(): Member[] {
-    return this.#machines.flatMap(({ member }) => member ?? []);
+    return this.#computers.flatMap(({ member }) => member ?? []);
   }
 
   /** Whether some member is the leader and serves. */
@@ -67,9 +73,9 @@ export class SlowCluster {
 
   /** Returns a function that starts the member again. */
   kill(member: Member): () => void {
-    const machine = this.#machineOf(member);
-    machine.kill();
-    return () => machine.start();
+    const computer = this.#computerOf(member);
+    computer.kill();
+    return () => computer.start();
   }
 
   pass(ms: number): Promise<void> {
@@ -86,8 +92,8 @@ export class SlowCluster {
 
   /** Calls a member the way its process would. */
   call(member: Member, task: () => void): void {
-    const machine = this.#machineOf(member);
-    machine.whenAwake(machine.boot, task);
+    const computer = this.#computerOf(member);
+    computer.whenAwake(computer.boot, task);
   }
 
   /** Starts a request at `member`, and runs until it has ended. An answer without a type counts as "ok". */
@@ -103,8 +109,8 @@ export class SlowCluster {
     return this.request(member, (done) => member.write(command, done));
   }
 
-  #machineOf(member: Member): Machine {
-    return this.#machines.find((machine) => machine.member === member) as Machine;
+  #computerOf(member: Member): Computer {
+    return this.#computers.find((computer) => computer.member === member) as Computer;
   }
 }
 

@@ -9,9 +9,9 @@ export const MEMBERSHIP: readonly Plant[] = [
     mistake: "A member that lost its disk returns with its old member id.",
     patches: [
       {
-        file: "simulation/simulator/machine.ts",
-        replace: "  return disk === 0 ? memberIdOf(machine)",
-        by: "  return disk >= 0 ? memberIdOf(machine)",
+        file: "simulation/simulator/computer.ts",
+        replace: "  return disk === 0 ? memberIdOf(computer)",
+        by: "  return disk >= 0 ? memberIdOf(computer)",
       },
     ],
   },

@@ -5,7 +5,7 @@ import { type Endpoint, Network } from "../../../src/simulation/simulator/networ
 import { drawPlan, NO_NETWORK_FAULTS } from "../../../src/simulation/simulator/plan.ts";
 import { SIBLING_STEP, World } from "../../../src/simulation/simulator/world.ts";
 
-/** Three linked machines, five seconds into the run. Faults would reorder every message. */
+/** Three linked computers, five seconds into the run. Faults would reorder every message. */
 async function linked(climate: string) {
   const world = new World(1, drainPromises);
   const arrivals: { to: number; bytes: number; afterMs: number }[] = [];
@@ -56,7 +56,7 @@ it("an urgent message waits only for the bulk data that is inside the connection
 
 it("a climate changes at the time that it names", () => {
   const climate = parseClimate("sync=0/250+at=10,sync=1000");
-  const syncs = (atMs: number): number[] => [1, 2, 3].map((machine) => syncMsOf(periodAt(climate, atMs), machine));
+  const syncs = (atMs: number): number[] => [1, 2, 3].map((computer) => syncMsOf(periodAt(climate, atMs), computer));
   expect([syncs(9_999), syncs(10_000)]).toEqual([
     [0, 250, 250],
     [1_000, 1_000, 1_000],

@@ -5,7 +5,7 @@ import { PEER_CODEC } from "../../../src/engine/member/peers/peer-codec.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { memberIdOf, scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
 import { Clients } from "../../../src/simulation/simulator/clients.ts";
-import { Machine } from "../../../src/simulation/simulator/machine.ts";
+import { Computer } from "../../../src/simulation/simulator/computer.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
 import type { Path } from "../../../src/simulation/simulator/partitions.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
@@ -29,9 +29,9 @@ async function cluster(leader: number, full: number, paths: readonly Path[]) {
     configuration: scenarioConfiguration(5),
     configurationSlot: slot(0),
   };
-  const machines: Machine[] = [1, 2, 3, 4, 5].map(
+  const computers: Computer[] = [1, 2, 3, 4, 5].map(
     (number) =>
-      new Machine(number, 1, bootstrap, {
+      new Computer(number, 1, bootstrap, {
         world,
         network: () => network,
         checker,
@@ -44,26 +44,26 @@ async function cluster(leader: number, full: number, paths: readonly Path[]) {
         isRemembered: () => false,
       }),
   );
-  const network = new Network(world, () => QUIET, machines);
+  const network = new Network(world, () => QUIET, computers);
   const clients = new Clients({
     world,
-    machines: () => machines,
+    computers: () => computers,
     plan: { clients: 6, keys: 3, pauseMs: 30, sessionPauseMs: 30, timeoutMs: 3_000 },
   });
-  for (const machine of machines) machine.start();
+  for (const computer of computers) computer.start();
   clients.start();
-  const machineOf = (number: number): Machine => machines[number - 1] as Machine;
+  const computerOf = (number: number): Computer => computers[number - 1] as Computer;
   await world.run(2_000);
-  for (const { member } of machines) member?.transferLeadership(memberIdOf(leader));
+  for (const { member } of computers) member?.transferLeadership(memberIdOf(leader));
   await world.run(world.nowMs + 1_000);
-  expect(machineOf(leader).member?.leads).toBe(true);
+  expect(computerOf(leader).member?.leads).toBe(true);
   network.cut(paths);
   const takeRoom = (): void => {
-    machineOf(full).full = true;
+    computerOf(full).full = true;
     world.after(TAKE_ROOM_MS, takeRoom);
   };
   takeRoom();
-  return { world, clients, machineOf };
+  return { world, clients, computerOf };
 }
 
 const chained = CHAIN.flatMap((from, place) =>
@@ -74,12 +74,12 @@ it.each([
   [5, "needs the full disk for its quorum"],
   [3, "has the full disk, and no link to the only better candidate"],
 ])("a leader (%i) that %s hands over to a member that reaches a quorum with free space", async (leader) => {
-  const { world, clients, machineOf } = await cluster(leader, 3, chained);
-  await world.run(world.nowMs + 30_000, () => machineOf(4).member?.leads === true);
-  expect(machineOf(4).member?.leads).toBe(true);
+  const { world, clients, computerOf } = await cluster(leader, 3, chained);
+  await world.run(world.nowMs + 30_000, () => computerOf(4).member?.leads === true);
+  expect(computerOf(4).member?.leads).toBe(true);
   const sinceMs = world.nowMs;
   await world.run(world.nowMs + 5_000);
-  expect(machineOf(4).member?.leads).toBe(true);
+  expect(computerOf(4).member?.leads).toBe(true);
   expect(clients.newestAcknowledgedMs).toBeGreaterThan(sinceMs);
 });
 
@@ -90,9 +90,9 @@ it("a leader whose quorum needs a full disk stays if there is no better candidat
       [left, gone],
     ]),
   );
-  const { world, machineOf } = await cluster(5, 3, apart);
+  const { world, computerOf } = await cluster(5, 3, apart);
   const leading = (): Member | null | undefined =>
-    [3, 4, 5].map((number) => machineOf(number).member).find((member) => member?.leads);
+    [3, 4, 5].map((number) => computerOf(number).member).find((member) => member?.leads);
   const ask = async (command: Uint8Array): Promise<string> => {
     let result = "nothing";
     leading()?.write(command, (outcome) => (result = outcome instanceof SynodError ? outcome.code : outcome.type));
@@ -100,7 +100,7 @@ it("a leader whose quorum needs a full disk stays if there is no better candidat
     return result;
   };
   // Most clients wait for the members that are cut off, so they alone would not fill the disk in time.
-  for (let writes = 0; machineOf(3).member?.diskFull !== true; writes++) {
+  for (let writes = 0; computerOf(3).member?.diskFull !== true; writes++) {
     expect(writes).toBeLessThan(100);
     await ask(put("k", "v".repeat(10_000)));
   }

@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
-import type { Machine } from "../../../src/simulation/simulator/machine.ts";
+import type { Computer } from "../../../src/simulation/simulator/computer.ts";
 import { HealthChecker, type Observation } from "../../../src/simulation/simulator/spells/health-checker.ts";
 import type { Probe } from "../../../src/simulation/simulator/spells/probes.ts";
 import { mustServe, ProgressChecker } from "../../../src/simulation/simulator/spells/progress-checker.ts";
 
-const machine = (number: number): Machine => ({ number, damaged: false }) as Machine;
+const computer = (number: number): Computer => ({ number, damaged: false }) as Computer;
 
 describe("the voters that must serve", () => {
   it.each([
@@ -14,7 +14,7 @@ describe("the voters that must serve", () => {
     ["only the one that reaches every possible leader", [], ["13"], [2]],
   ])("are %s", (_, broken: number[], cut: string[], expected) => {
     const serving = mustServe({
-      voters: [1, 2, 3].map(machine),
+      voters: [1, 2, 3].map(computer),
       works: ({ number }) => !broken.includes(number),
       connects: (a, b) => !cut.includes([a.number, b.number].sort().join("")),
     });
@@ -25,7 +25,7 @@ describe("the voters that must serve", () => {
 describe("the checker of progress", () => {
   function checkAt(nowMs: number, outcome: Probe["outcome"]): void {
     const checker = new ProgressChecker(1_000);
-    checker.expect([{ machine: machine(2), kind: "read", begunMs: 0, outcome }]);
+    checker.expect([{ computer: computer(2), kind: "read", begunMs: 0, outcome }]);
     checker.check(nowMs);
   }
 

@@ -6,10 +6,10 @@ import { memberIdOf } from "../../../src/simulation/scenario/names.ts";
 import { encodeCommand, NO_RETRY } from "../../../src/store/commands.ts";
 import { parseClimate } from "../../../src/simulation/simulator/climate.ts";
 import { drainPromises } from "../../../src/simulation/simulator/drain-promises.ts";
-import { Machine, type MachineOptions } from "../../../src/simulation/simulator/machine.ts";
+import { Computer, type ComputerOptions } from "../../../src/simulation/simulator/computer.ts";
 import { Network } from "../../../src/simulation/simulator/network.ts";
 import { World } from "../../../src/simulation/simulator/world.ts";
-import { createMachines, LOSSLESS } from "../../engine/member/machines.ts";
+import { createComputers, LOSSLESS } from "../../engine/member/computers.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -18,16 +18,21 @@ const QUIET = { latencyMs: 0.2, ...LOSSLESS };
 /** Three real members on simulated links that lose nothing. Member 1 leads. All times are simulated. */
 class Cluster {
   readonly world = new World(1, drainPromises);
-  readonly machines: Machine[];
+  readonly computers: Computer[];
   /** The bytes that member 1 has sent to member 3, and those of the values that it has acknowledged to clients. */
   sentBytes = 0;
   writtenBytes = 0;
   slowestWriteMs = 0;
   #writes = 0;
 
-  constructor(climate: string, options: Partial<MachineOptions> = {}) {
-    this.machines = createMachines(3, { world: this.world, network: () => network, segmentBytes: 2 * MIB, ...options });
-    const network: Network = new Network(this.world, () => QUIET, this.machines, parseClimate(climate));
+  constructor(climate: string, options: Partial<ComputerOptions> = {}) {
+    this.computers = createComputers(3, {
+      world: this.world,
+      network: () => network,
+      segmentBytes: 2 * MIB,
+      ...options,
+    });
+    const network: Network = new Network(this.world, () => QUIET, this.computers, parseClimate(climate));
     const send = network.send.bind(network);
     network.send = (from, to, bytes, ...rest) => {
       const sent = send(from, to, bytes, ...rest);
@@ -36,29 +41,29 @@ class Cluster {
     };
   }
 
-  machine(number: number): Machine {
-    return this.machines[number - 1] as Machine;
+  computer(number: number): Computer {
+    return this.computers[number - 1] as Computer;
   }
 
   get leader(): Member {
-    return this.machine(1).member as Member;
+    return this.computer(1).member as Member;
   }
 
   get hasCaughtUp(): boolean {
-    return this.machine(3).member?.appliedSlot === this.leader.appliedSlot;
+    return this.computer(3).member?.appliedSlot === this.leader.appliedSlot;
   }
 
   async start(): Promise<this> {
-    for (const machine of this.machines) machine.start();
+    for (const computer of this.computers) computer.start();
     await this.pass(3_000);
     await this.#elect(1);
     return this;
   }
 
   async #elect(number: number): Promise<void> {
-    for (const { member } of this.machines) member?.transferLeadership(memberIdOf(number));
+    for (const { member } of this.computers) member?.transferLeadership(memberIdOf(number));
     await this.pass(2_000);
-    expect(this.machine(number).member?.leads).toBe(true);
+    expect(this.computer(number).member?.leads).toBe(true);
   }
 
   /** Returns the time that has passed. */
@@ -87,7 +92,7 @@ class Cluster {
 
   /** Member 3 is down while this many values are written, and then starts again. */
   async fallBehind(values: number, bytes: number): Promise<void> {
-    this.machine(3).kill();
+    this.computer(3).kill();
     for (let value = 0; value < values; value++) {
       this.put(bytes, values);
       await this.pass(10);
@@ -96,7 +101,7 @@ class Cluster {
     await this.#elect(2);
     await this.#elect(1);
     [this.sentBytes, this.slowestWriteMs] = [0, 0];
-    this.machine(3).start();
+    this.computer(3).start();
   }
 }
 
@@ -113,7 +118,7 @@ describe("a slow link that loses nothing", () => {
 });
 
 describe("a member that is 12 MiB behind, with a round trip of 60 ms", () => {
-  it.each<[string, Partial<MachineOptions>]>([
+  it.each<[string, Partial<ComputerOptions>]>([
     ["the leader's memory", { limits: { maxChosenBytes: 64 * MIB } }],
     ["the leader's disk", { limits: { maxChosenBytes: 0 } }],
     ["a snapshot", { snapshotBytes: 11 * MIB, limits: { retainedLogBytes: 0 } }],
@@ -133,7 +138,7 @@ it("a member catches up from a snapshot while the writes take 70% of its link, a
   const sizes = { segmentBytes: 128 * KIB, snapshotPartBytes: 4 * KIB };
   const cluster = await new Cluster("mbit=9999/9999/2.5,rtt=0/0/60", { memory, limits, ...sizes }).start();
   await cluster.fallBehind(48, 8 * KIB);
-  const lag = (): number => cluster.leader.appliedSlot - (cluster.machine(3).member?.appliedSlot ?? 0);
+  const lag = (): number => cluster.leader.appliedSlot - (cluster.computer(3).member?.appliedSlot ?? 0);
   for (let writes = 0; writes < 300 && lag() > 5; writes++) {
     cluster.put(8 * KIB, 48);
     await cluster.pass(37);
@@ -147,7 +152,7 @@ it("writes wait for a needed voter that lags, once it holds twice its budget of 
   const cluster = await new Cluster("mbit=9999/9999/20", { memory, limits: { maxInflightBytes: 64 * KIB } }).start();
   await cluster.fallBehind(64, 64 * KIB);
   await cluster.pass(10_000, () => cluster.sentBytes > MIB);
-  cluster.machine(2).kill();
+  cluster.computer(2).kill();
   cluster.writtenBytes = 0;
   for (let writes = 0; writes < 40; writes++) {
     cluster.put(8 * KIB);

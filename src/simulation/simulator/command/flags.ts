@@ -76,7 +76,7 @@ export function readFlags(argv: readonly string[]): Flags {
   if (minutes === undefined && from + seeds - 1 > LAST_SEED)
     command.error(`error: ${seeds} seeds starting at ${from} would go beyond the highest seed, ${LAST_SEED}`);
   if ((size ?? 1) + (spares ?? 0) > MAX_MEMBERS)
-    command.error(`error: ${size} members and ${spares} spare machines are more than ${MAX_MEMBERS} machines`);
+    command.error(`error: ${size} members and ${spares} spare computers are more than ${MAX_MEMBERS} computers`);
   const overrides = defined({
     lifetimes,
     size,
@@ -121,7 +121,11 @@ function addPlanOptions(command: Command): void {
   command
     .optionsGroup("Options that replace what the seed draws:")
     .option("--size <members>", "number of members", parseSize)
-    .option("--spares <machines>", `machines that can join later; at most ${MAX_MEMBERS} with the members`, parseSpares)
+    .option(
+      "--spares <computers>",
+      `computers that can join later; at most ${MAX_MEMBERS} with the members`,
+      parseSpares,
+    )
     .option("--fault-phase <seconds>", "simulated time during which faults are injected (default: 20)", parsePositive)
     .option("--clients <count>", "number of clients", parseCount)
     .option("--sessions <count>", "number of additional clients that write under sessions", parseNatural)
@@ -137,7 +141,7 @@ function addPlanOptions(command: Command): void {
     .option(
       "--climate <climate>",
       "lasting speed of links and disks: fast, slow (the seed draws how slow), or for example rtt=110,mbit=20,sync=250; " +
-        "sync=0/0/250 differs by machine, and rtt=0+at=10,rtt=300 changes after 10 s",
+        "sync=0/0/250 differs by computer, and rtt=0+at=10,rtt=300 changes after 10 s",
       parseClimate,
     )
     .addOption(new Option("--spell <fault>", "lasting fault at the end of the run").choices(SPELLS))
@@ -210,7 +214,7 @@ function parseSpares(text: string): number {
   const value = parseNatural(text);
   if (value >= MAX_MEMBERS)
     throw new InvalidArgumentError(
-      `It must be below ${MAX_MEMBERS}: there are at most ${MAX_MEMBERS} machines, members included.`,
+      `It must be below ${MAX_MEMBERS}: there are at most ${MAX_MEMBERS} computers, members included.`,
     );
   return value;
 }

@@ -64,7 +64,7 @@ function drawRoles({ world: { random }, hosts: witnesses }: Site): {
 }
 
 async function strike(site: Site, cluster: Cluster, victim: Host, mishap: Mishap): Promise<void> {
-  const { disk } = victim.machine;
+  const { disk } = victim.computer;
   // Only a clean stop marks the very end of the log.
   await (mishap === "shortLog" ? victim.stop() : victim.end());
   site.tell(`${victim.label} ${MISHAPS[mishap]}`);

@@ -6,7 +6,7 @@ import { BackupReader, type ReadBackup } from "../../../store/backup/backup-read
 import { loadBootstrap } from "../../../engine/storage/folder/bootstrap-file.ts";
 import { loadNote } from "../../../engine/storage/folder/restore-note.ts";
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
-import { FOLDER } from "../machine.ts";
+import { FOLDER } from "../computer.ts";
 import { SimulatedDisk } from "../simulated-disk.ts";
 import { type Cluster, holds } from "./cluster.ts";
 import { turmoil } from "./episodes.ts";
@@ -68,7 +68,7 @@ export class Beginnings {
     const contents = await old.readFolder();
     if (contents === null) return null;
     if (contents.fence !== null) site.count("outcome salvage");
-    const files = old.machine.disk.clone();
+    const files = old.computer.disk.clone();
     const host = site.loseDisk(old, "gives its folder to a recovery");
     await recoverFolder({ ...this.#options(host, files), confirm: async () => true });
     return this.#adopt(host, files, contents.state);
@@ -108,7 +108,7 @@ export class Beginnings {
     const site = this.#site;
     const bootstrap = (await loadBootstrap(files.fileSystem(), FOLDER)) as BootstrapRecord;
     const writes = new Set([...site.clusters.values()].flatMap((cluster) => cluster.writes));
-    host.machine.disk.mount(files);
+    host.computer.disk.mount(files);
     host.note = await loadNote(files.fileSystem(), FOLDER, { bootstrap });
     host.onDisk = bootstrap;
     site.written(host, bootstrap);

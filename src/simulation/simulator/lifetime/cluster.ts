@@ -7,7 +7,7 @@ import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
 import { checkHistory } from "../../linearizability/checker.ts";
 import { describeEvent } from "../../scenario/describe.ts";
 import { Clients } from "../clients.ts";
-import { type MachineChecker, SafetyChecker } from "../safety-checker.ts";
+import { type ComputerChecker, SafetyChecker } from "../safety-checker.ts";
 import { FalseAlarm, NotLinearizable, WriteVanished } from "../violations.ts";
 import type { Host, Surroundings } from "./host.ts";
 
@@ -55,8 +55,9 @@ export class Cluster {
     this.id = cluster;
     this.name = `cluster ${Number(cluster)}`;
     this.#paxos = origin.how === "founded" ? new SafetyChecker(configuration, DEFAULT_LIMITS, site.log) : null;
-    const machines = () => (this.hosts.length > 0 ? this.hosts.map(({ machine }) => machine) : site.spares.slice(-1));
-    this.clients = new Clients({ world: site.world, machines, plan: LOAD, prefix: `${this.name}/` });
+    const computers = () =>
+      this.hosts.length > 0 ? this.hosts.map(({ computer }) => computer) : site.spares.slice(-1);
+    this.clients = new Clients({ world: site.world, computers, plan: LOAD, prefix: `${this.name}/` });
     this.clients.start();
     this.#visitLater();
   }
@@ -66,7 +67,7 @@ export class Cluster {
   }
 
   get leader(): Host | undefined {
-    return this.hosts.find(({ machine: { member } }) => member?.leads === true && member.problem === null);
+    return this.hosts.find(({ computer: { member } }) => member?.leads === true && member.problem === null);
   }
 
   /** Whether all hosts are the ready voters of this cluster, and nobody else is a member. */
@@ -75,13 +76,13 @@ export class Cluster {
     const view = this.leader?.member.membersView();
     if (view?.done !== true || allMembers(view.configuration).length !== hosts.length) return false;
     return hosts.every(
-      ({ machine, self, note }) =>
-        machine.member?.problem === null && note === null && isVoter(view.configuration, self.id),
+      ({ computer, self, note }) =>
+        computer.member?.problem === null && note === null && isVoter(view.configuration, self.id),
     );
   }
 
   /** Members keep this object for a whole boot, so each call asks whether Paxos is still checked. */
-  readonly checker: MachineChecker = {
+  readonly checker: ComputerChecker = {
     recovered: (...report) => this.#paxos?.recovered(...report),
     recorded: (...report) => this.#paxos?.recorded(...report),
     durable: (...report) => this.#paxos?.durable(...report),
@@ -91,11 +92,11 @@ export class Cluster {
     sent: () => {},
     logMayRunAhead: () => {},
     countEffect: (what) => this.#site.count(`effect ${what}`),
-    warning: (machine, message, error) => this.#site.log(`${machine} warns: ${message} (${String(error)})`),
-    event: (machine, boot, event) => {
-      if (this.#paxos !== null) return this.#paxos.event(machine, boot, event);
-      const line = describeEvent(machine, event);
-      if (line !== null) this.#site.log(`${machine} ${line}`);
+    warning: (computer, message, error) => this.#site.log(`${computer} warns: ${message} (${String(error)})`),
+    event: (computer, boot, event) => {
+      if (this.#paxos !== null) return this.#paxos.event(computer, boot, event);
+      const line = describeEvent(computer, event);
+      if (line !== null) this.#site.log(`${computer} ${line}`);
     },
   };
 
@@ -129,7 +130,7 @@ export class Cluster {
     const [key, sentMs] = [`${this.name}/write ${++this.#sent}`, world.nowMs];
     const bytes = keyFromText(key);
     const result = await host.write({ type: "put", key: bytes, value: bytes, prevRevision: null, retry: NO_RETRY });
-    const slot = Math.max(...this.hosts.map(({ machine }) => machine.member?.appliedSlot ?? 0));
+    const slot = Math.max(...this.hosts.map(({ computer }) => computer.member?.appliedSlot ?? 0));
     if (result.type === "written") this.writes.push({ key, slot, sentMs, acknowledgedMs: world.nowMs });
   }
 

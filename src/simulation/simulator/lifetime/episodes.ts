@@ -22,7 +22,7 @@ export async function turmoil(site: Site, lossRate = site.world.random.pick([0.1
     const other = random.pick(site.hosts);
     if (other !== host && random.chance(0.3)) {
       site.tell(`${host.label} no longer reaches ${other.label}`);
-      return network.cut([[host.machine.number, other.machine.number]]);
+      return network.cut([[host.computer.number, other.computer.number]]);
     }
     host.crash();
     startSoon(host);
@@ -53,7 +53,7 @@ export async function rot(site: Site, cluster: Cluster): Promise<void> {
   const victim = random.pick([cluster.leader as Host, random.pick(site.hosts)]);
   const files = random.pick([/^data\/snapshots\/.*snap$/, /^data\/log\//, /^data\/\w+\.json$/]);
   site.tell(
-    `${victim.label} gets a flipped bit in ${flipBit(victim.machine.disk.tamper(), files, random) ?? "no file"}`,
+    `${victim.label} gets a flipped bit in ${flipBit(victim.computer.disk.tamper(), files, random) ?? "no file"}`,
   );
   if (site.hosts.length > 2 && random.chance(0.6))
     site.loseDisk(random.pick(site.hosts.filter((host) => host !== victim))).start();

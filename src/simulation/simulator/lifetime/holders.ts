@@ -45,7 +45,7 @@ export class Holders {
   #visitLater(): void {
     const { world, hosts, current } = this.#site;
     world.after(world.random.exponential(MEAN_PAUSE_MS), () => this.#visitLater());
-    const host = world.random.pickIfAny(hosts.filter(({ machine }) => machine.member !== null));
+    const host = world.random.pickIfAny(hosts.filter(({ computer }) => computer.member !== null));
     if (host === undefined || current?.clients.paused === true) return;
     const { cluster } = host.record;
     // Ids ascend. A cluster cannot know the numbers of a later one.

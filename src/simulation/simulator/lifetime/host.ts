@@ -17,7 +17,7 @@ import type { RestoreNote } from "../../../engine/storage/folder/restore-note.ts
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
 import { memberIdOf } from "../../scenario/names.ts";
 import { Violation } from "../../scenario/violation.ts";
-import { FOLDER, type Machine, type MachineOwner } from "../machine.ts";
+import { FOLDER, type Computer, type ComputerOwner } from "../computer.ts";
 import type { SimulatedDisk } from "../simulated-disk.ts";
 import { ClusterReplaced, FalseAlarm, NoProgress } from "../violations.ts";
 import type { Network } from "../network.ts";
@@ -30,7 +30,7 @@ export interface Surroundings {
   readonly world: World;
   readonly network: Network;
   readonly hosts: readonly Host[];
-  readonly spares: readonly Machine[];
+  readonly spares: readonly Computer[];
   readonly current: { readonly id: string } | null;
   readonly wallMs: number;
   readonly log: (line: string) => void;
@@ -48,8 +48,8 @@ export interface Surroundings {
 const STOP_MS = 10_000;
 
 /** One member id, its folder and its process. It connects the real parts as `server/process/start.ts` does. */
-export class Host implements MachineOwner {
-  readonly machine: Machine;
+export class Host implements ComputerOwner {
+  readonly computer: Computer;
   flags: Flags;
   /** The record that the next start will find. The running process may not know of it. */
   onDisk: BootstrapRecord | null = null;
@@ -66,11 +66,11 @@ export class Host implements MachineOwner {
   #firstCallers: readonly Member[] = [];
   readonly #site: Surroundings;
 
-  constructor(machine: Machine, flags: Flags, site: Surroundings) {
-    this.machine = machine;
+  constructor(computer: Computer, flags: Flags, site: Surroundings) {
+    this.computer = computer;
     this.flags = flags;
     this.#site = site;
-    machine.owner = this;
+    computer.owner = this;
   }
 
   get name(): string {
@@ -78,11 +78,11 @@ export class Host implements MachineOwner {
   }
 
   get label(): string {
-    return `${this.machine.number} (${this.name})`;
+    return `${this.computer.number} (${this.name})`;
   }
 
   get self(): MemberInfo {
-    return { id: memberIdOf(this.machine.number), name: this.name, address: this.flags.address };
+    return { id: memberIdOf(this.computer.number), name: this.name, address: this.flags.address };
   }
 
   get running(): boolean {
@@ -90,8 +90,8 @@ export class Host implements MachineOwner {
   }
 
   get member(): Member {
-    if (this.machine.member === null) throw new SynodError("SYNOD_ERR_STARTING");
-    return this.machine.member;
+    if (this.computer.member === null) throw new SynodError("SYNOD_ERR_STARTING");
+    return this.computer.member;
   }
 
   get record(): BootstrapRecord {
@@ -100,7 +100,7 @@ export class Host implements MachineOwner {
   }
 
   get alarmed(): boolean {
-    return (this.machine.member?.forks.length ?? 0) > 0;
+    return (this.computer.member?.forks.length ?? 0) > 0;
   }
 
   status(): Report & { readonly waiting?: string } {
@@ -110,13 +110,13 @@ export class Host implements MachineOwner {
       cluster: this.#record?.cluster ?? null,
       origin: this.#record?.origin,
       fenced: this.fence?.reason ?? null,
-      ...(this.machine.member && { configuration: this.member.status().configuration }),
+      ...(this.computer.member && { configuration: this.member.status().configuration }),
       ...joining,
     };
   }
 
   start(): void {
-    if (this.running || this.machine.retired) return;
+    if (this.running || this.computer.retired) return;
     const site = this.#site;
     site.tell(`${this.label} starts`);
     this.#record = this.onDisk;
@@ -137,7 +137,7 @@ export class Host implements MachineOwner {
       listenMs: DEFAULT_LIMITS.backoffMaxMs,
       record: () => this.#record,
       accept: (record) => this.accept(record),
-      wantsVote: () => this.fence === null && (this.machine.member?.status().role ?? "learner") === "learner",
+      wantsVote: () => this.fence === null && (this.computer.member?.status().role ?? "learner") === "learner",
       stopServing: (reason) => this.visit((member) => member.fence({ kind: "usurper", reason })),
       call: (address) => site.calls(this, address),
       drawClusterId: () => site.drawClusterId(),
@@ -172,8 +172,8 @@ export class Host implements MachineOwner {
   #begin(): void {
     this.#record = this.onDisk;
     if (this.#record === null) return;
-    this.machine.join(this.#record);
-    if (!this.machine.running) this.machine.start();
+    this.computer.join(this.#record);
+    if (!this.computer.running) this.computer.start();
   }
 
   /** A crash or an error can come before or after the record reaches the disk. */
@@ -191,13 +191,13 @@ export class Host implements MachineOwner {
     this.#begin();
   }
 
-  reaches({ machine }: Host): boolean {
-    return this.#site.network.connects(this.machine.number, machine.number);
+  reaches({ computer }: Host): boolean {
+    return this.#site.network.connects(this.computer.number, computer.number);
   }
 
   /** The earlier member that `caller` looks for at this address. */
-  #dialledBy({ machine }: Host): MemberInfo | undefined {
-    return machine.member?.peers.find(({ id, address }) => address === this.flags.address && id !== this.self.id);
+  #dialledBy({ computer }: Host): MemberInfo | undefined {
+    return computer.member?.peers.find(({ id, address }) => address === this.flags.address && id !== this.self.id);
   }
 
   get #callers(): Host[] {
@@ -213,7 +213,7 @@ export class Host implements MachineOwner {
 
   /** Stands in for the dialers of the former peers, at their slowest. */
   #answerDials(): void {
-    const { member } = this.machine;
+    const { member } = this.computer;
     const configuration = member?.replaying === false ? member.status().configuration : null;
     for (const caller of this.#callers) {
       const { id: dialled, address: to } = this.#dialledBy(caller) as MemberInfo;
@@ -237,19 +237,19 @@ export class Host implements MachineOwner {
       site.world.fail(
         new FalseAlarm(`nothing justifies that ${this.label} is fenced as ${fence.kind}: ${fence.reason}`),
       );
-    void saveFence(this.machine.disk.fileSystem(), FOLDER, fence).then(() => this.machine.kill());
+    void saveFence(this.computer.disk.fileSystem(), FOLDER, fence).then(() => this.computer.kill());
   }
 
   kill(how = "is killed"): void {
     this.#site.tell(`${this.label} ${how}`);
     this.#joiner = null;
     this.fence = null;
-    this.machine.kill();
+    this.computer.kill();
   }
 
   crash(): void {
     this.kill("loses power");
-    this.machine.losePower();
+    this.computer.losePower();
   }
 
   /** Ends the process in one of three ways. */
@@ -260,20 +260,20 @@ export class Host implements MachineOwner {
   /** A clean stop. Time passes meanwhile. */
   async stop(): Promise<void> {
     const { world } = this.#site;
-    const { machine } = this;
+    const { computer } = this;
     this.visit((member) => member.leads && member.transferLeadership(null, { stopping: true }));
-    await world.run(world.nowMs + (machine.member?.waitMs("handOver") ?? 0), () => machine.member?.leads !== true);
-    const { boot } = machine;
-    void machine.close().then(() => machine.kill());
-    await world.run(world.nowMs + STOP_MS, () => machine.boot !== boot);
-    if (machine.boot === boot) throw new NoProgress(`${this.label} did not stop within ${STOP_MS} ms`);
+    await world.run(world.nowMs + (computer.member?.waitMs("handOver") ?? 0), () => computer.member?.leads !== true);
+    const { boot } = computer;
+    void computer.close().then(() => computer.kill());
+    await world.run(world.nowMs + STOP_MS, () => computer.boot !== boot);
+    if (computer.boot === boot) throw new NoProgress(`${this.label} did not stop within ${STOP_MS} ms`);
     this.kill("has stopped cleanly");
   }
 
   /** Does nothing unless a member runs. */
   visit(task: (member: Member) => void): void {
-    const { member, boot } = this.machine;
-    if (member !== null) this.machine.whenAwake(boot, () => task(member));
+    const { member, boot } = this.computer;
+    if (member !== null) this.computer.whenAwake(boot, () => task(member));
   }
 
   /** Never resolves unless the member answers with a result. */
@@ -294,7 +294,7 @@ export class Host implements MachineOwner {
   }
 
   copyFolder(): void {
-    const { member, disk } = this.machine;
+    const { member, disk } = this.computer;
     if (member === null) return;
     this.copy = {
       files: disk.clone(),
@@ -305,7 +305,7 @@ export class Host implements MachineOwner {
 
   /** Reads the folder as an export would. Null if it cannot be read. */
   readFolder(): Promise<FolderContents | null> {
-    const read = readFolder(this.machine.disk.clone().fileSystem(), FOLDER);
+    const read = readFolder(this.computer.disk.clone().fileSystem(), FOLDER);
     return read.catch((error: unknown) => (error instanceof SynodError ? null : Promise.reject(error)));
   }
 

@@ -36,8 +36,8 @@ export async function settle(site: Site): Promise<boolean> {
   throw new NoProgress(`the members did not all vote within ${RECOVERY_MS} ms after everything had healed`);
 }
 
-function hasTakenSides({ fence, machine }: Host): boolean {
-  return fence === null ? machine.member?.problem === null : fence.kind === "forked";
+function hasTakenSides({ fence, computer }: Host): boolean {
+  return fence === null ? computer.member?.problem === null : fence.kind === "forked";
 }
 
 /** Whether data is left, but perhaps no majority. Then the members may wait for good. */
@@ -60,7 +60,7 @@ function closeEpisode(site: Site, cluster: Cluster): true {
 async function checkWrites(site: Site, cluster: Cluster): Promise<void> {
   const due = [...cluster.writes];
   await site.pass(ROUND_MS);
-  const serving = cluster.hosts.filter(({ machine }) => machine.member?.problem === null);
+  const serving = cluster.hosts.filter(({ computer }) => computer.member?.problem === null);
   const lost = due.filter((write) => serving.some(({ member }) => !holds(member.state, write)));
   if (lost.length === 0) return;
   const folders = await Promise.all(cluster.hosts.map((host) => host.readFolder()));
@@ -96,7 +96,7 @@ async function repair(site: Site, host: Host): Promise<void> {
 }
 
 /** Like the controller, the keeper vouches for the quorum. It deletes every folder that a member then gives up. */
-function allowsReset({ self: { id }, fence, machine: { member } }: Host, leader: Host): Promise<boolean> {
+function allowsReset({ self: { id }, fence, computer: { member } }: Host, leader: Host): Promise<boolean> {
   const { configuration, configurationSlot, done } = leader.member.membersView();
   const list = { configuration: configurationSlot, pending: done !== true, members: allMembers(configuration) };
   const deps = {

@@ -64,7 +64,7 @@ export async function simulateLifetime({
     acknowledged: clusters.reduce((sum, { clients }) => sum + clients.acknowledged, 0),
     faults,
     reached: site.reached,
-    stateVersion: Math.min(...site.hosts.flatMap(({ machine }) => machine.member?.state.version ?? [])),
+    stateVersion: Math.min(...site.hosts.flatMap(({ computer }) => computer.member?.state.version ?? [])),
     fingerprint,
   };
 }

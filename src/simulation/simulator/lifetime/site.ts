@@ -4,7 +4,7 @@ import { PEER_CODEC } from "../../../engine/member/peers/peer-codec.ts";
 import type { PeerCalls } from "../../../engine/founding/joiner.ts";
 import type { BootstrapRecord } from "../../../engine/storage/interface.ts";
 import { MAX_MEMBER_IDS } from "../../scenario/names.ts";
-import { Machine } from "../machine.ts";
+import { Computer } from "../computer.ts";
 import { Network } from "../network.ts";
 import type { Path } from "../partitions.ts";
 import { ClusterReplaced } from "../violations.ts";
@@ -16,13 +16,13 @@ import { type Flags, Host, type Surroundings } from "./host.ts";
 const LINKS = { latencyMs: 0.5, jitterMs: 2, loss: 0, repetition: 0, reordering: 0, lateness: 0 };
 const FIRST_WALL_MS = 1_800_000_000_000;
 
-/** The machines of one lifetime, and the clusters that come and go on them. */
+/** The computers of one lifetime, and the clusters that come and go on them. */
 export class Site implements Surroundings {
   readonly world: World;
   readonly log: (line: string) => void;
   readonly network: Network;
   /** One for each member id that the run has not used yet. */
-  readonly spares: Machine[];
+  readonly spares: Computer[];
   readonly clusters = new Map<string, Cluster>();
   readonly reached = new Map<string, number>();
   /** The cluster that all hosts should belong to. */
@@ -53,13 +53,13 @@ export class Site implements Surroundings {
       isRemembered: () => false,
     };
     this.spares = Array.from({ length: MAX_MEMBER_IDS }, (_, index) => {
-      const machine: Machine = new Machine(index + 1, 1, null, {
+      const computer: Computer = new Computer(index + 1, 1, null, {
         ...options,
         get checker() {
-          return (clusters.get(machine.cluster ?? "") as Cluster).checker;
+          return (clusters.get(computer.cluster ?? "") as Cluster).checker;
         },
       });
-      return machine;
+      return computer;
     });
     this.network = new Network(world, () => LINKS, [...this.spares]);
   }
@@ -115,7 +115,7 @@ export class Site implements Surroundings {
 
   /** Gives a name a new, empty folder. An earlier process of that name keeps its links, but gets no more calls. */
   install(flags: Flags): Host {
-    const host = new Host(this.spares.shift() as Machine, flags, this);
+    const host = new Host(this.spares.shift() as Computer, flags, this);
     this.#hosts.set(flags.name, host);
     return host;
   }
@@ -124,12 +124,12 @@ export class Site implements Surroundings {
     if (this.current?.whole === true) this.lost.clear();
     this.lost.add(host.name);
     host.kill(how);
-    host.machine.retire();
+    host.computer.retire();
     return this.install(host.flags);
   }
 
   /** Cuts a host off from all others. Returns a function that ends this. */
-  isolate({ label, machine: { number } }: Host): () => void {
+  isolate({ label, computer: { number } }: Host): () => void {
     const others = Array.from({ length: MAX_MEMBER_IDS }, (_, index) => index + 1).filter((each) => each !== number);
     const paths = others.flatMap((other): Path[] => [
       [number, other],

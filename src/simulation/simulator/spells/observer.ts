@@ -1,7 +1,7 @@
 import type { Member } from "../../../engine/member/member.ts";
 import type { Bounds } from "../bounds.ts";
 import type { Faults } from "../faults.ts";
-import type { Machine } from "../machine.ts";
+import type { Computer } from "../computer.ts";
 import type { Network } from "../network.ts";
 import { NoProgress } from "../violations.ts";
 import type { World } from "../world.ts";
@@ -11,7 +11,7 @@ import { mustServe, ProgressChecker } from "./progress-checker.ts";
 
 export interface ObserverParts {
   readonly world: World;
-  readonly voters: readonly Machine[];
+  readonly voters: readonly Computer[];
   readonly bounds: Bounds;
   readonly faults: Pick<Faults, "hungMs">;
   readonly network: Pick<Network, "connects">;
@@ -27,8 +27,8 @@ export class Observer {
   readonly #progress: ProgressChecker;
   readonly #health: HealthChecker;
   /** The members that have served every request since each time. */
-  readonly #servingSinceMs = new Map<Machine, number>();
-  readonly #problems = new Map<Machine, string | null>();
+  readonly #servingSinceMs = new Map<Computer, number>();
+  readonly #problems = new Map<Computer, string | null>();
 
   constructor(parts: ObserverParts) {
     this.#parts = parts;
@@ -37,11 +37,11 @@ export class Observer {
     this.#health = new HealthChecker(parts.bounds.requestMs);
   }
 
-  get mustServe(): Machine[] {
+  get mustServe(): Computer[] {
     const { voters, faults, network } = this.#parts;
     return mustServe({
       voters,
-      works: (machine) => machine.running && faults.hungMs(machine) === null,
+      works: (computer) => computer.running && faults.hungMs(computer) === null,
       connects: (a, b) => network.connects(a.number, b.number),
     });
   }
@@ -51,16 +51,16 @@ export class Observer {
     const { world, bounds, voters, faults } = this.#parts;
     let fromMs = world.nowMs + bounds.noticeMs;
     const isSettled = (): boolean => {
-      if (voters.some((machine) => faults.hungMs(machine) !== null && machine.member?.leads === true))
+      if (voters.some((computer) => faults.hungMs(computer) !== null && computer.member?.leads === true))
         fromMs = Math.max(fromMs, world.nowMs);
-      return this.mustServe.every((machine) => this.#probes.hasServed(machine, fromMs));
+      return this.mustServe.every((computer) => this.#probes.hasServed(computer, fromMs));
     };
     await this.until(isSettled, bounds.noticeMs + withinMs, "not every member of a working quorum served");
   }
 
   /** Every request at a member that must serve now has to succeed, until the end of the next `hold`. */
   expectServing(): void {
-    for (const machine of this.mustServe) this.#servingSinceMs.set(machine, this.#parts.world.nowMs);
+    for (const computer of this.mustServe) this.#servingSinceMs.set(computer, this.#parts.world.nowMs);
   }
 
   /** Expects the members to serve for as long as it takes to judge their health. */
@@ -90,27 +90,27 @@ export class Observer {
 
   async #look(): Promise<void> {
     const { world, voters } = this.#parts;
-    for (const machine of voters.filter(({ reachable }) => reachable)) {
-      machine.whenAwake(machine.boot, () => this.#checkHealth(machine));
-      const probes = this.#probes.send(machine);
-      if (this.#servingSinceMs.has(machine)) this.#progress.expect(probes);
+    for (const computer of voters.filter(({ reachable }) => reachable)) {
+      computer.whenAwake(computer.boot, () => this.#checkHealth(computer));
+      const probes = this.#probes.send(computer);
+      if (this.#servingSinceMs.has(computer)) this.#progress.expect(probes);
     }
     await world.run(world.nowMs + LOOK_MS);
     this.#progress.check(world.nowMs);
   }
 
-  #checkHealth(machine: Machine): void {
+  #checkHealth(computer: Computer): void {
     const { world, faults, log } = this.#parts;
-    const { ready, reason } = (machine.member as Member).health();
+    const { ready, reason } = (computer.member as Member).health();
     const problem = ready ? null : reason;
-    if (problem !== (this.#problems.get(machine) ?? null))
-      log(`${machine.number} is ${problem === null ? "ready" : `not ready: ${problem}`}`);
-    this.#problems.set(machine, problem);
-    this.#health.check(machine.number, world.nowMs, {
+    if (problem !== (this.#problems.get(computer) ?? null))
+      log(`${computer.number} is ${problem === null ? "ready" : `not ready: ${problem}`}`);
+    this.#problems.set(computer, problem);
+    this.#health.check(computer.number, world.nowMs, {
       problem,
-      hungMs: faults.hungMs(machine) ?? 0,
-      unservedMs: this.#probes.unservedMs(machine),
-      servingMs: world.nowMs - (this.#servingSinceMs.get(machine) ?? world.nowMs),
+      hungMs: faults.hungMs(computer) ?? 0,
+      unservedMs: this.#probes.unservedMs(computer),
+      servingMs: world.nowMs - (this.#servingSinceMs.get(computer) ?? world.nowMs),
     });
   }
 }

@@ -1,12 +1,12 @@
 import { SynodError } from "../../../base/errors/synod-error.ts";
 import { encodeCommand, NO_RETRY } from "../../../store/commands.ts";
 import { keyFromText } from "../../../store/key.ts";
-import type { Machine } from "../machine.ts";
+import type { Computer } from "../computer.ts";
 import type { World } from "../world.ts";
 
 /** One write or one linearizable read at one member. It is never repeated. */
 export interface Probe {
-  readonly machine: Machine;
+  readonly computer: Computer;
   readonly kind: "read" | "write";
   readonly begunMs: number;
   /** `ok`, an error code, or null while there is no answer. */
@@ -17,11 +17,11 @@ export interface Probe {
 const KEY = keyFromText("probe");
 
 /** Sends a put of `bytes` bytes to a running member. */
-export function put(machine: Machine, bytes: number, done: (outcome: string) => void): void {
+export function put(computer: Computer, bytes: number, done: (outcome: string) => void): void {
   const value = new Uint8Array(bytes);
   const command = encodeCommand({ type: "put", key: KEY, value, prevRevision: null, retry: NO_RETRY });
-  machine.whenAwake(machine.boot, () =>
-    machine.member?.write(command, (result) =>
+  computer.whenAwake(computer.boot, () =>
+    computer.member?.write(command, (result) =>
       done(result instanceof SynodError || result.type === "refused" ? result.code : "ok"),
     ),
   );
@@ -30,8 +30,8 @@ export function put(machine: Machine, bytes: number, done: (outcome: string) => 
 /** Finds out by trying which members serve their clients. */
 export class Probes {
   readonly #world: World;
-  /** For each machine, the newest probe of each kind that succeeded, and when it did. */
-  readonly #served = new Map<Machine, Record<Probe["kind"], { begunMs: number; endedMs: number }>>();
+  /** For each computer, the newest probe of each kind that succeeded, and when it did. */
+  readonly #served = new Map<Computer, Record<Probe["kind"], { begunMs: number; endedMs: number }>>();
   readonly #never: { readonly begunMs: number; readonly endedMs: number };
 
   constructor(world: World) {
@@ -40,36 +40,36 @@ export class Probes {
   }
 
   /** Sends a read and a write to a running member. */
-  send(machine: Machine): Probe[] {
+  send(computer: Computer): Probe[] {
     const begunMs = this.#world.nowMs;
-    const read: Probe = { machine, kind: "read", begunMs, outcome: null };
-    const write: Probe = { machine, kind: "write", begunMs, outcome: null };
-    machine.whenAwake(machine.boot, () => machine.member?.read((error) => this.#end(read, error?.code ?? "ok")));
-    put(machine, 1, (outcome) => this.#end(write, outcome));
+    const read: Probe = { computer, kind: "read", begunMs, outcome: null };
+    const write: Probe = { computer, kind: "write", begunMs, outcome: null };
+    computer.whenAwake(computer.boot, () => computer.member?.read((error) => this.#end(read, error?.code ?? "ok")));
+    put(computer, 1, (outcome) => this.#end(write, outcome));
     return [read, write];
   }
 
   #end(probe: Probe, outcome: string): void {
     probe.outcome = outcome;
     if (outcome !== "ok") return;
-    const served = this.#of(probe.machine);
+    const served = this.#of(probe.computer);
     const begunMs = Math.max(probe.begunMs, served[probe.kind].begunMs);
-    this.#served.set(probe.machine, { ...served, [probe.kind]: { begunMs, endedMs: this.#world.nowMs } });
+    this.#served.set(probe.computer, { ...served, [probe.kind]: { begunMs, endedMs: this.#world.nowMs } });
   }
 
   /** Whether the member has served a read and a write that began at `fromMs` or later. */
-  hasServed(machine: Machine, fromMs: number): boolean {
-    const { read, write } = this.#of(machine);
+  hasServed(computer: Computer, fromMs: number): boolean {
+    const { read, write } = this.#of(computer);
     return Math.min(read.begunMs, write.begunMs) >= fromMs;
   }
 
   /** The time during which the member has served no read, or no write. It counts from the first probe. */
-  unservedMs(machine: Machine): number {
-    const { read, write } = this.#of(machine);
+  unservedMs(computer: Computer): number {
+    const { read, write } = this.#of(computer);
     return this.#world.nowMs - Math.min(read.endedMs, write.endedMs);
   }
 
-  #of(machine: Machine): Record<Probe["kind"], { begunMs: number; endedMs: number }> {
-    return this.#served.get(machine) ?? { read: this.#never, write: this.#never };
+  #of(computer: Computer): Record<Probe["kind"], { begunMs: number; endedMs: number }> {
+    return this.#served.get(computer) ?? { read: this.#never, write: this.#never };
   }
 }

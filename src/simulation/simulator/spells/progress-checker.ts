@@ -1,28 +1,28 @@
-import type { Machine } from "../machine.ts";
+import type { Computer } from "../computer.ts";
 import { NoProgress } from "../violations.ts";
 import type { Probe } from "./probes.ts";
 
 /** What is true of the cluster, whatever its members believe. */
 export interface Truth {
-  readonly voters: readonly Machine[];
-  /** Whether a process runs on the machine, and its disk answers. */
-  works(machine: Machine): boolean;
+  readonly voters: readonly Computer[];
+  /** Whether a process runs on the computer, and its disk answers. */
+  works(computer: Computer): boolean;
   /** Whether messages pass in both directions. */
-  connects(a: Machine, b: Machine): boolean;
+  connects(a: Computer, b: Computer): boolean;
 }
 
 /**
  * The voters that must serve, whoever leads. A voter that reaches a quorum but not its leader need not serve: members
- * do not relay for each other. Nobody counts on a damaged machine, but one may lead.
+ * do not relay for each other. Nobody counts on a damaged computer, but one may lead.
  */
-export function mustServe({ voters, works, connects }: Truth): Machine[] {
-  const reachesQuorum = (machine: Machine, among: readonly Machine[]): boolean =>
-    among.filter((other) => connects(machine, other)).length > voters.length / 2;
+export function mustServe({ voters, works, connects }: Truth): Computer[] {
+  const reachesQuorum = (computer: Computer, among: readonly Computer[]): boolean =>
+    among.filter((other) => connects(computer, other)).length > voters.length / 2;
   const working = voters.filter(works);
   const sound = working.filter(({ damaged }) => !damaged);
-  if (!sound.some((machine) => reachesQuorum(machine, sound))) return [];
-  const mayLead = working.filter((machine) => reachesQuorum(machine, working));
-  return sound.filter((machine) => mayLead.every((leader) => connects(machine, leader)));
+  if (!sound.some((computer) => reachesQuorum(computer, sound))) return [];
+  const mayLead = working.filter((computer) => reachesQuorum(computer, working));
+  return sound.filter((computer) => mayLead.every((leader) => connects(computer, leader)));
 }
 
 /**
@@ -48,11 +48,11 @@ export class ProgressChecker {
 
   check(nowMs: number): void {
     this.#open = this.#open.filter(({ outcome }) => outcome !== "ok");
-    for (const { machine, kind, begunMs, outcome } of this.#open) {
+    for (const { computer, kind, begunMs, outcome } of this.#open) {
       if (outcome === null && nowMs - begunMs <= this.#requestMs) continue;
       const end = outcome === null ? `got no answer within ${this.#requestMs} ms` : `failed with ${outcome}`;
       throw new NoProgress(
-        `a ${kind} at member ${machine.number} ${end}, although a quorum works (it began at ${begunMs.toFixed(0)})`,
+        `a ${kind} at member ${computer.number} ${end}, although a quorum works (it began at ${begunMs.toFixed(0)})`,
       );
     }
   }

@@ -3,7 +3,7 @@ import { allMembers } from "../../../paxos/configuration.ts";
 import { memberIdOf } from "../../scenario/names.ts";
 import type { SeededRandom } from "../../scenario/seeded-random.ts";
 import type { Faults } from "../faults.ts";
-import type { Machine } from "../machine.ts";
+import type { Computer } from "../computer.ts";
 import type { Network } from "../network.ts";
 import { cutPaths, SHAPES } from "../partitions.ts";
 import { BACKLOG_BYTES, type Plan } from "../plan.ts";
@@ -59,10 +59,10 @@ const BEGIN = {
   /** Followers hang or die until no quorum is left. Those that hang still answer heartbeats. */
   noQuorum({ voters, faults, random, log }: SpellParts): void {
     const followers = voters.filter(({ member }) => member?.leads !== true);
-    followers.slice(0, Math.ceil(voters.length / 2)).forEach((machine, index) => {
-      if (index === 0 || random.chance(0.5)) return faults.hang(machine);
-      log(`${machine.number} is killed`);
-      machine.kill();
+    followers.slice(0, Math.ceil(voters.length / 2)).forEach((computer, index) => {
+      if (index === 0 || random.chance(0.5)) return faults.hang(computer);
+      log(`${computer.number} is killed`);
+      computer.kill();
     });
   },
 };
@@ -88,7 +88,7 @@ async function buildBacklog({ voters, bounds, checker, log }: SpellParts, observ
 }
 
 /** All of these writes must succeed. */
-async function writeBacklog(leader: Machine, observer: Observer, withinMs: number): Promise<void> {
+async function writeBacklog(leader: Computer, observer: Observer, withinMs: number): Promise<void> {
   let left = BACKLOG_BYTES / BACKLOG_VALUE_BYTES;
   let open = 0;
   const write = (): void => {
@@ -108,9 +108,9 @@ async function writeBacklog(leader: Machine, observer: Observer, withinMs: numbe
 /** The removal of a working voter must be refused if the rest would need a hung disk for their quorum. */
 async function expectRemovalRefused({ voters, faults, bounds }: SpellParts, observer: Observer): Promise<void> {
   const serving = observer.mustServe;
-  const hung = voters.filter((machine) => faults.hungMs(machine) !== null);
+  const hung = voters.filter((computer) => faults.hungMs(computer) !== null);
   const leader = serving.find(({ member }) => member?.leads === true);
-  const leaver = serving.find((machine) => machine !== leader);
+  const leaver = serving.find((computer) => computer !== leader);
   const isNeeded = voters.length - hung.length - 1 <= (voters.length - 1) / 2;
   if (hung.length === 0 || !isNeeded || leader === undefined || leaver === undefined) return;
   const answers: MemberAnswer[] = [];
@@ -120,7 +120,7 @@ async function expectRemovalRefused({ voters, faults, bounds }: SpellParts, obse
     throw new DishonestHealth(`the removal of member ${leaver.number} was not refused although a disk hangs`);
 }
 
-function askToRemove(leader: Machine, leaver: Machine, done: (answer: MemberAnswer) => void): void {
+function askToRemove(leader: Computer, leaver: Computer, done: (answer: MemberAnswer) => void): void {
   const change = { type: "remove", memberId: memberIdOf(leaver.number) } as const;
   leader.whenAwake(leader.boot, () =>
     leader.member?.requestMembers({ type: "change", change, plannedFrom: null, force: false }, done),

@@ -21,9 +21,9 @@ import { World } from "../../../../src/simulation/simulator/world.ts";
 import { foundedAt } from "../../../../src/engine/storage/folder/origin.ts";
 import { openStorage } from "../../../../src/engine/storage/open.ts";
 import { put } from "../../../store/helpers.ts";
-import { LOSSLESS } from "../machines.ts";
+import { LOSSLESS } from "../computers.ts";
 
-/** A real member on a simulated disk. Unlike a `Machine`, it keeps running on a folder that went back in time. */
+/** A real member on a simulated disk. Unlike a `Computer`, it keeps running on a folder that went back in time. */
 export class Host implements Endpoint {
   readonly version = PEER_CODEC.newest;
   readonly oldestVersion = PEER_CODEC.oldest;

@@ -3,7 +3,7 @@ import { MAX_UNSYNCED_BYTES } from "../../../../src/engine/member/health/member-
 import { slot } from "../../../../src/paxos/ids.ts";
 import { encodeValue } from "../../../../src/paxos/value.ts";
 import { memberIdOf } from "../../../../src/simulation/scenario/names.ts";
-import type { Machine } from "../../../../src/simulation/simulator/machine.ts";
+import type { Computer } from "../../../../src/simulation/simulator/computer.ts";
 import { put } from "../../../store/helpers.ts";
 import { LEADER, LoneMember } from "../lone-member.ts";
 import { healthOf, memberOf, SimulatedCluster } from "./simulated-cluster.ts";
@@ -11,14 +11,14 @@ import { healthOf, memberOf, SimulatedCluster } from "./simulated-cluster.ts";
 const READY = { works: true, ready: true, reason: "ok" };
 const STALLED = { works: false, ready: false, reason: "its disk does not respond" };
 const unready = (reason: RegExp): object => ({ works: true, ready: false, reason: expect.stringMatching(reason) });
-const idOf = (machine: Machine) => memberIdOf(machine.number);
+const idOf = (computer: Computer) => memberIdOf(computer.number);
 
 /** An idle cluster in which the disk of one member has hung for ten seconds. */
 async function withHungDisk(size: number, learners = 0) {
   const cluster = new SimulatedCluster(size, learners);
   const [leader, ...others] = await cluster.elect();
   const [healthy] = others;
-  const sick = others.at(-1) as Machine;
+  const sick = others.at(-1) as Computer;
   cluster.syncMs.set(sick, Infinity);
   await cluster.pass(10_000);
   return { cluster, leader, healthy, sick, others };
@@ -28,7 +28,7 @@ describe("a follower whose sync never returns", () => {
   it("is found within 10 s in an idle cluster, and returns with its disk", async () => {
     const { cluster, leader, healthy, sick } = await withHungDisk(3);
     expect([leader, healthy, sick].map(healthOf)).toEqual([READY, READY, STALLED]);
-    expect([leader, healthy].map((machine) => memberOf(machine).works(idOf(sick)))).toEqual([false, false]);
+    expect([leader, healthy].map((computer) => memberOf(computer).works(idOf(sick)))).toEqual([false, false]);
     expect(await cluster.put(leader)).toBe("ok");
     cluster.syncMs.clear();
     await cluster.pass(3_000);
@@ -103,7 +103,7 @@ describe("a membership change", () => {
     const [leader, sick, , learner] = await cluster.elect();
     cluster.syncMs.set(sick, Infinity);
     await cluster.pass(10_000);
-    const memberId = idOf(learner as Machine);
+    const memberId = idOf(learner as Computer);
     expect(await cluster.change(leader, { type: "promote", memberId, replaces: idOf(sick) })).toBe("ok");
   });
 });
@@ -112,13 +112,13 @@ describe("a leader that cannot commit", () => {
   it.each([3, 5])("is not ready, and neither are its followers (%i voters, idle)", async (size) => {
     const { cluster, leader, sick, others } = await withHungDisk(size);
     const stopped = others.slice(0, (size - 1) / 2);
-    for (const machine of stopped) machine.kill();
+    for (const computer of stopped) computer.kill();
     await cluster.pass(3_000);
-    const running = cluster.machines.filter((machine) => machine !== sick && !stopped.includes(machine));
-    for (const machine of running) expect(healthOf(machine)).toEqual(unready(/cannot commit/));
+    const running = cluster.computers.filter((computer) => computer !== sick && !stopped.includes(computer));
+    for (const computer of running) expect(healthOf(computer)).toEqual(unready(/cannot commit/));
     cluster.syncMs.clear();
     await cluster.pass(3_000);
-    for (const machine of running) expect(healthOf(machine)).toEqual(READY);
+    for (const computer of running) expect(healthOf(computer)).toEqual(READY);
     expect(await cluster.put(leader)).toBe("ok");
   });
 });
@@ -137,7 +137,7 @@ it("an entry that a member dropped while its disk hung is chosen when the disk r
 it("a member without a leader writes no probes, because they would hide that its volume was restored", async () => {
   const cluster = new SimulatedCluster(3);
   const [leader, one, alone] = await cluster.elect();
-  for (const machine of [leader, one]) machine.kill();
+  for (const computer of [leader, one]) computer.kill();
   await cluster.pass(2_000);
   const { records } = alone;
   await cluster.pass(10_000);
@@ -165,25 +165,25 @@ describe("a follower that is behind", () => {
 describe("slow is not down: all members stay ready", () => {
   async function expectReadyThroughout(cluster: SimulatedCluster): Promise<void> {
     for (let round = 0; round < 20; round++) {
-      await cluster.put(cluster.machines[round % 3] as Machine);
-      await cluster.pass(1_000, () => cluster.machines.some((machine) => !healthOf(machine).ready));
-      expect(cluster.machines.map(healthOf)).toEqual([READY, READY, READY]);
+      await cluster.put(cluster.computers[round % 3] as Computer);
+      await cluster.pass(1_000, () => cluster.computers.some((computer) => !healthOf(computer).ready));
+      expect(cluster.computers.map(healthOf)).toEqual([READY, READY, READY]);
     }
   }
 
   it("with syncs of 1 s and round trips of 300 ms", async () => {
     const cluster = new SimulatedCluster(3);
     await cluster.elect();
-    for (const machine of cluster.machines) cluster.syncMs.set(machine, 1_000);
+    for (const computer of cluster.computers) cluster.syncMs.set(computer, 1_000);
     cluster.latencyMs = 150;
-    await cluster.pass(30_000, () => cluster.machines.some((machine) => !healthOf(machine).works));
+    await cluster.pass(30_000, () => cluster.computers.some((computer) => !healthOf(computer).works));
     await expectReadyThroughout(cluster);
   });
 
   it("with full disks", async () => {
     const cluster = new SimulatedCluster(3);
     const [leader] = await cluster.elect();
-    for (const machine of cluster.machines) machine.full = true;
+    for (const computer of cluster.computers) computer.full = true;
     for (let count = 0; count < 100 && !memberOf(leader).diskFull; count++) await cluster.put(leader, 50_000);
     await cluster.pass(3_000);
     expect(await cluster.put(leader)).toBe("SYNOD_ERR_NO_SPACE");

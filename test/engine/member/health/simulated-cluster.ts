@@ -4,26 +4,26 @@ import { SynodError } from "../../../../src/base/errors/synod-error.ts";
 import type { Member } from "../../../../src/engine/member/member.ts";
 import type { ConfigurationChange } from "../../../../src/paxos/configuration-change.ts";
 import { drainPromises } from "../../../../src/simulation/simulator/drain-promises.ts";
-import { Machine } from "../../../../src/simulation/simulator/machine.ts";
+import { Computer } from "../../../../src/simulation/simulator/computer.ts";
 import { Network } from "../../../../src/simulation/simulator/network.ts";
 import { World } from "../../../../src/simulation/simulator/world.ts";
 import { put } from "../../../store/helpers.ts";
-import { createMachines, LOSSLESS } from "../machines.ts";
+import { createComputers, LOSSLESS } from "../computers.ts";
 
 /** Real members on simulated disks and links, without random faults. The test sets the speeds. */
 export class SimulatedCluster {
   readonly world = new World(1, drainPromises);
-  readonly machines: Machine[];
+  readonly computers: Computer[];
   readonly network: Network;
-  /** The sync time of single machines. Infinity: a sync never returns. */
-  readonly syncMs = new Map<Machine, number>();
+  /** The sync time of single computers. Infinity: a sync never returns. */
+  readonly syncMs = new Map<Computer, number>();
   latencyMs = 0.2;
 
   /** The last `learners` of the `size` members are learners. */
   constructor(size: number, learners = 0) {
-    const syncMs = (number: number): number => this.syncMs.get(this.machines[number - 1] as Machine) ?? 0.5;
+    const syncMs = (number: number): number => this.syncMs.get(this.computers[number - 1] as Computer) ?? 0.5;
     const sizes = { segmentBytes: 1024 * 1024, snapshotBytes: 2 ** 30 };
-    this.machines = createMachines(
+    this.computers = createComputers(
       size,
       { world: this.world, network: () => this.network, syncMs, ...sizes },
       learners,
@@ -31,17 +31,17 @@ export class SimulatedCluster {
     this.network = new Network(
       this.world,
       () => ({ ...LOSSLESS, jitterMs: 0.2, latencyMs: this.latencyMs }),
-      this.machines,
+      this.computers,
     );
-    for (const machine of this.machines) machine.start();
+    for (const computer of this.computers) computer.start();
   }
 
   /** Waits for a leader. Returns it first, and the others in their order. */
-  async elect(): Promise<[leader: Machine, one: Machine, other: Machine, ...rest: Machine[]]> {
+  async elect(): Promise<[leader: Computer, one: Computer, other: Computer, ...rest: Computer[]]> {
     await this.pass(2_000);
-    const leads = (machine: Machine): number => Number(machine.member?.leads === true);
-    expect(this.machines.filter(leads)).toHaveLength(1);
-    return this.machines.toSorted((a, b) => leads(b) - leads(a)) as [Machine, Machine, Machine];
+    const leads = (computer: Computer): number => Number(computer.member?.leads === true);
+    expect(this.computers.filter(leads)).toHaveLength(1);
+    return this.computers.toSorted((a, b) => leads(b) - leads(a)) as [Computer, Computer, Computer];
   }
 
   /** Lets `ms` of simulated time pass, or less if `done` returns true. */
@@ -49,29 +49,29 @@ export class SimulatedCluster {
     return this.world.run(this.world.nowMs + ms, done);
   }
 
-  /** Puts a value of this size through `machine`. Returns "ok" or the code of the error. */
-  put(machine: Machine, bytes = 1): Promise<string> {
-    return this.outcome(machine, (member, done) => member.write(put("key", "v".repeat(bytes)), done));
+  /** Puts a value of this size through `computer`. Returns "ok" or the code of the error. */
+  put(computer: Computer, bytes = 1): Promise<string> {
+    return this.outcome(computer, (member, done) => member.write(put("key", "v".repeat(bytes)), done));
   }
 
-  change(machine: Machine, change: ConfigurationChange): Promise<string> {
+  change(computer: Computer, change: ConfigurationChange): Promise<string> {
     const request = { type: "change", change, plannedFrom: null, force: false } as const;
-    return this.outcome(machine, (member, done) => member.requestMembers(request, done));
+    return this.outcome(computer, (member, done) => member.requestMembers(request, done));
   }
 
   /** Runs a request to its end. Returns "ok" or the code of the error. */
-  async outcome(machine: Machine, ask: (member: Member, done: (outcome: unknown) => void) => void): Promise<string> {
+  async outcome(computer: Computer, ask: (member: Member, done: (outcome: unknown) => void) => void): Promise<string> {
     let code: string | null = null;
     const done = (outcome: unknown): void => void (code = outcome instanceof SynodError ? outcome.code : "ok");
-    this.world.after(0, () => machine.whenAwake(machine.boot, () => ask(memberOf(machine), done)));
+    this.world.after(0, () => computer.whenAwake(computer.boot, () => ask(memberOf(computer), done)));
     await this.pass(60_000, () => code !== null);
     return code ?? "no answer";
   }
 }
 
-export function memberOf({ member }: Machine): Member {
-  if (member === null) throw new Error("The machine runs no member.");
+export function memberOf({ member }: Computer): Member {
+  if (member === null) throw new Error("The computer runs no member.");
   return member;
 }
 
-export const healthOf = (machine: Machine): Health => memberOf(machine).health();
+export const healthOf = (computer: Computer): Health => memberOf(computer).health();

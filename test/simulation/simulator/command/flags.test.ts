@@ -17,8 +17,8 @@ it.each([
   ["--seed 4294967296", "It must be at most 4294967295."],
   ["--from 4294967296", "It must be at most 4294967295."],
   ["--from 4294967200 --seeds 97", "97 seeds starting at 4294967200 would go beyond the highest seed, 4294967295"],
-  ["--spares 100", "there are at most 9 machines"],
-  ["--size 5 --spares 5", "5 members and 5 spare machines are more than 9 machines"],
+  ["--spares 100", "there are at most 9 computers"],
+  ["--size 5 --spares 5", "5 members and 5 spare computers are more than 9 computers"],
   ["--size 10", "It must be at most 9."],
   ["--seed 3 --seeds 5", "option '--seed <seed>' cannot be used with option '--seeds <count>'"],
 ])("rejects %s and explains why", async (parameters, why) => {
@@ -27,7 +27,7 @@ it.each([
   expect(stderr).toContain(why);
 });
 
-it("accepts the highest seed and the largest number of machines", () => {
+it("accepts the highest seed and the largest number of computers", () => {
   expect(readFlags(["node", "sim", "--seed", "4294967295", "--size", "5", "--spares", "4"])).toMatchObject({
     seed: 0xffff_ffff,
     overrides: { size: 5, spares: 4 },

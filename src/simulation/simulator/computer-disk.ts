@@ -5,7 +5,7 @@ import type { Pause } from "./pause.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";
 import type { World } from "./world.ts";
 
-export interface MachineDiskDeps {
+export interface ComputerDiskDeps {
   readonly world: World;
   readonly pause: Pause;
   /** How long a sync takes now, in milliseconds. Infinity while the disk hangs. */
@@ -20,11 +20,11 @@ const HUNG_LOOK_MS = 50;
 const USUAL_MS = 100;
 
 /**
- * The disk of one machine: its latency and its faults. It can fail, fill up, be damaged or lost, or be restored from an
- * old copy.
+ * The disk of one computer: its latency and its faults. It can fail, fill up, be damaged or lost, or be restored from
+ * an old copy.
  */
-export class MachineDisk {
-  readonly #deps: MachineDiskDeps;
+export class ComputerDisk {
+  readonly #deps: ComputerDiskDeps;
   readonly #random: SeededRandom;
   #disk: SimulatedDisk;
   #replacements = 0;
@@ -34,7 +34,7 @@ export class MachineDisk {
   /** Outstanding calls, with the time at which each completes. */
   readonly #sleeping = new Map<() => void, number>();
 
-  constructor(deps: MachineDiskDeps, random: SeededRandom) {
+  constructor(deps: ComputerDiskDeps, random: SeededRandom) {
     this.#deps = deps;
     this.#random = random;
     this.#disk = this.#make();

@@ -1,7 +1,7 @@
 import { PEER_CODEC } from "../../../src/engine/member/peers/peer-codec.ts";
 import { slot } from "../../../src/paxos/ids.ts";
 import { scenarioConfiguration } from "../../../src/simulation/scenario/names.ts";
-import { Machine, type MachineOptions } from "../../../src/simulation/simulator/machine.ts";
+import { Computer, type ComputerOptions } from "../../../src/simulation/simulator/computer.ts";
 import type { SafetyChecker } from "../../../src/simulation/simulator/safety-checker.ts";
 import { foundedAt } from "../../../src/engine/storage/folder/origin.ts";
 
@@ -19,12 +19,12 @@ const DEFAULTS = {
   isRemembered: () => false,
 };
 
-type Options = Partial<MachineOptions> & Pick<MachineOptions, "world" | "network" | "segmentBytes">;
+type Options = Partial<ComputerOptions> & Pick<ComputerOptions, "world" | "network" | "segmentBytes">;
 
-/** Simulated machines with real members, without faults and checks. The last `learners` of them are learners. */
-export function createMachines(size: number, options: Options, learners = 0): Machine[] {
+/** Simulated computers with real members, without faults and checks. The last `learners` of them are learners. */
+export function createComputers(size: number, options: Options, learners = 0): Computer[] {
   const { voters: all } = scenarioConfiguration(size);
   const configuration = { voters: all.slice(0, size - learners), learners: all.slice(size - learners), removed: [] };
   const bootstrap = { cluster: "c".repeat(32), origin: foundedAt(0), configuration, configurationSlot: slot(0) };
-  return all.map((_, index) => new Machine(index + 1, 1, bootstrap, { ...DEFAULTS, ...options }));
+  return all.map((_, index) => new Computer(index + 1, 1, bootstrap, { ...DEFAULTS, ...options }));
 }

@@ -1,7 +1,7 @@
 import type { World } from "./world.ts";
 
-/** The machine's own clock. It has its own offset and rate, and jumps ahead when the machine was suspended. */
-export class MachineClock {
+/** The computer's own clock. It has its own offset and rate, and jumps ahead when the computer was suspended. */
+export class ComputerClock {
   readonly #world: World;
   /** Its rate relative to simulated time. */
   readonly #rate: number;

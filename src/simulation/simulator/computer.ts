@@ -30,26 +30,26 @@ import { type Fence, fenceOf } from "../../engine/storage/folder/fence-file.ts";
 import { openStorage } from "../../engine/storage/open.ts";
 import type { Lane } from "../../engine/transport/send-queue.ts";
 import { checkedStorage } from "./checked-storage.ts";
-import { MachineClock } from "./machine-clock.ts";
-import { MachineDisk } from "./machine-disk.ts";
+import { ComputerClock } from "./computer-clock.ts";
+import { ComputerDisk } from "./computer-disk.ts";
 import type { Network } from "./network.ts";
 import { Pause } from "./pause.ts";
 import { ProcessClock } from "./process-clock.ts";
 import type { SimulatedDisk } from "./simulated-disk.ts";
-import type { MachineChecker } from "./safety-checker.ts";
+import type { ComputerChecker } from "./safety-checker.ts";
 import type { World } from "./world.ts";
 
-/** Runs a machine in a simulated lifetime, and decides what becomes of a fenced member. */
-export interface MachineOwner {
+/** Runs a computer in a simulated lifetime, and decides what becomes of a fenced member. */
+export interface ComputerOwner {
   readonly name: string;
   fenced(fence: Fence): void;
 }
 
-/** Settings shared by all machines of a run. */
-export interface MachineOptions {
+/** Settings shared by all computers of a run. */
+export interface ComputerOptions {
   readonly world: World;
   readonly network: () => Network;
-  readonly checker: MachineChecker;
+  readonly checker: ComputerChecker;
   readonly limits: Partial<Limits>;
   readonly thrifty?: boolean;
   /** Default: the production limits. */
@@ -59,13 +59,13 @@ export interface MachineOptions {
   readonly snapshotPartBytes?: number;
   readonly memory?: MemoryPlan;
   /** How long a sync takes now, in milliseconds. Infinity while the disk hangs. */
-  readonly syncMs: (machine: number) => number;
+  readonly syncMs: (computer: number) => number;
   /** How long any other disk call takes. Usually 0. */
-  readonly callMs: (machine: number) => number;
-  /** The message codec of a process that starts on this machine now. */
-  readonly codec: (machine: number) => PeerCodec;
-  /** Whether every peer that the machine can connect to remembers it as having more than this many durable records. */
-  readonly isRemembered: (machine: number, records: number) => boolean;
+  readonly callMs: (computer: number) => number;
+  /** The message codec of a process that starts on this computer now. */
+  readonly codec: (computer: number) => PeerCodec;
+  /** Whether every peer that the computer can reach remembers it as having more than this many durable records. */
+  readonly isRemembered: (computer: number, records: number) => boolean;
   /** See `SimulationOptions`. Default: true. */
   readonly skipIdleTicks?: boolean;
 }
@@ -89,26 +89,26 @@ const VOTING_MESSAGES: ReadonlySet<Message["type"]> = new Set([
   "accepted",
   "heartbeatReply",
 ]);
-/** Member ids by machine number. Computed once, because every message needs one. */
+/** Member ids by computer number. Computed once, because every message needs one. */
 const MEMBER_IDS = Array.from({ length: MAX_MEMBER_IDS + 1 }, (_, number) =>
   number === 0 ? NO_MEMBER_ID : memberIdOf(number),
 );
 
 /**
- * A machine with a disk, a clock and usually one running process. The process is the real member on the real storage.
+ * A computer with a disk, a clock and usually one running process. The process is the real member on the real storage.
  * Killing the process keeps the page cache; losing power does not.
  */
-export class Machine {
+export class Computer {
   readonly number: number;
-  owner: MachineOwner | null = null;
-  readonly #options: MachineOptions;
+  owner: ComputerOwner | null = null;
+  readonly #options: ComputerOptions;
   readonly #random: SeededRandom;
-  readonly #clock: MachineClock;
+  readonly #clock: ComputerClock;
   readonly #pause: Pause;
-  readonly #disk: MachineDisk;
+  readonly #disk: ComputerDisk;
   #boot = 0;
   #retired = false;
-  /** The record that makes this machine's member part of a cluster. Null if it was never asked to join. */
+  /** The record that makes this computer's member part of a cluster. Null if it was never asked to join. */
   #bootstrap: BootstrapRecord | null;
   /** The state that the member read from its disk at the start of this boot. Needed for restored volumes. */
   #recovered: RecoveredState | null = null;
@@ -124,15 +124,15 @@ export class Machine {
   #starting = false;
   #refusesFolder = false;
 
-  constructor(number: number, rate: number, bootstrap: BootstrapRecord | null, options: MachineOptions) {
+  constructor(number: number, rate: number, bootstrap: BootstrapRecord | null, options: ComputerOptions) {
     this.number = number;
     this.#bootstrap = bootstrap;
     this.#options = options;
     const { world } = options;
     this.#random = world.forkNoise();
-    this.#clock = new MachineClock(world, rate, this.#random.below(1_000_000));
+    this.#clock = new ComputerClock(world, rate, this.#random.below(1_000_000));
     this.#pause = new Pause(world);
-    this.#disk = new MachineDisk(
+    this.#disk = new ComputerDisk(
       {
         world,
         pause: this.#pause,
@@ -147,7 +147,7 @@ export class Machine {
     return this.#member;
   }
 
-  get disk(): MachineDisk {
+  get disk(): ComputerDisk {
     return this.#disk;
   }
 
@@ -163,12 +163,12 @@ export class Machine {
     return this.#member !== null || this.#starting;
   }
 
-  /** Whether a process is running on this machine. It may be slow to respond. */
+  /** Whether a process is running on this computer. It may be slow to respond. */
   get reachable(): boolean {
     return this.#member !== null;
   }
 
-  /** Whether this machine was ever asked to join the cluster. */
+  /** Whether this computer was ever asked to join the cluster. */
   get joined(): boolean {
     return this.#bootstrap !== null;
   }
@@ -180,7 +180,7 @@ export class Machine {
     this.start();
   }
 
-  /** The member was removed: the machine and its data are deleted. */
+  /** The member was removed: the computer and its data are deleted. */
   retire(): void {
     this.loseDisk();
     this.#retired = true;
@@ -205,7 +205,7 @@ export class Machine {
 
   /** Starts the process. An unexpected error ends the run. */
   start(): void {
-    assert(!this.running, "one process runs on a machine");
+    assert(!this.running, "one process runs on a computer");
     const boot = ++this.#boot;
     this.#starting = true;
     this.#refusesFolder = false;
@@ -241,7 +241,7 @@ export class Machine {
       snapshotPartBytes = SNAPSHOT_PART_BYTES,
     } = this.#options;
     const bootstrap = this.#bootstrap;
-    assert(bootstrap !== null, "only a machine that was asked to join runs a process");
+    assert(bootstrap !== null, "only a computer that was asked to join runs a process");
     const clock = (this.#processClock = this.#clockOf(boot));
     const storage = await openStorage({
       fileSystem: this.#disk.fileSystem(),
@@ -456,7 +456,7 @@ export class Machine {
     this.#disk.damage(this.running);
   }
 
-  /** The machine was suspended: its clock jumps ahead. */
+  /** The computer was suspended: its clock jumps ahead. */
   stepClock(ms: number): void {
     this.#processClock?.planNext();
     this.#clock.step(ms);
@@ -576,6 +576,6 @@ function isNamed(bootstrap: BootstrapRecord, identity: Identity): boolean {
   }
 }
 
-function diskMemberId(machine: number, disk: number): MemberId {
-  return disk === 0 ? memberIdOf(machine) : memberId(`${machine}${disk.toString(16).padStart(31, "0")}`);
+function diskMemberId(computer: number, disk: number): MemberId {
+  return disk === 0 ? memberIdOf(computer) : memberId(`${computer}${disk.toString(16).padStart(31, "0")}`);
 }
