@@ -32,8 +32,8 @@ COPY src ./src
 COPY docs/lessons ./docs/lessons
 COPY docs/missions ./docs/missions
 COPY docs/talk ./docs/talk
-COPY test/simulation/scenario ./test/simulation/scenario
-COPY test/simulation/plants ./test/simulation/plants
+COPY docs/scenarios ./docs/scenarios
+COPY tools/plants ./tools/plants
 # Types are for people who build with the library; nobody does in a container.
 RUN npm run build && rm -r dist/types dist/.sources
 

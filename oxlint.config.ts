@@ -138,6 +138,11 @@ const TINY_BOUNDS = {
   message: "Only the simulator may change the internal bounds.",
 };
 
+const TESTS = {
+  regex: "^(\\.\\.?/)+test/",
+  message: "Only tests may import from test/. Move what others need to tools/harness.",
+};
+
 const SOURCES = globSync("*/**/*.{ts,tsx}", { cwd: `${import.meta.dirname}/src` });
 const FOLDERS = [...new Set(SOURCES.map((file) => posix.dirname(file.replaceAll("\\", "/"))))];
 
@@ -169,7 +174,7 @@ function rulesOf(folder: string): OxlintOverride {
   return {
     files: [`src/${folder}/*.{ts,tsx}`],
     rules: {
-      "no-restricted-imports": ["error", { patterns: [forbiddenFolders(folder), ...banned, ...tinyBounds] }],
+      "no-restricted-imports": ["error", { patterns: [forbiddenFolders(folder), ...banned, ...tinyBounds, TESTS] }],
       ...(folder !== "paxos" && { "max-lines": ["error", { max: 600 }] }),
       ...(globals && {
         "no-restricted-globals": ["error", ...globals.map((name) => ({ name, message }))],
@@ -183,6 +188,7 @@ export default defineConfig({
   categories: { correctness: "error", suspicious: "error" },
   plugins: ["typescript", "unicorn", "oxc", "import", "promise"],
   rules: {
+    "no-restricted-imports": ["error", { patterns: [TESTS] }],
     "no-var": "error",
     "prefer-const": "error",
     eqeqeq: "error",

@@ -36,7 +36,7 @@ const HANGS_MS = 4 * 60_000;
 
 const common = {
   globalSetup,
-  setupFiles: "test/support/seed-fast-check.ts",
+  setupFiles: "tools/harness/seed-fast-check.ts",
   testTimeout: HANGS_MS,
   hookTimeout: HANGS_MS,
   expect: { poll: { timeout: HANGS_MS / 2 } },

@@ -17,7 +17,7 @@ updates:
     groups:
       actions: { patterns: ["*"] }
   - package-ecosystem: gomod
-    directories: ["/bench/**/*", "/test/**/*"]
+    directories: ["/bench/**/*", "/test/**/*", "/tools/**/*"]
     schedule: { interval: monthly }
     groups:
       go: { patterns: ["*"] }

@@ -1,9 +1,9 @@
-import { changeLeader } from "../test/e2e/support/change-leader.ts";
-import { LoadRun } from "../test/e2e/support/load-run.ts";
-import type { PaxosUnderTest } from "../test/e2e/support/paxos-under-test.ts";
-import { Place } from "../test/e2e/support/place.ts";
-import { prepareCluster } from "../test/e2e/support/prepare.ts";
-import { Release } from "../test/e2e/support/release.ts";
+import { changeLeader } from "../tools/harness/kubernetes/change-leader.ts";
+import { LoadRun } from "../tools/harness/kubernetes/load-run.ts";
+import type { PaxosUnderTest } from "../tools/harness/kubernetes/paxos-under-test.ts";
+import { Place } from "../tools/harness/kubernetes/place.ts";
+import { prepareCluster } from "../tools/harness/kubernetes/prepare.ts";
+import { Release } from "../tools/harness/kubernetes/release.ts";
 
 /*
  * `npm run bench:handover` measures changes of leader on the Kubernetes of the end-to-end tests. It exits with 1 if it

@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError, Option } from "commander";
-import { FLOODS } from "../test/stress/catalogue.ts";
+import { FLOODS } from "../tools/stress/catalogue.ts";
 import { API_ROWS } from "./etcd-api/rows.ts";
 import { KUBERNETES_LOADS } from "./kubernetes/loads.ts";
 import { DISK_ROWS, NETWORK_ROWS } from "./slow/rows.ts";

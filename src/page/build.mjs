@@ -43,7 +43,7 @@ const KEEP_NAMES = { mangle: false, compress: false, codegen: { removeWhitespace
 
 /** Compiles the engine, plus a diff for each disabled rule. The diffs come from the simulator's planted bugs. */
 async function compileEngines(missions) {
-  const plants = join(ROOT, "test/simulation/plants");
+  const plants = join(ROOT, "tools/plants");
   const { module: bugs } = await runnerImport(join(plants, "plants.ts"));
   const { module: patches } = await runnerImport(join(plants, "patched.ts"));
   const code = await compile("engine/engine.ts", { minify: KEEP_NAMES });
@@ -78,7 +78,7 @@ function inScript(text) {
 const library = {
   lessons: scriptsIn("docs/lessons"),
   missions: scriptsIn("docs/missions"),
-  scenarios: scriptsIn("test/simulation/scenario"),
+  scenarios: scriptsIn("docs/scenarios"),
 };
 const engines = await compileEngines(Object.values(library.missions).join("\n"));
 

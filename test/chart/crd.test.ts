@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { load } from "js-yaml";
 import { describe, expect, it } from "vitest";
-import { DEFINITION } from "../../k8s/crd/definition.ts";
-import { crdFiles } from "../../k8s/crd/files.ts";
+import { DEFINITION } from "../../tools/k8s/crd/definition.ts";
+import { crdFiles } from "../../tools/k8s/crd/files.ts";
 import type { Rule } from "../../src/controller/resource/schema.ts";
 import { ROOT } from "./helm.ts";
 

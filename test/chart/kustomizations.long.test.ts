@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { renderKustomizations } from "../../k8s/render.ts";
+import { renderKustomizations } from "../../tools/k8s/render.ts";
 import { HAS_HELM, ROOT, run } from "./helm.ts";
 
 const FOLDERS = ["operator", "cluster"];

@@ -5,9 +5,9 @@ import { reportFailure } from "../../src/cli/failure.ts";
 import { buildProgram } from "../../src/cli/program.ts";
 import { parseMs, parseSeconds } from "../../src/cli/values.ts";
 import { findPorts } from "../../src/local/ports.ts";
-import { Program, Scratch } from "./dev/harness.ts";
-import { MAIN } from "../support/paths.ts";
-import { synod } from "../process/separate-members.ts";
+import { Program, Scratch } from "../../tools/harness/program.ts";
+import { MAIN } from "../../tools/harness/paths.ts";
+import { synod } from "../../tools/harness/process/separate-members.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { describe, expect, it } from "vitest";
 import { startApi } from "../server/http/fixture.ts";
-import { MAIN } from "../support/paths.ts";
+import { MAIN } from "../../tools/harness/paths.ts";
 import { kv } from "./run-synod.ts";
 
 describe("synod kv in scripts", () => {

@@ -6,7 +6,7 @@ import { DevFollower } from "../../src/cli/dev/dev-follower.ts";
 import { chooseAmong } from "../../src/cli/endpoint.ts";
 import { readMembers } from "../../src/cli/inspect/members.ts";
 import { type Cluster, startCluster } from "../../src/testing/index.ts";
-import { MAIN } from "../support/paths.ts";
+import { MAIN } from "../../tools/harness/paths.ts";
 import { serve } from "../support/serve.ts";
 
 let cluster: Cluster;

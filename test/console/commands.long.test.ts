@@ -4,7 +4,7 @@ import { afterAll, expect, it } from "vitest";
 import { keyCommands, shellLine } from "../../src/console/commands.ts";
 import type { Entry } from "../../src/index.ts";
 import { startCluster } from "../../src/testing/index.ts";
-import { MAIN } from "../support/paths.ts";
+import { MAIN } from "../../tools/harness/paths.ts";
 import { bytes, HOSTILE_KEYS } from "./hostile.ts";
 
 const cluster = await startCluster();

@@ -2,7 +2,7 @@ import type { KubernetesObject } from "@kubernetes/client-node";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { CRD } from "../../k8s/crd/definition.ts";
+import { CRD } from "../../tools/k8s/crd/definition.ts";
 import { inTemporaryFolder } from "../../tools/programs.ts";
 import { systemClock } from "../../src/base/system/system-clock.ts";
 import { awaitCluster } from "../../src/controller/chart-jobs/await-cluster.ts";

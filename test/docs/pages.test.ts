@@ -1,7 +1,7 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
-import { ROOT } from "../support/paths.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 
 const IGNORED = new Set(["node_modules", "dist", ".git", ".synod", ".history"]);
 

@@ -1,17 +1,20 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { ROOT } from "../support/paths.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 
 const PAGE = "docs/contributing/rules.md";
 
 const page = read(PAGE);
 const rules = new Map([...page.matchAll(/^### Rule (\d+[a-z]?), (.+)$/gm)].map(([, number, name]) => [number, name]));
 const sources = globSync("src/**/*.{ts,md}", { cwd: ROOT });
-const others = globSync(["test/**/*.{ts,md,txt}", "docs/**/*.{md,tla,ts}", "bench/**/*.{ts,md}", "*.md"], {
-  cwd: ROOT,
-  exclude: ["**/node_modules/**", PAGE],
-});
+const others = globSync(
+  ["test/**/*.{ts,md,txt}", "docs/**/*.{md,tla}", "docs/scenarios/*.txt", "{bench,tools}/**/*.{ts,md}", "*.md"],
+  {
+    cwd: ROOT,
+    exclude: ["**/node_modules/**", PAGE],
+  },
+);
 
 function read(file: string): string {
   return readFileSync(join(ROOT, file), "utf8");
@@ -51,7 +54,7 @@ describe("docs/contributing/rules.md", () => {
 
   it("names only files, scenarios, planted bugs and functions that exist", () => {
     const code = sources.map(read).join("\n");
-    const planted = JSON.parse(read("test/simulation/plants/findings.json")) as Record<string, unknown>;
+    const planted = JSON.parse(read("tools/plants/findings.json")) as Record<string, unknown>;
     const exists = (name: string): boolean => {
       if (name.includes("/")) return existsSync(join(ROOT, name));
       if (/^[a-z0-9]+(-[a-z0-9]+)+$/.test(name)) return name in planted || existsSync(scenario(name));
@@ -64,5 +67,5 @@ describe("docs/contributing/rules.md", () => {
 });
 
 function scenario(name: string): string {
-  return join(ROOT, "test/simulation/scenario", `${name}.txt`);
+  return join(ROOT, "docs/scenarios", `${name}.txt`);
 }

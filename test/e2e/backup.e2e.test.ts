@@ -3,19 +3,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { BUCKET, CREDENTIALS, MINIO, S3Server } from "../store/backup/s3-server.ts";
-import { IMAGE } from "./support/images.ts";
-import { REPOSITORY } from "./support/repository.ts";
+import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
 import { Keys } from "./support/keys.ts";
-import { PaxosUnderTest } from "./support/paxos-under-test.ts";
-import { Release } from "./support/release.ts";
-import { run } from "./support/run-command.ts";
+import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
+import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { run } from "../../tools/harness/kubernetes/run-command.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 import { needs, scene } from "./support/scene.ts";
 
 const START_BOUND_MS = 120_000;
 
 /** The shell commands of a section of docs/how-to/backups.md, without their indentation in lists. */
 async function commandsIn(section: string): Promise<string> {
-  const page = await readFile(join(REPOSITORY, "docs/how-to/backups.md"), "utf8");
+  const page = await readFile(join(ROOT, "docs/how-to/backups.md"), "utf8");
   const [, after = ""] = page.split(`${section}\n`);
   const [text = ""] = after.split(/^##/m);
   const blocks = [...text.matchAll(/^( *)```sh\n(.*?)^ *```/gms)];

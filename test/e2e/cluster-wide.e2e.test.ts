@@ -2,18 +2,18 @@ import type { KubernetesListObject, V1ClusterRole, V1Node } from "@kubernetes/cl
 import { beforeAll, describe, expect, test } from "vitest";
 import type { Members, Status } from "../../src/api/types.ts";
 import { claimName } from "../../src/controller/resource/names.ts";
-import type { Api } from "./support/api.ts";
-import { IMAGE } from "./support/images.ts";
+import type { Api } from "../../tools/harness/kubernetes/api.ts";
+import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
 import { Keys } from "./support/keys.ts";
-import { apply, kubectl } from "./support/kubectl.ts";
+import { apply, kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
 import { moveVolumes } from "./support/move-volumes.ts";
 import { otherClusters } from "./support/other-clusters.ts";
-import { PaxosUnderTest } from "./support/paxos-under-test.ts";
-import { Place } from "./support/place.ts";
-import { Release } from "./support/release.ts";
-import { CommandError } from "./support/run-command.ts";
+import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
+import { Place } from "../../tools/harness/kubernetes/place.ts";
+import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { CommandError } from "../../tools/harness/kubernetes/run-command.ts";
 import { scene } from "./support/scene.ts";
-import { until } from "./support/until.ts";
+import { until } from "../../tools/harness/kubernetes/until.ts";
 
 const START_BOUND_MS = 120_000;
 const END_BOUND_MS = 60_000;

@@ -2,13 +2,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { CHART, helm, imageValues } from "./support/helm.ts";
-import { IMAGE } from "./support/images.ts";
-import { kubectl } from "./support/kubectl.ts";
+import { CHART, helm, imageValues } from "../../tools/harness/kubernetes/helm.ts";
+import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
+import { kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
 import { otherClusters } from "./support/other-clusters.ts";
-import { applyCrd, CRD } from "./support/prepare.ts";
+import { applyCrd, CRD } from "../../tools/harness/kubernetes/prepare.ts";
 import { NEW_FIELD, writePreviousChart } from "./support/previous-chart.ts";
-import { run } from "./support/run-command.ts";
+import { run } from "../../tools/harness/kubernetes/run-command.ts";
 import { scene } from "./support/scene.ts";
 
 // install.e2e.test.ts does the same with Helm 3, and with running members.

@@ -1,21 +1,21 @@
 import { writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { DASHBOARD_FILES } from "../../helm/dashboards/files.ts";
+import { DASHBOARD_FILES } from "../../tools/dashboards/files.ts";
 import { findTool } from "../../tools/install/path.ts";
-import { Program, Scratch } from "../cli/dev/harness.ts";
+import { Program, Scratch } from "../../tools/harness/program.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
 import { readAlerts, RULE_FILES } from "../monitoring/rules.ts";
 import { labelsOf, Shown } from "../monitoring/shown-dashboard.ts";
 import { writeStandIns } from "../support/stand-ins.ts";
-import { CHART, helm } from "./support/helm.ts";
-import { buildSmallImage, PREFIX, SECOND_IMAGE } from "./support/images.ts";
-import { kubectl } from "./support/kubectl.ts";
-import { PaxosUnderTest } from "./support/paxos-under-test.ts";
-import { REPOSITORY } from "./support/repository.ts";
-import { run } from "./support/run-command.ts";
+import { CHART, helm } from "../../tools/harness/kubernetes/helm.ts";
+import { buildSmallImage, PREFIX, SECOND_IMAGE } from "../../tools/harness/kubernetes/images.ts";
+import { kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
+import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
+import { run } from "../../tools/harness/kubernetes/run-command.ts";
 import { scene } from "./support/scene.ts";
-import { until } from "./support/until.ts";
+import { until } from "../../tools/harness/kubernetes/until.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 
 const BOUND_MS = 120_000;
 /** The promise is 15 s. Grafana's refresh takes up to 5 s of it. */
@@ -60,7 +60,7 @@ describe.skipIf(PROMETHEUS === null)("the demo (needs prometheus)", () => {
     const create = 'case $1 in create|start) mkdir -p ~/.kube && cp ~/config "$KUBECONFIG";; esac';
     const PATH = writeStandIns(HOME, { docker: "", [platform]: create }) + delimiter + process.env["PATH"];
     const command = [process.execPath, "tools/demo.mjs", platform, "--set", VALUES];
-    const program = new Program(command, { HOME, PATH }, REPOSITORY);
+    const program = new Program(command, { HOME, PATH }, ROOT);
     scratch.onClean(() => (program.child.kill(), program.ended));
     await program.says(/Ctrl-C/);
     return program;

@@ -5,14 +5,14 @@ import { statefulSet } from "../../src/controller/manifests/stateful-set.ts";
 import { drawKey, makeSecret } from "../../src/controller/reconcile/key-secret.ts";
 import { claimName, podName } from "../../src/controller/resource/names.ts";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
-import { testCluster } from "./cluster/chosen.ts";
-import { IMAGE } from "./support/images.ts";
-import { apply } from "./support/kubectl.ts";
+import { testCluster } from "../../tools/harness/kubernetes/cluster/chosen.ts";
+import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
+import { apply } from "../../tools/harness/kubernetes/kubectl.ts";
 import { Keys } from "./support/keys.ts";
-import { PaxosUnderTest } from "./support/paxos-under-test.ts";
-import { Release } from "./support/release.ts";
+import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
+import { Release } from "../../tools/harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
-import { until } from "./support/until.ts";
+import { until } from "../../tools/harness/kubernetes/until.ts";
 
 const START_BOUND_MS = 120_000;
 

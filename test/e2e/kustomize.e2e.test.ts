@@ -2,13 +2,13 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { IMAGE } from "./support/images.ts";
-import { REPOSITORY } from "./support/repository.ts";
-import { ControllerUnderTest } from "./support/controller-under-test.ts";
+import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
+import { ControllerUnderTest } from "../../tools/harness/kubernetes/controller-under-test.ts";
 import { Keys } from "./support/keys.ts";
-import { kubectl } from "./support/kubectl.ts";
+import { kubectl } from "../../tools/harness/kubernetes/kubectl.ts";
 import { otherClusters } from "./support/other-clusters.ts";
-import { PaxosUnderTest } from "./support/paxos-under-test.ts";
+import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 import { scene } from "./support/scene.ts";
 
 const START_BOUND_MS = 120_000;
@@ -31,7 +31,7 @@ describe.skipIf(others.length > 0)(
       const kustomization = {
         apiVersion: "kustomize.config.k8s.io/v1beta1",
         kind: "Kustomization",
-        resources: [relative(path, join(REPOSITORY, "k8s", name))],
+        resources: [relative(path, join(ROOT, "k8s", name))],
         ...more,
       };
       await writeFile(join(path, "kustomization.yaml"), JSON.stringify(kustomization));

@@ -2,10 +2,10 @@ import { join } from "node:path";
 import { defaultFetch } from "../../src/security/credentials/fetch-with.ts";
 import { requestTo } from "../../src/cli/dev/link-token.ts";
 import { beforeAll, describe, expect, test } from "vitest";
-import { Program } from "../cli/dev/harness.ts";
-import { changeLeader } from "./support/change-leader.ts";
-import { LoadRun } from "./support/load-run.ts";
-import { Release } from "./support/release.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { changeLeader } from "../../tools/harness/kubernetes/change-leader.ts";
+import { LoadRun } from "../../tools/harness/kubernetes/load-run.ts";
+import { Release } from "../../tools/harness/kubernetes/release.ts";
 import { scene } from "./support/scene.ts";
 
 const START_BOUND_MS = 120_000;

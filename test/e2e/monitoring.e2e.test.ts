@@ -6,17 +6,17 @@ import { Prometheus } from "../monitoring/prometheus.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
 import { findTool } from "../../tools/install/path.ts";
 import { labelsOf, namesOfFiring, Shown } from "../monitoring/shown-dashboard.ts";
-import { testCluster } from "./cluster/chosen.ts";
-import { IMAGE } from "./support/images.ts";
-import { apply } from "./support/kubectl.ts";
-import { LoadRun } from "./support/load-run.ts";
-import { PaxosUnderTest } from "./support/paxos-under-test.ts";
-import { Release } from "./support/release.ts";
-import { REPOSITORY } from "./support/repository.ts";
-import { run } from "./support/run-command.ts";
+import { testCluster } from "../../tools/harness/kubernetes/cluster/chosen.ts";
+import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
+import { apply } from "../../tools/harness/kubernetes/kubectl.ts";
+import { LoadRun } from "../../tools/harness/kubernetes/load-run.ts";
+import { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
+import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { run } from "../../tools/harness/kubernetes/run-command.ts";
 import { scene } from "./support/scene.ts";
 import { documentedScrape, monitorsIn, rendered, scrapeOf } from "./support/scrapes.ts";
-import { until } from "./support/until.ts";
+import { until } from "../../tools/harness/kubernetes/until.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 
 const START_BOUND_MS = 120_000;
 const SHOWN_BOUND_MS = 60_000;
@@ -26,7 +26,7 @@ const PROMETHEUS = findTool("prometheus");
 const WHY_NOT = PROMETHEUS === null ? "prometheus is not installed" : testCluster.lacks["pod addresses"];
 
 function runChaos({ name, namespace }: PaxosUnderTest): Promise<Result> {
-  const command = [join(REPOSITORY, "bin/synod.mjs"), "chaos", "--kubernetes", name, "--namespace", namespace];
+  const command = [join(ROOT, "bin/synod.mjs"), "chaos", "--kubernetes", name, "--namespace", namespace];
   return inTemporaryFolder(async (folder) => {
     const options = ["--yes", "--faults", "3", "--json", "--report", join(folder, "report.html")];
     return JSON.parse(await run(process.execPath, [...command, ...options], { timeoutMs: 240_000 })) as Result;

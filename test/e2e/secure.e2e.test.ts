@@ -9,21 +9,21 @@ import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
 import { type Files, filesOf } from "../../src/controller/credentials/files.ts";
 import type { NetworkPolicyObject } from "../../src/controller/manifests/network-policy.ts";
 import { audienceOf } from "../../src/controller/resource/access.ts";
-import { type Exec, startClientPod } from "./support/client-pod.ts";
-import { IMAGE } from "./support/images.ts";
-import { REPOSITORY } from "./support/repository.ts";
+import { type Exec, startClientPod } from "../../tools/harness/kubernetes/client-pod.ts";
+import { IMAGE } from "../../tools/harness/kubernetes/images.ts";
 import { addRules } from "./support/cut.ts";
-import { helm } from "./support/helm.ts";
-import { apply } from "./support/kubectl.ts";
-import { LoadRun } from "./support/load-run.ts";
-import { withMemberUrl } from "./support/member-connection.ts";
+import { helm } from "../../tools/harness/kubernetes/helm.ts";
+import { apply } from "../../tools/harness/kubernetes/kubectl.ts";
+import { LoadRun } from "../../tools/harness/kubernetes/load-run.ts";
+import { withMemberUrl } from "../../tools/harness/kubernetes/member-connection.ts";
 import { packetRules } from "./support/packet-rules.ts";
-import type { PaxosUnderTest } from "./support/paxos-under-test.ts";
-import { Place } from "./support/place.ts";
-import { Release } from "./support/release.ts";
-import { run } from "./support/run-command.ts";
+import type { PaxosUnderTest } from "../../tools/harness/kubernetes/paxos-under-test.ts";
+import { Place } from "../../tools/harness/kubernetes/place.ts";
+import { Release } from "../../tools/harness/kubernetes/release.ts";
+import { run } from "../../tools/harness/kubernetes/run-command.ts";
 import { needs, scene } from "./support/scene.ts";
-import { until } from "./support/until.ts";
+import { until } from "../../tools/harness/kubernetes/until.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 
 const START_BOUND_MS = 120_000;
 const CHANGE_BOUND_MS = 60_000;
@@ -104,7 +104,7 @@ describe("a cluster without any security settings", () => {
   });
 
   test("serves a person with a kubeconfig", async () => {
-    const command = [join(REPOSITORY, "bin/synod.mjs"), "--kubernetes", "synod", "--namespace", cluster.namespace];
+    const command = [join(ROOT, "bin/synod.mjs"), "--kubernetes", "synod", "--namespace", cluster.namespace];
     const synod = (...args: readonly string[]): Promise<string> => run(process.execPath, [...command, ...args]);
     expect((await synod("kv", "get", "a")).trim()).toBe("1");
     await expect(synod("kv", "get", "missing")).rejects.toThrow(/ended with \d/);

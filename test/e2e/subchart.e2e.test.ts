@@ -3,12 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import type { PaxosCluster } from "../../src/controller/resource/paxos-cluster.ts";
-import { CHART, helm, HELMS, imageValues } from "./support/helm.ts";
-import { IMAGE, MISSING_IMAGE } from "./support/images.ts";
+import { CHART, helm, HELMS, imageValues } from "../../tools/harness/kubernetes/helm.ts";
+import { IMAGE, MISSING_IMAGE } from "../../tools/harness/kubernetes/images.ts";
 import { writeParentChart } from "./support/parent-chart.ts";
-import { run } from "./support/run-command.ts";
+import { run } from "../../tools/harness/kubernetes/run-command.ts";
 import { scene } from "./support/scene.ts";
-import { until } from "./support/until.ts";
+import { until } from "../../tools/harness/kubernetes/until.ts";
 
 const NAME = "shop-synod";
 

@@ -12,8 +12,8 @@ import { parseKeys } from "../../src/security/cluster-key/key.ts";
 import { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
 import { fetchWith } from "../../src/security/credentials/fetch-with.ts";
 import { LOCK_FILE } from "../../src/engine/storage/folder/folder-layout.ts";
-import { Program, Scratch } from "../cli/dev/harness.ts";
-import { ROOT } from "../support/paths.ts";
+import { Program, Scratch } from "../../tools/harness/program.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 
 const PATIENT = { timeoutMs: 120_000 };
 const newKey = (): string => randomBytes(32).toString("hex");

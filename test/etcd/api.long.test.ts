@@ -4,10 +4,10 @@ import { request } from "node:http";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { SynodClient } from "../../src/index.ts";
-import { TestCluster, until } from "../process/cluster.ts";
-import { holdLock } from "../support/hold-lock.ts";
+import { TestCluster, until } from "../../tools/harness/process/cluster.ts";
+import { holdLock } from "../../tools/harness/hold-lock.ts";
 import { findEtcd } from "./etcd-process.ts";
-import { GrpcClient, type OpenCall, type Reply } from "./grpc-client.ts";
+import { GrpcClient, type OpenCall, type Reply } from "../../tools/harness/etcd/grpc-client.ts";
 
 const cluster = new TestCluster({
   nodes: 3,

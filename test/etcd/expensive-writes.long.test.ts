@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
-import { type TestCluster, withCluster } from "../process/cluster.ts";
-import { GrpcClient } from "./grpc-client.ts";
-import { peakMib } from "../cli/dev/harness.ts";
+import { type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
+import { GrpcClient } from "../../tools/harness/etcd/grpc-client.ts";
+import { peakMib } from "../../tools/harness/program.ts";
 
 const MEMORY_MIB = 512;
 const KIB = 1024;

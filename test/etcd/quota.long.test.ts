@@ -1,8 +1,8 @@
 import { describe, expect, onTestFinished, test } from "vitest";
 import { findPorts } from "../../src/local/ports.ts";
-import { Program } from "../cli/dev/harness.ts";
+import { Program } from "../../tools/harness/program.ts";
 import { temporaryFolder } from "./command/machine.ts";
-import { MAIN } from "../support/paths.ts";
+import { MAIN } from "../../tools/harness/paths.ts";
 import { findEtcd } from "./etcd-process.ts";
 import { untilHealthy } from "./until-healthy.ts";
 

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { LIMITS } from "../../src/base/errors/limits.ts";
-import { SeparateMembers } from "../process/separate-members.ts";
-import { Gateway } from "./gateway.ts";
-import { GrpcClient, type Reply } from "./grpc-client.ts";
+import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
+import { Gateway } from "../../tools/harness/etcd/gateway.ts";
+import { GrpcClient, type Reply } from "../../tools/harness/etcd/grpc-client.ts";
 import { untilHealthy } from "./until-healthy.ts";
 
 const MOST = LIMITS.highestTxnOps.value;

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
 import { findPorts } from "../../src/local/ports.ts";
 import { type Cluster, startCluster } from "../../src/testing/index.ts";
-import { Scratch } from "../cli/dev/harness.ts";
+import { Scratch } from "../../tools/harness/program.ts";
 import { commandsOf, REPOSITORY, Terminal } from "./commands.ts";
 
 let cluster: Cluster;

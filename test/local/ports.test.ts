@@ -3,7 +3,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { afterEach, expect, it } from "vitest";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { findPorts } from "../../src/local/ports.ts";
-import { Scratch } from "../cli/dev/harness.ts";
+import { Scratch } from "../../tools/harness/program.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { type TestCluster, until, withCluster } from "../process/cluster.ts";
-import { call } from "../process/http.ts";
-import { underLoad } from "../process/load-run.ts";
-import { metricsIn } from "./dashboards.ts";
+import { type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
+import { call } from "../../tools/harness/process/http.ts";
+import { underLoad } from "../../tools/harness/process/load-run.ts";
+import { metricsIn } from "../../tools/dashboards/read.ts";
 import { Prometheus } from "./prometheus.ts";
 import { readAlerts } from "./rules.ts";
 import { findTool } from "../../tools/install/path.ts";

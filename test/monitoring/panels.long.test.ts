@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { inTemporaryFolder, run } from "../../tools/programs.ts";
 import { findTool } from "../../tools/install/path.ts";
-import { fill, queriesOf, readDashboard } from "./dashboards.ts";
+import { fill, queriesOf, readDashboard } from "../../tools/dashboards/read.ts";
 
 const quorate = (status: string, reason: string): string =>
   `synod_controller_condition{type="Quorate", status="${status}", reason="${reason}"}`;

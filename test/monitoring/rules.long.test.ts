@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { exposedFamilies } from "../../tools/reference/metric-families.ts";
-import { metricsIn } from "./dashboards.ts";
+import { metricsIn } from "../../tools/dashboards/read.ts";
 import { readAlerts, RULE_FILES, RULES_FOLDER } from "./rules.ts";
 import { findTool } from "../../tools/install/path.ts";
 

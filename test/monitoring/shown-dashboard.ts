@@ -1,4 +1,11 @@
-import { type Dashboard, fill, type Look, type NamedExpression, queriesOf, readDashboard } from "./dashboards.ts";
+import {
+  type Dashboard,
+  fill,
+  type Look,
+  type NamedExpression,
+  queriesOf,
+  readDashboard,
+} from "../../tools/dashboards/read.ts";
 import { type FiringAlert, type Point, type Prometheus, RATE_INTERVAL, type Sample } from "./prometheus.ts";
 
 /** The step is shorter than a scrape, so that a chart has points between the scrapes of two members. */

@@ -1,9 +1,9 @@
 import { cpSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { Program, Scratch } from "../cli/dev/harness.ts";
-import { memberProgram } from "../process/separate-members.ts";
-import { ROOT } from "../support/paths.ts";
+import { Program, Scratch } from "../../tools/harness/program.ts";
+import { memberProgram } from "../../tools/harness/process/separate-members.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

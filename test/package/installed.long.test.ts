@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { findPorts } from "../../src/local/ports.ts";
-import { findOldNode } from "../cli/dev/harness.ts";
+import { findOldNode } from "../../tools/harness/program.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const PROGRAM = 'import { SynodClient } from "synod";\nconsole.log(typeof SynodClient.prototype.get);\n';

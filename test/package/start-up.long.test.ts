@@ -4,10 +4,10 @@ import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { Program, Scratch } from "../cli/dev/harness.ts";
-import { freePorts } from "../process/separate-members.ts";
+import { Program, Scratch } from "../../tools/harness/program.ts";
+import { freePorts } from "../../tools/harness/process/separate-members.ts";
 import { startApi } from "../server/http/fixture.ts";
-import { ROOT } from "../support/paths.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 
 const RUNS = 9;
 const TICK_MS = 10;

@@ -3,10 +3,10 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished }
 import { serveLive } from "../../src/cli/dev/live-server.ts";
 import { LocalCluster } from "../../src/local/local-cluster.ts";
 import { serveManager } from "../../src/cli/dev/manager-api.ts";
-import { Scratch } from "../cli/dev/harness.ts";
+import { Scratch } from "../../tools/harness/program.ts";
 import { axeFindings, HAS_BROWSER, setHidden, stopClock, useBrowser } from "./browser.ts";
 import { layoutFaults } from "./layout.ts";
-import { SYNOD } from "../process/separate-members.ts";
+import { SYNOD } from "../../tools/harness/process/separate-members.ts";
 
 const scratch = new Scratch();
 afterAll(() => scratch.clean());

@@ -6,7 +6,7 @@ import { scriptsIn } from "./scripts.ts";
 /** Scenarios with thousands of steps take too long here. */
 const MAX_FRAMES = 400;
 
-const scenarios = scriptsIn("test/simulation/scenario").map(([name, text]) => ({
+const scenarios = scriptsIn("docs/scenarios").map(([name, text]) => ({
   name,
   text,
   recording: record(text),

@@ -1,11 +1,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { ROOT } from "../support/paths.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 
 /** Name and text of every script in a folder of the repository. */
-export function scriptsIn(
-  folder: "docs/lessons" | "docs/missions" | "test/simulation/scenario",
-): [name: string, text: string][] {
+export function scriptsIn(folder: "docs/lessons" | "docs/missions" | "docs/scenarios"): [name: string, text: string][] {
   return readdirSync(join(ROOT, folder))
     .filter((file) => file.endsWith(".txt"))
     .toSorted()

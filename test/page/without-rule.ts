@@ -1,7 +1,7 @@
 // `node without-rule.ts PLANT SCRIPT…` plays each script with a planted bug, and prints how they ended.
-import { plantBug } from "../simulation/plants/loader.ts";
-import type { Plant } from "../simulation/plants/plant.ts";
-import { PLANTS } from "../simulation/plants/plants.ts";
+import { plantBug } from "../../tools/plants/loader.ts";
+import type { Plant } from "../../tools/plants/plant.ts";
+import { PLANTS } from "../../tools/plants/plants.ts";
 
 const [plant, ...scripts] = process.argv.slice(2);
 plantBug(PLANTS.find(({ name }) => name === plant) as Plant);

@@ -2,9 +2,9 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { findPorts } from "../../src/local/ports.ts";
-import { withCluster } from "./cluster.ts";
-import { get, put } from "./http.ts";
-import { SeparateMembers, synod } from "./separate-members.ts";
+import { withCluster } from "../../tools/harness/process/cluster.ts";
+import { get, put } from "../../tools/harness/process/http.ts";
+import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
 
 /**
  * Increments `x` and then `y` in a loop until it is aborted. `y` always equals `x` or is one behind. Resolves with the

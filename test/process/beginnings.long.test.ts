@@ -5,8 +5,8 @@ import { findEtcd } from "../etcd/etcd-process.ts";
 import { Site } from "./beginnings/site.ts";
 import { ETCD_THINGS, OWN_THINGS } from "./beginnings/things.ts";
 import { hasOwnApi, WAYS } from "./beginnings/ways.ts";
-import { STEP_TIMEOUT_MS } from "./cluster.ts";
-import { freePorts } from "./separate-members.ts";
+import { STEP_TIMEOUT_MS } from "../../tools/harness/process/cluster.ts";
+import { freePorts } from "../../tools/harness/process/separate-members.ts";
 
 /** Names the step that hangs. */
 function step<T>(name: string, work: Promise<T>): Promise<T> {

@@ -1,10 +1,10 @@
 import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { until, withCluster } from "./cluster.ts";
-import { call, get, put } from "./http.ts";
-import { withSettings } from "./member-hook.ts";
-import { SeparateMembers } from "./separate-members.ts";
+import { until, withCluster } from "../../tools/harness/process/cluster.ts";
+import { call, get, put } from "../../tools/harness/process/http.ts";
+import { withSettings } from "../../tools/harness/process/member-hook.ts";
+import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
 
 interface Fenced {
   readonly fenced: string | null;

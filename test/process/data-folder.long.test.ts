@@ -1,9 +1,9 @@
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { type TestCluster, until, withCluster } from "./cluster.ts";
-import { call, get, put } from "./http.ts";
-import { memberProgram, SeparateMembers, synod } from "./separate-members.ts";
+import { type TestCluster, until, withCluster } from "../../tools/harness/process/cluster.ts";
+import { call, get, put } from "../../tools/harness/process/http.ts";
+import { memberProgram, SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
 import { AdminClient } from "../../src/client/admin/admin.ts";
 
 function onRealDisks(nodes: number, body: (cluster: TestCluster) => Promise<void>): Promise<void> {

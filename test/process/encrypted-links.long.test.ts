@@ -5,10 +5,10 @@ import { fetchStatus } from "../../src/api/calls/member-client.ts";
 import type { StartProxy } from "../../src/local/peer-proxies.ts";
 import { readKeyFolder } from "../../src/security/cluster-key/key-folder.ts";
 import { KeyRing } from "../../src/security/cluster-key/key-ring.ts";
-import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
-import { get, put } from "./http.ts";
+import { STEP_TIMEOUT_MS, until } from "../../tools/harness/process/cluster.ts";
+import { get, put } from "../../tools/harness/process/http.ts";
 import { canPreload, shiftedClock } from "./preload.ts";
-import { freePorts, SeparateMembers } from "./separate-members.ts";
+import { freePorts, SeparateMembers } from "../../tools/harness/process/separate-members.ts";
 import { Wire } from "./wire.ts";
 
 const NAMES = ["a", "b", "c"] as const;

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { isAlive, Program, Scratch } from "../cli/dev/harness.ts";
+import { isAlive, Program, Scratch } from "../../tools/harness/program.ts";
 import { type Cluster, startCluster } from "../../src/testing/index.ts";
-import { until } from "./cluster.ts";
-import { MAIN } from "../support/paths.ts";
+import { until } from "../../tools/harness/process/cluster.ts";
+import { MAIN } from "../../tools/harness/paths.ts";
 
 const TTL = "5";
 /** Ignores SIGTERM, and so does its child. Writes both process ids to a file. */

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { findPorts } from "../../src/local/ports.ts";
-import { MAIN } from "../support/paths.ts";
+import { MAIN } from "../../tools/harness/paths.ts";
 
 /* A member must start, serve and stop even if nobody reads its log output, or if writing it fails. */
 

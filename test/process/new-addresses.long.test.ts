@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { MemberClient } from "../../src/api/calls/member-client.ts";
 import type { MemberCalls } from "../../src/controller/member-api/member-calls.ts";
 import { introduce, introductionsAmong } from "../../src/controller/reconcile/introductions.ts";
-import { SeparateMembers, synod } from "./separate-members.ts";
+import { SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
 
 const NAMES = ["a", "b", "c"];
 

@@ -1,9 +1,9 @@
 import { cp, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { statusOf, STEP_TIMEOUT_MS, untilServing } from "./cluster.ts";
-import { get, put } from "./http.ts";
-import { freePorts, SeparateMembers, synod } from "./separate-members.ts";
+import { statusOf, STEP_TIMEOUT_MS, untilServing } from "../../tools/harness/process/cluster.ts";
+import { get, put } from "../../tools/harness/process/http.ts";
+import { freePorts, SeparateMembers, synod } from "../../tools/harness/process/separate-members.ts";
 
 const NAMES = ["a", "b", "c"];
 

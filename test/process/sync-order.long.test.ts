@@ -2,11 +2,11 @@ import { join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { MemberId } from "../../src/paxos/ids.ts";
 import { DiskThread } from "../../src/engine/storage/disk/disk-thread.ts";
-import { Program } from "../cli/dev/harness.ts";
-import { MAIN } from "../support/paths.ts";
-import { fileWith, type TestCluster, withCluster } from "./cluster.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { MAIN } from "../../tools/harness/paths.ts";
+import { fileWith, type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
 import { reliances, sentToPeers, type Traced, type TracedMember } from "./durability-check.ts";
-import { call, put } from "./http.ts";
+import { call, put } from "../../tools/harness/process/http.ts";
 import { isComplete, parseTrace, straceWrapper, type SystemCall, whyNoStrace } from "./strace.ts";
 import { dirtiedBy, isBatchWrite, isSync, TracedDisk } from "./traced-disk.ts";
 

@@ -6,8 +6,8 @@ import { memberId, type MemberId, slot } from "../../src/paxos/ids.ts";
 import type { Message } from "../../src/paxos/messages.ts";
 import { encodeHello } from "../../src/engine/transport/hello.ts";
 import { SendQueue } from "../../src/engine/transport/send-queue.ts";
-import { type TestCluster, withCluster } from "./cluster.ts";
-import { get, put } from "./http.ts";
+import { type TestCluster, withCluster } from "../../tools/harness/process/cluster.ts";
+import { get, put } from "../../tools/harness/process/http.ts";
 import { EMPTY_HISTORY } from "../engine/member/forks/report.ts";
 
 const UNAUTHENTICATED = memberId("f".repeat(32));

@@ -3,9 +3,9 @@ import { expect, it } from "vitest";
 import { SynodClient } from "../../src/client/client.ts";
 import { fetchStatus } from "../../src/api/calls/member-client.ts";
 import { NEXT_VERSION } from "../support/next-release/next-version.ts";
-import { STEP_TIMEOUT_MS, until } from "./cluster.ts";
-import { call, get, put } from "./http.ts";
-import { freePorts, SeparateMembers } from "./separate-members.ts";
+import { STEP_TIMEOUT_MS, until } from "../../tools/harness/process/cluster.ts";
+import { call, get, put } from "../../tools/harness/process/http.ts";
+import { freePorts, SeparateMembers } from "../../tools/harness/process/separate-members.ts";
 
 const NAMES = ["n1", "n2", "n3"];
 

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { LIMITS } from "../../src/base/errors/limits.ts";
 import { SynodClient } from "../../src/client/client.ts";
-import { GrpcClient } from "../etcd/grpc-client.ts";
-import { SeparateMembers } from "./separate-members.ts";
+import { GrpcClient } from "../../tools/harness/etcd/grpc-client.ts";
+import { SeparateMembers } from "../../tools/harness/process/separate-members.ts";
 
 /** One more than a page holds. */
 const COUNT = LIMITS.listedLeases.value + 1;

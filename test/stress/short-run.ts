@@ -1,6 +1,7 @@
 import { join } from "node:path";
-import { CommandError, run } from "../e2e/support/run-command.ts";
-import { SEED } from "../support/seed.ts";
+import { CommandError, run } from "../../tools/harness/kubernetes/run-command.ts";
+import { SEED } from "../../tools/harness/seed.ts";
+import { ROOT } from "../../tools/harness/paths.ts";
 
 /** A run that takes this long hangs. */
 export const HANGS_MS = 10 * 60_000;
@@ -9,14 +10,7 @@ const TTL_MS = 30_000;
 
 /** Runs `npm run stress` for two minutes, and prints its output. Rejects with the harm that it has found. */
 export async function shortRun(options: readonly string[] = [], env: Record<string, string> = {}): Promise<void> {
-  const command = [
-    join(import.meta.dirname, "main.ts"),
-    "--seed",
-    String(SEED),
-    "--ttl-ms",
-    String(TTL_MS),
-    ...options,
-  ];
+  const command = [join(ROOT, "tools/stress/main.ts"), "--seed", String(SEED), "--ttl-ms", String(TTL_MS), ...options];
   try {
     process.stdout.write(await run(process.execPath, command, { env, timeoutMs: HANGS_MS }));
   } catch (error) {

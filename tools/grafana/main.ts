@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { chromium, type Page } from "playwright-core";
-import { DASHBOARD_FILES } from "../../helm/dashboards/files.ts";
-import { Program } from "../../test/cli/dev/harness.ts";
-import { until } from "../../test/e2e/support/until.ts";
-import { readDashboard } from "../../test/monitoring/dashboards.ts";
+import { DASHBOARD_FILES } from "../dashboards/files.ts";
+import { Program } from "../harness/program.ts";
+import { until } from "../harness/kubernetes/until.ts";
+import { readDashboard } from "../dashboards/read.ts";
 import { ROOT, run } from "../programs.ts";
 import { addToolsToPath } from "../install/path.ts";
 import { faultyPanels, panelOf } from "./panels.ts";

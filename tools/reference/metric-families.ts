@@ -1,7 +1,7 @@
 import { ControllerMetrics } from "../../src/controller/metrics.ts";
 import { EtcdMetrics } from "../../src/etcd/metrics/etcd-metrics.ts";
 import { MemberMetrics } from "../../src/server/metrics/metrics.ts";
-import { peer, SAMPLE } from "../../test/server/metrics/sample.ts";
+import { peer, SAMPLE } from "./member-sample.ts";
 
 export interface MetricFamily {
   readonly name: string;

@@ -31,7 +31,10 @@ function withFrontMatter(path: string, text: string): string {
   const [heading = "", title] = /^# (.+)\n/m.exec(text) ?? [];
   if (title === undefined) throw new Error(`${path} needs a title, such as "# Backups".`);
   // Notes about the source would crowd the guides out of the search results.
-  const fields = { title: title.replaceAll("`", ""), pagefind: !/^(src|test|bench)\//.test(path) };
+  const fields = {
+    title: title.replaceAll("`", ""),
+    pagefind: !/^(src|test|bench|tools(?!\/client-package))\//.test(path),
+  };
   return `---\n${JSON.stringify(fields)}\n---\n${ranked(path, text.replace(heading, ""))}`;
 }
 

@@ -8,7 +8,17 @@ export interface Suite {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-const files = (...patterns: string[]): string[] => globSync(patterns, { cwd: ROOT }).toSorted();
+/** Throws if a pattern, or one choice in its braces, matches nothing. A moved test would otherwise silently drop out. */
+export function files(...patterns: string[]): string[] {
+  const found = patterns.flatMap((pattern) => {
+    const [braces, choices = ""] = /\{([^{}]*)\}/.exec(pattern) ?? [];
+    if (braces !== undefined) return files(...choices.split(",").map((choice) => pattern.replace(braces, choice)));
+    const matches = globSync(pattern, { cwd: ROOT });
+    if (matches.length === 0) throw new Error(`No file matches ${pattern} in tools/suites/table.ts.`);
+    return matches;
+  });
+  return [...new Set(found)].toSorted();
+}
 
 const QUICK: Suite = { name: "quick", command: ["npm", "test"] };
 

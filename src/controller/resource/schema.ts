@@ -23,7 +23,7 @@ interface Options<T> {
   readonly [extension: `x-kubernetes-${string}`]: unknown;
 }
 
-/** Describes values of the type `T`. It is plain data, which `k8s/crd` turns into the CRD and its reference page. */
+/** Describes values of the type `T`. It is plain data, which `tools/k8s/crd` turns into the CRD and its reference page. */
 export interface Schema<T = unknown> extends Options<unknown> {
   readonly type?: "string" | "integer" | "boolean" | "array" | "object";
   readonly description?: string;
@@ -77,7 +77,7 @@ export function object<F extends Fields>(
   return { description, type: "object", ...options, properties: fields };
 }
 
-/** A type of Kubernetes that the controller passes on. `k8s/crd/kubernetes-types.ts` lists its fields. */
+/** A type of Kubernetes that the controller passes on. `tools/k8s/crd/kubernetes-types.ts` lists its fields. */
 export function kubernetes<T>(name: string, description = ""): Schema<T> {
   return { description, type: "object", kubernetes: name };
 }

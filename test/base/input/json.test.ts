@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, it } from "vitest";
 import { parseJson, parseJsonInSteps } from "../../../src/base/input/json.ts";
 import { finish } from "../../../src/store/steps.ts";
-import { HTTP_BODIES } from "../../stress/costly-bodies.ts";
+import { HTTP_BODIES } from "../../../tools/stress/costly-bodies.ts";
 
 /** The value as JSON, or the code of the error. */
 function outcomeOf(parse: (text: string) => unknown, text: string): string {

@@ -4,8 +4,8 @@ import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { Result } from "../../../src/cli/chaos/result.ts";
 import { axeFindings, HAS_BROWSER, useBrowser } from "../../page/browser.ts";
-import { SYNOD, synod } from "../../process/separate-members.ts";
-import { clusterFile, Program, Scratch } from "../dev/harness.ts";
+import { SYNOD, synod } from "../../../tools/harness/process/separate-members.ts";
+import { clusterFile, Program, Scratch } from "../../../tools/harness/program.ts";
 
 /** Runs `synod dev` for the tests of a block, and gives them commands in its folder. */
 function useCluster(options: readonly string[], env: Record<string, string> = {}) {

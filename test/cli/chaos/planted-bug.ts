@@ -1,8 +1,8 @@
 // A preload for members. It plants the bug that PLANTED_BUG names.
 import { registerHooks } from "node:module";
-import { plantBug } from "../../simulation/plants/loader.ts";
-import type { Plant } from "../../simulation/plants/plant.ts";
-import { PLANTS } from "../../simulation/plants/plants.ts";
+import { plantBug } from "../../../tools/plants/loader.ts";
+import type { Plant } from "../../../tools/plants/plant.ts";
+import { PLANTS } from "../../../tools/plants/plants.ts";
 
 plantBug(PLANTS.find(({ name }) => name === process.env["PLANTED_BUG"]) as Plant);
 // A plant patches the text of a source, so the sources take the place of the bundle.

@@ -1,7 +1,7 @@
 // `synod dev` with fake nodes, as a separate process that tests can kill. Arguments: folder, number of nodes.
 import { SynodError } from "../../../src/base/errors/synod-error.ts";
 import { runDevSession } from "../../../src/cli/dev/dev-session.ts";
-import { fakeEntry } from "./harness.ts";
+import { fakeEntry } from "./fake-entry.ts";
 
 const [folder = "", nodes = "3"] = process.argv.slice(2);
 const stop = new AbortController();

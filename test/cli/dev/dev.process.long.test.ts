@@ -4,10 +4,18 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { requestTo } from "../../../src/cli/dev/link-token.ts";
 import { NodeFileSystem } from "../../../src/engine/storage/disk/file-system.ts";
 import { writeSealed } from "../../../src/engine/storage/folder/sealed-document.ts";
-import { synod } from "../../process/separate-members.ts";
-import { type ClusterFile, clusterFile, findOldNode, isAlive, isListening, Program, Scratch } from "./harness.ts";
-import { MAIN } from "../../support/paths.ts";
-import { STEP_TIMEOUT_MS } from "../../process/cluster.ts";
+import { synod } from "../../../tools/harness/process/separate-members.ts";
+import {
+  type ClusterFile,
+  clusterFile,
+  findOldNode,
+  isAlive,
+  isListening,
+  Program,
+  Scratch,
+} from "../../../tools/harness/program.ts";
+import { MAIN } from "../../../tools/harness/paths.ts";
+import { STEP_TIMEOUT_MS } from "../../../tools/harness/process/cluster.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

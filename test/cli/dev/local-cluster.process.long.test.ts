@@ -5,7 +5,8 @@ import { afterEach, describe, expect, it, vi } from "vitest";
 import { LocalCluster, type LocalClusterOptions } from "../../../src/local/local-cluster.ts";
 import { requestTo } from "../../../src/cli/dev/link-token.ts";
 import { serveManager } from "../../../src/cli/dev/manager-api.ts";
-import { clusterFile, fakeEntry, isAlive, isListening, Scratch } from "./harness.ts";
+import { clusterFile, isAlive, isListening, Scratch } from "../../../tools/harness/program.ts";
+import { fakeEntry } from "./fake-entry.ts";
 
 const scratch = new Scratch();
 afterEach(() => scratch.clean());

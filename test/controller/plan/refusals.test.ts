@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { KUBERNETES_TYPES } from "../../../k8s/crd/kubernetes-types.ts";
+import { KUBERNETES_TYPES } from "../../../tools/k8s/crd/kubernetes-types.ts";
 import type { PaxosClusterSpec } from "../../../src/controller/resource/paxos-cluster.ts";
 import { privilegesOf } from "../../../src/controller/resource/privileges.ts";
 import {

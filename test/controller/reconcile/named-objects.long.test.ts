@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { openApi } from "../../../k8s/crd/open-api.ts";
+import { openApi } from "../../../tools/k8s/crd/open-api.ts";
 import { type Kind, pathOf } from "../../../src/controller/kube/resources.ts";
 import { plan } from "../../../src/controller/plan/plan.ts";
 import type { Schema } from "../../../src/controller/resource/schema.ts";

@@ -1,9 +1,9 @@
 import { copyFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { signalGroup } from "../../../src/cli/run/process-group.ts";
-import { Program } from "../../cli/dev/harness.ts";
+import { Program } from "../../../tools/harness/program.ts";
 import { inNetwork } from "../../support/own-network.ts";
-import { MAIN, ROOT } from "../../support/paths.ts";
+import { MAIN, ROOT } from "../../../tools/harness/paths.ts";
 
 /**
  * Somebody with a clone, who runs `npm run dev-local` and types commands in other terminals. They have a network of

@@ -1,15 +1,15 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { loadAllYaml, loadYaml } from "@kubernetes/client-node";
-import { CHART, helm, imageValues, KUBE_VERSION } from "./helm.ts";
-import { IMAGE } from "./images.ts";
-import { REPOSITORY } from "./repository.ts";
+import { CHART, helm, imageValues, KUBE_VERSION } from "../../../tools/harness/kubernetes/helm.ts";
+import { IMAGE } from "../../../tools/harness/kubernetes/images.ts";
+import { ROOT } from "../../../tools/harness/paths.ts";
 
 type Scrape = Readonly<Record<string, unknown>>;
 
 /** The scrape configuration from docs/how-to/monitoring.md, changed for a Prometheus outside the cluster. */
 export function documentedScrape(namespace: string): Scrape {
-  const text = readFileSync(join(REPOSITORY, "docs/how-to/monitoring.md"), "utf8");
+  const text = readFileSync(join(ROOT, "docs/how-to/monitoring.md"), "utf8");
   const [scrape] = loadYaml<readonly Scrape[]>(/```yaml\n([^`]+)```/.exec(text)?.[1] ?? "");
   return { ...scrape, kubernetes_sd_configs: [discovery("pod", namespace)] };
 }

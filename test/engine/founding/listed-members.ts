@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { MemberClient } from "../../../src/api/calls/member-client.ts";
 import type { Status } from "../../../src/api/types.ts";
-import { freePorts, SeparateMembers, SYNOD } from "../../process/separate-members.ts";
+import { freePorts, SeparateMembers, SYNOD } from "../../../tools/harness/process/separate-members.ts";
 
 export const PATIENCE = { timeout: 60_000, interval: 100 };
 

@@ -10,7 +10,7 @@ import { readOptions } from "../../../src/etcd/command/read-options.ts";
 import { OPTIONS } from "../../../src/etcd/command/table.ts";
 import { readJwtOption } from "../../../src/etcd/users/jwt-option.ts";
 import type { NodeOptions } from "../../../src/server/process/start.ts";
-import { ROOT } from "../../support/paths.ts";
+import { ROOT } from "../../../tools/harness/paths.ts";
 import { temporaryFolder } from "./machine.ts";
 
 /** Words in capitals are variables. */

@@ -2,9 +2,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { onTestFailed, onTestFinished } from "vitest";
-import { Program } from "../../cli/dev/harness.ts";
-import { freePorts, SYNOD } from "../../process/separate-members.ts";
-import type { Reply } from "../grpc-client.ts";
+import { Program } from "../../../tools/harness/program.ts";
+import { freePorts, SYNOD } from "../../../tools/harness/process/separate-members.ts";
+import type { Reply } from "../../../tools/harness/etcd/grpc-client.ts";
 
 export const READY = /ready to serve client requests/;
 

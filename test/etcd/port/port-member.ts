@@ -13,7 +13,7 @@ import { nodeOptions } from "../../../src/etcd/command/node-options.ts";
 import { readOptions } from "../../../src/etcd/command/read-options.ts";
 import { type RunningNode, startNode } from "../../../src/server/process/start.ts";
 import { root, server } from "../../support/chain.ts";
-import { GrpcClient } from "../grpc-client.ts";
+import { GrpcClient } from "../../../tools/harness/etcd/grpc-client.ts";
 
 export async function freeAddresses(count: number): Promise<string[]> {
   const ports = await findPorts("127.0.0.1", Array(count).fill(null));

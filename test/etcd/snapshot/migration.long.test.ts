@@ -7,14 +7,14 @@ import { createCa, issueClientCertificate, issueServerCertificate } from "../../
 import { restoreEtcdSnapshot } from "../../../src/cli/backup/restore-etcd-snapshot.ts";
 import { DIGEST_BYTES } from "../../../src/etcd/snapshot/records.ts";
 import { ALL_KEYS } from "../../../src/store/key-range.ts";
-import type { Program } from "../../cli/dev/harness.ts";
+import type { Program } from "../../../tools/harness/program.ts";
 import { compact, del, get, grant, key, prefix, put, puts, revoke, run, watch } from "../builders.ts";
 import { EtcdStore } from "../etcd-store.ts";
-import { Gateway } from "../gateway.ts";
+import { Gateway } from "../../../tools/harness/etcd/gateway.ts";
 import { connect, DENIED, FOREIGN, logIn, NO_USER, OWN, protect } from "../logins/users.ts";
 import { type Request, textOf } from "../requests.ts";
 import { untilHealthy } from "../until-healthy.ts";
-import { SeparateMembers } from "../../process/separate-members.ts";
+import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";
 import { etcdctl, startEtcd, startImport, startProxy, tool } from "./migration.ts";
 
 const HAS_TOOLS = ["etcd", "etcdctl", "etcdutl"].every((name) => spawnSync(name, ["--help"]).error === undefined);

@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
-import { Program } from "../../cli/dev/harness.ts";
+import { Program } from "../../../tools/harness/program.ts";
 import { type EtcdOptions, EtcdProcess } from "../etcd-process.ts";
-import { MAIN } from "../../support/paths.ts";
+import { MAIN } from "../../../tools/harness/paths.ts";
 
 export async function tool(name: string, ...args: string[]): Promise<string> {
   return (await promisify(execFile)(name, args)).stdout;

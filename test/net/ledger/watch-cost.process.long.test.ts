@@ -2,10 +2,10 @@ import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { collectGarbage } from "../../../src/server/process/process-memory.ts";
 import { startNode } from "../../../src/server/process/start.ts";
-import { GrpcClient } from "../../etcd/grpc-client.ts";
+import { GrpcClient } from "../../../tools/harness/etcd/grpc-client.ts";
 import { untilHealthy } from "../../etcd/until-healthy.ts";
-import { metric } from "../../process/http.ts";
-import { SeparateMembers } from "../../process/separate-members.ts";
+import { metric } from "../../../tools/harness/process/http.ts";
+import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";
 import { bootstrapAlone } from "../../support/bootstrap-alone.ts";
 
 const WATCHES = 3_000;

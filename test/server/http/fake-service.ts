@@ -1,6 +1,6 @@
 import { EventHistory } from "../../../src/server/http/event-history.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
-import { SEED } from "../../support/seed.ts";
+import { SEED } from "../../../tools/harness/seed.ts";
 import { backupBytes } from "../../../src/store/backup/backup-format.ts";
 import type {
   Backup,

@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { MemberMetrics } from "../../../src/server/metrics/metrics.ts";
 import type { MemberSample } from "../../../src/server/metrics/sample.ts";
 import { slot } from "../../../src/paxos/ids.ts";
-import { ballot, peer, SAMPLE } from "./sample.ts";
+import { ballot, peer, SAMPLE } from "../../../tools/reference/member-sample.ts";
 
 function metricsOf(sample: () => MemberSample = () => SAMPLE): {
   metrics: MemberMetrics;

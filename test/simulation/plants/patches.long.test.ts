@@ -1,12 +1,12 @@
 import { readFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { patched } from "./patched.ts";
-import { HARMLESS, PLANTS } from "./plants.ts";
-import { readFindings } from "./search.ts";
-import { traceList } from "./trace-list.ts";
-import { TRACES } from "./traces.ts";
-import { typeErrors } from "./type-check.ts";
+import { patched } from "../../../tools/plants/patched.ts";
+import { HARMLESS, PLANTS } from "../../../tools/plants/plants.ts";
+import { readFindings } from "../../../tools/plants/search.ts";
+import { traceList } from "../../../tools/plants/trace-list.ts";
+import { TRACES } from "../../../tools/plants/traces.ts";
+import { typeErrors } from "../../../tools/plants/type-check.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { likelySeeds } from "./likely-seeds.ts";
-import { MAX_SEEDS } from "./plant.ts";
-import { HARMLESS, PLANTS } from "./plants.ts";
-import { failingScenarios, failingTests, findSeed, readFindings } from "./search.ts";
+import { likelySeeds } from "../../../tools/plants/likely-seeds.ts";
+import { MAX_SEEDS } from "../../../tools/plants/plant.ts";
+import { HARMLESS, PLANTS } from "../../../tools/plants/plants.ts";
+import { failingScenarios, failingTests, findSeed, readFindings } from "../../../tools/plants/search.ts";
 
 const findings = readFindings();
 const bySeed = PLANTS.filter(({ name }) => typeof findings[name]?.seed === "number");

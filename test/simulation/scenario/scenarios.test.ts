@@ -1,10 +1,11 @@
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { playScenario } from "../../../src/simulation/scenario/player.ts";
 import { parseScript } from "../../../src/simulation/scenario/script.ts";
+import { ROOT } from "../../../tools/harness/paths.ts";
 
-const FOLDER = import.meta.dirname;
+const FOLDER = join(ROOT, "docs/scenarios");
 const UPDATE = process.env["SYNOD_UPDATE_TRACES"] === "1";
 const files = readdirSync(FOLDER);
 const scripts = files.filter((file) => file.endsWith(".txt")).sort();

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { BackupBucket } from "../../../src/store/backup/backup-bucket.ts";
 import { readParts } from "../../../src/store/backup/backup-reader.ts";
-import { Scratch } from "../../cli/dev/harness.ts";
-import { synod } from "../../process/separate-members.ts";
+import { Scratch } from "../../../tools/harness/program.ts";
+import { synod } from "../../../tools/harness/process/separate-members.ts";
 import { sampleBackup, serveBackup } from "./backup-source.ts";
 import { BUCKET, CREDENTIALS, type Fault, MINIO, S3Server } from "./s3-server.ts";
 

@@ -4,8 +4,8 @@ import { afterEach, expect, it, vi } from "vitest";
 import { readBackup } from "../../../src/store/backup/backup-location.ts";
 import { backupName } from "../../../src/store/backup/backup-name.ts";
 import { checkBackup } from "../../../src/cli/backup/checked-backup.ts";
-import { Program, Scratch } from "../../cli/dev/harness.ts";
-import { SYNOD, synod } from "../../process/separate-members.ts";
+import { Program, Scratch } from "../../../tools/harness/program.ts";
+import { SYNOD, synod } from "../../../tools/harness/process/separate-members.ts";
 import { mountable, SmallDisk } from "../../process/small-disk.ts";
 import { sampleBackup, serveBackup } from "./backup-source.ts";
 

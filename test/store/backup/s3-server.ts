@@ -8,7 +8,7 @@ import { buffer } from "node:stream/consumers";
 import { S3 } from "@aws-sdk/client-s3";
 import { vi } from "vitest";
 import { findPorts } from "../../../src/local/ports.ts";
-import { Program } from "../../cli/dev/harness.ts";
+import { Program } from "../../../tools/harness/program.ts";
 import { findTool } from "../../../tools/install/path.ts";
 
 export const MINIO = findTool("minio");

@@ -6,8 +6,8 @@ import { text } from "node:stream/consumers";
 import { expect, it, onTestFinished } from "vitest";
 import document from "../../../../docs/openapi.json" with { type: "json" };
 import { findTool } from "../../../../tools/install/path.ts";
-import { SeparateMembers } from "../../../process/separate-members.ts";
-import { ROOT } from "../../../support/paths.ts";
+import { SeparateMembers } from "../../../../tools/harness/process/separate-members.ts";
+import { ROOT } from "../../../../tools/harness/paths.ts";
 
 const PAGE = readFileSync(join(ROOT, "docs/reference/http-api.md"), "utf8");
 const MARK = "=== next command ===";

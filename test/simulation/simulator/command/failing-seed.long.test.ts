@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 import { FAULTS } from "../../../../src/simulation/simulator/plan.ts";
-import type { Patch } from "../../plants/plant.ts";
+import type { Patch } from "../../../../tools/plants/plant.ts";
 
 const MAIN = fileURLToPath(new URL("../../../../src/simulation/simulator/main.ts", import.meta.url));
 const PLANTED = new URL("./planted.ts", import.meta.url).href;

@@ -1,5 +1,5 @@
-import { plantBug } from "../../plants/loader.ts";
-import type { Patch } from "../../plants/plant.ts";
+import { plantBug } from "../../../../tools/plants/loader.ts";
+import type { Patch } from "../../../../tools/plants/plant.ts";
 
 // Imported before the simulator starts, and by each of its threads: applies the patches in SYNOD_PLANTED to every
 // module loaded after it.
