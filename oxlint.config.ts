@@ -16,6 +16,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
   "base/codec": "",
   "base/errors": "",
   "base/time": "",
+  "base/text": "",
   "base/input": "base/errors",
   "net/scheduler": "base/errors",
   "base/system": "base/errors base/time",
@@ -51,7 +52,7 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     engine/transport server/gate server/http etcd server/health engine/founding engine/membership
     server/service etcd/peer-port`,
   "server/recovery": `${BASICS} base/input base/system paxos store engine/storage store/backup api api/calls engine/member
-    engine/founding server/process`,
+    engine/founding server/process base/text security/access`,
   client: `${BASICS} ${TIME} base/input paxos store ${KEYS} api api/calls`,
   local: `base/errors base/system engine/storage ${KEYS} ${RULES} api api/calls server/process client`,
   controller: `base/errors ${TIME} net/ledger paxos ${KEYS} ${RULES} api api/calls client`,
@@ -61,10 +62,16 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     engine/founding engine/membership server/recovery server/service simulation/scenario simulation/linearizability`,
   page: "base/codec paxos simulation/scenario",
   console: "",
-  "cli/inspect": "base/errors store api api/calls client console",
-  "etcd/import": `${BASICS} base/input store net/grpc etcd etcd/snapshot`,
-  "cli/dev": `base/errors base/input net/ledger store engine/storage ${KEYS} ${RULES} api api/calls server/http
-    server/process client local page console cli/inspect`,
+  "console/server": "base/errors base/input store api api/calls server/http client console",
+  dev: `base/errors net/ledger security/credentials api api/calls server/http client local page console
+    console/server`,
+  pods: `base/errors ${TIME} security/credentials local controller`,
+  chaos: `base/errors ${TIME} base/input base/text api api/calls client local controller simulation/linearizability
+    dev pods`,
+  "child-command": "base/system net/ledger security/credentials client",
+  "export-file": "base/input base/text store/backup api server/http client",
+  "etcd/import": `${BASICS} base/input base/system base/text store engine/storage store/backup net/grpc etcd
+    etcd/snapshot server/recovery`,
   "etcd/command": `base/errors base/input base/system paxos engine/storage ${KEYS} ${RULES} etcd engine/founding
     api/calls net/grpc server/process server/recovery etcd/import`,
   embedded:
@@ -73,7 +80,8 @@ const MAY_IMPORT: Readonly<Record<string, string>> = {
     local`,
   cli: `base/errors ${TIME} base/input net/ledger paxos engine/storage store/backup ${KEYS} security/access api api/calls
     server/http etcd/snapshot engine/founding server/health server/process server/recovery client controller
-    engine/member etcd/peer-port local simulation/linearizability console cli/inspect etcd/import cli/dev etcd/command`,
+    engine/member etcd/peer-port local console console/server etcd/import etcd/command base/text dev pods chaos child-command
+    export-file`,
 };
 
 /** Globals that would let time, randomness or the machine leak into deterministic code. */

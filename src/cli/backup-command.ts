@@ -1,28 +1,25 @@
 import { existsSync } from "node:fs";
-import { resolve } from "node:path";
 import { Command, Option } from "commander";
 import type { BackupFacts } from "../store/backup/backup-format.ts";
 import { nameTaken } from "../store/backup/backup-folder.ts";
 import { locateBackup, openStore } from "../store/backup/backup-location.ts";
 import { backupName } from "../store/backup/backup-name.ts";
-import { writing } from "../store/backup/local-files.ts";
 import { keepNewest } from "../store/backup/rotation.ts";
-import { drawClusterId } from "../api/cluster-id.ts";
 import { download } from "../client/admin/download.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { requireFreeFolder } from "../server/recovery/empty-folder.ts";
-import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
-import { checkBackup, loadBackup, saveChecked, type ScratchFlags } from "./backup/checked-backup.ts";
-import { installRules, writeRules } from "./backup/restored-rules.ts";
+import { checkBackup, saveChecked, type ScratchFlags } from "../server/recovery/checked-backup.ts";
+import { writeRules } from "../server/recovery/restored-rules.ts";
 import { callKeys, chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./options.ts";
 import { requireNoTerminal, writeOutput } from "./output.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
-import { count, formatTable } from "./table.ts";
+import { count } from "../base/text/printable.ts";
+import { countBytes } from "../base/text/progress.ts";
+import { restoreMember, type RestoreOptions } from "../server/recovery/restore-member.ts";
+import { formatTable } from "./table.ts";
 import { parsePositive } from "./values.ts";
-import { writeDataFolder } from "./long-steps.ts";
-import { countBytes, withProgress } from "./progress.ts";
-import { type NewMember, nextSteps, withNewMember } from "./backup/new-member.ts";
+import { narrator, withProgress } from "./progress.ts";
+import { nextSteps, withNewMember } from "./new-member.ts";
 
 /** How long to wait for the next part of a backup. */
 const PART_MS = 30_000;
@@ -39,10 +36,8 @@ interface RotateFlags extends SaveFlags {
   readonly keep: number;
 }
 
-interface RestoreFlags extends NewMember {
-  readonly keyFolder?: string;
+interface RestoreFlags extends RestoreOptions {
   readonly fromEtcd?: boolean;
-  readonly rulesTo?: string;
 }
 
 export function backupCommand(): Command {
@@ -99,7 +94,10 @@ async function save(file: string, { scratch, ...flags }: SaveFlags): Promise<voi
   // The store checks this too, but only after the whole backup has been taken and verified.
   if (existsSync(file)) throw nameTaken(file);
   const { store, name } = await locateBackup(file);
-  const { facts } = await saveChecked({ parts: await requestBackup(flags), store, nameFor: () => name, scratch });
+  const { facts } = await saveChecked(
+    { parts: await requestBackup(flags), store, nameFor: () => name, scratch },
+    withProgress,
+  );
   process.stdout.write(`Saved and checked ${describe(facts)}.\n`);
 }
 
@@ -108,7 +106,10 @@ async function rotate(folder: string, { keep, scratch, ...flags }: RotateFlags):
   const nowMs = Date.now();
   const store = await openStore(folder);
   const nameFor = (digest: string): string => backupName(nowMs, digest);
-  const { facts, name } = await saveChecked({ parts: await requestBackup(flags), store, nameFor, scratch });
+  const { facts, name } = await saveChecked(
+    { parts: await requestBackup(flags), store, nameFor, scratch },
+    withProgress,
+  );
   const { deleted, spared } = await keepNewest(store, keep, { name, cluster: facts.cluster });
   process.stdout.write(`Saved and checked ${describe(facts)}, in ${store.locate(name)}. Deleted ${deleted} older.\n`);
   for (const other of spared)
@@ -144,40 +145,27 @@ async function saveToOutput(parts: AsyncIterable<Uint8Array>): Promise<void> {
 }
 
 async function check(file: string, flags: ScratchFlags): Promise<void> {
-  process.stdout.write(`${file} is complete. It has ${describe((await checkBackup(file, flags)).facts)}.\n`);
+  process.stdout.write(
+    `${file} is complete. It has ${describe((await checkBackup(file, flags, withProgress)).facts)}.\n`,
+  );
 }
 
-async function restore(file: string, { keyFolder, rulesTo, fromEtcd, ...member }: RestoreFlags): Promise<void> {
+async function restore(file: string, { fromEtcd, ...member }: RestoreFlags): Promise<void> {
   requireDurableFolders();
   if (fromEtcd === true) {
-    if (rulesTo !== undefined) await writeRules(rulesTo, {});
-    const { restoreEtcdSnapshot } = await import("./backup/restore-etcd-snapshot.ts");
-    return restoreEtcdSnapshot(file, member);
+    if (member.rulesTo !== undefined) await writeRules(member.rulesTo, {});
+    return (await import("./import-etcd.ts")).restoreEtcdSnapshot(file, member);
   }
-  const backup = await loadBackup(file);
-  if (rulesTo !== undefined) await writeRules(rulesTo, backup.facts);
-  else if (backup.facts.rules !== undefined) await restoreRules(resolve(member.data), keyFolder, backup.facts.rules);
-  const { data } = member;
-  const made = await writing(data, () =>
-    writeDataFolder({ ...member, fileSystem: new NodeFileSystem(), backup, folder: resolve(data), drawClusterId }),
-  );
-  const { facts, state } = backup;
+  const { facts, state, made } = await restoreMember(file, member, narrator);
   const steps = nextSteps(member, facts.rules === undefined ? "" : " --secure");
   if (made === null) return void process.stdout.write(steps);
   process.stdout.write(
-    `Created cluster ${made.cluster} in ${data} from ${describe(facts)}.\n` +
+    `Created cluster ${made.cluster} in ${member.data} from ${describe(facts)}.\n` +
       (state.counts.leases === 0
         ? ""
         : "Each lease runs for one more TTL, and keeps its keys and locks until then.\n") +
       steps,
   );
-}
-
-/** Runs before the data is restored. Otherwise a failure in between would leave a member that is open to everybody. */
-async function restoreRules(data: string, keyFolder: string | undefined, rules: readonly unknown[]): Promise<void> {
-  // A refused restore must not change the rules of a running member.
-  if (existsSync(data)) await writing(data, () => requireFreeFolder(new NodeFileSystem(), data));
-  process.stdout.write(`${await installRules(keyFolder, rules)}\n`);
 }
 
 function describe({ keys, revision, cluster, takenAt }: BackupFacts): string {

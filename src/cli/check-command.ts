@@ -2,15 +2,16 @@ import { randomUUID } from "node:crypto";
 import { setTimeout as pause } from "node:timers/promises";
 import { Command, Option } from "commander";
 import { systemClock } from "../base/system/system-clock.ts";
-import { checkWrites } from "./check-writes.ts";
-import { onStopSignal } from "./run/signals.ts";
+import { checkWrites } from "../chaos/check-writes.ts";
+import { onStopSignal } from "../child-command/signals.ts";
 import { connect } from "./connect.ts";
 import { MemberClient } from "../api/calls/member-client.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { findingsIn } from "./inspect/describe-health.ts";
+import { findingsIn } from "../client/admin/describe-health.ts";
+import { toMs } from "../base/time/clock.ts";
 import { chooseEndpoint } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { parseSeconds, toMs } from "./values.ts";
+import { parseSeconds } from "./values.ts";
 import { withProgress } from "./progress.ts";
 
 /** How long one request for the list of members may take, and the pause before the next. */

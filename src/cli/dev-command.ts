@@ -1,20 +1,16 @@
 import { Command } from "commander";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { ETCD_PORT, MEMBER_PORT } from "../controller/resource/names.ts";
-import { requestTo } from "./dev/link-token.ts";
 import type { LocalNode } from "../local/local-node.ts";
-import { NODE_ACTIONS, type NodeAction } from "./dev/node-actions.ts";
-import { readClusterFile } from "./endpoint.ts";
-import { type Call, exchange, requireOk } from "../api/calls/http-call.ts";
 import { logLevelOption } from "./options.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
+import { DEFAULT_DEV_FOLDER } from "../local/cluster-file.ts";
+import { callManager, NODE_ACTIONS, type NodeAction } from "../dev/manager-client.ts";
 import { agrees } from "./question.ts";
 import { formatTable } from "./table.ts";
-import { DEFAULT_DEV_FOLDER, parseFirstPort, parseNodeCount } from "./values.ts";
+import { parseFirstPort, parseNodeCount } from "./values.ts";
 import { withProgress } from "./progress.ts";
 
-/** Longer than the manager takes to stop or start a node. */
-const ACTION_MS = 45_000;
 /** Longer than the manager takes to add or remove a node. */
 const CHANGE_MS = 240_000;
 
@@ -97,7 +93,7 @@ async function up(flags: UpFlags): Promise<void> {
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => stop.abort());
   // Also stop when the terminal or pipe is closed.
   process.stdout.on("error", () => stop.abort());
-  const { runDevSession } = await import("./dev/dev-session.ts");
+  const { runDevSession } = await import("../dev/dev-session.ts");
   const options = {
     nodes: flags.nodes,
     folder: flags.data,
@@ -143,24 +139,6 @@ async function remove(name: string, { data, force }: { data: string; force?: tru
   const path = `/nodes/${encodeURIComponent(name)}${force === true ? "?force=true" : ""}`;
   const answer = await withProgress(`removing ${name}`, () => callManager(data, "DELETE", path, CHANGE_MS));
   printNodes((JSON.parse(answer) as { nodes: LocalNode[] }).nodes);
-}
-
-/** Sends a request to the process of `synod dev`, and resolves with the body of its answer. */
-export async function callManager(
-  folder: string,
-  method: Call["method"],
-  path: string,
-  timeoutMs = ACTION_MS,
-): Promise<string> {
-  const { url, headers } = requestTo(readClusterFile(folder).manager, path);
-  const answer = await exchange({ method, url, headers, timeoutMs, fetch }).catch((error: unknown) => {
-    if (!(error instanceof SynodError) || error.code !== "SYNOD_ERR_UNREACHABLE") throw error;
-    throw new SynodError(
-      "SYNOD_ERR_UNREACHABLE",
-      `The local cluster in ${folder} is no longer running. Start it with \`synod dev\`.`,
-    );
-  });
-  return requireOk(url, answer).body.toString("utf8");
 }
 
 function printNodes(nodes: readonly LocalNode[]): void {

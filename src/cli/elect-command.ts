@@ -6,12 +6,13 @@ import type { Lock } from "../client/coordination/lock.ts";
 import type { Work } from "../client/coordination/term.ts";
 import { EitherSignal, untilAborted } from "../client/signals.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { type Contest, ELECT_EXIT_HELP, refuseOwnLock, runContest } from "./run/contest.ts";
-import { healthCheck } from "./run/health-check.ts";
-import { type Outcome, runWhileHeld } from "./run/run-while-held.ts";
-import { requireSeparator } from "./run/separator.ts";
-import { serveStatus } from "./run/status-server.ts";
-import { parseAddress, parsePageUrl, parsePeriod, toMs } from "./values.ts";
+import { type Contest, ELECT_EXIT_HELP, refuseOwnLock, runContest } from "./contest.ts";
+import { healthCheck } from "../child-command/health-check.ts";
+import { type Outcome, runWhileHeld } from "../child-command/run-while-held.ts";
+import { requireSeparator } from "./separator.ts";
+import { serveStatus } from "../child-command/status-server.ts";
+import { toMs } from "../base/time/clock.ts";
+import { parseAddress, parsePageUrl, parsePeriod } from "./values.ts";
 
 interface ElectFlags extends EndpointFlags {
   readonly ttl: number;

@@ -1,36 +1,11 @@
-import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import { SecurityFiles } from "../security/access/security-files.ts";
 import { keyPaths, readCallKeys, warningsAboutKeys } from "../security/cluster-key/key-folder.ts";
 import type { KeyRing } from "../security/cluster-key/key-ring.ts";
 import { defaultCredentials, loadCredentials } from "../security/credentials/credentials.ts";
-import { quickFetch, readBody } from "../security/credentials/fetch-with.ts";
-import { fetchStatus } from "../api/calls/member-client.ts";
-import { KEY_FOLDER } from "../local/dev-folder.ts";
-import { readJson } from "../local/write-json.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { KeyFlags } from "./options.ts";
-import { DEFAULT_DEV_FOLDER } from "./values.ts";
-import { patience, SLOWEST_CONNECTION_MS } from "../client/patience.ts";
-
-interface ClusterFile {
-  readonly manager: string;
-  readonly nodes: readonly { readonly name: string; readonly url: string; readonly state: string }[];
-}
-
-/**
- * Reads cluster.json of a running local cluster. Throws `SYNOD_ERR_UNREACHABLE` if no cluster is running in the folder.
- */
-export function readClusterFile(folder: string, otherWay = ""): ClusterFile {
-  const value = readJson(join(folder, "cluster.json")) as Partial<ClusterFile> | null;
-  if (typeof value?.manager === "string" && Array.isArray(value.nodes))
-    return { manager: value.manager, nodes: value.nodes };
-  throw new SynodError(
-    "SYNOD_ERR_UNREACHABLE",
-    `No local cluster is running in ${resolve(folder)}. Start one with \`synod dev\`${otherWay && `, or ${otherWay}`}.`,
-  );
-}
+import { DEFAULT_DEV_FOLDER, localKeyFolder, readClusterFile } from "../local/cluster-file.ts";
+import { chooseAmong } from "../client/admin/choose-member.ts";
 
 /** The keys the user specified, or else the local cluster's keys if `--endpoint` targets it. Null if there are none. */
 export async function callKeys(flags: KeyFlags, endpoint: string | undefined): Promise<KeyRing | null> {
@@ -62,24 +37,6 @@ export async function isSecureLocalCluster(endpoint: string | undefined): Promis
 }
 
 /**
- * The key folder of the local cluster in the default folder, if these endpoints target that cluster; undefined
- * otherwise.
- */
-function localKeyFolder(endpoint: string | undefined): string | undefined {
-  const value = readJson(join(DEFAULT_DEV_FOLDER, "cluster.json")) as Partial<ClusterFile> | null;
-  const keyFolder = join(DEFAULT_DEV_FOLDER, KEY_FOLDER);
-  if (!Array.isArray(value?.nodes) || !existsSync(keyFolder)) return undefined;
-  const own = new Set(value.nodes.map(({ url }) => url));
-  const goesThere = endpoint === undefined || endpoint.split(",").every((url) => own.has(url));
-  return goesThere ? keyFolder : undefined;
-}
-
-/** How long a member may take to respond on a fast link, in milliseconds. */
-const PROBE_MS = 2_000;
-/** How long to wait for one member's response before also trying the next. */
-const PATIENCE_MS = 200;
-
-/**
  * Picks the best of the given endpoints. If none are given, picks a node of the local cluster in the default folder.
  */
 export async function chooseEndpoint(given: string | undefined): Promise<string> {
@@ -102,52 +59,4 @@ export function clientEndpoints(given: string | undefined): readonly string[] {
   const running = nodes.filter((node) => node.state === "running");
   if (running.length === 0) throw new SynodError("SYNOD_ERR_UNREACHABLE", "No node of the local cluster is running.");
   return running.map(({ url }) => url);
-}
-
-/**
- * Picks the first ready member, skipping slow ones. Returns null if no member responds. If none is ready, for example
- * during an election, picks one that responds, so that its error explains the problem. Active members are preferred,
- * because a removed or fenced member knows nothing about the cluster.
- */
-export async function chooseAmong(urls: readonly string[]): Promise<string | null> {
-  const chosen = new AbortController();
-  const others = patience(PROBE_MS);
-  const asked: Promise<boolean | null>[] = [];
-  try {
-    for (const url of urls) {
-      const answer = isReady(url, AbortSignal.any([chosen.signal, others.signal]));
-      void answer.then((ready) => ready !== null && others.answered());
-      asked.push(answer);
-      if ((await Promise.race([answer, pause(PATIENCE_MS, null, { ref: false })])) === true) return url;
-    }
-    const late = asked.map(async (answer, index) => ((await answer) === true ? urls[index] : Promise.reject()));
-    const ready = await Promise.any(late).catch(() => null);
-    if (ready !== null && ready !== undefined) return ready;
-    const answers = await Promise.all(asked);
-    return await firstParticipating(urls.filter((_url, index) => answers[index] === false));
-  } finally {
-    chosen.abort();
-  }
-}
-
-async function firstParticipating(urls: readonly string[]): Promise<string | null> {
-  const participating = await Promise.all(urls.map(participates));
-  return urls.find((_url, index) => participating[index]) ?? urls[0] ?? null;
-}
-
-async function participates(url: string): Promise<boolean> {
-  const status = await fetchStatus(url, SLOWEST_CONNECTION_MS);
-  return status !== null && status.cluster !== null && status.fenced === null && status.role !== "removed";
-}
-
-/** Null if there is no response. */
-async function isReady(url: string, signal: AbortSignal): Promise<boolean | null> {
-  try {
-    const either = AbortSignal.any([signal, AbortSignal.timeout(SLOWEST_CONNECTION_MS)]);
-    const response = await quickFetch(new URL("/readyz", url).href, { signal: either });
-    await readBody(response);
-    return response.status === 200;
-  } catch {
-    return null;
-  }
 }

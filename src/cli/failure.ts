@@ -1,7 +1,7 @@
 import { CommanderError } from "commander";
 import { SynodError } from "../base/errors/synod-error.ts";
 import type { ErrorCode } from "../base/errors/table.ts";
-import { printable } from "./table.ts";
+import { printable } from "../base/text/printable.ts";
 
 export const CONDITION_FAILED = 21;
 

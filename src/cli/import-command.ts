@@ -1,7 +1,7 @@
 import { Command, InvalidArgumentError, Option } from "commander";
-import type { ImportFlags } from "./import-etcd.ts";
+import type { ImportFlags } from "../etcd/import/import-snapshot.ts";
 import { parseUrl } from "./values.ts";
-import { withNewMember } from "./backup/new-member.ts";
+import { withNewMember } from "./new-member.ts";
 
 const HELP = `
 With --follow, the import keeps up with etcd until you press Ctrl-C or send SIGTERM. Stop etcd's clients first.

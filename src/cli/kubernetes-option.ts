@@ -1,14 +1,7 @@
 import type { Command } from "commander";
+import type { KubernetesFlags } from "../pods/connect-to-pods.ts";
 import { takesEndpoint } from "./early-endpoint.ts";
 import { parseKubernetesName } from "./values.ts";
-
-export interface KubernetesFlags {
-  /** The name of a PaxosCluster. */
-  readonly kubernetes: string;
-  readonly namespace?: string;
-  readonly context?: string;
-  readonly serviceAccount?: string;
-}
 
 /** Adds the options that go with --kubernetes. */
 export function withKubernetesOptions(command: Command): Command {
@@ -40,7 +33,7 @@ export function acceptKubernetes(program: Command, finished: AbortSignal | undef
     if (!takesEndpoint(command)) command.error(`error: '${command.name()}' does not work with --kubernetes`);
     if (["cli", "early"].includes(command.getOptionValueSource("endpoint") ?? ""))
       command.error("error: give either --kubernetes or --endpoint, not both");
-    const { connectToPods, endpointsOf } = await import("./view/connect-to-pods.ts");
+    const { connectToPods, endpointsOf } = await import("../pods/connect-to-pods.ts");
     const nodes = await connectToPods({ ...flags, kubernetes });
     finished?.addEventListener("abort", () => nodes.close());
     command.setOptionValueWithSource("endpoint", endpointsOf(nodes), "kubernetes");

@@ -3,10 +3,11 @@ import type { SynodClient } from "../client/client.ts";
 import { connect } from "./connect.ts";
 import { leaseToText } from "../api/lease-text.ts";
 import type { LeaseId } from "../api/types.ts";
+import { toMs } from "../base/time/clock.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";
-import { parseLease, parsePeriod, toMs } from "./values.ts";
+import { parseLease, parsePeriod } from "./values.ts";
 
 export function leaseCommand(): Command {
   const lease = new Command("lease").description("grant, renew, end and list leases");

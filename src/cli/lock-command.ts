@@ -5,11 +5,12 @@ import { LastTick } from "../client/coordination/last-tick.ts";
 import type { Lock } from "../client/coordination/lock.ts";
 import type { HeldScope } from "../client/coordination/term.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { type Contest, EXIT, LOCK_EXIT_HELP, refuseOwnLock, runContest } from "./run/contest.ts";
-import { type Outcome, runWhileHeld } from "./run/run-while-held.ts";
-import { requireSeparator } from "./run/separator.ts";
-import { printable } from "./table.ts";
-import { parsePeriod, parseSeconds, toMs } from "./values.ts";
+import { type Contest, EXIT, LOCK_EXIT_HELP, refuseOwnLock, runContest } from "./contest.ts";
+import { type Outcome, runWhileHeld } from "../child-command/run-while-held.ts";
+import { printable } from "../base/text/printable.ts";
+import { toMs } from "../base/time/clock.ts";
+import { requireSeparator } from "./separator.ts";
+import { parsePeriod, parseSeconds } from "./values.ts";
 
 interface LockFlags extends EndpointFlags {
   readonly ttl: number;

@@ -7,10 +7,12 @@ import { offerOf } from "../client/coordination/recipe-names.ts";
 import { leaseIdOf } from "../client/values/entry.ts";
 import { connect } from "./connect.ts";
 import { clientEndpoints } from "./endpoint.ts";
-import { companionsIn, type Queue, queuesIn } from "./inspect/queues.ts";
+import { companionsIn, type Queue, queuesIn } from "../client/coordination/queues.ts";
+import { printableJson, showBytes } from "../base/text/printable.ts";
+import type { Report } from "../base/text/progress.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { type Report, withProgress } from "./progress.ts";
-import { formatTable, printableJson, showBytes } from "./table.ts";
+import { withProgress } from "./progress.ts";
+import { formatTable } from "./table.ts";
 
 interface Contender {
   readonly key: string;

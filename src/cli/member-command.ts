@@ -5,12 +5,12 @@ import { defaultFetch } from "../security/credentials/fetch-with.ts";
 import { membersNamed } from "../api/members-named.ts";
 import type { MemberEntry, Members, ResetOptions } from "../api/types.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
-import { describeHealth } from "./inspect/describe-health.ts";
+import { describeHealth } from "../client/admin/describe-health.ts";
+import { count } from "../base/text/printable.ts";
 import { callKeys, chooseEndpoint, givenKeys } from "./endpoint.ts";
 import { type EndpointFlags, type KeyFlags, withEndpoint, withKeyOptions } from "./options.ts";
 import { formatTable } from "./table.ts";
 import { parseMemberAddress, parseCount, parseUrls, parseMs } from "./values.ts";
-import { catchUpAndPromote } from "./long-steps.ts";
 import { withProgress } from "./progress.ts";
 
 /** How long to retry a change whose outcome is unknown, in milliseconds. */
@@ -239,4 +239,10 @@ function show({ configuration, pending, members }: Members): void {
   process.stdout.write(formatTable(["MEMBER", "ROLE", "BEHIND", "CAUGHT UP", "HEALTH", "ID", "ADDRESS"], rows));
   const state = pending === null ? " (possibly outdated: no leader answers)" : pending ? " (change in progress)" : "";
   process.stdout.write(`configuration ${configuration}${state}\n`);
+}
+
+function catchUpAndPromote(admin: AdminClient, learner: MemberEntry, options: CatchUpOptions): Promise<Members> {
+  return withProgress(`${learner.name} is catching up`, (report) =>
+    admin.promoteWhenCaughtUp(learner, { ...options, onBehind: (slots) => report(`${count(slots, "slot")} behind`) }),
+  );
 }

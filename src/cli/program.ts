@@ -1,8 +1,8 @@
 import type { Command } from "commander";
 import { backupCommand } from "./backup-command.ts";
-import { chaosCommand } from "./chaos/chaos-command.ts";
+import { chaosCommand } from "./chaos-command.ts";
 import { checkCommand } from "./check-command.ts";
-import { awaitClusterCommand, upgradeCrdCommand } from "./cluster-commands.ts";
+import { awaitClusterCommand, upgradeCrdCommand } from "./chart-job-commands.ts";
 import { compactCommand } from "./compact-command.ts";
 import { completionCommand } from "./completion-command.ts";
 import { controllerCommand } from "./controller-command.ts";
@@ -21,7 +21,7 @@ import { registerCommand } from "./register-command.ts";
 import { recoverCommand } from "./recover-command.ts";
 import { statusCommand } from "./status-command.ts";
 import { usageCommand } from "./usage-command.ts";
-import { viewCommand } from "./view/view-command.ts";
+import { viewCommand } from "./view-command.ts";
 import { watchCommand } from "./watch-command.ts";
 import { type CommandGroups, rootCommand } from "./root-command.ts";
 

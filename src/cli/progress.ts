@@ -1,11 +1,10 @@
+import type { Narrator, Report } from "../base/text/progress.ts";
+
 /** How often a terminal shows the progress. It waits for nothing. */
 const TERMINAL_MS = 1_000;
 /** The same for a log, which keeps every line. */
 const LOG_MS = 10_000;
 const CLEAR_LINE = "\u001B[K";
-
-/** Says how far the work is, such as "10 of 20 keys". Null hides the progress until the next report. */
-export type Report = (state: string | null) => void;
 
 interface Output {
   readonly isTTY?: boolean;
@@ -47,17 +46,8 @@ export async function withProgress<T>(
   }
 }
 
-/** Returns a function that adds up bytes, and reports their sum. */
-export function byteCounter(report: Report): (bytes: number) => void {
-  let sum = 0;
-  return (bytes) => report(`${((sum += bytes) / 2 ** 20).toFixed(1)} MiB`);
-}
-
-/** Passes the parts on, and reports their size. */
-export async function* countBytes(parts: AsyncIterable<Uint8Array>, report: Report): AsyncGenerator<Uint8Array, void> {
-  const add = byteCounter(report);
-  for await (const part of parts) {
-    add(part.length);
-    yield part;
-  }
-}
+export const narrator: Narrator = {
+  progress: withProgress,
+  say: (line) => void process.stdout.write(`${line}\n`),
+  warn: (line) => void process.stderr.write(`Warning: ${line}\n`),
+};

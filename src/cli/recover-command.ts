@@ -1,19 +1,18 @@
 import { createInterface } from "node:readline/promises";
 import { Command } from "commander";
-import { exchange, type Fetch } from "../api/calls/http-call.ts";
-import { fetchStatus } from "../api/calls/member-client.ts";
 import { SynodError } from "../base/errors/synod-error.ts";
 import { drawClusterId } from "../api/cluster-id.ts";
-import type { MemberInfo } from "../paxos/configuration.ts";
 import { type RecoveryPlan, recoverFolder } from "../server/recovery/recover.ts";
-import { unixFetch } from "../etcd/peer-port/peer-fetch.ts";
 import { inSocketFolder } from "../server/process/socket-folder.ts";
 import { risksOf } from "../server/recovery/risks.ts";
 import { NodeFileSystem } from "../engine/storage/disk/file-system.ts";
 import { requireDurableFolders } from "../base/system/platform.ts";
 import { withProgress } from "./progress.ts";
 import { parseMemberAddress } from "./values.ts";
-import { growth, type NewMember, peersOption } from "./backup/new-member.ts";
+import { growth, peersOption } from "./new-member.ts";
+import { refuseIfServing } from "../server/recovery/old-cluster.ts";
+import type { NewMember } from "../server/recovery/restore-member.ts";
+import { unixFetch } from "../etcd/peer-port/peer-fetch.ts";
 import { SLOWEST_CONNECTION_MS } from "../client/patience.ts";
 
 const ANSWER = "recover";
@@ -67,7 +66,7 @@ async function recover({ data, address, peers, yes }: RecoverFlags): Promise<voi
 
 async function confirm(plan: RecoveryPlan, data: string, yes: boolean): Promise<boolean> {
   process.stdout.write(describe(plan));
-  await inSocketFolder(new NodeFileSystem(), data, () => refuseIfServing(plan));
+  await inSocketFolder(new NodeFileSystem(), data, () => refuseIfServing(plan, SLOWEST_CONNECTION_MS, unixFetch));
   if (yes) return true;
   if (!process.stdin.isTTY)
     throw new SynodError(
@@ -78,48 +77,6 @@ async function confirm(plan: RecoveryPlan, data: string, yes: boolean): Promise<
   const answer = await lines.question(`Type "${ANSWER}" to continue: `);
   lines.close();
   return answer.trim() === ANSWER;
-}
-
-/**
- * If the other members have a leader, the cluster is not lost, and recovering would leave clients writing to two
- * clusters.
- */
-async function refuseIfServing(plan: RecoveryPlan): Promise<void> {
-  // An address does not say whether it names a port or a socket file.
-  const signs = plan.others.flatMap((other) => [signOfService(plan, other), signOfService(plan, other, unixFetch)]);
-  const reasons = await Promise.all(signs);
-  const reason = reasons.find((one) => one !== null);
-  if (reason === undefined) return;
-  const advice =
-    plan.fence?.kind === "forked"
-      ? "Keep this folder until you have exported its keys: see `synod fork --help`."
-      : "If that cluster works, start this member again, or replace it with a new one.";
-  throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${reason} Nothing was changed. ${advice}`);
-}
-
-async function signOfService(
-  { member, cluster }: RecoveryPlan,
-  { name, address }: MemberInfo,
-  via?: Fetch,
-): Promise<string | null> {
-  const timeoutMs = SLOWEST_CONNECTION_MS;
-  const url = new URL(`http://${address}/readyz`);
-  // Secure members show their status only to known callers, but their readiness to everybody.
-  const [status, response] = await Promise.all([
-    fetchStatus(url.origin, timeoutMs, via && { fetch: via }),
-    exchange({ method: "GET", url, timeoutMs, fetch: via ?? fetch }).catch(() => null),
-  ]);
-  if (status !== null) {
-    const isLed = status.cluster === cluster && ![null, member].includes(status.leader);
-    return isLed ? `${status.name} says that ${status.leader} leads the old cluster.` : null;
-  }
-  if (response === null) return null;
-  if (response.body.includes('"ready":true'))
-    return `${name} at ${address} is ready, so its cluster still has a quorum.`;
-  // A peer port with TLS shows neither.
-  return response.body.includes("SYNOD_ERR_TLS_REQUIRED")
-    ? `${name} at ${address} still runs, and may have a quorum. To recover, stop it first.`
-    : null;
 }
 
 /** Explains what is kept and what may be lost. */

@@ -2,11 +2,12 @@ import { Command } from "commander";
 import { writable } from "../client/own-keys.ts";
 import { untilAborted } from "../client/signals.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
-import { type Contest, runContest } from "./run/contest.ts";
-import { healthCheck } from "./run/health-check.ts";
-import { runCommand } from "./run/run-command.ts";
-import { requireSeparator } from "./run/separator.ts";
-import { parsePageUrl, parsePeriod, toMs } from "./values.ts";
+import { type Contest, runContest } from "./contest.ts";
+import { healthCheck } from "../child-command/health-check.ts";
+import { runCommand } from "../child-command/run-command.ts";
+import { toMs } from "../base/time/clock.ts";
+import { requireSeparator } from "./separator.ts";
+import { parsePageUrl, parsePeriod } from "./values.ts";
 
 interface RegisterFlags extends EndpointFlags {
   readonly ttl: number;

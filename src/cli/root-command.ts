@@ -1,11 +1,11 @@
 import { Command } from "commander";
 import { refuseEtcdData, type Successor } from "../server/process/etcd-data.ts";
 import { VERSION } from "../server/process/version.ts";
+import { printable } from "../base/text/printable.ts";
 import { useCredentials } from "./credentials.ts";
 import { acceptEarlyEndpoint, takesEndpoint } from "./early-endpoint.ts";
 import { acceptKubernetes } from "./kubernetes-option.ts";
 import { checkValues, refuseMisspelledVariables } from "./strict-values.ts";
-import { printable } from "./table.ts";
 
 const EXAMPLES = `
 Examples:

@@ -1,11 +1,11 @@
 import { Command } from "commander";
 import type { PeerStatus, Status } from "../api/service.ts";
 import type { Members } from "../api/types.ts";
-import { ballotName } from "./dev/dev-view.ts";
+import { ballotName } from "../dev/dev-view.ts";
 import { explainLostVoters } from "../server/health/lost-voters.ts";
 import { fetchStatus, MemberClient } from "../api/calls/member-client.ts";
 import { chooseEndpoint, clientEndpoints } from "./endpoint.ts";
-import { describeHealth } from "./inspect/describe-health.ts";
+import { describeHealth } from "../client/admin/describe-health.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { explainOldCopies } from "../api/old-copies.ts";
 import { formatPeers } from "../engine/founding/peer-list.ts";

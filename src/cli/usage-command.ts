@@ -5,11 +5,12 @@ import { connect } from "./connect.ts";
 import type { ClientLoad } from "../api/types.ts";
 import { quotaBytesOf } from "../base/errors/limits.ts";
 import { clientEndpoints } from "./endpoint.ts";
-import { folderOf } from "./inspect/folders.ts";
-import { loadOf, ratesOf, SAMPLE_SECONDS } from "./inspect/load.ts";
+import { folderOf } from "../console/server/folders.ts";
+import { loadOf, ratesOf, SAMPLE_SECONDS } from "../console/server/load.ts";
+import type { Report } from "../base/text/progress.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { formatTable } from "./table.ts";
-import { type Report, withProgress } from "./progress.ts";
+import { withProgress } from "./progress.ts";
 
 const MAX_ROWS = 20;
 

@@ -8,9 +8,6 @@ import type { LeaseId } from "../api/types.ts";
 import { isNodeCount, MAX_NODES } from "../local/dev-folder.ts";
 import { isMemberId, isMemberName } from "../paxos/ids.ts";
 
-/** The local cluster's folder unless `--data` is given. */
-export const DEFAULT_DEV_FOLDER = ".synod/dev";
-
 export function parseNodeCount(text: string): number {
   const count = parseWhole(text);
   if (count === null || !isNodeCount(count))
@@ -47,11 +44,6 @@ export function parseSeconds(text: string): number {
   if (ms === null)
     throw new InvalidArgumentError("It must be a number of seconds, or have a unit: 10, 0.5, 500ms, 5m.");
   return ms / 1_000;
-}
-
-/** Converts seconds to whole milliseconds. Multiplying is not enough: 1000 * 16.1 is 16100.000000000002. */
-export function toMs(seconds: number): number {
-  return Math.round(1_000 * seconds);
 }
 
 /** Parses a duration given in milliseconds or with a unit. Returns milliseconds. */

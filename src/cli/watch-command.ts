@@ -6,11 +6,11 @@ import { type Entry, leaseIdOf } from "../client/values/entry.ts";
 import { keyBytes } from "../client/values/key-text.ts";
 import type { Change } from "../client/watches/change.ts";
 import type { WatchedRevision } from "../client/watches/watch.ts";
+import { printable, printableJson } from "../base/text/printable.ts";
 import { reportOnce } from "./connect.ts";
 import { clientEndpoints } from "./endpoint.ts";
 import { type EndpointFlags, withEndpoint } from "./options.ts";
 import { reportOutages } from "./outages.ts";
-import { printable, printableJson } from "./table.ts";
 import { parseCount } from "./values.ts";
 
 interface WatchFlags extends EndpointFlags {

@@ -1,10 +1,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished, vi } from "vitest";
-import { chooseAmong, chooseEndpoint } from "../../src/cli/endpoint.ts";
+import { chooseEndpoint } from "../../src/cli/endpoint.ts";
 import type { Status } from "../../src/api/types.ts";
 import { MEMBER_PORT } from "../../src/controller/resource/names.ts";
 import { serve } from "../support/serve.ts";
+import { chooseAmong } from "../../src/client/admin/choose-member.ts";
 
 const NOBODY = "http://127.0.0.1:1";
 const FOLLOWER: Partial<Status> = { role: "follower", cluster: "c".repeat(32), fenced: null };

@@ -1,5 +1,6 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { type Report, withProgress } from "../../src/cli/progress.ts";
+import { withProgress } from "../../src/cli/progress.ts";
+import type { Report } from "../../src/base/text/progress.ts";
 
 afterEach(() => void vi.useRealTimers());
 

@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
 import { expect, it } from "vitest";
-import { Load } from "../../src/cli/chaos/load.ts";
+import { Load } from "../../src/chaos/load.ts";
 import { type Client, type Entry, type HeldLock } from "../../src/index.ts";
 import { isAcknowledgedWrite, type Request, type Result } from "../../src/simulation/linearizability/operation.ts";
 import { type Cluster, startCluster } from "../../src/testing/index.ts";

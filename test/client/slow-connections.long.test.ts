@@ -2,12 +2,12 @@ import { EventEmitter, once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { run } from "../../tools/programs.ts";
-import { DevFollower } from "../../src/cli/dev/dev-follower.ts";
-import { chooseAmong } from "../../src/cli/endpoint.ts";
-import { readMembers } from "../../src/cli/inspect/members.ts";
+import { DevFollower } from "../../src/dev/dev-follower.ts";
+import { readMembers } from "../../src/console/server/members.ts";
 import { type Cluster, startCluster } from "../../src/testing/index.ts";
 import { MAIN } from "../../tools/harness/paths.ts";
 import { serve } from "../support/serve.ts";
+import { chooseAmong } from "../../src/client/admin/choose-member.ts";
 
 let cluster: Cluster;
 beforeAll(async () => void (cluster = await startCluster({ members: 3 })));

@@ -1,8 +1,8 @@
 import { afterAll, expect, it } from "vitest";
-import { readLevel } from "../../src/cli/inspect/folders.ts";
-import { MAX_SCANNED, readLease } from "../../src/cli/inspect/leases.ts";
-import { readLocks } from "../../src/cli/inspect/locks.ts";
-import { Reader } from "../../src/cli/inspect/reader.ts";
+import { readLevel } from "../../src/console/server/folders.ts";
+import { MAX_SCANNED, readLease } from "../../src/console/server/leases.ts";
+import { readLocks } from "../../src/console/server/locks.ts";
+import { Reader } from "../../src/console/server/reader.ts";
 import { RawClient } from "../../src/client/raw-client.ts";
 import { startCluster } from "../../src/testing/index.ts";
 import { fill } from "./fill.ts";

@@ -1,11 +1,11 @@
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { readLevel, readSpace } from "../../src/cli/inspect/folders.ts";
-import { readHistory, readValue } from "../../src/cli/inspect/history.ts";
-import { MAX_SCANNED } from "../../src/cli/inspect/leases.ts";
-import { readLocks } from "../../src/cli/inspect/locks.ts";
-import { BUDGET, Reader } from "../../src/cli/inspect/reader.ts";
-import { readWatches } from "../../src/cli/inspect/watches.ts";
+import { readLevel, readSpace } from "../../src/console/server/folders.ts";
+import { readHistory, readValue } from "../../src/console/server/history.ts";
+import { MAX_SCANNED } from "../../src/console/server/leases.ts";
+import { readLocks } from "../../src/console/server/locks.ts";
+import { BUDGET, Reader } from "../../src/console/server/reader.ts";
+import { readWatches } from "../../src/console/server/watches.ts";
 import { partName } from "../../src/client/coordination/recipe-names.ts";
 import { RawClient } from "../../src/client/raw-client.ts";
 import { merge, UNREAD } from "../../src/console/tree.ts";

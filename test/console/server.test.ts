@@ -1,8 +1,8 @@
 import { EventEmitter } from "node:events";
 import { request } from "node:http";
 import { afterAll, expect, it } from "vitest";
-import { requestTo } from "../../src/cli/dev/link-token.ts";
-import { serveLive } from "../../src/cli/dev/live-server.ts";
+import { requestTo } from "../../src/console/server/link-token.ts";
+import { serveLive } from "../../src/dev/live-server.ts";
 
 const server = await serveLive(Object.assign(new EventEmitter(), { list: () => [], reachable: () => [] }), {
   cluster: "empty",

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { defaultFetch } from "../../src/security/credentials/fetch-with.ts";
-import { requestTo } from "../../src/cli/dev/link-token.ts";
+import { requestTo } from "../../src/console/server/link-token.ts";
 import { beforeAll, describe, expect, test } from "vitest";
 import { Program } from "../../tools/harness/program.ts";
 import { changeLeader } from "../../tools/harness/kubernetes/change-leader.ts";

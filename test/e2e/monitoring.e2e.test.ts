@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { inTemporaryFolder } from "../../tools/programs.ts";
-import type { Result } from "../../src/cli/chaos/result.ts";
+import type { Result } from "../../src/chaos/result.ts";
 import { Prometheus } from "../monitoring/prometheus.ts";
 import { RULE_FILES } from "../monitoring/rules.ts";
 import { findTool } from "../../tools/install/path.ts";

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import { DASHBOARD_FILES, DASHBOARD_FOLDER } from "../../tools/dashboards/files.ts";
 import { exposedFamilies } from "../../tools/reference/metric-families.ts";
-import { COLOURS } from "../../src/cli/chaos/colours.ts";
+import { COLOURS } from "../../src/chaos/colours.ts";
 import { expressionsOf, type Dashboard, metricsIn, readDashboard } from "../../tools/dashboards/read.ts";
 
 const NAMES = Object.keys(DASHBOARD_FILES);

@@ -1,7 +1,7 @@
 import type { Builder } from "@grafana/grafana-foundation-sdk/cog";
 import * as grafana from "@grafana/grafana-foundation-sdk/dashboard";
 import * as prometheus from "@grafana/grafana-foundation-sdk/prometheus";
-import { COLOURS } from "../../src/cli/chaos/colours.ts";
+import { COLOURS } from "../../src/chaos/colours.ts";
 import { DATA_SOURCE, MIN_STEP, type Panel } from "./panel.ts";
 
 /** A row of the dashboard. Its panels wrap after 24 columns. */

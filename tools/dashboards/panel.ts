@@ -7,7 +7,7 @@ import * as stat from "@grafana/grafana-foundation-sdk/stat";
 import * as stateTimeline from "@grafana/grafana-foundation-sdk/statetimeline";
 import * as grafanaTable from "@grafana/grafana-foundation-sdk/table";
 import * as timeSeries from "@grafana/grafana-foundation-sdk/timeseries";
-import { COLOURS, type Meaning } from "../../src/cli/chaos/colours.ts";
+import { COLOURS, type Meaning } from "../../src/chaos/colours.ts";
 import { labelled, type Query } from "./queries.ts";
 
 /** A panel without id and size, which the dashboard gives it. */

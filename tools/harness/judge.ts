@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { type Check, linearizability } from "../../src/cli/chaos/checks.ts";
+import { type Check, linearizability } from "../../src/chaos/checks.ts";
 import { isAcknowledgedWrite, type Operation } from "../../src/simulation/linearizability/operation.ts";
 import { HISTORY_FOLDER } from "./paths.ts";
 

@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { text } from "node:stream/consumers";
-import type { Send } from "../../src/cli/chaos/operations.ts";
+import type { Send } from "../../src/chaos/operations.ts";
 import type { Outcome, Request, Result } from "../../src/simulation/linearizability/operation.ts";
 
 export interface PlainHttpOptions {

@@ -43,3 +43,8 @@ export function pause(clock: Clock, delayMs: number, signal: AbortSignal): Promi
 export function atMost(clock: Timers, delayMs: number, work: Promise<void>): Promise<void> {
   return new Promise((resolve, reject) => void work.finally(clock.schedule(delayMs, resolve)).then(resolve, reject));
 }
+
+/** Converts seconds to whole milliseconds. Multiplying is not enough: 1000 * 16.1 is 16100.000000000002. */
+export function toMs(seconds: number): number {
+  return Math.round(1_000 * seconds);
+}

@@ -1,9 +1,9 @@
 import { readFolder } from "../../engine/member/disk/read-folder.ts";
 import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
-import { count } from "../table.ts";
 import { finishExport, writeExport } from "./export.ts";
-import { pairLine } from "./export-file.ts";
+import { pairLine } from "../../export-file/format.ts";
 import { allKeys } from "../../server/recovery/all-keys.ts";
+import { count } from "../../base/text/printable.ts";
 
 /** Includes the writes that the member has only accepted, because they may have been acknowledged. */
 export async function exportFolder({ data, leased }: { readonly data: string; readonly leased?: true }): Promise<void> {

@@ -5,8 +5,8 @@ import { clientEndpoints } from "../endpoint.ts";
 import type { EndpointFlags } from "../options.ts";
 import { writeOutput } from "../output.ts";
 import { withProgress } from "../progress.ts";
-import { count } from "../table.ts";
-import { endLine, pairLine } from "./export-file.ts";
+import { endLine, pairLine } from "../../export-file/format.ts";
+import { count } from "../../base/text/printable.ts";
 
 /** Leaves out keys with a lease. Without their leases, locks and registrations would stay forever. */
 export async function exportKeys(prefix: string, flags: EndpointFlags & { readonly revision?: number }): Promise<void> {

@@ -4,7 +4,8 @@ import { SynodError } from "../../base/errors/synod-error.ts";
 import { chooseEndpoint } from "../endpoint.ts";
 import type { EndpointFlags } from "../options.ts";
 import { requireNoTerminal, writeOutput } from "../output.ts";
-import { formatTable, printable, printableJson, showBytes } from "../table.ts";
+import { formatTable } from "../table.ts";
+import { printable, printableJson, showBytes } from "../../base/text/printable.ts";
 import { call, callForJson, keyPath } from "./calls.ts";
 
 interface ReadFlags extends EndpointFlags {

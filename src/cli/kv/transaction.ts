@@ -5,7 +5,7 @@ import { anyObject, badRequest } from "../../base/input/checks.ts";
 import { parseJson } from "../../base/input/json.ts";
 import { reading } from "../../store/backup/local-files.ts";
 import { CONDITION_FAILED } from "../failure.ts";
-import { count, printableJson } from "../table.ts";
+import { count, printableJson } from "../../base/text/printable.ts";
 import { callForJson, guardOf, type WriteFlags } from "./calls.ts";
 import { readAll, standardInput } from "./input.ts";
 import { lineOf, type ListedItem, type Page, shownValue } from "./read.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
-import type { Result } from "../../../src/cli/chaos/result.ts";
+import type { Result } from "../../../src/chaos/result.ts";
 import { Program } from "../../../tools/harness/program.ts";
 import { HISTORY_FOLDER, MAIN } from "../../../tools/harness/paths.ts";
 import { timeLimit } from "../../../tools/harness/time-limit.ts";

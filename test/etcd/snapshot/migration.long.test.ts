@@ -4,7 +4,6 @@ import { readdirSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { createCa, issueClientCertificate, issueServerCertificate } from "../../../src/security/certificates/issue.ts";
-import { restoreEtcdSnapshot } from "../../../src/cli/backup/restore-etcd-snapshot.ts";
 import { DIGEST_BYTES } from "../../../src/etcd/snapshot/records.ts";
 import { ALL_KEYS } from "../../../src/store/key-range.ts";
 import type { Program } from "../../../tools/harness/program.ts";
@@ -15,6 +14,7 @@ import { connect, DENIED, FOREIGN, logIn, NO_USER, OWN, protect } from "../login
 import { type Request, textOf } from "../requests.ts";
 import { untilHealthy } from "../until-healthy.ts";
 import { SeparateMembers } from "../../../tools/harness/process/separate-members.ts";
+import { restoreEtcdSnapshot } from "../../../src/cli/import-etcd.ts";
 import { etcdctl, startEtcd, startImport, startProxy, tool } from "./migration.ts";
 
 const HAS_TOOLS = ["etcd", "etcdctl", "etcdutl"].every((name) => spawnSync(name, ["--help"]).error === undefined);

@@ -3,10 +3,11 @@ import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { readBackup } from "../../../src/store/backup/backup-location.ts";
 import { backupName } from "../../../src/store/backup/backup-name.ts";
-import { checkBackup } from "../../../src/cli/backup/checked-backup.ts";
+import { checkBackup } from "../../../src/server/recovery/checked-backup.ts";
 import { Program, Scratch } from "../../../tools/harness/program.ts";
 import { SYNOD, synod } from "../../../tools/harness/process/separate-members.ts";
 import { mountable, SmallDisk } from "../../process/small-disk.ts";
+import { withProgress } from "../../../src/cli/progress.ts";
 import { sampleBackup, serveBackup } from "./backup-source.ts";
 
 const BACKUP = sampleBackup();
@@ -60,7 +61,7 @@ it.each([
   ["endless zeros", () => "/dev/zero"],
 ])("refuses a backup with %s before it creates anything (check 36)", async (_, damaged) => {
   const [file, data] = [damaged(), join(scratch.folder(), "data")];
-  await expect(checkBackup(file, {})).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_BACKUP" });
+  await expect(checkBackup(file, {}, withProgress)).rejects.toMatchObject({ code: "SYNOD_ERR_BAD_BACKUP" });
   const result = await synod(["backup", "restore", file, "--data", data, "--name", "a", "--address", "a:1"]);
   expect(result).toEqual({ code: 1, output: expect.stringMatching(/^SYNOD_ERR_BAD_BACKUP/) });
   expect(existsSync(data)).toBe(false);

@@ -1,4 +1,4 @@
-import type { Checks } from "../../../src/cli/chaos/checks.ts";
+import type { Checks } from "../../../src/chaos/checks.ts";
 import { isAcknowledgedWrite, type Operation } from "../../../src/simulation/linearizability/operation.ts";
 import { type Gap, longestGap } from "../../../src/simulation/linearizability/write-gap.ts";
 import { judge, saveHistory, type Summary } from "../judge.ts";

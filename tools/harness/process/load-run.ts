@@ -1,5 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { Load, type LoadOptions } from "../../../src/cli/chaos/load.ts";
+import { Load, type LoadOptions } from "../../../src/chaos/load.ts";
 import { isAcknowledgedWrite, type Operation } from "../../../src/simulation/linearizability/operation.ts";
 import { SeededRandom } from "../../../src/simulation/scenario/seeded-random.ts";
 import { judge, summarise, type Summary } from "../judge.ts";

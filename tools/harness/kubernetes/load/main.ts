@@ -2,11 +2,11 @@
 import { randomUUID } from "node:crypto";
 import { createServer } from "node:http";
 import { SynodClient } from "synod";
-import { Audit } from "../../../../src/cli/chaos/audit.ts";
-import { checkAll, type Checks } from "../../../../src/cli/chaos/checks.ts";
-import { Load } from "../../../../src/cli/chaos/load.ts";
-import { overClient, type Send } from "../../../../src/cli/chaos/operations.ts";
-import { nowNs } from "../../../../src/cli/chaos/time.ts";
+import { Audit } from "../../../../src/chaos/audit.ts";
+import { checkAll, type Checks } from "../../../../src/chaos/checks.ts";
+import { Load } from "../../../../src/chaos/load.ts";
+import { overClient, type Send } from "../../../../src/chaos/operations.ts";
+import { nowNs } from "../../../../src/chaos/time.ts";
 import { SeededRandom } from "../../../../src/simulation/scenario/seeded-random.ts";
 import { CONTROL_PORT, type LoadSettings, type Page } from "./settings.ts";
 

@@ -1,0 +1,39 @@
+import { randomInt } from "node:crypto";
+import { SynodClient } from "../client/client.ts";
+import type { Load } from "./load.ts";
+import { overClient } from "./operations.ts";
+
+const WORKERS = 6;
+const HOLDERS = 2;
+
+/** Makes a client that knows all members. Its number chooses the member that it tries first. */
+type Connect = (number: number) => SynodClient;
+
+export function connector(urls: () => readonly string[]): Connect {
+  const atStart = urls();
+  return (number) => {
+    const all = [...new Set([...atStart, ...urls()])];
+    const first = number % all.length;
+    const client = new SynodClient({ endpoints: [...all.slice(first), ...all.slice(0, first)] });
+    // Outages are the purpose of a run.
+    client.on("warning", () => {});
+    return client;
+  };
+}
+
+/** Starts the clients of `synod chaos`. All their keys have the prefix and the lease. */
+export function addClients(load: Load, connect: Connect, prefix: string, lease: string): void {
+  // Failovers would gather all workers on one member. So each returns to its own member every few seconds.
+  const work = async (number: number): Promise<void> => {
+    await using client = connect(number);
+    // The time to connect is not the latency of a request.
+    await client.status().catch(() => {});
+    await load.work(number, overClient(client.namespace(prefix), { lease }), randomInt(100, 300));
+  };
+  const hold = async (number: number): Promise<void> => {
+    await using client = connect(number);
+    await load.hold(number, client.namespace(prefix), { lease });
+  };
+  for (let count = 0; count < WORKERS; count++) load.add(work);
+  for (let count = 0; count < HOLDERS; count++) load.add(hold);
+}

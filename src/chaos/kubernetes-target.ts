@@ -1,0 +1,160 @@
+import type { V1ConfigMap, V1Node, V1Pod } from "@kubernetes/client-node";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { systemClock } from "../base/system/system-clock.ts";
+import { pause } from "../base/time/clock.ts";
+import { isOutcome } from "../controller/kube/kube-error.ts";
+import type { Place } from "../controller/kube/resources.ts";
+import { UNMET_REASONS } from "../controller/plan/unmet-fields.ts";
+import { DATA_CLAIM, namesOf } from "../controller/resource/names.ts";
+import { type Condition, KIND, type PaxosCluster } from "../controller/resource/paxos-cluster.ts";
+import type { LocalNode } from "../local/local-node.ts";
+import type { PodNodes } from "../pods/pod-nodes.ts";
+import type { Method, Target } from "./target.ts";
+
+/** How long a drained node stays cordoned. The member stops meanwhile, and its next pod looks for another node. */
+const CORDON_MS = 10_000;
+
+/** A PaxosCluster, with the rights of the kubeconfig's user. */
+export class KubernetesTarget implements Target {
+  readonly description: string;
+  readonly tunnelled = true;
+  readonly #pods: PodNodes;
+  /** The ballot in the leader's ConfigMap before the last fault. A change shows that a controller runs. */
+  #recordedBallot: string | undefined;
+
+  constructor(pods: PodNodes) {
+    this.#pods = pods;
+    this.description = `the cluster ${pods.cluster} in the namespace ${pods.namespace}, context ${pods.context}`;
+  }
+
+  nameFault(method: Method, whom: string): string {
+    return {
+      stop: `delete ${whom}`,
+      kill: `delete ${whom} by force`,
+      wipe: `delete ${whom} with its volume`,
+      drain: `drain the node of ${whom}`,
+    }[method];
+  }
+
+  nodes(): readonly LocalNode[] {
+    return this.#pods.list();
+  }
+
+  async boots(): Promise<ReadonlyMap<string, string>> {
+    const bootOf = ({ metadata, status }: V1Pod): string =>
+      `${metadata?.uid} ${status?.containerStatuses?.map(({ restartCount }) => restartCount).join()}`;
+    return new Map((await this.#pods.refresh()).filter(runs).map((pod) => [nameOf(pod), bootOf(pod)]));
+  }
+
+  async findings(): Promise<readonly string[]> {
+    const { client, namespace, cluster: name } = this.#pods;
+    const pods = await this.#pods.refresh();
+    const cluster = await client.get<PaxosCluster>({ kind: KIND, namespace, name });
+    if (cluster === null) throw obstacle("The PaxosCluster does not exist.");
+    if (cluster.spec.pause === true) throw obstacle("The PaxosCluster is paused.");
+    const findings = findingsOf(cluster, pods);
+    if (findings.length > 0) return findings;
+    const unmet = cluster.status?.conditions?.find(isUnmetField);
+    if (unmet !== undefined) throw obstacle(unmet.message);
+    await Promise.all(pods.map((pod) => this.#requireWayBack(pod)));
+    return [];
+  }
+
+  /** Throws if a pod would not come back as it was. The conditions would not tell if the controller is down. */
+  async #requireWayBack(pod: V1Pod): Promise<void> {
+    const { client } = this.#pods;
+    const claim = await client.get(this.#claimOf(nameOf(pod)));
+    if (claim === null || claim.metadata?.deletionTimestamp !== undefined)
+      throw obstacle(`The volume of ${nameOf(pod)} is being deleted.`);
+    const node = await client.get<V1Node>(nodeOf(pod)).catch((error: unknown) => {
+      if (!isOutcome(error, "forbidden")) throw error;
+    });
+    if (node?.spec?.unschedulable === true)
+      throw obstacle(`The node ${pod.spec?.nodeName} of ${nameOf(pod)} is cordoned.`);
+  }
+
+  async takeDown(member: string, method: Method, hurry: AbortSignal): Promise<void> {
+    const { client, namespace, cluster } = this.#pods;
+    const before = this.#recordedBallot;
+    const record = await client.get<V1ConfigMap>({
+      kind: "ConfigMap",
+      namespace,
+      name: namesOf(cluster).leaderConfigMap,
+    });
+    this.#recordedBallot = record?.data?.["ballot"];
+    if (method === "drain") return this.#drain(this.#pods.pod(member), hurry);
+    if (method !== "wipe") return this.#pods.act(member, method);
+    if (this.#recordedBallot !== before) return this.#wipe(member);
+    throw obstacle(
+      "No controller has recorded the last election, so none would replace a member. No volume was deleted.",
+    );
+  }
+
+  async #wipe(member: string): Promise<void> {
+    // The claim comes first, or the next pod could still use it.
+    await this.#pods.client.delete(this.#claimOf(member));
+    await this.#pods.act(member, "stop").catch(({ message }: Error) => {
+      const advice = `The claim of ${member} is already deleted. Delete that pod, and the controller replaces it.`;
+      throw new SynodError("SYNOD_ERR_KUBERNETES", `${message}. ${advice}`);
+    });
+  }
+
+  /** Unlike `kubectl drain`, this leaves all other pods on the node. */
+  async #drain(pod: V1Pod, hurry: AbortSignal): Promise<void> {
+    const { client } = this.#pods;
+    const node = nodeOf(pod);
+    const cordon = (unschedulable: boolean): Promise<unknown> => client.patch(node, { spec: { unschedulable } });
+    // This covers a lost answer, a refusal to uncordon, and a second Ctrl-C.
+    const remind = (): void =>
+      void process.stderr.write(`A node may still be cordoned. Run \`kubectl uncordon ${node.name}\`.\n`);
+    process.on("exit", remind);
+    await cordon(true).catch((error: unknown) => {
+      if (isOutcome(error, "forbidden")) process.off("exit", remind);
+      throw error;
+    });
+    try {
+      await client.evict(pod);
+      await pause(systemClock, CORDON_MS, hurry);
+    } finally {
+      await cordon(false);
+      process.off("exit", remind);
+    }
+  }
+
+  #claimOf(pod: string): Place {
+    return { kind: "PersistentVolumeClaim", namespace: this.#pods.namespace, name: `${DATA_CLAIM}-${pod}` };
+  }
+
+  [Symbol.dispose](): void {
+    this.#pods.close();
+  }
+}
+
+function findingsOf({ metadata, spec, status }: PaxosCluster, pods: readonly V1Pod[]): readonly string[] {
+  if (status?.observedGeneration !== metadata.generation) return ["The controller has not seen the latest spec."];
+  const isReady = (pod: V1Pod): boolean =>
+    runs(pod) && pod.status?.conditions?.find(({ type }) => type === "Ready")?.status === "True";
+  const troubles = (status.conditions ?? []).filter(
+    ({ type, status }) => (type === "Degraded" || type === "Progressing") && status === "True",
+  );
+  return [
+    ...(pods.length === spec.replicas ? [] : [`There are ${pods.length} pods, not ${spec.replicas}.`]),
+    ...pods.filter((pod) => !isReady(pod)).map((pod) => `${nameOf(pod)} is not ready.`),
+    ...new Set(troubles.filter((it) => !isUnmetField(it)).map(({ message }) => message)),
+  ];
+}
+
+/** No fault causes this, but it can begin during a run. For example, a load balancer becomes overdue. */
+function isUnmetField({ type, reason }: Condition): boolean {
+  return type === "Degraded" && UNMET_REASONS.some((unmet) => unmet === reason);
+}
+
+function runs({ metadata, status }: V1Pod): boolean {
+  const started = status?.containerStatuses?.every(({ state }) => state?.running !== undefined) === true;
+  return started && metadata?.deletionTimestamp === undefined;
+}
+
+/** It keeps the test from going on, but is no failure of the cluster. */
+const obstacle = (text: string): SynodError => new SynodError("SYNOD_ERR_UNHEALTHY", text);
+const nameOf = (pod: V1Pod): string => pod.metadata?.name ?? "";
+const nodeOf = (pod: V1Pod): Place => ({ kind: "Node", name: pod.spec?.nodeName });

@@ -1,0 +1,56 @@
+import type { ServiceEvent } from "../api/service.ts";
+import type { NamedBallot } from "../api/types.ts";
+import { systemClock } from "../base/system/system-clock.ts";
+import { pause } from "../base/time/clock.ts";
+import { followStream } from "../client/admin/event-stream.ts";
+import { ballotName } from "../dev/dev-view.ts";
+import type { LocalNode } from "../local/local-node.ts";
+import { nowMs } from "./time.ts";
+
+/** The pause between attempts to open a member's events. News of a restarted leader can be this late. */
+const RECONNECT_MS = 250;
+/** A tunnel to a node that has lost its power stays open. A quiet stream is opened again after this time. */
+const IDLE_MS = 20_000;
+
+export interface Leader {
+  readonly name: string;
+  /** Such as "3.synod-1". */
+  readonly ballot: string;
+  /** When the news arrived. The member's own clock may differ from ours. */
+  readonly atMs: number;
+  /** When it stepped down. Absent if it did not say so. */
+  untilMs?: number;
+}
+
+/** Calls `onLeader` for the owner of `first`, and for each leader with a higher ballot, until `signal` is aborted. */
+export async function followLeaders(
+  nodes: () => readonly LocalNode[],
+  first: NamedBallot,
+  onLeader: (leader: Leader) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const announce = (ballot: NamedBallot): NamedBallot & { readonly leader: Leader } => {
+    const leader = { name: ballot.memberName ?? ballot.memberId, ballot: ballotName(ballot), atMs: nowMs() };
+    onLeader(leader);
+    return { ...ballot, leader };
+  };
+  let last = announce(first);
+  const onEvent = ({ data }: { readonly data: string }): void => {
+    const { type, ballot } = JSON.parse(data) as ServiceEvent & { readonly ballot: NamedBallot };
+    if (type === "steppedDown" && ballotName(ballot) === last.leader.ballot) last.leader.untilMs ??= nowMs();
+    if (type !== "leaderReady") return;
+    if (ballot.round === last.round ? ballot.memberId > last.memberId : ballot.round > last.round)
+      last = announce(ballot);
+  };
+  const open = new Set<string>();
+  for (; !signal.aborted; await pause(systemClock, RECONNECT_MS, signal)) {
+    for (const { url, state } of nodes()) {
+      if (state !== "running" || open.has(url)) continue;
+      open.add(url);
+      // From the first event on, because a restarted member may have won already.
+      void followStream({ url: `${url}/v1/events`, lastEventId: "0", idleMs: IDLE_MS, signal, onEvent }).then(() =>
+        open.delete(url),
+      );
+    }
+  }
+}

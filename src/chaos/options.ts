@@ -1,0 +1,19 @@
+import type { KubernetesFlags } from "../pods/connect-to-pods.ts";
+
+/** The whole history of a run is checked in memory. An hour has about a million requests. */
+export const MAX_SECONDS = 3_600;
+
+export interface ChaosFlags extends Partial<KubernetesFlags> {
+  readonly watch?: true;
+  readonly outage?: true;
+  readonly deleteVolumes?: true;
+  readonly drain?: true;
+  readonly faults?: number;
+  /** In seconds, like `timeout`. */
+  readonly duration?: number;
+  readonly timeout: number;
+  readonly keyPrefix: string;
+  readonly report?: string;
+  readonly json?: true;
+  readonly yes?: true;
+}

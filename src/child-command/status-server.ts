@@ -1,0 +1,28 @@
+import type { AddressInfo } from "node:net";
+import { listenError, listenOptions, parseListen } from "../base/system/host-port.ts";
+import { createCountedServer } from "../net/ledger/http-server.ts";
+import { Ledger, SMALL_SERVER_BYTES } from "../net/ledger/ledger.ts";
+
+/** Responds to `GET /` with JSON. Rejects with `SYNOD_ERR_BAD_REQUEST` if it cannot listen on `address`. */
+export async function serveStatus(
+  address: string,
+  status: () => object,
+): Promise<{ readonly url: string; readonly close: () => void }> {
+  const server = createCountedServer(new Ledger(SMALL_SERVER_BYTES), {}, (request, response) => {
+    const found = request.url?.split("?", 1)[0] === "/";
+    const allowed = request.method === "GET" || request.method === "HEAD";
+    response.writeHead(!found ? 404 : allowed ? 200 : 405, { "content-type": "application/json" });
+    response.end(found && allowed ? `${JSON.stringify(status())}\n` : undefined);
+  });
+  const { host, port } = parseListen(address);
+  await new Promise<void>((resolve, reject) => {
+    server.once("error", (error) => reject(listenError({ host, port }, error)));
+    server.listen(listenOptions({ host, port }), resolve);
+  });
+  const { port: chosen } = server.address() as AddressInfo;
+  const close = (): void => {
+    server.close();
+    server.closeAllConnections();
+  };
+  return { url: `http://${host.includes(":") ? `[${host}]` : host}:${chosen}`, close };
+}

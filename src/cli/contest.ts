@@ -1,0 +1,92 @@
+import { RawClient } from "../client/raw-client.ts";
+import { closeScope, rootScope, type Scope } from "../client/scope.ts";
+import { reportOnce } from "./connect.ts";
+import { badRequest } from "../base/input/checks.ts";
+import { clientEndpoints } from "./endpoint.ts";
+import { reportFailure } from "./failure.ts";
+import { addVariable } from "../child-command/environment.ts";
+import { exitCodeOf, onStopSignal, type StopSignal } from "../child-command/signals.ts";
+
+/** Exit codes of `synod lock` and `synod elect` themselves. Shells and common tools do not use the first three. */
+export const EXIT = {
+  /** `--no-wait`: somebody else holds the lock. */
+  held: 113,
+  /** `--wait`: the wait timed out. */
+  timedOut: 114,
+  /** The lock was lost while the command ran. */
+  lost: 115,
+  /** Anything else that kept the command from running, as with `timeout` and `env`. */
+  failed: 125,
+} as const;
+
+const COMMAND_EXITS = `\
+  125       synod failed before it could run the command
+  126, 127  the command cannot be executed, or was not found
+  other     the exit code of the command; 128 + N if signal N ended it
+`;
+
+export const ELECT_EXIT_HELP = `
+Exit codes:
+${COMMAND_EXITS}`;
+
+export const LOCK_EXIT_HELP = `
+Exit codes:
+  113       another process holds the lock (with --no-wait)
+  114       the lock was not free in time (with --wait)
+  115       the lock was lost while the command ran
+${COMMAND_EXITS}`;
+
+/** These warnings are news each time. */
+const NEWS = new Set([
+  "SYNOD_ERR_LOCK_LOST",
+  "SYNOD_ERR_KEY_TAKEN",
+  "SYNOD_ERR_STILL_RUNNING",
+  "SYNOD_ERR_TICK_SKIPPED",
+]);
+
+/** These commands work below `SynodClient`, because their watchdog needs the exact times of a lease. */
+export interface Contest {
+  readonly scope: Scope<string>;
+  /** Aborted when this process is asked to stop. */
+  readonly stop: AbortSignal;
+}
+
+/** Runs `work` with a client, and exits with the code that `work` returns. */
+export async function runContest(
+  endpoint: string | undefined,
+  work: (contest: Contest) => Promise<number>,
+): Promise<void> {
+  const stop = new AbortController();
+  const forget = onStopSignal((signal) => stop.abort(signal));
+  await using cleanUp = new AsyncDisposableStack();
+  // If the child command calls synod, it should reach the same cluster.
+  if (endpoint !== undefined) addVariable("SYNOD_ENDPOINT", endpoint);
+  try {
+    const scope = cleanUp.adopt(rootScope(new RawClient({ endpoints: clientEndpoints(endpoint) })), closeScope);
+    const onRetry = reportOnce();
+    scope.raw.calls.events.on("warning", (warning) => {
+      if (NEWS.has(warning.code)) process.stderr.write(`synod: ${warning.code}: ${warning.message}\n`);
+      else onRetry(warning);
+    });
+    process.exitCode = await work({ scope, stop: stop.signal });
+  } catch (error) {
+    process.exitCode = stop.signal.aborted ? exitCodeOf(stop.signal.reason as StopSignal) : fail(error);
+  } finally {
+    forget();
+  }
+}
+
+/** Throws if this process runs under the lock `name`. Its holder waits for this process, so both would wait forever. */
+export async function refuseOwnLock({ scope, stop }: Contest, name: string): Promise<void> {
+  const inherited = process.env["SYNOD_LOCK_KEY"];
+  if (inherited?.startsWith(`${name}/`) !== true) return;
+  // The variable can be stale, or name a lock of another cluster. An outage is no reason to refuse.
+  const holder = await scope.coordination.leader(name, { signal: stop }).catch(() => null);
+  if (holder?.key === inherited)
+    throw badRequest(`This command already runs under the lock ${name} (SYNOD_LOCK_KEY), so it would wait for itself.`);
+}
+
+function fail(error: unknown): number {
+  reportFailure(error);
+  return EXIT.failed;
+}

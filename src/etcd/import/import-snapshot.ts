@@ -1,0 +1,122 @@
+import { basename, dirname, resolve } from "node:path";
+import { rm } from "node:fs/promises";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import { type EtcdSnapshot, readSnapshotFile } from "../snapshot/read-snapshot.ts";
+import { requireFreeFolder } from "../../server/recovery/empty-folder.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import { requireDurableFolders } from "../../base/system/platform.ts";
+import { writeParts, writing } from "../../store/backup/local-files.ts";
+import { count } from "../../base/text/printable.ts";
+import { byteCounter, type Narrator } from "../../base/text/progress.ts";
+import { type NewMember, writeDataFolder } from "../../server/recovery/restore-member.ts";
+import { openStore } from "../../store/backup/backup-location.ts";
+import { credentialsOf } from "./etcd-credentials.ts";
+import { Follower } from "./follower.ts";
+
+export interface ImportFlags extends NewMember {
+  readonly fromEtcd: string;
+  readonly follow?: readonly string[];
+  readonly cacert?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly user?: string;
+  readonly password?: string;
+  /** For a restore that nobody watches, where a warning would go unread. */
+  readonly needsChecksum?: boolean;
+}
+
+export interface ImportNarrator extends Narrator {
+  /** Resolves when the user has stopped etcd's clients. Until then it lets `follower` follow. */
+  readonly untilSwitch: (follower: Follower, store: { readonly revision: number }) => Promise<void>;
+}
+
+/**
+ * Writes the data folder last, so it has either all of the import or nothing. Resolves with whether the folder now
+ * holds keys that etcd's users protect.
+ */
+export async function importSnapshot(flags: ImportFlags, narrator: ImportNarrator): Promise<{ hasLogins: boolean }> {
+  const { progress, say, warn, untilSwitch } = narrator;
+  requireDurableFolders();
+  const { data, name, peers, follow: urls } = flags;
+  const first = peers?.[0]?.name ?? name;
+  if (urls !== undefined && first !== name)
+    throw new SynodError(
+      "SYNOD_ERR_BAD_REQUEST",
+      `Run an import with --follow only for ${first}. The others start with empty folders.`,
+    );
+  const [fileSystem, folder] = [new NodeFileSystem(), resolve(data)];
+  const snapshot = await progress("checking and reading the snapshot", (report) =>
+    readSnapshotFile(flags.fromEtcd, byteCounter(report)),
+  );
+  if (flags.needsChecksum === true && !snapshot.hasChecksum)
+    throw new SynodError(
+      "SYNOD_ERR_BAD_BACKUP",
+      "This is a copy of etcd's database file, which can lack acknowledged writes. Nothing was changed. " +
+        "Save a snapshot with `etcdctl snapshot save`.",
+    );
+  describe(snapshot, narrator);
+
+  const follower = urls === undefined ? null : new Follower(snapshot.keys, { urls, ...credentialsOf(flags), warn });
+  await follower?.checkOrigin();
+  await follower?.checkUsers(snapshot.auth);
+  // Make the folder once the input has proved good, but before the clients are stopped.
+  await writing(data, () => fileSystem.makeFolder(folder).then(() => requireFreeFolder(fileSystem, folder)));
+  if (follower !== null) {
+    await progress("catching up with etcd", () => follower.catchUp());
+    await untilSwitch(follower, snapshot.keys.store);
+    await follower.catchUp();
+  }
+  await follower?.checkUsers(snapshot.auth);
+  const state = snapshot.keys.finish((await follower?.leases()) ?? snapshot.leases);
+  const made = await writeDataFolder(flags, { state }, progress);
+  if (made === null) return { hasLogins: false };
+  const { keys, leases } = state.counts;
+  say(
+    `Created cluster ${made.cluster} in ${data} at revision ${state.revision}, with ${count(keys, "key")} and ${count(leases, "lease")}.`,
+  );
+  if (follower !== null) await requireNoLaterWrites(follower, state.revision, narrator);
+  return { hasLogins: snapshot.auth.enabled };
+}
+
+/** Calls `use` with the path of a snapshot. One in a bucket is first copied next to the folder `data`. */
+export async function withSnapshotFile(
+  location: string,
+  data: string,
+  use: (path: string) => Promise<void>,
+): Promise<void> {
+  if (!location.startsWith("s3:")) return use(location);
+  // A snapshot is not read in order, so it needs a file. In a pod, only the data volume can be written.
+  const copy = `${resolve(data)}.download`;
+  const store = await openStore(dirname(location));
+  try {
+    await store.read(basename(location), (parts) => rm(copy, { force: true }).then(() => writeParts(copy, parts)));
+    await use(copy);
+  } finally {
+    await rm(copy, { force: true });
+  }
+}
+
+function describe({ keys, auth, hasChecksum }: EtcdSnapshot, { say, warn }: Narrator): void {
+  say(`The snapshot has ${count(keys.store.size, "key")} at revision ${keys.store.revision}.`);
+  if (!hasChecksum)
+    warn(
+      "This file has no checksum, so damaged values go unnoticed. If etcd has run on it, it can also lack " +
+        "acknowledged writes. Prefer `etcdctl snapshot save`.",
+    );
+  const [users, roles] = [count(auth.users.length, "user"), count(auth.roles.length, "role")];
+  say(`It has ${users} and ${roles}. Authentication is ${auth.enabled ? "enabled" : "disabled"}, and stays so.`);
+}
+
+async function requireNoLaterWrites(follower: Follower, imported: number, { warn }: Narrator): Promise<void> {
+  const revision = await follower.revision().catch((error: Error) => {
+    warn(`Cannot check that etcd is still at revision ${imported}. ${error.message}`);
+    return imported;
+  });
+  if (revision === imported) return;
+  throw new SynodError(
+    "SYNOD_ERR_PRECONDITION",
+    `etcd has moved on to revision ${revision}, and the new cluster lacks those changes. ` +
+      `See them with \`etcdctl watch --prefix "" --rev ${imported + 1}\`. If only leases expired, use the new cluster. ` +
+      "Otherwise stop the remaining clients and import again, into an empty folder.",
+  );
+}

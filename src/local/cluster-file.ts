@@ -1,0 +1,39 @@
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { SynodError } from "../base/errors/synod-error.ts";
+import { KEY_FOLDER } from "./dev-folder.ts";
+import { readJson } from "./write-json.ts";
+
+/** The local cluster's folder unless `--data` is given. */
+export const DEFAULT_DEV_FOLDER = ".synod/dev";
+
+interface ClusterFile {
+  readonly manager: string;
+  readonly nodes: readonly { readonly name: string; readonly url: string; readonly state: string }[];
+}
+
+/**
+ * Reads cluster.json of a running local cluster. Throws `SYNOD_ERR_UNREACHABLE` if no cluster is running in the folder.
+ */
+export function readClusterFile(folder: string, otherWay = ""): ClusterFile {
+  const value = readJson(join(folder, "cluster.json")) as Partial<ClusterFile> | null;
+  if (typeof value?.manager === "string" && Array.isArray(value.nodes))
+    return { manager: value.manager, nodes: value.nodes };
+  throw new SynodError(
+    "SYNOD_ERR_UNREACHABLE",
+    `No local cluster is running in ${resolve(folder)}. Start one with \`synod dev\`${otherWay && `, or ${otherWay}`}.`,
+  );
+}
+
+/**
+ * The key folder of the local cluster in the default folder, if these endpoints target that cluster; undefined
+ * otherwise.
+ */
+export function localKeyFolder(endpoint: string | undefined): string | undefined {
+  const value = readJson(join(DEFAULT_DEV_FOLDER, "cluster.json")) as Partial<ClusterFile> | null;
+  const keyFolder = join(DEFAULT_DEV_FOLDER, KEY_FOLDER);
+  if (!Array.isArray(value?.nodes) || !existsSync(keyFolder)) return undefined;
+  const own = new Set(value.nodes.map(({ url }) => url));
+  const goesThere = endpoint === undefined || endpoint.split(",").every((url) => own.has(url));
+  return goesThere ? keyFolder : undefined;
+}

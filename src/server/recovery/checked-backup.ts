@@ -1,0 +1,74 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { readBackup } from "../../store/backup/backup-location.ts";
+import type { ReadBackup } from "../../store/backup/backup-reader.ts";
+import type { BackupStore } from "../../store/backup/backup-store.ts";
+import { writeParts, writing } from "../../store/backup/local-files.ts";
+import type { CheckedBackup } from "../../server/recovery/verify-backup.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import { countBytes, type Progress } from "../../base/text/progress.ts";
+
+export interface ScratchFlags {
+  /** The folder for temporary files. Default: the system's temp folder. */
+  readonly scratch?: string | undefined;
+}
+
+export interface NewBackup extends ScratchFlags {
+  readonly parts: AsyncIterable<Uint8Array>;
+  readonly store: BackupStore;
+  readonly nameFor: (digest: string) => string;
+}
+
+/** Writes a backup to a temporary file, restores it in a scratch member, and only then adds it to the store. */
+export function saveChecked(
+  { parts, store, nameFor, scratch }: NewBackup,
+  progress: Progress,
+): Promise<CheckedBackup & { name: string }> {
+  return withScratch(scratch, async (folder) => {
+    const staged = await store.stage(folder);
+    try {
+      await progress("downloading the backup", (report) => writeParts(staged, countBytes(parts, report)));
+      const checked = await checkBackup(staged, { scratch: folder }, progress);
+      const name = nameFor(checked.digest);
+      await progress("storing the backup", () => store.add(name, staged));
+      return { ...checked, name };
+    } finally {
+      await rm(staged, { force: true });
+    }
+  });
+}
+
+/** Restores the backup at `location` in a scratch member. Windows cannot run members, so it restores only in memory. */
+export async function checkBackup(
+  location: string,
+  { scratch }: ScratchFlags,
+  progress: Progress,
+): Promise<CheckedBackup> {
+  if (process.platform === "win32") return loadBackup(location, progress);
+  const { verifyBackup } = await import("../../server/recovery/verify-backup.ts");
+  return progress("checking the backup", (report) => {
+    const read = (): Promise<ReadBackup> => readBackup(location, (parts) => countBytes(parts, report));
+    return withScratch(scratch, (folder) =>
+      writing(folder, () => verifyBackup({ fileSystem: new NodeFileSystem(), folder, read })),
+    );
+  });
+}
+
+/** `readBackup`, with its progress. */
+export function loadBackup(location: string, progress: Progress): Promise<ReadBackup> {
+  return progress("reading the backup", (report) => readBackup(location, (parts) => countBytes(parts, report)));
+}
+
+/** Runs `use` with a new folder that only this user can read, and deletes the folder afterward. */
+async function withScratch<T>(given: string | undefined, use: (folder: string) => Promise<T>): Promise<T> {
+  const parent = resolve(given ?? tmpdir());
+  const folder = await writing(`temporary files to ${parent} (see --scratch)`, () =>
+    mkdtemp(join(parent, "synod-scratch-")),
+  );
+  try {
+    return await use(folder);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}

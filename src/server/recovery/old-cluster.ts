@@ -1,0 +1,50 @@
+import { exchange, type Fetch } from "../../api/calls/http-call.ts";
+import { fetchStatus } from "../../api/calls/member-client.ts";
+import { SynodError } from "../../base/errors/synod-error.ts";
+import type { MemberInfo } from "../../paxos/configuration.ts";
+import type { RecoveryPlan } from "./recover.ts";
+
+/**
+ * If the other members have a leader, the cluster is not lost, and recovering would leave clients writing to two
+ * clusters.
+ */
+export async function refuseIfServing(plan: RecoveryPlan, timeoutMs: number, unixFetch: Fetch): Promise<void> {
+  // An address does not say whether it names a port or a socket file.
+  const signs = plan.others.flatMap((other) => [
+    signOfService(plan, other, timeoutMs),
+    signOfService(plan, other, timeoutMs, unixFetch),
+  ]);
+  const reasons = await Promise.all(signs);
+  const reason = reasons.find((one) => one !== null);
+  if (reason === undefined) return;
+  const advice =
+    plan.fence?.kind === "forked"
+      ? "Keep this folder until you have exported its keys: see `synod fork --help`."
+      : "If that cluster works, start this member again, or replace it with a new one.";
+  throw new SynodError("SYNOD_ERR_BAD_REQUEST", `${reason} Nothing was changed. ${advice}`);
+}
+
+async function signOfService(
+  { member, cluster }: RecoveryPlan,
+  { name, address }: MemberInfo,
+  timeoutMs: number,
+  via?: Fetch,
+): Promise<string | null> {
+  const url = new URL(`http://${address}/readyz`);
+  // Secure members show their status only to known callers, but their readiness to everybody.
+  const [status, response] = await Promise.all([
+    fetchStatus(url.origin, timeoutMs, via && { fetch: via }),
+    exchange({ method: "GET", url, timeoutMs, fetch: via ?? fetch }).catch(() => null),
+  ]);
+  if (status !== null) {
+    const isLed = status.cluster === cluster && ![null, member].includes(status.leader);
+    return isLed ? `${status.name} says that ${status.leader} leads the old cluster.` : null;
+  }
+  if (response === null) return null;
+  if (response.body.includes('"ready":true'))
+    return `${name} at ${address} is ready, so its cluster still has a quorum.`;
+  // A peer port with TLS shows neither.
+  return response.body.includes("SYNOD_ERR_TLS_REQUIRED")
+    ? `${name} at ${address} still runs, and may have a quorum. To recover, stop it first.`
+    : null;
+}

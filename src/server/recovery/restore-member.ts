@@ -1,0 +1,46 @@
+import { resolve } from "node:path";
+import type { Peer } from "../../engine/founding/peer-list.ts";
+import { writing } from "../../store/backup/local-files.ts";
+import { drawClusterId } from "../../api/cluster-id.ts";
+import { NodeFileSystem } from "../../engine/storage/disk/file-system.ts";
+import type { Narrator, Progress } from "../../base/text/progress.ts";
+import { loadBackup } from "./checked-backup.ts";
+import { installRules, writeRules } from "./restored-rules.ts";
+import { restoreBackup } from "./restore-backup.ts";
+
+/** The member whose folder a restore or an import writes. */
+export interface NewMember {
+  readonly data: string;
+  readonly name: string;
+  readonly address: string;
+  readonly peers?: readonly Peer[] | undefined;
+}
+
+export interface RestoreOptions extends NewMember {
+  /** Gets the backup's access rules, unless it has its own. */
+  readonly keyFolder?: string;
+  /** In place of `keyFolder`: the file from which the controller reads the rules. */
+  readonly rulesTo?: string;
+}
+
+/** Writes a member's access rules and data folder from the backup at `location`. */
+export async function restoreMember(location: string, options: RestoreOptions, { progress, say }: Narrator) {
+  const { data, keyFolder, rulesTo } = options;
+  const backup = await loadBackup(location, progress);
+  // The rules come first. Otherwise a failure in between would leave a member that is open to everybody.
+  if (rulesTo !== undefined) await writeRules(rulesTo, backup.facts);
+  else if (backup.facts.rules !== undefined) say(await installRules(resolve(data), keyFolder, backup.facts.rules));
+  return { ...backup, made: await writeDataFolder(options, backup, progress) };
+}
+
+/** `restoreBackup` on the real disk. */
+export function writeDataFolder(
+  { data, name, address, peers }: NewMember,
+  backup: Parameters<typeof restoreBackup>[0]["backup"],
+  progress: Progress,
+): ReturnType<typeof restoreBackup> {
+  const place = { fileSystem: new NodeFileSystem(), folder: resolve(data), name, address, peers };
+  return writing(data, () =>
+    progress("writing the data folder", () => restoreBackup({ ...place, backup, drawClusterId })),
+  );
+}

@@ -1,0 +1,102 @@
+import { describe, expect, it, onTestFinished } from "vitest";
+import type { Consistency, Query, QueryResult, WriteOutcome } from "../../src/api/service.ts";
+import { SynodError } from "../../src/base/errors/synod-error.ts";
+import { encodeOwner } from "../../src/store/owners/owner.ts";
+import { start } from "../client/start.ts";
+import { FakeService } from "../server/http/fake-service.ts";
+import { startApi } from "../server/http/fixture.ts";
+import { Program } from "../../tools/harness/program.ts";
+import { MAIN } from "../../tools/harness/paths.ts";
+
+/** Refuses the first read and calls `interrupt`. The client handles any signal before it retries. */
+class Interrupting extends FakeService {
+  interrupt: (() => void) | null = null;
+
+  override read(query: Query, consistency: Consistency, done: (outcome: QueryResult | SynodError) => void): void {
+    if (this.interrupt === null) return super.read(query, consistency, done);
+    this.interrupt();
+    this.interrupt = null;
+    done(new SynodError("SYNOD_ERR_BUSY"));
+  }
+}
+
+/** Writes as an identity whose rule has `maxBytes`, and allows one lease. */
+class Limited extends FakeService {
+  maxBytes = 1;
+
+  override write(command: Uint8Array, done: (outcome: WriteOutcome) => void): void {
+    const quotas = [{ prefix: Buffer.from("job."), maxBytes: this.maxBytes }];
+    const owner = encodeOwner({ name: "cron", confined: true, maxLeases: 1, quotas });
+    super.write(Buffer.concat([owner, command]), done);
+  }
+}
+
+function lock(url: string, ...flags: readonly string[]): Program {
+  const program = new Program([
+    process.execPath,
+    MAIN,
+    "lock",
+    "--endpoint",
+    url,
+    ...flags,
+    "job",
+    "--",
+    "echo",
+    "ran",
+  ]);
+  onTestFinished(() => void program.child.kill());
+  return program;
+}
+
+describe("synod lock", () => {
+  it("accepts durations with a fraction of a second", async () => {
+    const { url } = await startApi();
+    // 1000 * 16.1 is 16100.000000000002.
+    const program = lock(url, "--ttl", "16.1", "--wait", "16.1", "--once-in", "16.1");
+    expect({ code: await program.ended, output: program.output }).toEqual({ code: 0, output: "ran\n" });
+  });
+
+  it("does not start the command if --once-in would have no room to record its success", async () => {
+    const service = new Limited();
+    const { url } = await startApi({}, service);
+    const refused = lock(url, "--once-in", "60");
+    expect([await refused.ended, refused.output]).toEqual([125, expect.stringMatching(/^SYNOD_ERR_QUOTA: /)]);
+    expect(service.state.counts.leases).toBe(0);
+    service.maxBytes = 1_000;
+    for (const output of [/^ran\n$/, /already succeeded/]) {
+      const program = lock(url, "--once-in", "60");
+      expect([await program.ended, program.output]).toEqual([0, expect.stringMatching(output)]);
+    }
+  });
+
+  it("shares the record of a job with oncePerTick, and takes over after a failure", async () => {
+    const { url, client } = await start();
+    const tick = (job = () => {}, at = new Date()) => client.oncePerTick("job", job, { everyMs: 3_600_000, at });
+    const printed = async (): Promise<string> => {
+      const program = lock(url, "--once-in", "3600");
+      expect(await program.ended).toBe(0);
+      return program.output;
+    };
+    await expect(tick(() => expect.fail("a bug"), new Date(0))).rejects.toThrow("a bug");
+    expect([await printed(), await tick()]).toEqual(["ran\n", false]);
+    await client.delete("job.last-tick~synod");
+    expect([await tick(), await printed()]).toEqual([true, expect.stringContaining(`[${process.pid}] at`)]);
+    await client
+      .json<object>()
+      .put(
+        "job.last-tick~synod",
+        { at: 0, attempt: 1, outcome: "success", savedAt: Date.now() - 3_600_000, begun: [[0, 0]] },
+        { ownKeys: true },
+      );
+    expect(await printed()).toBe("ran\n");
+  });
+
+  it("does not start the command after a SIGTERM that arrives while --once-in looks for an earlier run", async () => {
+    const service = new Interrupting();
+    const { url } = await startApi({}, service);
+    const program = lock(url, "--once-in", "60");
+    service.interrupt = () => void program.child.kill("SIGTERM");
+    expect({ code: await program.ended, output: program.output }).toEqual({ code: 143, output: "" });
+    expect(service.state.counts.leases).toBe(0);
+  });
+});
