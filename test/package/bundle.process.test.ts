@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { Program, Scratch } from "../../tools/harness/program.ts";
@@ -18,7 +18,7 @@ function smallClone() {
   for (const path of ["bin", "tools/bundle", "package.json", "src/base/system/source-traces.ts"])
     cpSync(join(ROOT, path), join(root, path), { recursive: true });
   symlinkSync(join(ROOT, "node_modules"), join(root, "node_modules"));
-  for (const file of ["index.ts", "embedded/index.ts", "testing/index.ts"]) write(file, "export const a = 1;");
+  for (const file of globSync("**/index.ts", { cwd: join(ROOT, "src") })) write(file, "export const a = 1;");
   write("cli/main.ts", 'import { word } from "./word.ts";\nconsole.log(word);');
   write("cli/word.ts", 'export const word = "old";');
   const run = async (): Promise<readonly [number | string, string]> => {

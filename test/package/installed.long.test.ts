@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { findPorts } from "../../src/local/ports.ts";
 import { findOldNode } from "../../tools/harness/program.ts";
+import { packEngine } from "../../tools/engine-package/build.ts";
 
 const ROOT = join(import.meta.dirname, "..", "..");
 const PROGRAM = 'import { SynodClient } from "synod";\nconsole.log(typeof SynodClient.prototype.get);\n';
@@ -19,10 +20,11 @@ const run = (program: string, ...args: string[]): string =>
 const INSTALL_MS = 900_000;
 
 // To install from git, npm compiles and packs the last commit. So one installation serves all tests.
-beforeAll(() => {
+beforeAll(async () => {
   project = mkdtempSync(join(tmpdir(), "synod-package-"));
   writeFileSync(join(project, "package.json"), "{}");
-  run("npm", "install", "--prefer-offline", "--no-audit", "--no-fund", `git+file://${ROOT}`, JEST);
+  const engine = await packEngine(project);
+  run("npm", "install", "--prefer-offline", "--no-audit", "--no-fund", `git+file://${ROOT}`, engine, JEST);
 }, INSTALL_MS);
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
@@ -91,6 +93,12 @@ describe.each(["import", "require"])("the members that a program loads with %s",
     const code = `await using member = await (await ${load}("synod/embedded")).startMember(${JSON.stringify(options)});
       console.log((await member.client.update("color", () => "green", { timeoutMs: 120000 })).value);`;
     expect(run(process.execPath, "--no-experimental-require-module", "-e", inFunction(code))).toBe("green\n");
+  });
+
+  it("run as a cluster for tests", () => {
+    const code = `await using cluster = await (await ${load}("synod/testing")).startCluster();
+      console.log(cluster.endpoints.length);`;
+    expect(run(process.execPath, "--no-experimental-require-module", "-e", inFunction(code))).toBe("1\n");
   });
 
   it("have types", () => {

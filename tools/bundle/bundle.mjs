@@ -1,4 +1,4 @@
-import { readdirSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { decode, encode } from "@jridgewell/sourcemap-codec";
 import { build } from "rolldown";
@@ -6,9 +6,7 @@ import { licenseFiles } from "./licenses.mjs";
 import { ROOT } from "./sources.cjs";
 
 const SRC = join(ROOT, "src");
-
-/** The modules that applications load. */
-const LIBRARIES = { index: "index.ts", embedded: "embedded/index.ts", testing: "testing/index.ts" };
+const { dependencies } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
 
 /** `ws` must find that the first two are missing. Fastify loads the others only for schemas and for `inject`. */
 const LEFT_OUT = [
@@ -21,8 +19,8 @@ const LEFT_OUT = [
 
 /** These run as a process or a thread. The code that starts `NAME-main.ts` looks for it in its own folder. */
 function findPrograms() {
-  const others = readdirSync(SRC, { recursive: true }).filter((file) => file.endsWith("-main.ts"));
-  return { main: "cli/main.ts", ...Object.fromEntries(others.map((file) => [basename(file, ".ts"), file])) };
+  const files = readdirSync(SRC, { recursive: true }).filter((file) => file.endsWith("-main.ts"));
+  return Object.fromEntries(files.map((file) => [basename(file, ".ts"), file]));
 }
 
 /** Only synod's own programs change how Node.js prints a stack. An application decides that for itself. */
@@ -40,14 +38,18 @@ function onlyLines({ version, sources, mappings }) {
   return JSON.stringify({ version, sources, names: [], mappings: encode(lines) });
 }
 
-/** Returns the files of the bundle, as pairs of a path in `dist` and a text. A file comes after those that it needs. */
-export async function bundle(dependencies) {
-  const programs = findPrograms();
+/**
+ * Bundles these `exports` of package.json, and the sources in `commands`. `files` are pairs of a path in `dist` and a
+ * text, and a file comes after those that it needs. `imports` are the dependencies that they load.
+ */
+export async function bundle(entries, commands = {}) {
+  const libraries = entries.map((entry) => [basename(entry.default, ".js"), join(ROOT, entry["synod-source"])]);
+  const programs = { ...commands, ...findPrograms() };
   const { output } = await build({
     cwd: SRC,
-    input: { ...LIBRARIES, ...programs },
+    input: { ...Object.fromEntries(libraries), ...programs },
     platform: "node",
-    external: [...dependencies, ...LEFT_OUT],
+    external: [...Object.keys(dependencies), ...LEFT_OUT],
     plugins: [traceSources(programs)],
     onLog: (level, log, report) => report(log.code === "UNRESOLVED_IMPORT" ? "error" : level, log),
     write: false,
@@ -65,7 +67,7 @@ export async function bundle(dependencies) {
     },
   });
   const chunks = output.filter(({ type }) => type === "chunk").toSorted((a, b) => a.isEntry - b.isEntry);
-  return [
+  const files = [
     ["package.json", '{ "type": "commonjs" }\n'],
     ...licenseFiles(chunks.flatMap(({ moduleIds }) => moduleIds)),
     ...chunks.flatMap(({ fileName, code, map }) => [
@@ -73,4 +75,6 @@ export async function bundle(dependencies) {
       [fileName, code],
     ]),
   ];
+  const isLoaded = (name) => chunks.some(({ code }) => code.includes(`("${name}")`));
+  return { files, imports: Object.keys(dependencies).filter(isLoaded) };
 }

@@ -37,8 +37,9 @@ function deleteOldChunks() {
 async function build() {
   const sources = describeSources();
   const { bundle } = await import("./bundle.mjs");
-  const { dependencies } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
-  const files = await bundle(Object.keys(dependencies));
+  const { exports } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
+  const entries = Object.values(exports).filter((entry) => typeof entry !== "string");
+  const { files } = await bundle(entries, { main: "cli/main.ts" });
   rmSync(STAMP, { force: true });
   for (const [name, text] of files) replace(join(DIST, name), text);
   deleteOldChunks();

@@ -13,6 +13,11 @@ await using client = new SynodClient({ endpoints: [process.argv[2]] });
 await client.put("greeting", "hello");
 `;
 
+const START = `import { startCluster } from "synod-engine/testing";
+await using cluster = await startCluster();
+await cluster.client.put("greeting", "hello");
+`;
+
 /** npm scans a new version for some minutes before it offers it. Returns the source to install it from. */
 export async function waitForNpm(spec: string): Promise<string> {
   for (let minute = 0; minute < 30; minute++) {
@@ -28,8 +33,10 @@ export function tryPackages(plan: Plan, sourceOf: (name: string) => string | Pro
   return inTemporaryFolder(async (cwd) => {
     await writeFile(join(cwd, "package.json"), "{}");
     await writeFile(join(cwd, "write.mjs"), WRITE);
+    await writeFile(join(cwd, "start.mjs"), START);
     const specs = await Promise.all(PACKAGES.map(async (name) => `${name}@${await sourceOf(name)}`));
     await run("npm", ["install", "--no-audit", "--no-fund", ...specs], { cwd });
+    await run(process.execPath, ["start.mjs"], { cwd });
     const synod = join(cwd, "node_modules", ".bin", "synod");
     equal(await run(synod, ["--version"], { cwd }), plan.version);
     const cluster = spawn(synod, ["dev", "--nodes=1", "--port=0"], { cwd, stdio: ["ignore", "pipe", "inherit"] });

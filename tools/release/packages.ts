@@ -8,6 +8,7 @@ import { writeSbom } from "./sbom.ts";
 export async function buildPackages(plan: Plan, output: string): Promise<void> {
   // The job that publishes a release loads this file too, but it has not installed the bundler.
   const { packClient } = await import("../client-package/build.ts");
+  const { packEngine } = await import("../engine-package/build.ts");
   const release = async (name: string, tarball: string, lockFile: string): Promise<void> => {
     const file = join(output, packageFile(plan, name));
     await rewriteManifest(plan, tarball, file);
@@ -15,19 +16,38 @@ export async function buildPackages(plan: Plan, output: string): Promise<void> {
   };
   await inTemporaryFolder(async (folder) => {
     await pack(ROOT, join(folder, "synod.tgz"));
-    await release("synod", join(folder, "synod.tgz"), await writeSynodLock(folder));
+    await release("synod", join(folder, "synod.tgz"), await writeBundleLock(folder, join(folder, "synod.tgz")));
     await release("synod-client", await packClient(folder), await writeClientLock(folder));
+    const engine = await packEngine(folder);
+    await release("synod-engine", engine, await writeBundleLock(folder, engine));
   });
 }
 
 /** The libraries in the bundle are development dependencies, which a list of software would leave out. */
-async function writeSynodLock(folder: string): Promise<string> {
-  const bundled = await readdir(join(ROOT, "dist/licenses"));
+async function writeBundleLock(folder: string, tarball: string): Promise<string> {
+  const files = await run("tar", ["-tzf", tarball]);
+  const installed = installedWith(JSON.parse(await run("tar", ["-xzOf", tarball, "package/package.json"])));
   const packages = Object.entries(lock.packages).filter(([path, entry]) => {
-    const name = path.replace(/.*node_modules\//, "").replace("/", "+");
-    return !("dev" in entry) || bundled.includes(`${name}@${entry.version}`);
+    const isBundled = files.includes(`/dist/licenses/${nameAt(path).replace("/", "+")}@${entry.version}/`);
+    return isBundled || (!("dev" in entry) && installed.has(nameAt(path)));
   });
   return writeLock(folder, packages);
+}
+
+const nameAt = (path: string): string => path.replace(/.*node_modules\//, "");
+
+/** The names of all that npm installs beside a package. */
+function installedWith(manifest: object): Set<string> {
+  const needsOf = (entry: object): string[] =>
+    ["dependencies", "optionalDependencies", "peerDependencies"].flatMap((kind) =>
+      Object.keys(Reflect.get(entry, kind) ?? {}),
+    );
+  const names = new Set(needsOf(manifest));
+  for (const name of names) {
+    const copies = Object.entries(lock.packages).filter(([path]) => nameAt(path) === name);
+    for (const need of copies.flatMap(([, entry]) => needsOf(entry))) names.add(need);
+  }
+  return names;
 }
 
 function writeClientLock(folder: string): Promise<string> {

@@ -27,7 +27,10 @@ export function readBuiltFile(file: PageFile | "console.html"): Buffer {
     return readFileSync(join(PACKAGE_ROOT, "dist", file));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
-    throw new SynodError("SYNOD_ERR_NO_ROUTE", "The page was not built. `npm install` in a clone builds it.");
+    throw new SynodError(
+      "SYNOD_ERR_NO_ROUTE",
+      "The page was not built. `npm install` in a clone builds it. synod-engine has no page.",
+    );
   }
 }
 

@@ -13,7 +13,7 @@ const USER_PAGES = [
   "site/*.md",
   "docs/*.md",
   "docs/{tutorials,how-to,reference,explanation,runbooks}/*.md",
-  "{examples,helm,k8s,deploy,tools/client-package}/**/README.md",
+  "{examples,helm,k8s,deploy,tools/*-package}/**/README.md",
 ];
 
 /** The fenced blocks of the pages for users. The compiler itself writes those of the client's reference. */

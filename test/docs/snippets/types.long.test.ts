@@ -1,6 +1,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { ENTRIES } from "../../../tools/engine-package/build.ts";
 import { inTemporaryFolder, ROOT, run } from "../../../tools/programs.ts";
 import { BLOCKS } from "./blocks.ts";
 
@@ -22,9 +23,10 @@ it("the TypeScript snippets compile", async () => {
     blocks.forEach(({ page, code }, index) =>
       writeFileSync(join(folder, `${page.replaceAll("/", "-")}-${index}.mts`), code),
     );
+    const paths = ENTRIES.map((entry) => [join("synod-engine", entry.path), [join(ROOT, entry["synod-source"])]]);
     const project = {
       extends: join(ROOT, "tsconfig.json"),
-      compilerOptions: { noUnusedLocals: false },
+      compilerOptions: { noUnusedLocals: false, paths: Object.fromEntries(paths) },
       include: ["*"],
     };
     writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(project));

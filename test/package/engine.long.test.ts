@@ -1,0 +1,77 @@
+import { globSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { findPorts } from "../../src/local/ports.ts";
+import { ROOT, run } from "../../tools/programs.ts";
+
+const cwd = mkdtempSync(join(tmpdir(), "synod-engine-"));
+const installed = join(cwd, "node_modules/synod-engine");
+const write = (name: string, text: string): void => writeFileSync(join(cwd, name), text);
+const read = (name: string): string => readFileSync(join(installed, name), "utf8");
+
+/** For each entry, the names that a program takes from it, and code that prints 7. */
+const PROGRAMS: Record<string, readonly [names: string, code: string]> = {
+  "synod-engine/embedded": [
+    "startMember",
+    `await using member = await startMember(options);
+    // @ts-expect-error The value has the wrong type.
+    void (() => member.client.json<number>().put("a", "7"));
+    console.log((await member.client.update("a", () => "7", { timeoutMs: 120_000 })).value);`,
+  ],
+  "synod-engine/testing": [
+    "startCluster",
+    `await using cluster = await startCluster();
+    await cluster.client.put("a", "7");
+    console.log((await cluster.client.get("a"))?.value);`,
+  ],
+};
+
+beforeAll(async () => {
+  const tarball = await run("npm", ["run", "-s", "pack:engine", cwd], { cwd: ROOT });
+  write("package.json", "{}");
+  await run("npm", ["install", "--prefer-offline", "--no-audit", "--no-fund", tarball], { cwd });
+});
+afterAll(() => rmSync(cwd, { recursive: true }));
+
+it("installs at most 15 MB in blocks of 4 KiB, and no library for Kubernetes or AWS", () => {
+  const paths = globSync("node_modules/**", { cwd });
+  const bytes = paths.reduce((sum, path) => sum + Math.ceil(statSync(join(cwd, path)).size / 4096) * 4096, 0);
+  expect(bytes).toBeLessThanOrEqual(15_000_000);
+  expect(paths.filter((path) => /@(kubernetes|aws|smithy)/.test(path))).toEqual([]);
+});
+
+it("has its license, and those of the libraries inside", () => {
+  expect(read("LICENSE")).toContain("Apache License");
+  expect(globSync("dist/licenses/{fastify,pino,ws}@*/LICENSE", { cwd: installed })).toHaveLength(3);
+});
+
+it("has a program below for each entry", () => {
+  const entries = Object.keys(JSON.parse(read("package.json")).exports).map((path) => join("synod-engine", path));
+  expect(entries.sort()).toEqual([...Object.keys(PROGRAMS), "synod-engine/package.json"].sort());
+});
+
+describe.for(Object.entries(PROGRAMS))("%s", ([entry, [names, code]]) => {
+  it.for([
+    ["mts", "node16"],
+    ["cts", "node16"],
+    ["mts", "preserve"],
+  ] as const)("compiles and runs in a strict .%s file with the module setting %s", async ([extension, module]) => {
+    const [port] = await findPorts("127.0.0.1", [null]);
+    const data = mkdtempSync(join(cwd, "data-"));
+    const options = { name: "a", data, peers: `a=127.0.0.1:${port}`, key: "5e".repeat(32) };
+    const file = `program.${extension}`;
+    write(
+      file,
+      `import { ${names} } from "${entry}";
+      const options = ${JSON.stringify(options)};
+      void (async () => { ${code} })();`,
+    );
+    // The project has no types of Node.js.
+    const strict = { strict: true, exactOptionalPropertyTypes: true, skipLibCheck: false, types: [] };
+    write("tsconfig.json", JSON.stringify({ files: [file], compilerOptions: { module, target: "es2022", ...strict } }));
+    await run(join(ROOT, "node_modules/.bin/tsc"), ["-p", "."], { cwd });
+    const args = ["--no-experimental-require-module", file.replace(/ts$/, "js")];
+    expect(await run(process.execPath, args, { cwd })).toBe("7");
+  });
+});
